@@ -24,9 +24,9 @@ const (
 	// maxHandshakes limits concurrent TLS handshakes with one node. During a burst, reusing a few
 	// connections is cheaper for both sides than opening hundreds.
 	maxHandshakes = 4
-	// minFairTimeout is the shortest timeout that can mark a node as unreachable. Missing a
+	// minConclusiveTimeout is the shortest timeout that can mark a node as unreachable. Missing a
 	// shorter deadline says little about the node's health.
-	minFairTimeout = 100 * time.Millisecond
+	minConclusiveTimeout = 100 * time.Millisecond
 	// connectTimeout bounds one connection attempt, which may outlive the request that started it.
 	connectTimeout = 3 * time.Second
 	// idleTimeout is when we close an idle connection. It is shorter than the node's idle timeout.
@@ -131,7 +131,7 @@ func (n *node) send(ctx context.Context, remainingNodes int, method string, requ
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	data, err := n.call(ctx, http.MethodPost, "/risknet.v1."+method, request)
-	if nodeErr, ok := errors.AsType[*nodeError](err); ok && timeout < minFairTimeout && ctx.Err() != nil {
+	if nodeErr, ok := errors.AsType[*nodeError](err); ok && timeout < minConclusiveTimeout && ctx.Err() != nil {
 		n.client.watchNode(n) // inconclusive; probe the node in the background
 		return false, &nodeError{error: nodeErr.error, state: ready, retryAfter: noRetry}
 	}

@@ -14,7 +14,7 @@ import (
 //
 // The chain also keeps outdated records, because a signature with a node's old key is still
 // evidence.
-type chain struct {
+type trustChain struct {
 	keys    []SignedHeader
 	hub     risk.ID
 	records []nodeRecord
@@ -30,10 +30,10 @@ type nodeRecord struct {
 	afterReplacement bool // added after the hub's keys were replaced
 }
 
-func (c *chain) add(command *risk.Command, signed SignedHeader) {
+func (c *trustChain) add(command *risk.Command, signed SignedHeader) {
 	switch p := command.Params.(type) {
 	case *risk.FoundNetwork:
-		*c = chain{keys: []SignedHeader{signed}, hub: command.Author}
+		*c = trustChain{keys: []SignedHeader{signed}, hub: command.Author}
 	case *risk.ReplaceHubKeys:
 		c.hubKeysReplaced = true
 	case *risk.AddKey:
@@ -52,7 +52,7 @@ func (c *chain) add(command *risk.Command, signed SignedHeader) {
 }
 
 // nodes returns the records of all past and present nodes, one for each key.
-func (c *chain) nodes() []*risk.NodeRecord {
+func (c *trustChain) nodes() []*risk.NodeRecord {
 	nodes := make([]*risk.NodeRecord, len(c.records))
 	for i, r := range c.records {
 		nodes[i] = r.NodeRecord
@@ -61,7 +61,7 @@ func (c *chain) nodes() []*risk.NodeRecord {
 }
 
 // institution returns the institution that runs a node, or "" if the node is unknown.
-func (c *chain) institution(node risk.ID) (institution string) {
+func (c *trustChain) institution(node risk.ID) (institution string) {
 	for _, r := range c.records {
 		if r.Node == node {
 			institution = r.Institution
@@ -70,32 +70,32 @@ func (c *chain) institution(node risk.ID) (institution string) {
 	return institution
 }
 
-// complete adds to e the commands that an outsider needs to verify e, given the network's id.
+// completeEvidence adds to e the commands that an outsider needs to verify e, given the network's id.
 // It includes only the nodes that the evidence depends on, and removes the signatures of all other
 // nodes. This keeps the evidence small in a network of any size.
 //
 // leaf is the content of a ledger entry that is too large for the evidence file, or nil.
-func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
+func (c *trustChain) completeEvidence(e *Evidence, network risk.Hash, leaf []byte) error {
 	e.Network, e.Keys = network.String(), c.keys
-	hub, err := hubOf(c.keys, network)
+	hub, err := verifyHubKeys(c.keys, network)
 	if err != nil {
 		return err
 	}
 	records := slices.DeleteFunc(slices.Clone(c.records), func(r nodeRecord) bool { return r.afterReplacement })
-	verifier := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
-	if _, err := verifier.judge(); err != nil {
+	verifier := &evidenceVerifier{Evidence: e, origin: hub.founding.Origin, nodes: (&trustChain{records: records}).nodes(), leaf: leaf}
+	if _, err := verifier.verifyEvidence(); err != nil {
 		if len(records) < len(c.records) {
 			return fmt.Errorf("some node records were added after the hub's keys were replaced, so outsiders cannot verify them; without them the evidence is invalid: %w", err)
 		}
 		return err
 	}
 	for _, r := range records {
-		if verifier.heard[r.NodeRecord] {
+		if verifier.involvedNodes[r.NodeRecord] {
 			e.Nodes = append(e.Nodes, r.signed)
 		}
 	}
 	for i, head := range e.Heads {
-		e.Heads[i] = keepSignaturesOf(head, verifier.origin, verifier.heard)
+		e.Heads[i] = keepSignaturesOf(head, verifier.origin, verifier.involvedNodes)
 	}
 	e.Keys = minimalKeys(e, network)
 	return nil
@@ -131,7 +131,7 @@ func minimalKeys(e *Evidence, network risk.Hash) []SignedHeader {
 		without := slices.Delete(slices.Clone(keys), i, i+1)
 		trial := *e
 		trial.Keys = without
-		if _, err := newCourt(&trial, network); err == nil {
+		if _, err := newEvidenceVerifier(&trial, network); err == nil {
 			keys = without
 		}
 	}

@@ -27,7 +27,7 @@ type ChangedError struct {
 
 func (e *ChangedError) Error() string {
 	return fmt.Sprintf("the ledger does not begin with the %d leaves that were verified before: its history was changed. The signed checkpoints in %s and %s contradict each other; keep both files",
-		e.Before, filepath.Join(e.dir, keptCheckpoint), filepath.Join(e.dir, keptContradiction))
+		e.Before, filepath.Join(e.dir, checkpointFile), filepath.Join(e.dir, contradictionFile))
 }
 
 // ShorterError means that a node reports fewer leaves than an earlier audit verified. Size is the
@@ -38,10 +38,10 @@ func (e *ShorterError) Error() string {
 	return fmt.Sprintf("the node has only %d leaves, but %d were verified before; if the node does not catch up, its history was changed", e.Size, e.Before)
 }
 
-// extend is like [Replica.Extend] for a signed checkpoint. If the replica is saved without its
+// extendToSigned is like [Replica.Extend] for a signed checkpoint. If the replica is saved without its
 // leaves, extend also saves an inclusion proof for the last leaf. That proof and the saved
 // checkpoint serve as evidence if the node later changes its history.
-func (r *Replica) extend(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
+func (r *Replica) extendToSigned(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	if err := r.saveCheckpoint(signed); err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (r *Replica) extend(ctx context.Context, signed *SignedCheckpoint, size uin
 	if !r.isStateOnly() {
 		return nil
 	}
-	lastLeafProof, err := proveHash(0, signed.Size, r.Head().Size-1, r.tree(ctx))
+	lastLeafProof, err := proveHash(0, signed.Size, r.Head().Size-1, r.hashReader(ctx))
 	if err != nil {
 		return err
 	}
@@ -60,20 +60,20 @@ func (r *Replica) extend(ctx context.Context, signed *SignedCheckpoint, size uin
 	if err != nil {
 		return err
 	}
-	return durable.ReplaceFile(filepath.Join(r.dir, keptLastProof), data)
+	return durable.ReplaceFile(filepath.Join(r.dir, lastProofFile), data)
 }
 
 // compareWithSavedCheckpoint verifies that signed extends the checkpoint that an earlier audit
 // saved in dir, if any.
 func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed *SignedCheckpoint) error {
-	note, err := os.ReadFile(filepath.Join(dir, keptCheckpoint))
+	note, err := os.ReadFile(filepath.Join(dir, checkpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	old, err := l.open(note)
+	old, err := l.openCheckpoint(note)
 	if errors.Is(err, ledger.ErrOtherKeys) {
 		return nil // the earlier audit used a different node
 	}
@@ -92,12 +92,12 @@ func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed
 	if root == old.Root {
 		return nil
 	}
-	return errors.Join(&ChangedError{Before: old.Size, dir: dir, currentCheckpoint: signed}, durable.ReplaceFile(filepath.Join(dir, keptContradiction), signed.Note))
+	return errors.Join(&ChangedError{Before: old.Size, dir: dir, currentCheckpoint: signed}, durable.ReplaceFile(filepath.Join(dir, contradictionFile), signed.Note))
 }
 
 // toAlarms returns an alarm about the changed history, with evidence if possible.
 func (e *ChangedError) toAlarms(ctx context.Context, log *Log, network risk.Hash) []Alarm {
-	m := &Monitor{Log: log, Network: network, reported: map[string]bool{}}
+	m := &Monitor{Log: log, Network: network, reportedAlarms: map[string]bool{}}
 	evidence, err := e.evidence(ctx, log)
 	if err == nil {
 		err = m.readChain(ctx, e.currentCheckpoint, evidence)
@@ -110,15 +110,15 @@ func (e *ChangedError) toAlarms(ctx context.Context, log *Log, network risk.Hash
 }
 
 func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error) {
-	note, err := os.ReadFile(filepath.Join(e.dir, keptCheckpoint))
+	note, err := os.ReadFile(filepath.Join(e.dir, checkpointFile))
 	if err != nil {
 		return nil, err
 	}
 	checkpoints := []string{string(note), string(e.currentCheckpoint.Note)}
-	if earlierCheckpoint, err := log.open(note); err == nil && earlierCheckpoint.Size == e.currentCheckpoint.Size {
+	if earlierCheckpoint, err := log.openCheckpoint(note); err == nil && earlierCheckpoint.Size == e.currentCheckpoint.Size {
 		return &Evidence{Kind: TwoRoots, Heads: checkpoints}, nil // same size, different roots
 	}
-	data, err := os.ReadFile(filepath.Join(e.dir, keptLastProof))
+	data, err := os.ReadFile(filepath.Join(e.dir, lastProofFile))
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +155,7 @@ func (m *Monitor) readChain(ctx context.Context, signed *SignedCheckpoint, e *Ev
 			chainLength = count
 			attempt := *e
 			attempt.Heads = slices.Clone(e.Heads)
-			if m.chain.complete(&attempt, m.Network, nil) == nil {
+			if m.chain.completeEvidence(&attempt, m.Network, nil) == nil {
 				return errChainComplete
 			}
 		}
@@ -174,7 +174,7 @@ func (r *Replica) findContradictions(ctx context.Context, nodes Nodes, reports [
 	if err != nil {
 		return nil, err
 	}
-	m := &Monitor{Log: r.log, Network: r.options.Network, Nodes: nodes, replica: r, last: r.signed, reported: map[string]bool{}}
+	m := &Monitor{Log: r.log, Network: r.options.Network, Nodes: nodes, replica: r, lastCheckpoint: r.signed, reportedAlarms: map[string]bool{}}
 	for _, n := range allNodes {
 		if slices.ContainsFunc(reports, func(report NodeReport) bool { return report.Name == n.Name && report.Err != nil && !report.Wrong }) {
 			continue // the node's records were unreadable, not wrong

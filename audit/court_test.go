@@ -22,7 +22,7 @@ type offlineNetwork struct {
 	hub      risk.ID
 	hubKey   ed25519.PrivateKey
 	nodeKeys []ed25519.PrivateKey
-	chain    chain
+	chain    trustChain
 }
 
 // newOfflineNetwork returns a network with the given number of nodes, each of a different
@@ -86,7 +86,7 @@ func (network *offlineNetwork) signer(i int) ledger.Signer {
 // exactly the given nodes.
 func (network *offlineNetwork) wantFinding(e *Evidence, accused ...string) {
 	network.t.Helper()
-	if err := network.chain.complete(e, network.id, nil); err != nil {
+	if err := network.chain.completeEvidence(e, network.id, nil); err != nil {
 		network.t.Fatal(err)
 	}
 	data, err := e.Encode()
@@ -202,7 +202,7 @@ func TestBackdatingTakesTwoOtherInstitutions(t *testing.T) {
 			second := network.record(3)
 			second.Institution = "bank-1"
 			network.addHubCommand(second)
-			err := network.chain.complete(network.backdatedEvidence(cosigned), network.id, nil)
+			err := network.chain.completeEvidence(network.backdatedEvidence(cosigned), network.id, nil)
 			if err == nil || !strings.Contains(err.Error(), "two are needed") {
 				t.Errorf("got error %v, want one that asks for two institutions", err)
 			}

@@ -76,9 +76,9 @@ type Finding struct {
 	Text    string
 }
 
-// denialTolerance is how much later than the promised time an absence must be: a
+// absenceTolerance is how much later than the promised time an absence must be: a
 // view may be two seconds old, and clocks differ.
-const denialTolerance = 5 * time.Second
+const absenceTolerance = 5 * time.Second
 
 // backdatedBy is how far behind a cosignature's time a later stamp may be: as far as
 // a leader's clock may be ahead.
@@ -108,26 +108,26 @@ func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, erro
 	if e.Network != network.String() {
 		return nil, fmt.Errorf("evidence: is about network %q and not %s", e.Network, network)
 	}
-	c, err := newCourt(e, network)
+	c, err := newEvidenceVerifier(e, network)
 	if err != nil {
 		return nil, fmt.Errorf("evidence: %w", err)
 	}
 	c.leaf = leaf
-	return c.judge()
+	return c.verifyEvidence()
 }
 
-// court knows whose key is whose.
-type court struct {
+// evidenceVerifier knows whose key is whose.
+type evidenceVerifier struct {
 	*Evidence
-	origin string
-	nodes  []*risk.NodeRecord
-	leaf   []byte
-	heard  map[*risk.NodeRecord]bool // on whose word or about whom it has judged
+	origin        string
+	nodes         []*risk.NodeRecord
+	leaf          []byte
+	involvedNodes map[*risk.NodeRecord]bool // on whose word or about whom it has judged
 }
 
-// judge gives what the evidence shows.
-func (c *court) judge() (*Finding, error) {
-	c.heard = map[*risk.NodeRecord]bool{}
+// verifyEvidence gives what the evidence shows.
+func (c *evidenceVerifier) verifyEvidence() (*Finding, error) {
+	c.involvedNodes = map[*risk.NodeRecord]bool{}
 	find := map[EvidenceKind]func() (*Finding, error){BrokenPromise: c.brokenPromise, TwoRoots: c.twoRoots,
 		TwoHistories: c.twoHistories, Backdated: c.backdated}[c.Kind]
 	if find == nil {
@@ -141,10 +141,10 @@ func (c *court) judge() (*Finding, error) {
 	return finding, nil
 }
 
-// newCourt follows the commands from the network's id to the nodes' keys.
-func newCourt(e *Evidence, network risk.Hash) (*court, error) {
-	c := &court{Evidence: e}
-	hub, err := hubOf(e.Keys, network)
+// newEvidenceVerifier follows the commands from the network's id to the nodes' keys.
+func newEvidenceVerifier(e *Evidence, network risk.Hash) (*evidenceVerifier, error) {
+	c := &evidenceVerifier{Evidence: e}
+	hub, err := verifyHubKeys(e.Keys, network)
 	if err != nil {
 		return nil, err
 	}
@@ -164,21 +164,21 @@ func newCourt(e *Evidence, network risk.Hash) (*court, error) {
 }
 
 // node gives the one whose key verifies something.
-func (c *court) node(verify func(key ledger.Verifier) error) (*risk.NodeRecord, error) {
+func (c *evidenceVerifier) node(verify func(key ledger.Verifier) error) (*risk.NodeRecord, error) {
 	for _, n := range c.nodes {
 		key, err := ledger.NewVerifier(c.origin, n.LogKey.Bytes[:])
 		if err != nil {
 			return nil, err
 		}
 		if verify(key) == nil {
-			c.heard[n] = true
+			c.involvedNodes[n] = true
 			return n, nil
 		}
 	}
 	return nil, errors.New("is signed by none of the nodes that the evidence names")
 }
 
-func (c *court) head(i int) (head ledger.Checkpoint, by *risk.NodeRecord, err error) {
+func (c *evidenceVerifier) head(i int) (head ledger.Checkpoint, by *risk.NodeRecord, err error) {
 	if i < 0 || i >= len(c.Heads) {
 		return head, nil, fmt.Errorf("there is no checkpoint %d", i)
 	}
@@ -193,7 +193,7 @@ func (c *court) head(i int) (head ledger.Checkpoint, by *risk.NodeRecord, err er
 	return head, by, nil
 }
 
-func (c *court) brokenPromise() (*Finding, error) {
+func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 	var promise ledger.Promise
 	leader, err := c.node(func(key ledger.Verifier) (err error) {
 		promise, err = ledger.OpenPromise([]byte(c.Promise), key)
@@ -217,7 +217,7 @@ func (c *court) brokenPromise() (*Finding, error) {
 			return nil, fmt.Errorf("absence[%d]: is about another command", i)
 		case absence.Promise != promise.Hash():
 			return nil, fmt.Errorf("absence[%d]: denies another promise of the command", i)
-		case absence.Time < promise.By+denialTolerance.Milliseconds():
+		case absence.Time < promise.By+absenceTolerance.Milliseconds():
 			return nil, fmt.Errorf("absence[%d]: was signed %d ms after the promised time, which is too soon to count", i, absence.Time-promise.By)
 		case by.Node == leader.Node:
 			itself = true
@@ -245,7 +245,7 @@ func addInstitution(list []*risk.NodeRecord, n, leader *risk.NodeRecord) []*risk
 	return append(list, n)
 }
 
-func (c *court) twoRoots() (*Finding, error) {
+func (c *evidenceVerifier) twoRoots() (*Finding, error) {
 	a, byA, err := c.head(0)
 	if err != nil {
 		return nil, err
@@ -268,7 +268,7 @@ func contradiction(a, b *risk.NodeRecord, what string) *Finding {
 	return &Finding{Accused: []string{a.Name, b.Name}, Text: fmt.Sprintf("%s and %s signed two histories, and one of them has diverged or lies: %s", a.Name, b.Name, what)}
 }
 
-func (c *court) twoHistories() (*Finding, error) {
+func (c *evidenceVerifier) twoHistories() (*Finding, error) {
 	if len(c.Leaves) != 2 || c.Leaves[0].Head == c.Leaves[1].Head {
 		return nil, errors.New("needs a leaf in each of two checkpoints")
 	}
@@ -286,7 +286,7 @@ func (c *court) twoHistories() (*Finding, error) {
 }
 
 // holds verifies that a leaf is in its checkpoint, and says who signed that.
-func (c *court) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
+func (c *evidenceVerifier) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 	head, by, err := c.head(l.Head)
 	if err != nil {
 		return nil, err
@@ -302,7 +302,7 @@ func (c *court) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 }
 
 // backdated: Heads are the cosigned checkpoint and the later one; Leaves is the leaf.
-func (c *court) backdated() (*Finding, error) {
+func (c *evidenceVerifier) backdated() (*Finding, error) {
 	if len(c.Heads) != 2 || len(c.Leaves) != 1 || c.Leaves[0].Head != 1 {
 		return nil, errors.New("needs a cosigned checkpoint, a later checkpoint, and a leaf of the later one")
 	}
@@ -341,21 +341,21 @@ func (c *court) backdated() (*Finding, error) {
 }
 
 // byID gives the newest record of a node.
-func (c *court) byID(id risk.ID) (newest *risk.NodeRecord) {
+func (c *evidenceVerifier) byID(id risk.ID) (newest *risk.NodeRecord) {
 	for _, n := range c.nodes {
 		if n.Node == id {
 			newest = n
 		}
 	}
 	if newest != nil {
-		c.heard[newest] = true
+		c.involvedNodes[newest] = true
 	}
 	return newest
 }
 
 // witnesses gives nodes of two other institutions than the leader's that cosigned
 // the first checkpoint not before some time, and the earlier of their times.
-func (c *court) witnesses(head ledger.Checkpoint, leader *risk.NodeRecord, since time.Time) (by []*risk.NodeRecord, at time.Time) {
+func (c *evidenceVerifier) witnesses(head ledger.Checkpoint, leader *risk.NodeRecord, since time.Time) (by []*risk.NodeRecord, at time.Time) {
 	for _, n := range c.nodes {
 		seen, said, ok := cosignedBy([]byte(c.Heads[0]), c.origin, n)
 		if !ok || seen != head || said.Before(since) {
@@ -365,7 +365,7 @@ func (c *court) witnesses(head ledger.Checkpoint, leader *risk.NodeRecord, since
 		if len(more) == len(by) {
 			continue
 		}
-		c.heard[n] = true
+		c.involvedNodes[n] = true
 		if by = more; at.IsZero() || said.Before(at) {
 			at = said
 		}

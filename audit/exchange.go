@@ -197,7 +197,7 @@ func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitut
 	answered := e.answeredInstitutions()
 	messages, lackingInstitutions = map[ledger.Hash]bool{}, map[string]bool{}
 	for hash, m := range states {
-		if institution := missingAt(m.PartnerMessage, m.received, m.heldBy, answered, e.institutionsWithFailedNode()); institution != "" && m.From != m.To {
+		if institution := institutionLackingCopy(m.PartnerMessage, m.received, m.heldBy, answered, e.institutionsWithFailedNode()); institution != "" && m.From != m.To {
 			messages[hash], lackingInstitutions[institution] = true, true
 		}
 	}

@@ -17,7 +17,7 @@ func FuzzEvidence(f *testing.F) {
 	fixture := newOfflineNetwork(f, 3)
 	lateTime := time.UnixMilli(120_000)
 	for _, e := range []*Evidence{fixture.brokenPromise(), fixture.backdatedEvidence(map[int]time.Time{1: lateTime, 2: lateTime})} {
-		if err := fixture.chain.complete(e, fixture.id, nil); err != nil {
+		if err := fixture.chain.completeEvidence(e, fixture.id, nil); err != nil {
 			f.Fatal(err)
 		}
 		data, err := e.Encode()

@@ -16,9 +16,9 @@ type hub struct {
 	keys     map[risk.ID]risk.PublicKey
 }
 
-// hubOf follows the hub's keys from the founding command on. A key that was retired
+// verifyHubKeys follows the hub's keys from the founding command on. A key that was retired
 // later stays good for what it signed before, so retirements are not asked for.
-func hubOf(chain []SignedHeader, network risk.Hash) (*hub, error) {
+func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 	if len(chain) == 0 {
 		return nil, errors.New("keys: the founding command is missing")
 	}

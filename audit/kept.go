@@ -29,11 +29,11 @@ import (
 // When a saved replica is opened, its state is compared with the fingerprint. The replica is also
 // compared with the ledger before new leaves are applied.
 const (
-	keptState         = "state"
-	keptSeal          = "seal"
-	keptCheckpoint    = "checkpoint"
-	keptLastProof     = "last"
-	keptContradiction = "contradicts"
+	stateDirName      = "state"
+	fingerprintFile   = "seal"
+	checkpointFile    = "checkpoint"
+	lastProofFile     = "last"
+	contradictionFile = "contradicts"
 )
 
 // SavedStateError means that the files of an earlier audit are unusable. It is not evidence against a
@@ -49,10 +49,10 @@ func (e *SavedStateError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.
 // leaves. Such a replica stores only the state and the hashes needed to extend the Merkle tree.
 func (r *Replica) isStateOnly() bool { return r.options.Keep != "" && !r.options.Ledger }
 
-// openKept opens the replica of an earlier audit in the directory o.Keep, or creates a replica
+// openSavedReplica opens the replica of an earlier audit in the directory o.Keep, or creates a replica
 // there. It refuses to store bodies. A body is the erasable part of a listing. If the network later
 // erased a body, a copy in this directory would survive.
-func openKept(log *Log, o Options) (r *Replica, err error) {
+func openSavedReplica(log *Log, o Options) (r *Replica, err error) {
 	if o.Bodies {
 		return nil, errors.New("cannot keep listing contents in a replica on disk, because the network may have to erase those contents later")
 	}
@@ -75,9 +75,9 @@ func openKept(log *Log, o Options) (r *Replica, err error) {
 }
 
 func (r *Replica) openState() (err error) {
-	stateDir := filepath.Join(r.dir, keptState)
+	stateDir := filepath.Join(r.dir, stateDirName)
 	if r.options.Anew { // discard the earlier audit
-		if err := errors.Join(os.RemoveAll(stateDir), removeIfExists(filepath.Join(r.dir, keptSeal))); err != nil {
+		if err := errors.Join(os.RemoveAll(stateDir), removeIfExists(filepath.Join(r.dir, fingerprintFile))); err != nil {
 			return err
 		}
 	}
@@ -88,7 +88,7 @@ func (r *Replica) openState() (err error) {
 	if err != nil {
 		return err
 	}
-	if err := r.verifySeal(); err != nil {
+	if err := r.verifyFingerprint(); err != nil {
 		return errors.Join(err, r.store.Close())
 	}
 	return nil
@@ -101,13 +101,13 @@ func removeIfExists(path string) error {
 	return nil
 }
 
-// verifySeal compares the state with its saved fingerprint. If that is missing or stale, as
-// after a crash, verifySeal recomputes the state's digest from all records instead.
-func (r *Replica) verifySeal() error {
+// verifyFingerprint compares the state with its saved fingerprint. If that is missing or stale, as
+// after a crash, verifyFingerprint recomputes the state's digest from all records instead.
+func (r *Replica) verifyFingerprint() error {
 	if r.Head().Size == 0 {
 		return nil
 	}
-	saved, err := os.ReadFile(filepath.Join(r.dir, keptSeal))
+	saved, err := os.ReadFile(filepath.Join(r.dir, fingerprintFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -122,12 +122,12 @@ func (r *Replica) verifySeal() error {
 	return err
 }
 
-// closeKept closes the state and writes its fingerprint. A crash in between leaves a stale
+// closeSavedReplica closes the state and writes its fingerprint. A crash in between leaves a stale
 // fingerprint, which only makes the next audit slower.
-func (r *Replica) closeKept() error {
+func (r *Replica) closeSavedReplica() error {
 	fingerprint, err := r.store.Fingerprint()
 	if err = errors.Join(err, r.store.Close()); err == nil {
-		err = durable.ReplaceFile(filepath.Join(r.dir, keptSeal), []byte(fingerprint.String()+"\n"))
+		err = durable.ReplaceFile(filepath.Join(r.dir, fingerprintFile), []byte(fingerprint.String()+"\n"))
 	}
 	return errors.Join(err, r.lock.Close())
 }
@@ -138,13 +138,13 @@ func (r *Replica) saveCheckpoint(signed *SignedCheckpoint) error {
 	if r.options.Keep == "" {
 		return nil
 	}
-	return durable.ReplaceFile(filepath.Join(r.dir, keptCheckpoint), signed.Note)
+	return durable.ReplaceFile(filepath.Join(r.dir, checkpointFile), signed.Note)
 }
 
-// resume verifies that the replica matches a new checkpoint. The ledger must begin with the leaves
+// verifySavedState verifies that the replica matches a new checkpoint. The ledger must begin with the leaves
 // that the replica has applied, and the last of those leaves must contain the digest of the
 // replica's state.
-func (r *Replica) resume(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
+func (r *Replica) verifySavedState(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	head := r.Head()
 	if head.Size == 0 {
 		return nil
@@ -159,7 +159,7 @@ func (r *Replica) resume(ctx context.Context, signed *SignedCheckpoint, size uin
 	}
 	if root != ledger.Hash(head.Root) {
 		err := &ChangedError{Before: head.Size, dir: r.dir, currentCheckpoint: signed}
-		return errors.Join(err, durable.ReplaceFile(filepath.Join(r.dir, keptContradiction), signed.Note))
+		return errors.Join(err, durable.ReplaceFile(filepath.Join(r.dir, contradictionFile), signed.Note))
 	}
 	last, err := r.log.leafAt(ctx, signed.Checkpoint, head.Size-1)
 	if err != nil {

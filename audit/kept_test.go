@@ -90,10 +90,10 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 		t.Errorf("different ledger: got %v, want an error about changed history", err)
 	}
 	var sizes []uint64
-	for _, name := range []string{keptCheckpoint, keptContradiction} {
+	for _, name := range []string{checkpointFile, contradictionFile} {
 		note, err := os.ReadFile(filepath.Join(keepDir, name))
 		l.must(err)
-		signed, err := l.log().open(note)
+		signed, err := l.log().openCheckpoint(note)
 		l.must(err)
 		sizes = append(sizes, signed.Size)
 	}
@@ -113,11 +113,11 @@ func TestAuditDetectsTamperedState(t *testing.T) {
 		change func(t *testing.T, keepDir string)
 		passes bool
 	}{
-		"a missing seal":  {func(t *testing.T, keepDir string) { removeFile(t, filepath.Join(keepDir, keptSeal)) }, true},
+		"a missing seal":  {func(t *testing.T, keepDir string) { removeFile(t, filepath.Join(keepDir, fingerprintFile)) }, true},
 		"an added record": {func(t *testing.T, keepDir string) { addForgedKey(t, keepDir, forgedKey) }, false},
 		"an added record and a missing seal": {func(t *testing.T, keepDir string) {
 			addForgedKey(t, keepDir, forgedKey)
-			removeFile(t, filepath.Join(keepDir, keptSeal))
+			removeFile(t, filepath.Join(keepDir, fingerprintFile))
 		}, false},
 	}
 	for name, c := range changes {
@@ -162,7 +162,7 @@ func removeFile(t *testing.T, path string) {
 // forged commands pass.
 func addForgedKey(t *testing.T, keepDir string, key risk.PublicKey) {
 	t.Helper()
-	db, err := badger.OpenManaged(badger.DefaultOptions(filepath.Join(keepDir, keptState, "state-1")).WithLogger(nil))
+	db, err := badger.OpenManaged(badger.DefaultOptions(filepath.Join(keepDir, stateDirName, "state-1")).WithLogger(nil))
 	if err != nil {
 		t.Fatal(err)
 	}

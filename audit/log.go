@@ -97,22 +97,22 @@ func (l *Log) Checkpoint(ctx context.Context) (*SignedCheckpoint, error) {
 	}
 	c, _, err := ledger.OpenCheckpoint(note, l.origin, l.verifier)
 	if err != nil {
-		return nil, l.explain(err)
+		return nil, l.explainCheckpointError(err)
 	}
 	return &SignedCheckpoint{c, note}, nil
 }
 
-// explain adds context to a checkpoint error. If the profile's log_key does not match the
+// explainCheckpointError adds context to a checkpoint error. If the profile's log_key does not match the
 // signature, it lists the likely causes.
-func (l *Log) explain(err error) error {
+func (l *Log) explainCheckpointError(err error) error {
 	if l.keyFromProfile && errors.Is(err, ledger.ErrOtherKeys) {
 		return fmt.Errorf("profile: log_key: the node at %s signs with a different key. Either log_key belongs to another node, or this node has been replaced; `risknet cluster status -o json` shows the log_key of each node", l.address)
 	}
 	return fmt.Errorf("%s: %w", l.address, err)
 }
 
-// open decodes and verifies a checkpoint that was saved earlier.
-func (l *Log) open(note []byte) (*SignedCheckpoint, error) {
+// openCheckpoint decodes and verifies a checkpoint that was saved earlier.
+func (l *Log) openCheckpoint(note []byte) (*SignedCheckpoint, error) {
 	c, _, err := ledger.OpenCheckpoint(note, l.origin, l.verifier)
 	return &SignedCheckpoint{c, note}, err
 }
@@ -240,7 +240,7 @@ func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first ui
 			result := make(chan bundle, 1)
 			queue <- result // does not block: the queue has room for one bundle per slot
 			go func() {
-				b := l.bundle(ctx, n, size)
+				b := l.fetchBundle(ctx, n, size)
 				lastWeight.Store(b.weight)
 				b.weight = reserved
 				result <- b
@@ -264,7 +264,7 @@ func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first ui
 	return ctx.Err()
 }
 
-func (l *Log) bundle(ctx context.Context, n, size uint64) bundle {
+func (l *Log) fetchBundle(ctx context.Context, n, size uint64) bundle {
 	first := n * ledger.TileWidth
 	t := ledger.Tile{Level: ledger.Entries, Index: n, Width: int(min(ledger.TileWidth, size-first))}
 	data, err := l.get(ctx, t.Path(), ledger.TileWidth*(2+ledger.MaxEntry))

@@ -21,16 +21,16 @@ import (
 // A command that destroys a body records a hash of the token, called a [risk.Mark], in the ledger.
 // This file uses the marks to determine whether a lost listing concerned the payment.
 
-// lostEntry is a listing that was in force at the time of the original check. The body that it had
+// trackedListing is a listing that was in force at the time of the original check. The body that it had
 // then is gone.
-type lostEntry struct {
+type trackedListing struct {
 	LostListing
 	subjectKind
 
-	reporter       risk.ID
-	origin         risk.Origin
-	members        []risk.CaseMember // listings from the same report (case)
-	hasChangedCase bool              // the case may have different members now
+	reporter         risk.ID
+	origin           risk.Origin
+	members          []risk.CaseMember // listings from the same report (case)
+	membersMayDiffer bool              // the case may have different members now
 
 	hasTokenOrMark bool
 	revision       risk.ItemID // the last revision after the check, or zero
@@ -52,11 +52,11 @@ type source struct {
 
 // lostListings indexes the lost listings by token and by mark.
 type lostListings struct {
-	all          map[risk.ListingID]*lostEntry
-	marks        map[risk.Mark][]*lostEntry  // listings for which only the mark is known
-	sources      map[source]bool             // sources of the listings in marks
-	tokens       map[risk.Token][]*lostEntry // listings whose token is known
-	unidentified map[subjectKind]int         // counts of records with neither token nor mark
+	all          map[risk.ListingID]*trackedListing
+	marks        map[risk.Mark][]*trackedListing  // listings for which only the mark is known
+	sources      map[source]bool                  // sources of the listings in marks
+	tokens       map[risk.Token][]*trackedListing // listings whose token is known
+	unidentified map[subjectKind]int              // counts of records with neither token nor mark
 }
 
 // findLost collects the listings that were in force at the given time and have since lost their
@@ -80,14 +80,14 @@ func (r *Replica) findLost(ctx context.Context, at int64) (*lostListings, error)
 			return nil, err
 		}
 	}
-	return lost, lost.finish(ctx, r.log.Bodies)
+	return lost, lost.resolveTokens(ctx, r.log.Bodies)
 }
 
 // findLostInStore finds the lost listings in a replica's store. The caller must then pass the
 // ledger's remaining leaves to readLeaves, and call finish.
 func findLostInStore(ctx context.Context, st *store.Store, at int64) (*lostListings, error) {
-	lost := &lostListings{all: map[risk.ListingID]*lostEntry{}, marks: map[risk.Mark][]*lostEntry{}, sources: map[source]bool{},
-		tokens: map[risk.Token][]*lostEntry{}, unidentified: map[subjectKind]int{}}
+	lost := &lostListings{all: map[risk.ListingID]*trackedListing{}, marks: map[risk.Mark][]*trackedListing{}, sources: map[source]bool{},
+		tokens: map[risk.Token][]*trackedListing{}, unidentified: map[subjectKind]int{}}
 	if err := st.VisitListingsWithoutBody(ctx, at, lost.addListing); err != nil {
 		return nil, err
 	}
@@ -99,9 +99,9 @@ func findLostInStore(ctx context.Context, st *store.Store, at int64) (*lostListi
 	return lost, err
 }
 
-// finish recovers tokens from revisions, and then counts the listings whose token is still unknown.
+// resolveTokens recovers tokens from revisions, and then counts the listings whose token is still unknown.
 // readBodies returns the surviving bodies of a leaf.
-func (lost *lostListings) finish(ctx context.Context, readBodies func(ctx context.Context, leaf uint64) ([]risk.Body, error)) error {
+func (lost *lostListings) resolveTokens(ctx context.Context, readBodies func(ctx context.Context, leaf uint64) ([]risk.Body, error)) error {
 	if err := lost.readRevisions(ctx, readBodies); err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (lost *lostListings) finish(ctx context.Context, readBodies func(ctx contex
 }
 
 func (lost *lostListings) addListing(l *risk.Listing, body risk.Body) error {
-	entry := &lostEntry{LostListing: LostListing{Listing: l.ID, Cause: LossUnexplained}, subjectKind: subjectKind{l.Item.Kind, l.Item.Scope}, reporter: l.Reporter, origin: l.Item.Origin}
+	entry := &trackedListing{LostListing: LostListing{Listing: l.ID, Cause: LossUnexplained}, subjectKind: subjectKind{l.Item.Kind, l.Item.Scope}, reporter: l.Reporter, origin: l.Item.Origin}
 	if l.Case != nil {
 		entry.members = l.Case.Members
 	}
@@ -126,7 +126,7 @@ func (lost *lostListings) addListing(l *risk.Listing, body risk.Body) error {
 	return lost.addToken(entry, body)
 }
 
-func (lost *lostListings) addToken(l *lostEntry, body risk.Body) error {
+func (lost *lostListings) addToken(l *trackedListing, body risk.Body) error {
 	content, err := risk.DecodeListingBody(body.Data)
 	if err != nil {
 		return err
@@ -164,15 +164,15 @@ func (lost *lostListings) readLeaves(first uint64, leaves [][]byte) error {
 // lostListings.find can still tell the listings apart, because each has a different kind.
 //
 // If the case was revised, the marks may belong to new members. Then only target gets them.
-func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outcome, params risk.Params, loss LostListing) {
+func (lost *lostListings) recordDestroyed(target *trackedListing, outcome *risk.Outcome, params risk.Params, loss LostListing) {
 	undo, _ := params.(*risk.Undo)
 	marks := outcome.Marks()
 	if len(marks) == 0 && outcome.Status != risk.StatusRestored {
 		return // this command destroyed no body
 	}
-	affected := []*lostEntry{target}
+	affected := []*trackedListing{target}
 	for _, m := range target.members {
-		if other := lost.all[m.Listing]; other != nil && other != target && !target.hasChangedCase && (undo != nil || len(marks) == len(target.members)) {
+		if other := lost.all[m.Listing]; other != nil && other != target && !target.membersMayDiffer && (undo != nil || len(marks) == len(target.members)) {
 			affected = append(affected, other)
 		}
 	}
@@ -193,7 +193,7 @@ func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outco
 	}
 }
 
-func (lost *lostListings) addMarks(l *lostEntry, marks []risk.Mark) {
+func (lost *lostListings) addMarks(l *trackedListing, marks []risk.Mark) {
 	if l.hasTokenOrMark {
 		return
 	}
@@ -221,7 +221,7 @@ func (lost *lostListings) recordRevision(id risk.ListingID, revision risk.ItemID
 	}
 	for _, m := range append([]risk.CaseMember{{Listing: id}}, l.members...) {
 		if entry := lost.all[m.Listing]; entry != nil {
-			entry.hasChangedCase = true
+			entry.membersMayDiffer = true
 			if entry.At.IsZero() {
 				entry.Cause, entry.At, entry.Leaf = LossByRevision, time.UnixMilli(at), revision.Leaf
 			}
@@ -232,7 +232,7 @@ func (lost *lostListings) recordRevision(id risk.ListingID, revision risk.ItemID
 // readRevisions reads the tokens of revised listings from the bodies of their revisions, if those
 // still exist.
 func (lost *lostListings) readRevisions(ctx context.Context, readBodies func(ctx context.Context, leaf uint64) ([]risk.Body, error)) error {
-	byLeaf := map[uint64][]*lostEntry{}
+	byLeaf := map[uint64][]*trackedListing{}
 	for _, l := range lost.all {
 		if !l.hasTokenOrMark && l.revision != (risk.ItemID{}) {
 			byLeaf[l.revision.Leaf] = append(byLeaf[l.revision.Leaf], l)
@@ -255,7 +255,7 @@ func (lost *lostListings) readRevisions(ctx context.Context, readBodies func(ctx
 	return group.Wait()
 }
 
-func (lost *lostListings) addRevisions(revised []*lostEntry, bodies []risk.Body) error {
+func (lost *lostListings) addRevisions(revised []*trackedListing, bodies []risk.Body) error {
 	for _, l := range revised {
 		if int(l.revision.Item) >= len(bodies) || bodies[l.revision.Item].Erased() {
 			continue
@@ -272,10 +272,10 @@ func (lost *lostListings) addRevisions(revised []*lostEntry, bodies []risk.Body)
 }
 
 // find returns the lost listings for a token.
-func (lost *lostListings) find(kind subjectKind, token risk.Token) (found []*lostEntry) {
+func (lost *lostListings) find(kind subjectKind, token risk.Token) (found []*trackedListing) {
 	found = slices.Clone(lost.tokens[token])
 	for s := range lost.sources {
 		found = append(found, lost.marks[risk.MarkOf(token, s.reporter, s.origin)]...)
 	}
-	return slices.DeleteFunc(found, func(l *lostEntry) bool { return l.subjectKind != kind })
+	return slices.DeleteFunc(found, func(l *trackedListing) bool { return l.subjectKind != kind })
 }

@@ -66,7 +66,7 @@ func TestLostListingsAreAlwaysReported(t *testing.T) {
 			err = lost.readLeaves(leaf, [][]byte{history.leaf(leaf)})
 		}
 		if err == nil {
-			err = lost.finish(t.Context(), func(_ context.Context, leaf uint64) ([]risk.Body, error) { return history.Store.Bodies(leaf) })
+			err = lost.resolveTokens(t.Context(), func(_ context.Context, leaf uint64) ([]risk.Body, error) { return history.Store.Bodies(leaf) })
 		}
 		if err != nil {
 			r.Fatal(err)

@@ -28,15 +28,15 @@ const saveInterval = 1 << 17
 // savedState is the data that the monitor has collected from the leaves, apart from its replica of
 // the store.
 type savedState struct {
-	Size            uint64          `json:"size"` // number of leaves covered
-	Reporter        string          `json:"reporter,omitempty"`
-	Keys            []SignedHeader  `json:"keys"`
-	Records         []savedNode     `json:"records"`
-	HubKeysReplaced bool            `json:"replaced,omitempty"`  // by a vote of the nodes
-	OwnCommands     []byte          `json:"mine,omitempty"`      // hash and leaf index of each command by Reporter
-	Cosignatures    []savedSighting `json:"seen,omitempty"`      // each institution's latest cosignature
-	CosignedSize    uint64          `json:"seen_size,omitempty"` // size of the cosigned checkpoint
-	CosignedNote    []byte          `json:"seen_note,omitempty"`
+	Size            uint64             `json:"size"` // number of leaves covered
+	Reporter        string             `json:"reporter,omitempty"`
+	Keys            []SignedHeader     `json:"keys"`
+	Records         []savedNode        `json:"records"`
+	HubKeysReplaced bool               `json:"replaced,omitempty"`  // by a vote of the nodes
+	OwnCommands     []byte             `json:"mine,omitempty"`      // hash and leaf index of each command by Reporter
+	Cosignatures    []savedCosignature `json:"seen,omitempty"`      // each institution's latest cosignature
+	CosignedSize    uint64             `json:"seen_size,omitempty"` // size of the cosigned checkpoint
+	CosignedNote    []byte             `json:"seen_note,omitempty"`
 }
 
 type savedNode struct {
@@ -44,7 +44,7 @@ type savedNode struct {
 	AfterReplacement bool `json:"later,omitempty"` // added after the hub's keys were replaced
 }
 
-type savedSighting struct {
+type savedCosignature struct {
 	Institution string    `json:"institution"`
 	At          time.Time `json:"at"`
 }
@@ -59,7 +59,7 @@ func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil
 	}
-	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, HubKeysReplaced: m.chain.hubKeysReplaced, CosignedSize: m.sightings.size, CosignedNote: m.sightings.note}
+	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, HubKeysReplaced: m.chain.hubKeysReplaced, CosignedSize: m.cosignatures.size, CosignedNote: m.cosignatures.note}
 	for _, r := range m.chain.records {
 		saved.Records = append(saved.Records, savedNode{r.signed, r.afterReplacement})
 	}
@@ -67,8 +67,8 @@ func (m *Monitor) saveState() error {
 	for id, index := range m.ownCommands {
 		saved.OwnCommands = binary.BigEndian.AppendUint64(append(saved.OwnCommands, id[:]...), index)
 	}
-	for _, s := range m.sightings.seen {
-		saved.Cosignatures = append(saved.Cosignatures, savedSighting{s.institution, s.at})
+	for _, s := range m.cosignatures.seen {
+		saved.Cosignatures = append(saved.Cosignatures, savedCosignature{s.institution, s.at})
 	}
 	data, err := json.Marshal(saved)
 	if err != nil {
@@ -84,7 +84,7 @@ func (m *Monitor) saveState() error {
 // restoreState loads the saved state, and then catches up by rereading newer leaves from the
 // monitor's own disk. If the saved state is unusable, it rereads all leaves.
 func (m *Monitor) restoreState() error {
-	note, err := os.ReadFile(filepath.Join(m.replica.dir, keptCheckpoint))
+	note, err := os.ReadFile(filepath.Join(m.replica.dir, checkpointFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -93,17 +93,17 @@ func (m *Monitor) restoreState() error {
 		return err
 	}
 	if !m.decodeState(data) {
-		m.savedSize, m.chain, m.sightings, m.ownCommands = 0, chain{}, sightingLog{}, map[risk.Hash]uint64{}
+		m.savedSize, m.chain, m.cosignatures, m.ownCommands = 0, trustChain{}, cosignatureLog{}, map[risk.Hash]uint64{}
 	}
 	for index := m.savedSize; index < m.Size(); index++ {
 		leaf, err := m.replica.store.Leaf(index)
 		if err != nil {
 			return &SavedStateError{m.replica.dir, "is damaged"}
 		}
-		m.visit(index, leaf)
+		m.recordLeaf(index, leaf)
 	}
 	if m.Size() > 0 {
-		m.last = m.openSavedCheckpoint(note)
+		m.lastCheckpoint = m.openSavedCheckpoint(note)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (m *Monitor) decodeState(data []byte) bool {
 	if err != nil {
 		return false
 	}
-	m.chain = chain{keys: saved.Keys, hub: founding.Author, hubKeysReplaced: saved.HubKeysReplaced}
+	m.chain = trustChain{keys: saved.Keys, hub: founding.Author, hubKeysReplaced: saved.HubKeysReplaced}
 	for _, r := range saved.Records {
 		command, err := risk.DecodeCommand(r.Header)
 		if err != nil {
@@ -136,9 +136,9 @@ func (m *Monitor) decodeState(data []byte) bool {
 	for rest := saved.OwnCommands; len(rest) > 0; rest = rest[ownCommandBytes:] {
 		m.ownCommands[risk.Hash(rest)] = binary.BigEndian.Uint64(rest[len(risk.Hash{}):])
 	}
-	m.sightings = sightingLog{size: saved.CosignedSize, note: saved.CosignedNote}
+	m.cosignatures = cosignatureLog{size: saved.CosignedSize, note: saved.CosignedNote}
 	for _, s := range saved.Cosignatures {
-		m.sightings.seen = append(m.sightings.seen, sighting{s.Institution, s.At})
+		m.cosignatures.seen = append(m.cosignatures.seen, cosignatureTime{s.Institution, s.At})
 	}
 	m.savedSize = saved.Size
 	return true

@@ -108,9 +108,9 @@ func (c *Correspondence) MayBeAbout(order string) bool {
 // messageCopies combines the copies of one message from all institutions.
 type messageCopies struct {
 	AuditedMessage
-	firstCopy *apiv1.KeptMessage
-	isProven  bool            // at least one copy is valid
-	heldBy    map[string]bool // the institutions that have a copy
+	firstCopy    *apiv1.KeptMessage
+	hasValidCopy bool            // at least one copy is valid
+	heldBy       map[string]bool // the institutions that have a copy
 }
 
 // add merges another copy. An error in any copy is kept in Err, even if other copies are valid.
@@ -123,7 +123,7 @@ func (c *messageCopies) add(d *NodeDirectory, stored *apiv1.KeptMessage, institu
 	if m.Err != nil && institution != "" {
 		m.Err = fmt.Errorf("%w (in the copy stored by %s)", m.Err, institution)
 	}
-	c.isProven = c.isProven || m.Err == nil
+	c.hasValidCopy = c.hasValidCopy || m.Err == nil
 	if c.firstCopy == nil || oldCopy.Received.IsZero() && m.Err == nil {
 		c.AuditedMessage, c.firstCopy = m, stored
 	}
@@ -163,7 +163,7 @@ func newCorrespondence(threadID string, thread []*messageCopies, e *Exchange) *C
 	c := &Correspondence{About: threadID}
 	var valid []partner.Message
 	for _, copies := range thread {
-		if copies.isProven {
+		if copies.hasValidCopy {
 			valid = append(valid, copies.Message)
 		}
 	}
@@ -181,7 +181,7 @@ func newCorrespondence(threadID string, thread []*messageCopies, e *Exchange) *C
 	deleted := c.mayBeDeleted(first.AtMs, e.AtMs+risk.MaxAheadMillis)
 	for _, copies := range thread {
 		if !deleted {
-			copies.MissingAt = missingAt(copies.PartnerMessage, !copies.Received.IsZero(), copies.heldBy, answered, e.institutionsWithFailedNode())
+			copies.MissingAt = institutionLackingCopy(copies.PartnerMessage, !copies.Received.IsZero(), copies.heldBy, answered, e.institutionsWithFailedNode())
 		}
 		c.Messages = append(c.Messages, copies.AuditedMessage)
 	}
@@ -200,10 +200,10 @@ func (c *Correspondence) mayBeDeleted(startedAt, now int64) bool {
 	return endedAt != 0 && endedAt+partner.Retention.Milliseconds() <= now
 }
 
-// missingAt returns the institution that should have a message but does not, or "". The receiver is
+// institutionLackingCopy returns the institution that should have a message but does not, or "". The receiver is
 // expected to have it only if there is a receipt. An institution is not blamed if one of its nodes
 // failed, because that node may have the message.
-func missingAt(m *apiv1.PartnerMessage, received bool, heldBy, answered, institutionsWithFailedNode map[string]bool) string {
+func institutionLackingCopy(m *apiv1.PartnerMessage, received bool, heldBy, answered, institutionsWithFailedNode map[string]bool) string {
 	switch {
 	case !answered[m.From] || !answered[m.To]:
 		return ""

@@ -234,7 +234,7 @@ func TestSavedSignersIncludeRemovedNodes(t *testing.T) {
 			l.now = l.requestTime + 3000
 			l.removeNode("a1")
 			l.signers()
-			l.must(change(filepath.Join(l.keepDir, keptSigners)))
+			l.must(change(filepath.Join(l.keepDir, nodeDirectoryFile)))
 			lateMessage := l.signMessage("a1", "", &apiv1.PartnerMessage{From: "acquirer", To: "wallet", What: partner.Returned, AtMs: l.requestTime + 30_000})
 			l.messages["w1:2"], l.messages["a2:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, lateMessage}
 			c := l.readBoth()[0]

@@ -39,15 +39,15 @@ type Monitor struct {
 	Reporter risk.ID
 	Outbox   func() (map[risk.Hash]*client.Sent, error)
 
-	replica     *Replica
-	savedSize   uint64            // number of leaves covered by the saved state
-	last        *SignedCheckpoint // largest checkpoint from Log that matches the replica
-	chain       chain
-	sightings   sightingLog
-	ownCommands map[risk.Hash]uint64 // leaf index of each command by Reporter
-	settled     map[risk.Hash]bool   // commands that need not be checked again
-	reported    map[string]bool
-	alarms      []Alarm
+	replica         *Replica
+	savedSize       uint64            // number of leaves covered by the saved state
+	lastCheckpoint  *SignedCheckpoint // largest checkpoint from Log that matches the replica
+	chain           trustChain
+	cosignatures    cosignatureLog
+	ownCommands     map[risk.Hash]uint64 // leaf index of each command by Reporter
+	checkedCommands map[risk.Hash]bool   // commands that need not be checked again
+	reportedAlarms  map[string]bool
+	alarms          []Alarm
 }
 
 // Nodes connects to the other nodes of the network.
@@ -118,7 +118,7 @@ const compareTimeout = time.Minute
 func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.NodeRecord) error {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
-	return m.compare(ctx, n)
+	return m.compareWithNode(ctx, n)
 }
 
 func (m *Monitor) ensureReplica() (err error) {
@@ -128,8 +128,8 @@ func (m *Monitor) ensureReplica() (err error) {
 	if m.Now == nil {
 		m.Now = wallclock.Now
 	}
-	m.ownCommands, m.settled, m.reported = map[risk.Hash]uint64{}, map[risk.Hash]bool{}, map[string]bool{}
-	o := Options{Network: m.Network, Dir: m.Dir, Visit: m.visit}
+	m.ownCommands, m.checkedCommands, m.reportedAlarms = map[risk.Hash]uint64{}, map[risk.Hash]bool{}, map[string]bool{}
+	o := Options{Network: m.Network, Dir: m.Dir, Visit: m.recordLeaf}
 	if m.Keep != "" {
 		o.Keep, o.Ledger = filepath.Join(m.Keep, monitorDirName), true
 	}
@@ -146,10 +146,10 @@ func (m *Monitor) ensureReplica() (err error) {
 	return nil
 }
 
-// alarm records an alarm, unless one with the same text was already reported.
-func (m *Monitor) alarm(a Alarm) {
-	if !m.reported[a.Text] {
-		m.reported[a.Text] = true
+// raiseAlarm records an alarm, unless one with the same text was already reported.
+func (m *Monitor) raiseAlarm(a Alarm) {
+	if !m.reportedAlarms[a.Text] {
+		m.reportedAlarms[a.Text] = true
 		m.alarms = append(m.alarms, a)
 	}
 }
@@ -158,18 +158,18 @@ func (m *Monitor) alarm(a Alarm) {
 // party would. If either step fails, the alarm is raised without evidence.
 func (m *Monitor) accuse(text string, e *Evidence, leaf []byte) {
 	var data []byte
-	err := m.chain.complete(e, m.Network, leaf)
+	err := m.chain.completeEvidence(e, m.Network, leaf)
 	if err == nil {
 		data, err = e.Encode()
 	}
 	if err == nil {
 		var finding *Finding
 		if finding, err = VerifyEvidence(data, m.Network, leaf); err == nil {
-			m.alarm(Alarm{Text: finding.Text, Accused: finding.Accused, Evidence: data, Leaf: leaf})
+			m.raiseAlarm(Alarm{Text: finding.Text, Accused: finding.Accused, Evidence: data, Leaf: leaf})
 			return
 		}
 	}
-	m.alarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
+	m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
 }
 
 // followOwnNode reads the new leaves from our own node.
@@ -179,41 +179,41 @@ func (m *Monitor) followOwnNode(ctx context.Context) error {
 		return err
 	}
 	if m.Size() > 0 {
-		if differ, err := m.contradicts(ctx, m.Log, signed); differ || err != nil {
+		if differ, err := m.detectContradiction(ctx, m.Log, signed); differ || err != nil {
 			return err
 		}
 	}
 	if signed.Size > m.Size() {
-		err := m.replica.extend(ctx, signed, signed.Size)
+		err := m.replica.extendToSigned(ctx, signed, signed.Size)
 		_, isBadLeaf := errors.AsType[*BadLeaf](err)
 		_, isBadTile := errors.AsType[*BadTile](err)
 		if isBadLeaf || isBadTile {
-			m.alarm(Alarm{Text: err.Error()})
+			m.raiseAlarm(Alarm{Text: err.Error()})
 		}
 		if err != nil {
 			return err
 		}
-		m.backdated(signed)
+		m.reportBackdatedLeaf(signed)
 	}
 	// A node may revert to a smaller checkpoint. Keep the larger one, because evidence needs a
 	// checkpoint that covers all leaves read so far.
-	if m.last == nil || signed.Size >= m.last.Size {
-		m.last = signed
+	if m.lastCheckpoint == nil || signed.Size >= m.lastCheckpoint.Size {
+		m.lastCheckpoint = signed
 	}
-	m.sightings.cosigned(m.replica, signed)
+	m.cosignatures.recordCheckpoint(m.replica, signed)
 	if m.Size() >= m.savedSize+saveInterval {
 		return m.saveState()
 	}
 	return nil
 }
 
-// compare compares another node's checkpoint with our replica.
-func (m *Monitor) compare(ctx context.Context, n *risk.NodeRecord) error {
+// compareWithNode compares another node's checkpoint with our replica.
+func (m *Monitor) compareWithNode(ctx context.Context, n *risk.NodeRecord) error {
 	key, err := ledger.NewVerifier(m.Log.origin, n.LogKey.Bytes[:])
 	if err != nil {
 		return err
 	}
-	if _, _, err := ledger.OpenCheckpoint(m.last.Note, m.Log.origin, key); err == nil {
+	if _, _, err := ledger.OpenCheckpoint(m.lastCheckpoint.Note, m.Log.origin, key); err == nil {
 		// n signed our checkpoint, so it is our own node. Comparing key hashes would not be enough,
 		// because a key hash can be forged.
 		return nil
@@ -223,17 +223,17 @@ func (m *Monitor) compare(ctx context.Context, n *risk.NodeRecord) error {
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
 		if _, notSigning := errors.AsType[*notSigningError](err); notSigning {
-			m.alarm(Alarm{Text: fmt.Sprintf("%s has stopped signing: %v", n.Name, err), Accused: []string{n.Name}})
+			m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s has stopped signing: %v", n.Name, err), Accused: []string{n.Name}})
 		}
 		return ctx.Err() // a node that is down or slow is not accused
 	}
-	_, err = m.contradicts(ctx, log, signed)
+	_, err = m.detectContradiction(ctx, log, signed)
 	return err
 }
 
-// contradicts reports whether a checkpoint contradicts the leaves that we have read. If so, it
+// detectContradiction reports whether a checkpoint contradicts the leaves that we have read. If so, it
 // records an alarm.
-func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheckpoint) (bool, error) {
+func (m *Monitor) detectContradiction(ctx context.Context, log *Log, signed *SignedCheckpoint) (bool, error) {
 	size := min(signed.Size, m.Size())
 	if size == 0 {
 		return false, nil
@@ -244,19 +244,19 @@ func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheck
 		return false, err
 	}
 	text := fmt.Sprintf("the first %d leaves at %s differ from those read earlier from %s", size, log.address, m.Log.address)
-	if m.last == nil {
-		m.alarm(Alarm{Text: text + " (no evidence: no signed checkpoint covers the leaves read earlier)"})
+	if m.lastCheckpoint == nil {
+		m.raiseAlarm(Alarm{Text: text + " (no evidence: no signed checkpoint covers the leaves read earlier)"})
 		return true, nil
 	}
-	e, err := &Evidence{Kind: TwoRoots, Heads: []string{string(m.last.Note), string(signed.Note)}}, error(nil)
-	if signed.Size != m.last.Size {
-		e, err = m.twoHistories(ctx, size, signed, theirs)
+	e, err := &Evidence{Kind: TwoRoots, Heads: []string{string(m.lastCheckpoint.Note), string(signed.Note)}}, error(nil)
+	if signed.Size != m.lastCheckpoint.Size {
+		e, err = m.proveDivergence(ctx, size, signed, theirs)
 	}
 	if err == nil && len(m.chain.keys) == 0 {
-		err = m.readChain(ctx, m.last, e)
+		err = m.readChain(ctx, m.lastCheckpoint, e)
 	}
 	if err != nil {
-		m.alarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
+		m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
 		return true, nil
 	}
 	m.accuse(text, e, nil)
@@ -264,7 +264,7 @@ func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheck
 }
 
 func (m *Monitor) sameRoot(ctx context.Context, size uint64, signed *SignedCheckpoint, theirs ledger.HashReader) (bool, error) {
-	ours, err := ledger.RootAt(size, m.replica.tree(ctx))
+	ours, err := ledger.RootAt(size, m.replica.hashReader(ctx))
 	if err != nil {
 		return false, err
 	}
@@ -275,10 +275,10 @@ func (m *Monitor) sameRoot(ctx context.Context, size uint64, signed *SignedCheck
 	return ours == root, err
 }
 
-// twoHistories finds the first leaf that differs between the two trees, and returns evidence with
+// proveDivergence finds the first leaf that differs between the two trees, and returns evidence with
 // an inclusion proof from each tree.
-func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedCheckpoint, theirs ledger.HashReader) (*Evidence, error) {
-	ours := m.replica.tree(ctx)
+func (m *Monitor) proveDivergence(ctx context.Context, size uint64, signed *SignedCheckpoint, theirs ledger.HashReader) (*Evidence, error) {
+	ours := m.replica.hashReader(ctx)
 	sameSize, differentSize := uint64(0), size // tree sizes at which the roots match and differ
 	for differentSize-sameSize > 1 {
 		middle := sameSize + (differentSize-sameSize)/2
@@ -292,11 +292,11 @@ func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedC
 			differentSize = middle
 		}
 	}
-	e := &Evidence{Kind: TwoHistories, Heads: []string{string(m.last.Note), string(signed.Note)}}
+	e := &Evidence{Kind: TwoHistories, Heads: []string{string(m.lastCheckpoint.Note), string(signed.Note)}}
 	for i, tree := range []struct {
 		size uint64
 		read ledger.HashReader
-	}{{m.last.Size, ours}, {signed.Size, theirs}} {
+	}{{m.lastCheckpoint.Size, ours}, {signed.Size, theirs}} {
 		leaf, err := proveHash(i, tree.size, sameSize, tree.read)
 		if err != nil {
 			return nil, err
@@ -322,7 +322,7 @@ func (m *Monitor) checkOutbox(ctx context.Context, nodes []*risk.NodeRecord) err
 	}
 	m.checkAuthorship(sent)
 	for id, command := range sent {
-		if _, inLedger := m.ownCommands[id]; inLedger || m.settled[id] {
+		if _, inLedger := m.ownCommands[id]; inLedger || m.checkedCommands[id] {
 			continue
 		}
 		for _, promise := range command.Promises {
@@ -342,18 +342,18 @@ func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 		switch {
 		case sent[id] != nil:
 			own++
-		case !m.settled[id]:
-			m.settled[id] = true
+		case !m.checkedCommands[id]:
+			m.checkedCommands[id] = true
 			foreign = append(foreign, id)
 		}
 	}
 	slices.SortFunc(foreign, func(a, b risk.Hash) int { return cmp.Compare(m.ownCommands[a], m.ownCommands[b]) })
 	if own == 0 && len(foreign) > 1 {
-		m.alarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, one of our signing keys is compromised; retire that key", len(foreign))})
+		m.raiseAlarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, one of our signing keys is compromised; retire that key", len(foreign))})
 		return
 	}
 	for _, id := range foreign {
-		m.alarm(Alarm{Text: fmt.Sprintf("leaf %d is command %s in our name, and we did not send it: one of our signing keys is compromised; retire that key", m.ownCommands[id], id)})
+		m.raiseAlarm(Alarm{Text: fmt.Sprintf("leaf %d is command %s in our name, and we did not send it: one of our signing keys is compromised; retire that key", m.ownCommands[id], id)})
 	}
 }
 
@@ -361,38 +361,38 @@ func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 func (m *Monitor) checkPromise(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
 	promise, leader := openPromise(note, m.Log.origin, m.chain.nodes())
 	if leader == nil || risk.Hash(promise.Command) != id {
-		m.alarm(Alarm{Text: fmt.Sprintf("the promise for command %s is not signed by a node of the network, or refers to a different command", id)})
-		m.settled[id] = true
+		m.raiseAlarm(Alarm{Text: fmt.Sprintf("the promise for command %s is not signed by a node of the network, or refers to a different command", id)})
+		m.checkedCommands[id] = true
 		return nil
 	}
-	if m.Now().UnixMilli() < promise.By+2*denialTolerance.Milliseconds() {
+	if m.Now().UnixMilli() < promise.By+2*absenceTolerance.Milliseconds() {
 		return nil
 	}
 	text := fmt.Sprintf("command %s was promised but is not in the ledger", id)
-	absenceNotes, enough, err := m.collectDenials(ctx, note, promise, leader, nodes)
+	absenceNotes, enough, err := m.collectAbsenceNotes(ctx, note, promise, leader, nodes)
 	switch {
 	case err != nil || len(absenceNotes) == 0:
 		return err // we have not read the command's leaf yet, or no node answered
 	case !enough: // others may answer next time
-		m.alarm(Alarm{Text: text + " (no evidence yet: the leader, or nodes of two other institutions, must confirm that the command is missing)"})
+		m.raiseAlarm(Alarm{Text: text + " (no evidence yet: the leader, or nodes of two other institutions, must confirm that the command is missing)"})
 		return nil
 	}
-	m.settled[id] = true
+	m.checkedCommands[id] = true
 	m.accuse(text, &Evidence{Kind: BrokenPromise, Promise: note, Absence: absenceNotes}, nil)
 	return nil
 }
 
-// collectDenials collects signed notes stating that a promised command is not in the ledger. One
+// collectAbsenceNotes collects signed notes stating that a promised command is not in the ledger. One
 // note is enough if it comes from the leader that made the promise. Otherwise, notes from two other
 // institutions are required. Invalid notes are ignored, because they would invalidate the evidence.
-func (m *Monitor) collectDenials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (absenceNotes []string, enough bool, err error) {
+func (m *Monitor) collectAbsenceNotes(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (absenceNotes []string, enough bool, err error) {
 	var others []*risk.NodeRecord
 	for _, n := range nodes {
 		absence, err := m.Nodes.Absent(ctx, n, note)
 		if ctx.Err() != nil {
 			return nil, false, ctx.Err()
 		}
-		if err != nil || !denies(absence, promise, m.Log.origin, n) {
+		if err != nil || !provesAbsence(absence, promise, m.Log.origin, n) {
 			continue
 		}
 		if n.Node == leader.Node {
@@ -405,14 +405,14 @@ func (m *Monitor) collectDenials(ctx context.Context, note string, promise ledge
 	return absenceNotes, len(others) >= 2, nil
 }
 
-// denies reports whether a note is valid evidence that the promise was broken.
-func denies(note string, promise ledger.Promise, origin string, by *risk.NodeRecord) bool {
+// provesAbsence reports whether a note is valid evidence that the promise was broken.
+func provesAbsence(note string, promise ledger.Promise, origin string, by *risk.NodeRecord) bool {
 	key, err := ledger.NewVerifier(origin, by.LogKey.Bytes[:])
 	if err != nil {
 		return false
 	}
 	absence, err := ledger.OpenAbsence([]byte(note), key)
-	return err == nil && absence.Promise == promise.Hash() && absence.Time >= promise.By+denialTolerance.Milliseconds()
+	return err == nil && absence.Promise == promise.Hash() && absence.Time >= promise.By+absenceTolerance.Milliseconds()
 }
 
 // openPromise decodes a promise, and returns the node that signed it, or nil if none did.

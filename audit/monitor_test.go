@@ -329,7 +329,7 @@ func TestMonitorSeesBackdating(t *testing.T) {
 	m.Outbox = nil
 	network.await("cosignatures of the other nodes", func() bool {
 		network.poll(m)
-		return m.sightings.note != nil
+		return m.cosignatures.note != nil
 	})
 	network.reportIPs("member-1", 1, 5<<20)
 	network.awaitCheckpoint()
@@ -352,7 +352,7 @@ func TestOneClockAheadAccusesNobody(t *testing.T) {
 	m.Outbox = nil
 	network.await("cosignatures of two nodes", func() bool {
 		network.poll(m)
-		return m.sightings.note != nil
+		return m.cosignatures.note != nil
 	})
 	network.reportIPs("member-1", 1, 5<<20)
 	network.awaitCheckpoint()

@@ -50,7 +50,7 @@ func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command 
 		}
 	}
 	if command.Items[index].Op == risk.ItemSealedText {
-		line.Why, line.Sealed = l.decrypter.read(ctx, command.Params, bodies)
+		line.Why, line.Sealed = l.decrypter.decryptTexts(ctx, command.Params, bodies)
 	} else if index < len(bodies) {
 		line.Why = string(bodies[index].Data)
 	}
@@ -65,16 +65,16 @@ type complaintDecrypter struct {
 	conn    io.Closer
 }
 
-// read returns the complaint texts in a command. It sets sealed if any of them could not be
+// decryptTexts returns the complaint texts in a command. It sets sealed if any of them could not be
 // decrypted.
-func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
+func (d *complaintDecrypter) decryptTexts(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
 	var summaries []string
 	for i, body := range bodies {
 		id, ok := complaintID(params, i)
 		if !ok || len(body.Data) == 0 {
 			continue
 		}
-		content := d.open(ctx, id, body.Data)
+		content := d.decryptItem(ctx, id, body.Data)
 		if content == nil {
 			sealed = true
 		} else if summary := summarise(content); summary != "" && !slices.Contains(summaries, summary) {
@@ -108,20 +108,20 @@ func summarise(content *client.ComplaintContent) string {
 	return cmp.Or(content.Text, strings.Join(attachmentNames, ", "))
 }
 
-// open decrypts the text of an item. It returns nil if no key fits.
-func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
+// decryptItem decrypts the text of an item. It returns nil if no key fits.
+func (d *complaintDecrypter) decryptItem(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d == nil || len(d.session.Profile.SealingKeys) == 0 {
 		return nil
 	}
 	if content, err := d.session.Profile.DecryptContent(body); err == nil {
 		return content
 	}
-	return d.openShared(ctx, complaint, body)
+	return d.decryptWithSharedKey(ctx, complaint, body)
 }
 
-// openShared decrypts a text to which this institution was granted access only later. The key is
-// stored in a later step of the complaint, so openShared fetches the whole complaint from the node.
-func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
+// decryptWithSharedKey decrypts a text to which this institution was granted access only later. The key is
+// stored in a later step of the complaint, so decryptWithSharedKey fetches the whole complaint from the node.
+func (d *complaintDecrypter) decryptWithSharedKey(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d.node == nil {
 		conn, err := client.DialNode(d.session.Profile.Endpoint, d.session.TLS)
 		if err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// walkAt returns an iterator over the records of the state after the first size ledger entries
+// iterateRecordsAt returns an iterator over the records of the state after the first size ledger entries
 // (leaves). It uses only the replica's own data and contacts no node.
-func (r *Replica) walkAt(ctx context.Context, size uint64) (*recordIterator, error) {
+func (r *Replica) iterateRecordsAt(ctx context.Context, size uint64) (*recordIterator, error) {
 	st, remove, err := r.storeAt(size)
 	if err != nil {
 		return nil, err

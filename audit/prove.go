@@ -83,7 +83,7 @@ func (l *Log) proveLeaf(ctx context.Context, checkpoint ledger.Checkpoint, index
 }
 
 func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, since []byte) (*Growth, error) {
-	old, err := l.open(since)
+	old, err := l.openCheckpoint(since)
 	if err != nil {
 		return nil, fmt.Errorf("since: %w", err)
 	}

@@ -80,7 +80,7 @@ func NewReplica(log *Log, o Options) (*Replica, error) {
 		o.Progress = func(uint64, uint64) {}
 	}
 	if o.Keep != "" {
-		return openKept(log, o)
+		return openSavedReplica(log, o)
 	}
 	dir, err := os.MkdirTemp(o.Dir, "risknet-audit-")
 	if err != nil {
@@ -97,7 +97,7 @@ func NewReplica(log *Log, o Options) (*Replica, error) {
 // Close closes the replica, and deletes it if it is temporary.
 func (r *Replica) Close() error {
 	if r.options.Keep != "" {
-		return r.closeKept()
+		return r.closeSavedReplica()
 	}
 	return errors.Join(r.store.Close(), os.RemoveAll(r.dir))
 }

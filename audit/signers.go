@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keptSigners is the file in an audit directory that stores [NodeDirectory] and a checksum.
-const keptSigners = "signers"
+// nodeDirectoryFile is the file in an audit directory that stores [NodeDirectory] and a checksum.
+const nodeDirectoryFile = "signers"
 
 // NodeDirectory lists every node ever registered in the ledger, with the keys that it used to sign
 // messages between institutions.
@@ -99,7 +99,7 @@ func (d *NodeDirectory) readSkippedLeaves(ctx context.Context, log *Log, signed 
 // LoadNodeDirectory returns the nodes that [ReadNodeDirectory] saved in a directory. The result is empty
 // if the file is missing or damaged.
 func LoadNodeDirectory(dir string) *NodeDirectory {
-	data, err := os.ReadFile(filepath.Join(dir, keptSigners))
+	data, err := os.ReadFile(filepath.Join(dir, nodeDirectoryFile))
 	if err != nil {
 		return &NodeDirectory{}
 	}
@@ -117,7 +117,7 @@ func (d *NodeDirectory) save(dir string) error {
 		return err
 	}
 	sum := sha256.Sum256(data)
-	return durable.ReplaceFile(filepath.Join(dir, keptSigners), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...))
+	return durable.ReplaceFile(filepath.Join(dir, nodeDirectoryFile), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...))
 }
 
 // addLeaf records the node that a leaf adds or removes. It ignores the leaf unless it is the next

@@ -24,9 +24,9 @@ func (p Phrase) String() string {
 	return fmt.Sprintf(p.Format, p.Args...)
 }
 
-// describeSubject returns a short description of a command's target, such as the admitted
+// describeTarget returns a short description of a command's target, such as the admitted
 // institution, and the command's comment. Both may be empty.
-func describeSubject(params risk.Params) (about Phrase, comment string) {
+func describeTarget(params risk.Params) (about Phrase, comment string) {
 	switch p := params.(type) {
 	case *risk.FoundNetwork:
 		return phrase("%s", p.Name), ""
@@ -103,12 +103,12 @@ func describeVersion(params risk.Params) Phrase {
 	}
 }
 
-// maxListed is the maximum number of entries in a description. The rest appear as "N more".
-const maxListed = 5
+// maxShownEntries is the maximum number of entries in a description. The rest appear as "N more".
+const maxShownEntries = 5
 
 func formatInstitutionNames(change *risk.InstitutionCodes) string {
 	var texts []string
-	for _, entry := range change.List[:min(len(change.List), maxListed)] {
+	for _, entry := range change.List[:min(len(change.List), maxShownEntries)] {
 		names := make([]string, len(entry.Names))
 		for i, name := range entry.Names {
 			names[i] = name.Name
@@ -131,7 +131,7 @@ func formatProducts(p *risk.SetProducts) string {
 
 func formatPermits(p *risk.Permits) string {
 	var texts []string
-	for _, c := range p.Changes[:min(len(p.Changes), maxListed)] {
+	for _, c := range p.Changes[:min(len(p.Changes), maxShownEntries)] {
 		texts = append(texts, fmt.Sprintf("%s %s for %s", c.Act, c.Product, c.Acquirer))
 	}
 	if more := len(p.Changes) - len(texts); more > 0 {

@@ -112,7 +112,7 @@ func readLeaf(index uint64, data []byte) (*risk.Leaf, *risk.Command, error) {
 func DescribeLeaf(index uint64, leaf *risk.Leaf, command *risk.Command) *Line {
 	l := &Line{Leaf: index, At: time.UnixMilli(leaf.At), Command: risk.CommandID(leaf.Header), Kind: command.Params.Kind().String(),
 		Author: command.Author, Proposer: leaf.Proposer, Signers: command.Signers, Items: len(command.Items), Outcomes: map[string]int{}, Results: risk.AllOutcomes(command.Params, leaf.Outcomes)}
-	l.Said, l.Why = describeSubject(command.Params)
+	l.Said, l.Why = describeTarget(command.Params)
 	l.About = l.Said.String()
 	if leaf.Refusal != risk.Accepted {
 		l.Refusal = leaf.Refusal.String()
@@ -136,7 +136,7 @@ func Tail(ctx context.Context, log *Log, from uint64, follow bool, filter Filter
 			return err
 		}
 		if signed.Size > from {
-			if err := log.show(ctx, signed, from, filter, show); err != nil {
+			if err := log.showLeaves(ctx, signed, from, filter, show); err != nil {
 				return err
 			}
 			from = signed.Size
@@ -150,7 +150,7 @@ func Tail(ctx context.Context, log *Log, from uint64, follow bool, filter Filter
 	}
 }
 
-func (l *Log) show(ctx context.Context, signed *SignedCheckpoint, from uint64, filter Filter, show func(*Line) error) error {
+func (l *Log) showLeaves(ctx context.Context, signed *SignedCheckpoint, from uint64, filter Filter, show func(*Line) error) error {
 	return l.Leaves(ctx, from, signed.Size, func(first uint64, leaves [][]byte) error {
 		if err := l.verifyLeaves(ctx, signed.Checkpoint, first, leaves); err != nil {
 			return err

@@ -67,11 +67,11 @@ func VerifyAt(ctx context.Context, log *Log, signed *SignedCheckpoint, size uint
 
 func (r *Replica) verify(ctx context.Context, signed *SignedCheckpoint, size uint64) (*Report, error) {
 	if r.options.Keep != "" {
-		if err := r.resume(ctx, signed, size); err != nil {
+		if err := r.verifySavedState(ctx, signed, size); err != nil {
 			return nil, err
 		}
 	}
-	if err := r.extend(ctx, signed, size); err != nil {
+	if err := r.extendToSigned(ctx, signed, size); err != nil {
 		return nil, err
 	}
 	net, err := r.store.Network()
@@ -132,7 +132,7 @@ type wrongStateError struct{ error }
 
 func (e wrongStateError) Unwrap() error { return e.error }
 
-func isWrong(err error) bool {
+func isIncorrectState(err error) bool {
 	_, isWrongState := errors.AsType[wrongStateError](err)
 	_, isBadRecord := errors.AsType[*BadRecord](err)
 	return isWrongState || isBadRecord
@@ -162,7 +162,7 @@ func (r *Replica) States(ctx context.Context, config *tls.Config) ([]NodeReport,
 			if report.Err = r.verifyState(ctx, log, report); report.Err == nil {
 				report.Err = log.VerifyItself(ctx)
 			}
-			report.Wrong = isWrong(report.Err)
+			report.Wrong = isIncorrectState(report.Err)
 			if n := done.Add(1); r.options.Checked != nil {
 				r.options.Checked(int(n), len(nodes))
 			}
@@ -219,7 +219,7 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 	if err := r.extendTo(ctx, head.Size); err != nil {
 		return risk.Hash{}, err
 	}
-	root, err := ledger.RootAt(head.Size, r.tree(ctx))
+	root, err := ledger.RootAt(head.Size, r.hashReader(ctx))
 	if err != nil {
 		return risk.Hash{}, err
 	}
@@ -233,9 +233,9 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 	return leaf.State, nil
 }
 
-// tree returns a reader for the hashes of the ledger. If the replica has only the state, they are
+// hashReader returns a reader for the hashes of the ledger. If the replica has only the state, they are
 // read from the node.
-func (r *Replica) tree(ctx context.Context) ledger.HashReader {
+func (r *Replica) hashReader(ctx context.Context) ledger.HashReader {
 	if r.isStateOnly() {
 		return r.log.Hashes(ctx, r.verifiedCheckpoint)
 	}
@@ -262,7 +262,7 @@ func (r *Replica) extendTo(ctx context.Context, size uint64) error {
 			return err
 		}
 		if signed.Size > r.Head().Size {
-			if err := r.extend(ctx, signed, signed.Size); err != nil {
+			if err := r.extendToSigned(ctx, signed, signed.Size); err != nil {
 				return err
 			}
 			continue
@@ -299,7 +299,7 @@ func (r *Replica) firstBadRecord(ctx context.Context, log *Log) error {
 			return err
 		}
 		var err error
-		own, err = r.walkAt(ctx, head.Size)
+		own, err = r.iterateRecordsAt(ctx, head.Size)
 		return err
 	}, func(key, value []byte) error { return own.compare(key, value) })
 	if err != nil {

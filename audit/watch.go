@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// visit is told of each leaf that the replica has applied.
-func (m *Monitor) visit(index uint64, data []byte) {
+// recordLeaf is told of each leaf that the replica has applied.
+func (m *Monitor) recordLeaf(index uint64, data []byte) {
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil {
 		return // the replica would not have applied it
@@ -29,15 +29,15 @@ func (m *Monitor) visit(index uint64, data []byte) {
 	if !m.Reporter.IsZero() && command.Author == m.Reporter {
 		m.ownCommands[risk.CommandID(leaf.Header)] = index
 	}
-	m.sightings.leaf(index, leaf, m.chain.institution(leaf.Proposer), data)
+	m.cosignatures.leaf(index, leaf, m.chain.institution(leaf.Proposer), data)
 }
 
-// sightingLog compares the times of new leaves with the times at which other nodes saw the ledger
+// cosignatureLog compares the times of new leaves with the times at which other nodes saw the ledger
 // without them.
-type sightingLog struct {
+type cosignatureLog struct {
 	size uint64 // of the checkpoint that two institutions have cosigned last
 	note []byte
-	seen []sighting
+	seen []cosignatureTime
 
 	suspect struct {
 		index uint64
@@ -45,16 +45,16 @@ type sightingLog struct {
 	}
 }
 
-// sighting is the latest time at which a node of an institution cosigned.
-type sighting struct {
+// cosignatureTime is the latest time at which a node of an institution cosigned.
+type cosignatureTime struct {
 	institution string
 	at          time.Time
 }
 
-// cosigned notes a checkpoint before the leaves behind it are read. Of several the
+// recordCheckpoint notes a checkpoint before the leaves behind it are read. Of several the
 // one counts that a second institution has seen last: a clock that is far ahead must
 // not keep an old one in its place for ever.
-func (s *sightingLog) cosigned(r *Replica, signed *SignedCheckpoint) {
+func (s *cosignatureLog) recordCheckpoint(r *Replica, signed *SignedCheckpoint) {
 	nodes, err := r.store.Nodes()
 	if err != nil {
 		return
@@ -65,11 +65,11 @@ func (s *sightingLog) cosigned(r *Replica, signed *SignedCheckpoint) {
 			latest[n.Institution] = at
 		}
 	}
-	var seen []sighting
+	var seen []cosignatureTime
 	for institution, at := range latest {
-		seen = append(seen, sighting{institution, at})
+		seen = append(seen, cosignatureTime{institution, at})
 	}
-	slices.SortFunc(seen, func(a, b sighting) int { return b.at.Compare(a.at) })
+	slices.SortFunc(seen, func(a, b cosignatureTime) int { return b.at.Compare(a.at) })
 	if len(seen) >= 2 && (s.note == nil || seen[1].at.After(s.seen[1].at)) {
 		s.size, s.note, s.seen = signed.Size, signed.Note, seen
 	}
@@ -77,7 +77,7 @@ func (s *sightingLog) cosigned(r *Replica, signed *SignedCheckpoint) {
 
 // before reports whether two other institutions saw the ledger, without this leaf,
 // long after its stamp.
-func (s *sightingLog) before(stamp int64, leader string) bool {
+func (s *cosignatureLog) before(stamp int64, leader string) bool {
 	since, others := time.UnixMilli(stamp).Add(backdatedBy), 0
 	for _, one := range s.seen {
 		if one.institution != leader && !one.at.Before(since) {
@@ -89,7 +89,7 @@ func (s *sightingLog) before(stamp int64, leader string) bool {
 
 // leaf keeps the smallest of the leaves that are stamped too early: evidence is to
 // be small.
-func (s *sightingLog) leaf(index uint64, leaf *risk.Leaf, leader string, data []byte) {
+func (s *cosignatureLog) leaf(index uint64, leaf *risk.Leaf, leader string, data []byte) {
 	if s.note == nil || index < s.size || !s.before(leaf.At, leader) {
 		return
 	}
@@ -98,20 +98,20 @@ func (s *sightingLog) leaf(index uint64, leaf *risk.Leaf, leader string, data []
 	}
 }
 
-// backdated raises the alarm for what was read last.
-func (m *Monitor) backdated(signed *SignedCheckpoint) {
-	suspect := m.sightings.suspect
-	m.sightings.suspect.data = nil
+// reportBackdatedLeaf raises the alarm for what was read last.
+func (m *Monitor) reportBackdatedLeaf(signed *SignedCheckpoint) {
+	suspect := m.cosignatures.suspect
+	m.cosignatures.suspect.data = nil
 	if suspect.data == nil {
 		return
 	}
 	text := fmt.Sprintf("leaf %d has a timestamp long before it appeared in the ledger", suspect.index)
 	leaf, err := proveHash(1, signed.Size, suspect.index, m.replica.store.Hashes)
 	if err != nil {
-		m.alarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
+		m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
 		return
 	}
-	e := &Evidence{Kind: Backdated, Heads: []string{string(m.sightings.note), string(signed.Note)}, Leaves: []EvidenceLeaf{leaf}}
+	e := &Evidence{Kind: Backdated, Heads: []string{string(m.cosignatures.note), string(signed.Note)}, Leaves: []EvidenceLeaf{leaf}}
 	var apart []byte
 	if len(suspect.data) <= maxInline {
 		e.Leaves[0].Data = suspect.data

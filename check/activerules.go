@@ -45,7 +45,7 @@ type period struct {
 	program       *rules.Program    // the active set minus braked and disabled rules; may be nil
 	brakeFallback *rules.Program    // former rules that replace braked rules; may be nil
 	formerProgram *rules.Program    // the former set; nil after the first day
-	wants         rules.NeededFacts // facts that these sets and the staged set read
+	neededFacts   rules.NeededFacts // facts that these sets and the staged set read
 }
 
 // noActiveRules is the initial, empty value of a checker's rules.
@@ -65,8 +65,8 @@ func (a *activeRules) periodAt(now int64) *period {
 type nextRules struct {
 	sets         activeRules  // brakedRules and periods are not set yet
 	now          int64        // Unix milliseconds
-	lastArgument *activeRules // the argument of the last call to replace
-	lastResult   *activeRules // result of that call
+	cachedOld    *activeRules // the argument of the last call to replace
+	cachedResult *activeRules // result of that call
 }
 
 // compileRules compiles the rule sets of a batch. It returns nil if the batch has none, in which
@@ -111,15 +111,15 @@ func (a *activeRules) setStaged(staged *rules.Program) {
 // program's text is unchanged and its stop limit was not raised. A repeated call with the same
 // argument returns the cached result.
 func (n *nextRules) replace(old *activeRules) *activeRules {
-	if n.lastResult == nil || n.lastArgument != old {
+	if n.cachedResult == nil || n.cachedOld != old {
 		next := n.sets
 		if old.program != nil && next.program != nil && old.program.Hash() == next.program.Hash() && next.stopLimit <= old.stopLimit {
 			next.brakedRules = old.brakedRules
 		}
 		next.prepare(old, n.now)
-		n.lastArgument, n.lastResult = old, &next
+		n.cachedOld, n.cachedResult = old, &next
 	}
-	return n.lastResult
+	return n.cachedResult
 }
 
 // prepare compiles the former set if necessary and computes the periods. A period ends when a
@@ -154,14 +154,14 @@ func (a *activeRules) prepare(old *activeRules, now int64) {
 func (a *activeRules) newPeriodUntil(until int64) period {
 	p := period{end: until}
 	if a.stagedProgram != nil {
-		p.wants.Merge(a.stagedProgram.NeededFacts())
+		p.neededFacts.Merge(a.stagedProgram.NeededFacts())
 	}
 	if a.program == nil {
 		return p
 	}
 	off, formerOff := rulesOffUntil(a.rulesOff, until), rulesOffUntil(a.formerRulesOff, until)
 	p.program = removeRules(a.program, slices.Concat(off, a.brakedRules))
-	p.wants.Merge(a.program.NeededFacts())
+	p.neededFacts.Merge(a.program.NeededFacts())
 	if a.formerProgram != nil && until <= a.activeSince+firstDay {
 		p.formerProgram = removeRules(a.formerProgram, formerOff)
 	}
@@ -171,7 +171,7 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 		})...)
 	}
 	if p.formerProgram != nil || p.brakeFallback != nil {
-		p.wants.Merge(a.formerProgram.NeededFacts())
+		p.neededFacts.Merge(a.formerProgram.NeededFacts())
 	}
 	return p
 }

@@ -46,7 +46,7 @@ func TestChecksWorkBeforeTheFilterIsBuilt(t *testing.T) {
 		t.Fatal(err)
 	}
 	says("with a filter", false, true, true, false)
-	if s := c.Stats(); s.Damage != 0 || s.Builds != 1 || s.Tokens != 10 || c.Load().filter.base.isUnknown {
+	if s := c.Stats(); s.Damage != 0 || s.Builds != 1 || s.Tokens != 10 || c.Load().filter.base.isUnbuilt {
 		t.Errorf("%+v", s)
 	}
 }

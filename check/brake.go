@@ -41,7 +41,7 @@ type FirstDayPayment struct {
 func (c *Checker) Brake(textHash risk.Hash, ids []string) {
 	var old, next *activeRules
 	now := c.config.Now().UnixMilli()
-	c.change(func(v *View) bool {
+	c.updateView(func(v *View) bool {
 		if v.Program == nil || v.Program.Hash() != textHash || v.rules.formerSet.Version == 0 {
 			return false
 		}
@@ -118,8 +118,8 @@ func (w *workspace) appendStoppingRules(ids []string) []string {
 	for _, r := range w.decision.Failed {
 		ids = append(ids, r.ID)
 	}
-	if w.missedRule != nil {
-		ids = append(ids, w.missedRule.ID)
+	if w.unknownWordRule != nil {
+		ids = append(ids, w.unknownWordRule.ID)
 	}
 	return ids
 }

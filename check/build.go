@@ -44,7 +44,7 @@ func (c *Checker) Rebuild(ctx context.Context) error {
 		return err
 	}
 	source := viewAtStart.source
-	if viewAtStart.filter.base.isUnknown { // this is the first build
+	if viewAtStart.filter.base.isUnbuilt { // this is the first build
 		source = c.limitMemory(source)
 	}
 	base, err := c.build(ctx, source, viewAtStart.Version)
@@ -74,7 +74,7 @@ func (c *Checker) reportBuildError(ctx context.Context, err error) error {
 // layer. The returned view is the one to build from.
 func (c *Checker) freezeRecent() (*View, error) {
 	var viewAtStart *View
-	c.change(func(v *View) bool {
+	c.updateView(func(v *View) bool {
 		if viewAtStart = nil; v.source == nil {
 			return false
 		}
@@ -90,12 +90,12 @@ func (c *Checker) freezeRecent() (*View, error) {
 
 // installBase replaces the old base and the frozen layer with a new base.
 func (c *Checker) installBase(viewAtStart *View, base *index) bool {
-	return c.change(func(v *View) bool {
+	return c.updateView(func(v *View) bool {
 		if v.generation != viewAtStart.generation {
 			return false
 		}
-		if v.filter.base.isUnknown {
-			base.readCount = 0 // force a full rebuild: changes made during this build lack checksums
+		if v.filter.base.isUnbuilt {
+			base.sizeAtFullBuild = 0 // force a full rebuild: changes made during this build lack checksums
 		}
 		v.filter.base, v.filter.frozen = base, nil
 		return true
@@ -104,7 +104,7 @@ func (c *Checker) installBase(viewAtStart *View, base *index) bool {
 
 // thawRecent undoes freezeRecent by merging the frozen layer with the later changes.
 func (c *Checker) thawRecent(viewAtStart *View) {
-	c.change(func(v *View) bool {
+	c.updateView(func(v *View) bool {
 		if v.generation != viewAtStart.generation {
 			return false // a reset has removed the frozen layer
 		}
@@ -116,7 +116,7 @@ func (c *Checker) thawRecent(viewAtStart *View) {
 // Begin sets the checker's initial state. Checks work immediately. Until [Checker.Run] has built
 // the filter, they look up every token in the Source, which is slow but correct.
 func (c *Checker) Begin(source Source, b Batch) {
-	c.replaceState(source, &b, unknownIndex())
+	c.replaceState(source, &b, unbuiltIndex())
 	c.signalBuild()
 }
 
@@ -137,10 +137,10 @@ func (c *Checker) Reset(ctx context.Context, source Source, b Batch) error {
 // replaceState installs a view of a new state.
 func (c *Checker) replaceState(source Source, b *Batch, base *index) {
 	sets := c.compileRules(c.Load().rules, b)
-	cacheStep := c.members.invalidateAll()
-	c.change(func(v *View) bool {
+	cacheStep := c.membershipCache.invalidateAll()
+	c.updateView(func(v *View) bool {
 		v.update(b, sets)
-		v.source, v.generation, v.step = source, v.generation+1, cacheStep
+		v.source, v.generation, v.cacheStep = source, v.generation+1, cacheStep
 		v.filter = filter{recent: emptyLayer(), base: base}
 		return true
 	})
@@ -149,7 +149,7 @@ func (c *Checker) replaceState(source Source, b *Batch, base *index) {
 // surelyContains reports whether a filter match for fingerprint p is reliable. Until the base is
 // built, it matches everything, so only a match in a layer of changes is reliable.
 func (f *filter) surelyContains(p uint64) bool {
-	if !f.base.isUnknown {
+	if !f.base.isUnbuilt {
 		return true
 	}
 	_, recent := f.recent.added.find(p)
@@ -171,11 +171,11 @@ func (c *Checker) build(ctx context.Context, source Source, version uint64) (*in
 		return nil, err
 	}
 	base := builder.build()
-	base.readCount = len(base.fingerprints)
+	base.sizeAtFullBuild = len(base.fingerprints)
 	if err := builder.verify(base); err != nil {
 		return nil, err
 	}
-	c.counters.measured.Store(math.Float64bits(measureFalsePositives(base)))
+	c.counters.falsePositiveRateBits.Store(math.Float64bits(measureFalsePositives(base)))
 	return base, nil
 }
 

@@ -74,7 +74,7 @@ const MaxPortion = 1 << 17
 
 // portionCloseLength is the length at which a portion is closed, because another group might not fit into
 // MaxPortion.
-const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHeader
+const portionCloseLength = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHeader
 
 // AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
 // which the next portion starts. That group may be less than to, because a portion has a maximum
@@ -90,7 +90,7 @@ func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (p
 		to = min(to, subjectGroups)
 		dst = append(dst, subjectsPortion)
 		headerEnd := len(dst)
-		for ; from < to && len(dst)-start < fullPortion; from++ {
+		for ; from < to && len(dst)-start < portionCloseLength; from++ {
 			dst = d.appendSubjects(dst, from, now)
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
@@ -99,14 +99,14 @@ func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (p
 	if from >= habitsStart {
 		dst = append(dst, habitsPortion)
 		headerEnd := len(dst)
-		for ; from < to && len(dst)-start < fullPortion; from++ {
+		for ; from < to && len(dst)-start < portionCloseLength; from++ {
 			dst = d.habits.appendGroup(dst, from-habitsStart, now)
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
 	}
 	dst = appendPaymentsHeader(dst, d.payments.sets)
 	headerEnd, previousSet := len(dst), uint64(0)
-	for to = min(to, habitsStart); from < to && len(dst)-start < fullPortion; from++ {
+	for to = min(to, habitsStart); from < to && len(dst)-start < portionCloseLength; from++ {
 		dst = d.payments.appendGroup(dst, from-subjectGroups, &previousSet, now)
 	}
 	return trimEmptyPortion(dst, start, headerEnd), from

@@ -51,11 +51,11 @@ const (
 	habitsPortion    = 3
 	maxPortionHeader = 1 + binary.MaxVarintLen64
 
-	signsShift       = letterBits * currencyLetters
-	hasSignsFlag     = 1 << 31
-	repeatedBucket   = 0x80
-	maxListedParties = 7
-	manyParties      = 8
+	savedCurrencySignsShift = letterBits * currencyLetters
+	hasSignsFlag            = 1 << 31
+	repeatedBucket          = 0x80
+	maxEnumeratedParties    = 7
+	manyParties             = 8
 
 	maxBucketRecord   = 1 + 2*binary.MaxVarintLen64 + 8
 	maxSubjectRecord  = 8 + 4*binary.MaxVarintLen64 + 4 + rules.Windows*(1+bucketsPerWindow*maxBucketRecord)
@@ -103,12 +103,12 @@ func (sl *slot) appendTo(dst []byte, now int64) []byte {
 		currency := atomic.LoadUint32(&sl.currency)
 		if s := atomic.LoadUint32(&sl.signs); s != 0 {
 			if letters, ok := packCurrency(currency); ok {
-				currency = hasSignsFlag | s<<signsShift | letters
+				currency = hasSignsFlag | s<<savedCurrencySignsShift | letters
 			}
 		}
 		dst = binary.LittleEndian.AppendUint32(dst, currency)
 		dst = binary.AppendUvarint(dst, bits.ReverseBytes64(atomic.LoadUint64(&sl.mean)))
-		dst = binary.AppendUvarint(dst, bits.ReverseBytes64(atomic.LoadUint64(&sl.squares)))
+		dst = binary.AppendUvarint(dst, bits.ReverseBytes64(atomic.LoadUint64(&sl.squaredDeviations)))
 	}
 	var previous bucket
 	for w := range sl.windows {
@@ -137,7 +137,7 @@ func (b *bucket) appendTo(dst []byte, previous *bucket) []byte {
 	dst = append(dst, byte(min(parties, manyParties)))
 	dst = binary.AppendUvarint(dst, uint64(b.count))
 	dst = binary.AppendVarint(dst, b.amount)
-	if parties > maxListedParties {
+	if parties > maxEnumeratedParties {
 		return binary.LittleEndian.AppendUint64(dst, b.parties)
 	}
 	for remaining := b.parties; remaining != 0; remaining &= remaining - 1 {
@@ -152,7 +152,7 @@ func appendPaymentsHeader(dst []byte, sets uint64) []byte {
 
 // newEntryTicks is the maximum age of an entry that counts as new. It must exceed the interval
 // between two saves.
-const newEntryTicks = 2 * int64(time.Minute/time.Millisecond) / tick
+const newEntryTicks = 2 * int64(time.Minute/time.Millisecond) / tickMillis
 
 // appendGroup appends the new payments of a group. For a set whose older entries changed, it
 // appends all payments of the last day. *previousSet is the index of the last set written to the
@@ -231,8 +231,8 @@ type savedSubject struct {
 	hash     uint64
 	last     int64
 	currency uint32
-	habit    habit
-	signs    signs
+	habit    amountHabit
+	signs    stolenCardSigns
 	windows  [rules.Windows][bucketsPerWindow]bucket
 }
 
@@ -243,9 +243,9 @@ func (subject *savedSubject) read(r *portionReader, savedAt int64) {
 	if subject.habit.count = r.uvarint(); subject.habit.count > 0 {
 		subject.currency = binary.LittleEndian.Uint32(r.bytes(4))
 		if subject.currency&hasSignsFlag != 0 {
-			subject.signs, subject.currency = signs(subject.currency>>signsShift&allSigns), unpackCurrency(subject.currency)
+			subject.signs, subject.currency = stolenCardSigns(subject.currency>>savedCurrencySignsShift&allSigns), unpackCurrency(subject.currency)
 		}
-		subject.habit.mean, subject.habit.squares = r.float(), r.float()
+		subject.habit.mean, subject.habit.squaredDeviations = r.float(), r.float()
 	}
 	var previous bucket
 	for w := range subject.windows {

@@ -87,7 +87,7 @@ func (w *workspace) reset(view *View, q *Query) {
 	if now.IsZero() {
 		now = w.checker.config.Now()
 	}
-	w.view, w.exceptions, w.now, w.asked = view, view.exceptions, max(now.UnixMilli(), view.Time), 0
+	w.view, w.exceptions, w.now, w.lookupsInCheck = view, view.exceptions, max(now.UnixMilli(), view.Time), 0
 	if q.Foreign != nil {
 		w.exceptions = &noExceptions
 		q.Foreign.reset()
@@ -126,7 +126,7 @@ func (w *workspace) reset(view *View, q *Query) {
 // ageAt is [Checker.ageAt] with a cache, because all checks in a batch use the same timestamp.
 func (w *workspace) ageAt(now time.Time) time.Duration {
 	//nolint:staticcheck // unlike Equal, == compares both the wall clock and the monotonic clock
-	if completeAt := w.checker.completeAt.Load(); now != w.age.now || completeAt != w.age.completeAt || completeAt == nil {
+	if completeAt := w.checker.viewCompleteAt.Load(); now != w.age.now || completeAt != w.age.completeAt || completeAt == nil {
 		w.age = cachedAge{now, completeAt, w.checker.ageAt(now)}
 	}
 	return w.age.value
@@ -185,8 +185,8 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 			if q.Foreign != nil {
 				q.Foreign.addListings(asked.Token, list, w.now)
 			}
-			w.addDelayStarts(s, list)
-			w.addMatching(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, firstInForce)
+			w.recordDelayingListings(s, list)
+			w.collectMatchingListings(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, firstInForce)
 		}
 		w.weighListings(s, firstInForce, isOverridden)
 	}
@@ -212,7 +212,7 @@ func (w *workspace) computeFingerprints(q *Query) {
 // canSkip reports whether a fingerprint certainly has neither a listing nor an exception. This is
 // true of nearly all tokens.
 func (w *workspace) canSkip(fingerprint uint64) bool {
-	w.asked++
+	w.lookupsInCheck++
 	return !w.view.filter.mayContain(fingerprint) && !w.exceptions.mayContain(fingerprint)
 }
 
@@ -248,7 +248,7 @@ func (w *workspace) runRules() {
 		}
 		program = noRules
 	}
-	w.beforeRules, w.missedRule = w.verdict.Advice, nil
+	w.beforeRules, w.unknownWordRule = w.verdict.Advice, nil
 	w.runProgram(program, &w.decision)
 	if w.programs.brakeFallback != nil {
 		w.runProgram(w.programs.brakeFallback, &w.brakedDecision)

@@ -12,10 +12,10 @@ type Checker struct {
 	config Config
 	hasher hasher
 
-	members *members
+	membershipCache *membershipCache
 
-	view       atomic.Pointer[View]
-	completeAt atomic.Pointer[time.Time] // see MarkViewComplete
+	view           atomic.Pointer[View]
+	viewCompleteAt atomic.Pointer[time.Time] // see MarkViewComplete
 
 	building    atomic.Bool
 	buildSignal chan struct{} // signaled when the filter may need a build
@@ -28,7 +28,7 @@ func New(config Config) (*Checker, error) {
 	if err := config.applyDefaultsAndValidate(); err != nil {
 		return nil, err
 	}
-	c := &Checker{config: config, hasher: newHasher(config.Seed), members: newMembers(config.Members), buildSignal: make(chan struct{}, 1)}
+	c := &Checker{config: config, hasher: newHasher(config.Seed), membershipCache: newMembershipCache(config.Members), buildSignal: make(chan struct{}, 1)}
 	c.view.Store(&View{
 		policy: risk.DefaultPolicy(), protections: &risk.ProtectionIndex{}, exceptions: c.EmptyExceptions(), identities: c.EmptyExceptions(),
 		filter: filter{recent: emptyLayer(), base: newIndex(nil, bloomBlocks(0))},
@@ -108,15 +108,15 @@ func (c *Checker) ApplyBatch(b Batch) {
 	}
 	listed, gone := c.computeChanges(old, &b)
 	sets := c.compileRules(old.rules, &b)
-	cacheStep := c.members.invalidate(c.hasher, &b)
+	cacheStep := c.membershipCache.invalidate(c.hasher, &b)
 	var from, to *layer // cached across retries, unless the recent layer changes
-	c.change(func(v *View) bool {
+	c.updateView(func(v *View) bool {
 		if v.filter.recent != from {
 			from = v.filter.recent
 			to = from.with(c.hasher, listed, gone)
 		}
 		v.update(&b, sets)
-		v.filter.recent, v.step = to, cacheStep
+		v.filter.recent, v.cacheStep = to, cacheStep
 		return true
 	})
 	if c.needsBuild() {
@@ -136,7 +136,7 @@ func (c *Checker) signalBuild() {
 // changes have accumulated.
 func (c *Checker) needsBuild() bool {
 	f := &c.Load().filter
-	return f.base.isUnknown || f.recent.size() >= c.config.recentKeys(len(f.base.fingerprints))
+	return f.base.isUnbuilt || f.recent.size() >= c.config.recentKeys(len(f.base.fingerprints))
 }
 
 // computeChanges splits a batch's keys into those that are listed, with their new checksums, and
@@ -199,7 +199,7 @@ func (v *View) update(b *Batch, sets *nextRules) {
 
 // MarkViewComplete records when the view was last known to be complete, meaning that it contained
 // everything committed by a leader with a quorum.
-func (c *Checker) MarkViewComplete(at time.Time) { c.completeAt.Store(&at) }
+func (c *Checker) MarkViewComplete(at time.Time) { c.viewCompleteAt.Store(&at) }
 
 // Age returns the time since the view was known to be complete. If the view has never been
 // complete, Age returns the maximum Duration.
@@ -208,7 +208,7 @@ func (c *Checker) Age() time.Duration { return c.ageAt(c.config.Now()) }
 // ageAt measures the age by the monotonic clock and by the wall clock, and returns the larger one.
 // The monotonic clock stands still while the machine sleeps, and the wall clock can be set back.
 func (c *Checker) ageAt(now time.Time) time.Duration {
-	at := c.completeAt.Load()
+	at := c.viewCompleteAt.Load()
 	if at == nil {
 		return 1<<63 - 1
 	}

@@ -10,15 +10,15 @@ import (
 type counters struct {
 	_ [64]byte // keeps them out of the cache line with the pointers that every check reads
 
-	lookups      atomic.Uint64 // added in steps; see workspace.countLookups
-	filterHits   atomic.Uint64
-	falseHits    atomic.Uint64
-	retries      atomic.Uint64
-	damage       atomic.Uint64
-	rulesFailed  atomic.Uint64
-	builds       atomic.Uint64
-	buildsFailed atomic.Uint64
-	measured     atomic.Uint64 // bits of the false-positive rate of the newest base
+	lookups               atomic.Uint64 // added in steps; see workspace.countLookups
+	filterHits            atomic.Uint64
+	falseHits             atomic.Uint64
+	retries               atomic.Uint64
+	damage                atomic.Uint64
+	rulesFailed           atomic.Uint64
+	builds                atomic.Uint64
+	buildsFailed          atomic.Uint64
+	falsePositiveRateBits atomic.Uint64 // bits of the false-positive rate of the newest base
 
 	_ [64]byte
 }
@@ -52,7 +52,7 @@ func (c *Checker) Stats() Stats {
 		Lookups: n.lookups.Load(), FilterHits: n.filterHits.Load(), FalsePositives: n.falseHits.Load(),
 		Retries: n.retries.Load(), Damage: n.damage.Load(), RulesFailed: n.rulesFailed.Load(),
 		Builds: n.builds.Load(), BuildsFailed: n.buildsFailed.Load(),
-		FalsePositiveRate: math.Float64frombits(n.measured.Load()),
+		FalsePositiveRate: math.Float64frombits(n.falsePositiveRateBits.Load()),
 		Tokens:            len(f.base.fingerprints), Bytes: f.base.size(),
 	}
 	for _, l := range []*layer{f.recent, f.frozen} {

@@ -68,11 +68,11 @@ type slot struct {
 	hash     uint64 // hash of the subject's token; 0 for none
 	last     int64  // time of its last payment
 
-	kind       uint32 // risk.Kind of the subject; 0 if it was restored from disk
-	signs      uint32 // recent signs of a stolen card; see stolenCardSigns
-	usualCount uint64
-	mean       uint64 // float64 bits, minor units
-	squares    uint64 // float64 bits, sum of squared differences (Welford)
+	kind              uint32 // risk.Kind of the subject; 0 if it was restored from disk
+	signs             uint32 // recent signs of a stolen card; see stolenCardSigns
+	usualCount        uint64
+	mean              uint64 // float64 bits, minor units
+	squaredDeviations uint64 // float64 bits, sum of squared differences (Welford)
 
 	windows [rules.Windows][bucketsPerWindow]bucket
 }
@@ -133,7 +133,7 @@ type subjectPayment struct {
 	counterparty  uint64        // hash of the counterparty; 0 for none
 	hash          uint64        // hash of payment and subject; 0 if the payment cannot be identified
 	kind          risk.Kind     // kind of the subject
-	place         entryPosition // position of hash in the payment table
+	tablePosition entryPosition // position of hash in the payment table
 	isUsual       bool          // the payment was not stopped, so its amount counts as usual
 	unreadWindows uint8         // a bit for each window that no rule reads
 
@@ -147,8 +147,8 @@ type subjectPayment struct {
 // has counted the payment, read subtracts it, so that both queries get the same answer. It returns
 // false if the subject is not known.
 func (d *VelocityCounters) read(hash uint64, s *subjectPayment, into *rules.Velocity) bool {
-	if s.place = (entryPosition{}); s.hash != 0 {
-		s.place = d.payments.find(s.hash, s.now, s.hasID)
+	if s.tablePosition = (entryPosition{}); s.hash != 0 {
+		s.tablePosition = d.payments.find(s.hash, s.now, s.hasID)
 	}
 	set := d.slotsOf(hash)
 	for i := range set {
@@ -174,7 +174,7 @@ func (d *VelocityCounters) read(hash uint64, s *subjectPayment, into *rules.Velo
 		e.habit().setFactsFor(s, into)
 	}
 	if ok {
-		e.signs().setFacts(e.last(), s.now, into)
+		e.signs().setFacts(e.lastPaymentMillis(), s.now, into)
 	}
 	return ok
 }
@@ -187,8 +187,8 @@ func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
 		}
 		newest := s.now / bucketWidths[w]
 		countedBucket, party := int64(-1), uint64(0)
-		if s.place.isCounted {
-			countedBucket, party = s.countedIn(w)
+		if s.tablePosition.isCounted {
+			countedBucket, party = s.countedBucketAndParty(w)
 		}
 		var parties uint64
 		for b := range sl.windows[w] {
@@ -208,15 +208,15 @@ func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
 		into.Parties[w] = estimateParties(parties)
 	}
 	last := atomic.LoadInt64(&sl.last)
-	signs(atomic.LoadUint32(&sl.signs)).setFacts(last, s.now, into)
+	stolenCardSigns(atomic.LoadUint32(&sl.signs)).setFacts(last, s.now, into)
 	if n := atomic.LoadUint64(&sl.usualCount); n > 0 && atomic.LoadUint32(&sl.currency) == s.currency && s.now-last <= IdleMillis {
-		habit{n, math.Float64frombits(atomic.LoadUint64(&sl.mean)), math.Float64frombits(atomic.LoadUint64(&sl.squares))}.setFactsFor(s, into)
+		amountHabit{n, math.Float64frombits(atomic.LoadUint64(&sl.mean)), math.Float64frombits(atomic.LoadUint64(&sl.squaredDeviations))}.setFactsFor(s, into)
 	}
 }
 
 // setFactsFor stores the amount statistics, excluding this payment, in *into.
-func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
-	if s.place.isCounted && s.place.entry&habitChangedBit != 0 {
+func (h amountHabit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
+	if s.tablePosition.isCounted && s.tablePosition.entry&habitChangedBit != 0 {
 		h = h.remove(s.amount)
 	}
 	h.setFacts(s.amount, into)
@@ -224,9 +224,9 @@ func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
 
 // countedBucketAndParty returns the number of the bucket in which the payment was already counted. It also
 // returns the counterparty's bit if this payment added it to the bucket.
-func (s *subjectPayment) countedIn(window int) (bucket int64, party uint64) {
-	bucket = (s.now/tick - entryAge(s.place.entry, s.now)) / (bucketWidths[window] / tick)
-	if s.place.entry>>(1+window)&1 == 1 {
+func (s *subjectPayment) countedBucketAndParty(window int) (bucket int64, party uint64) {
+	bucket = (s.now/tickMillis - entryAge(s.tablePosition.entry, s.now)) / (bucketWidths[window] / tickMillis)
+	if s.tablePosition.entry>>(1+window)&1 == 1 {
 		party = partyBit(s.counterparty)
 	}
 	return bucket, party
@@ -242,7 +242,7 @@ func addCapped(a, b int64) int64 {
 
 // countPayment counts a payment for a subject, unless it was already counted.
 func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
-	position := d.payments.add(s.place, s.hash, s.now)
+	position := d.payments.add(s.tablePosition, s.hash, s.now)
 	if position.isCounted {
 		d.updateUsual(hash, s, position)
 		return
@@ -286,7 +286,7 @@ func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryP
 		return
 	}
 	sl := &d.slots[i]
-	if paidAt := s.now - entryAge(at.entry, s.now)*tick; s.hasUnusualAmount {
+	if paidAt := s.now - entryAge(at.entry, s.now)*tickMillis; s.hasUnusualAmount {
 		d.addOrRemoveSign(sl, hash, paidAt, !countsAsUsual)
 	}
 	switch {
@@ -391,7 +391,7 @@ func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 		atomic.StoreUint64(&sl.usualCount, 0)
 	}
 	if sl.signs != 0 {
-		atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).moveTo(sl.last, s.now)))
+		atomic.StoreUint32(&sl.signs, uint32(stolenCardSigns(sl.signs).shiftDays(sl.last, s.now)))
 	}
 	atomic.StoreInt64(&sl.last, s.now)
 	if s.hasUnusualAmount && !s.isUsual {
@@ -435,16 +435,16 @@ func (sl *slot) addUsual(s *subjectPayment) {
 }
 
 // habit returns the usual amounts. The caller must have locked the slot.
-func (sl *slot) habit() habit {
+func (sl *slot) habit() amountHabit {
 	if sl.usualCount == 0 {
-		return habit{}
+		return amountHabit{}
 	}
-	return habit{sl.usualCount, math.Float64frombits(sl.mean), math.Float64frombits(sl.squares)}
+	return amountHabit{sl.usualCount, math.Float64frombits(sl.mean), math.Float64frombits(sl.squaredDeviations)}
 }
 
-func (sl *slot) setHabit(h habit) {
+func (sl *slot) setHabit(h amountHabit) {
 	atomic.StoreUint64(&sl.mean, math.Float64bits(h.mean))
-	atomic.StoreUint64(&sl.squares, math.Float64bits(h.squares))
+	atomic.StoreUint64(&sl.squaredDeviations, math.Float64bits(h.squaredDeviations))
 	atomic.StoreUint64(&sl.usualCount, h.count)
 }
 

@@ -47,14 +47,14 @@ func (e *Exception) HasListing() bool { return !e.Reporter.IsZero() }
 
 // maxClockSkewMillis is the tolerated clock skew between a node and the network. It is used to match an
 // exception to a listing by time when Leaf is unknown.
-const maxRelistSkewMillis = int64(time.Hour / time.Millisecond)
+const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
 
 // MayBelongToListing reports whether the exception may be tied to a given listing of e.Reporter.
 // leaf and reportedAt are the ledger index and the time of that listing's first report. If a
 // listing is lifted and its subject is reported again, the result is a different listing.
 func (e *Exception) MayBelongToListing(leaf uint64, reportedAt int64) bool {
 	if e.Leaf == 0 {
-		return reportedAt <= e.Changed+maxRelistSkewMillis
+		return reportedAt <= e.Changed+maxClockSkewMillis
 	}
 	return leaf <= e.Leaf
 }
@@ -223,8 +223,8 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	})
 	rows = slices.CompactFunc(rows, func(a, b exceptionRow) bool { return x.compare(a, b) == 0 })
 	x.recentRows = x.merge(rows, x.recentRows)
-	if len(x.recentRows) > max(minRowsToFold, len(x.baseRows)/8) {
-		x.fold(now)
+	if len(x.recentRows) > max(minRowsToMerge, len(x.baseRows)/8) {
+		x.mergeRecentIntoBase(now)
 		return
 	}
 	blocks := bloomBlocks(x.Len())
@@ -237,7 +237,7 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 }
 
 // A change merges recentRows into baseRows only if recentRows is longer than minRowsToMerge.
-const minRowsToFold = 1024
+const minRowsToMerge = 1024
 
 // merge merges a short sorted list of new rows into a long sorted list of old rows. If a key is in
 // both, the new row wins.
@@ -257,12 +257,12 @@ func (x *Exceptions) merge(newRows, oldRows []exceptionRow) []exceptionRow {
 // Pruned returns a copy of the set without the changes whose Keep time has passed.
 func (x *Exceptions) Pruned(now int64) *Exceptions {
 	next := *x
-	next.fold(now)
+	next.mergeRecentIntoBase(now)
 	return &next
 }
 
 // mergeRecentIntoBase merges recentRows into baseRows, and drops the changes whose Keep time has passed.
-func (x *Exceptions) fold(now int64) {
+func (x *Exceptions) mergeRecentIntoBase(now int64) {
 	rows := x.merge(x.recentRows, x.baseRows)
 	total, kept := len(rows), rows[:0]
 	distinct, indexes := []Exception(nil), make([]uint32, len(x.distinct)) // indexes maps an old index to the new index plus one
@@ -299,6 +299,6 @@ func (x *Exceptions) rebuildFilter(blocks uint64) {
 
 func (x *Exceptions) addToFilter(rows []exceptionRow) {
 	for i := range rows {
-		x.filter.mark(x.hasher.fingerprintOf(x.distinct[rows[i].exception].Kind, &rows[i].token))
+		x.filter.addToBloom(x.hasher.fingerprintOf(x.distinct[rows[i].exception].Kind, &rows[i].token))
 	}
 }

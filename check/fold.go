@@ -43,20 +43,20 @@ func (c *Checker) fold() bool {
 		return false
 	}
 	base := f.base.fold(f.frozen.added)
-	c.counters.measured.Store(math.Float64bits(measureFalsePositives(base)))
+	c.counters.falsePositiveRateBits.Store(math.Float64bits(measureFalsePositives(base)))
 	return c.installBase(pinned, base)
 }
 
 // canFold reports whether a layer can be folded into the base.
 func (x *index) canFold(l *layer) bool {
-	return len(l.removed) == 0 && len(x.fingerprints)+len(l.added.fingerprints) < maxGrowth*x.readCount
+	return len(l.removed) == 0 && len(x.fingerprints)+len(l.added.fingerprints) < maxGrowth*x.sizeAtFullBuild
 }
 
 // fold returns a copy of the base with the fingerprints of a layer. The bloom filter is made again
 // only after it has an eighth more keys than it was made for, because that costs seven cache misses
 // for each fingerprint.
 func (x *index) fold(added *index) *index {
-	next := &index{readCount: x.readCount, blocks: x.blocks}
+	next := &index{sizeAtFullBuild: x.sizeAtFullBuild, blocks: x.blocks}
 	more := added.entries()
 	next.merge(x, more)
 	if need := baseBlocks(len(next.fingerprints)); need*8 > x.blocks*9 {
@@ -65,7 +65,7 @@ func (x *index) fold(added *index) *index {
 	} else {
 		next.bloom = x.bloom.Copy()
 		for _, p := range added.fingerprints {
-			next.mark(p)
+			next.addToBloom(p)
 		}
 	}
 	next.buildBuckets()

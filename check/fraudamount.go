@@ -27,14 +27,14 @@ func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud b
 	if !subject.IsPayer() || len(subject.Asked) == 0 || p.Amount <= 0 {
 		return
 	}
-	hash := hashKey(ownKey(subject))
+	hash := hashKey(counterKey(subject))
 	i, sequence := d.lockSlot(hash)
 	if i == noSlot {
 		return
 	}
 	canonicalCurrency, _ := risk.Currencies.Canonical(p.Currency)
 	currency := encodeCurrency(cmp.Or(canonicalCurrency, p.Currency))
-	update := func(h habit) habit {
+	update := func(h amountHabit) amountHabit {
 		switch {
 		case !isFraud:
 			return h.add(p.Amount)
@@ -56,9 +56,9 @@ func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud b
 // mayContain reports whether amount could have been added to h. The amount can be missing, for
 // example if the node lost the payer's data after the payment. Removing a missing amount would make
 // the mean or the variance far too small.
-func (h habit) mayContain(amount int64) bool {
+func (h amountHabit) mayContain(amount int64) bool {
 	const tolerance = 1.001 // habitEntry stores rounded values
 	count, difference := float64(h.count), float64(amount)-h.mean
 	return float64(amount) < float64(h.mean*count) &&
-		float64(difference*difference)*count <= float64(h.squares*(count-1))*tolerance
+		float64(difference*difference)*count <= float64(h.squaredDeviations*(count-1))*tolerance
 }

@@ -10,39 +10,39 @@ import (
 //
 // The explicit float64 conversions force rounding after each operation. Without them, some
 // processors would use fused multiply-add, and nodes would get different results.
-type habit struct {
-	count   uint64
-	mean    float64
-	squares float64 // sum of squared differences from the mean
+type amountHabit struct {
+	count             uint64
+	mean              float64
+	squaredDeviations float64 // sum of squared differences from the mean
 }
 
 // add returns h with amount added.
-func (h habit) add(amount int64) habit {
+func (h amountHabit) add(amount int64) amountHabit {
 	h.count++
 	oldDifference := float64(amount) - h.mean
 	h.mean += float64(oldDifference / float64(h.count))
-	h.squares += float64(oldDifference * float64(float64(amount)-h.mean))
+	h.squaredDeviations += float64(oldDifference * float64(float64(amount)-h.mean))
 	return h
 }
 
 // remove undoes an earlier add of amount. The amount need not be the most recently added.
-func (h habit) remove(amount int64) habit {
+func (h amountHabit) remove(amount int64) amountHabit {
 	if h.count <= 1 {
-		return habit{}
+		return amountHabit{}
 	}
 	h.count--
 	newDifference := float64(amount) - h.mean
 	h.mean -= float64(newDifference / float64(h.count))
-	h.squares -= float64(newDifference * float64(float64(amount)-h.mean))
-	h.squares = max(0, h.squares) // rounding may have made it negative
+	h.squaredDeviations -= float64(newDifference * float64(float64(amount)-h.mean))
+	h.squaredDeviations = max(0, h.squaredDeviations) // rounding may have made it negative
 	return h
 }
 
 // setFacts stores the statistics in facts, along with how far amount exceeds the mean.
-func (h habit) setFacts(amount int64, facts *rules.Velocity) {
+func (h amountHabit) setFacts(amount int64, facts *rules.Velocity) {
 	facts.Payments, facts.Mean = int64(h.count), int64(h.mean)
 	if h.count > 1 {
-		facts.Spread = int64(math.Sqrt(h.squares / float64(h.count-1)))
+		facts.Spread = int64(math.Sqrt(h.squaredDeviations / float64(h.count-1)))
 	}
 	facts.Excess = computeExcess(amount, facts.Mean, facts.Spread)
 }
@@ -62,14 +62,14 @@ func computeExcess(amount, mean, spread int64) int64 {
 }
 
 // merge combines two habits with the parallel form of Welford's method (Chan et al.).
-func (h habit) merge(other habit) habit {
+func (h amountHabit) merge(other amountHabit) amountHabit {
 	if h.count == 0 {
 		return other
 	}
 	total := h.count + other.count
 	meanDifference := other.mean - h.mean
 	share := float64(float64(other.count) / float64(total))
-	h.squares += other.squares + float64(float64(float64(meanDifference*meanDifference)*float64(h.count))*share)
+	h.squaredDeviations += other.squaredDeviations + float64(float64(float64(meanDifference*meanDifference)*float64(h.count))*share)
 	h.mean += float64(meanDifference * share)
 	h.count = total
 	return h

@@ -67,12 +67,12 @@ type habitSet struct {
 type habitEntry struct{ hash, state, amounts uint64 }
 
 const (
-	letterBits      = 5
-	currencyLetters = 3
-	habitCountBits  = 16
-	minuteShift     = habitCountBits + letterBits*currencyLetters
-	signShift       = 64 - signBitmapBits
-	maxHabitCount   = 1<<habitCountBits - 1
+	letterBits           = 5
+	currencyLetters      = 3
+	habitCountBits       = 16
+	minuteShift          = habitCountBits + letterBits*currencyLetters
+	habitStateSignsShift = 64 - signBitmapBits
+	maxHabitCount        = 1<<habitCountBits - 1
 )
 
 // packCurrency compresses a result of [encodeCurrency] to 15 bits. It returns false unless the
@@ -97,33 +97,33 @@ func unpackCurrency(letters uint32) (currency uint32) {
 }
 
 // newHabitEntry returns an entry, or false if the currency is not a code of three letters.
-func newHabitEntry(hash uint64, h habit, currency uint32, last int64, s signs) (e habitEntry, ok bool) {
+func newHabitEntry(hash uint64, h amountHabit, currency uint32, last int64, s stolenCardSigns) (e habitEntry, ok bool) {
 	letters, ok := packCurrency(currency)
 	state := uint64(last/time.Minute.Milliseconds())<<minuteShift | min(h.count, maxHabitCount)<<(letterBits*currencyLetters) | uint64(letters)
-	squares := math.Float32bits(float32(h.squares)) + lowerSignsMask/2 // round, because withSigns overwrites the lowest bits
+	squares := math.Float32bits(float32(h.squaredDeviations)) + lowerSignsMask/2 // round, because withSigns overwrites the lowest bits
 	e = habitEntry{hash, state, uint64(math.Float32bits(float32(h.mean)))<<32 | uint64(squares)}
 	return e.withSigns(s), ok
 }
 
-func (e habitEntry) habit() habit {
-	return habit{e.count(), float64(math.Float32frombits(uint32(e.amounts >> 32))), float64(math.Float32frombits(uint32(e.amounts) &^ lowerSignsMask))}
+func (e habitEntry) habit() amountHabit {
+	return amountHabit{e.count(), float64(math.Float32frombits(uint32(e.amounts >> 32))), float64(math.Float32frombits(uint32(e.amounts) &^ lowerSignsMask))}
 }
 
 func (e habitEntry) count() uint64 { return e.state >> (letterBits * currencyLetters) & maxHabitCount }
 
 // lastPaymentMillis returns the time of the last payment in Unix milliseconds, rounded down to the minute.
-func (e habitEntry) last() int64 { return int64(e.minutes()) * time.Minute.Milliseconds() }
+func (e habitEntry) lastPaymentMillis() int64 { return int64(e.minutes()) * time.Minute.Milliseconds() }
 
 func (e habitEntry) minutes() uint64 {
 	return e.state << signBitmapBits >> (signBitmapBits + minuteShift)
 }
 
-func (e habitEntry) signs() signs {
-	return signs(e.state>>signShift | e.amounts&lowerSignsMask<<signBitmapBits)
+func (e habitEntry) signs() stolenCardSigns {
+	return stolenCardSigns(e.state>>habitStateSignsShift | e.amounts&lowerSignsMask<<signBitmapBits)
 }
 
-func (e habitEntry) withSigns(s signs) habitEntry {
-	e.state = e.state<<signBitmapBits>>signBitmapBits | uint64(s&lowerSignsMask)<<signShift
+func (e habitEntry) withSigns(s stolenCardSigns) habitEntry {
+	e.state = e.state<<signBitmapBits>>signBitmapBits | uint64(s&lowerSignsMask)<<habitStateSignsShift
 	e.amounts = e.amounts&^lowerSignsMask | uint64(s>>signBitmapBits)
 	return e
 }
@@ -210,7 +210,7 @@ func (t *habitTable) find(hash uint64, now int64) (e habitEntry, ok bool) {
 			break
 		}
 		if e, ok = sets.find(hash); ok {
-			return e, now-e.last() <= IdleMillis
+			return e, now-e.lastPaymentMillis() <= IdleMillis
 		}
 	}
 	return e, false
@@ -398,7 +398,7 @@ func (s *habitSets) remove(hash uint64) (removed int64) {
 
 // update adds a payment's amount to a subject's habit, or removes the amount if isUsual is false.
 func (t *habitTable) update(hash uint64, s *subjectPayment, isUsual bool) {
-	t.change(hash, s.currency, s.now, func(h habit) habit {
+	t.change(hash, s.currency, s.now, func(h amountHabit) amountHabit {
 		if isUsual {
 			return h.add(s.amount)
 		}
@@ -407,12 +407,12 @@ func (t *habitTable) update(hash uint64, s *subjectPayment, isUsual bool) {
 }
 
 // change applies update to a subject's habit, if the habit is in the given currency.
-func (t *habitTable) change(hash uint64, currency uint32, now int64, update func(habit) habit) {
+func (t *habitTable) change(hash uint64, currency uint32, now int64, update func(amountHabit) amountHabit) {
 	e, ok := t.find(hash, now)
 	if !ok || e.currency() != currency {
 		return
 	}
-	if e, ok = newHabitEntry(hash, update(e.habit()), currency, e.last(), e.signs()); ok {
+	if e, ok = newHabitEntry(hash, update(e.habit()), currency, e.lastPaymentMillis(), e.signs()); ok {
 		t.current.Load().put(e, replaceExisting)
 	}
 }
@@ -424,7 +424,7 @@ func (d *VelocityCounters) moveHabitOut(sl *slot) {
 	if sl.hash == 0 || sl.usualCount == 0 || sl.kind == uint32(risk.KindIP) {
 		return
 	}
-	if e, ok := newHabitEntry(sl.hash, sl.habit(), sl.currency, sl.last, signs(sl.signs)); ok {
+	if e, ok := newHabitEntry(sl.hash, sl.habit(), sl.currency, sl.last, stolenCardSigns(sl.signs)); ok {
 		d.habits.put(e)
 	}
 }
@@ -433,7 +433,7 @@ func (d *VelocityCounters) moveHabitOut(sl *slot) {
 // and cleared the slot.
 func (d *VelocityCounters) moveHabitIn(sl *slot, hash uint64, now int64) {
 	if e, ok := d.habits.take(hash, now); ok {
-		atomic.StoreInt64(&sl.last, e.last())
+		atomic.StoreInt64(&sl.last, e.lastPaymentMillis())
 		atomic.StoreUint32(&sl.currency, e.currency())
 		atomic.StoreUint32(&sl.signs, uint32(e.signs()))
 		sl.setHabit(e.habit())
@@ -467,7 +467,7 @@ func (t *habitTable) appendGroup(dst []byte, group int, now int64) []byte {
 		}
 		switch e := set.entry(i); {
 		case e.hash == 0: // moved to a slot meanwhile
-		case now-e.last() > IdleMillis:
+		case now-e.lastPaymentMillis() > IdleMillis:
 			set.store(i, habitEntry{})
 			t.subjects.Add(-1)
 		default:

@@ -128,7 +128,7 @@ func (scope identityScope) key(payer, device *risk.TokenLookup) Key {
 
 // SetIdentityChecks replaces the set of identity checks. It takes effect with the next check.
 func (c *Checker) SetIdentityChecks(set *Exceptions) {
-	c.change(func(v *View) bool {
+	c.updateView(func(v *View) bool {
 		v.identities = set
 		return true
 	})
@@ -212,7 +212,7 @@ func (w *workspace) findIdentityCheck(q *Query, scope identityScope) (result ide
 			if !scope.isBoundTo(&q.Subjects[j]) {
 				continue
 			}
-			e := w.findIdentityCheckOn(scope, &q.Subjects[i], &q.Subjects[j])
+			e := w.findIdentityCheckForPair(scope, &q.Subjects[i], &q.Subjects[j])
 			switch {
 			case e == nil && w.isPlaceholder(q, i):
 				continue
@@ -229,7 +229,7 @@ func (w *workspace) findIdentityCheck(q *Query, scope identityScope) (result ide
 
 // findIdentityCheckForPair returns the identity check for one payer identifier on a device, terminal or
 // store. It returns nil if there is none, or if a later identity check on the device failed.
-func (w *workspace) findIdentityCheckOn(scope identityScope, payer, device *Subject) *Exception {
+func (w *workspace) findIdentityCheckForPair(scope identityScope, payer, device *Subject) *Exception {
 	for p := range payer.Asked {
 		for d := range device.Asked {
 			if !canPair(payer, p, device, d) {

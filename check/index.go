@@ -52,14 +52,14 @@ type index struct {
 	bucketStarts []uint32          // start of each bucket in fingerprints, then len(fingerprints)
 	shift        uint              // a fingerprint's bucket is fingerprint >> shift
 
-	readCount int  // number of fingerprints at the last full build; see updateBase
-	isUnknown bool // not built yet, so any key may be present
+	sizeAtFullBuild int  // number of fingerprints at the last full build; see updateBase
+	isUnbuilt       bool // not built yet, so any key may be present
 }
 
 // unbuiltIndex returns a placeholder that matches every key until the real index is built.
-func unknownIndex() *index {
+func unbuiltIndex() *index {
 	x := newIndex(nil, bloomBlocks(0))
-	x.isUnknown = true
+	x.isUnbuilt = true
 	return x
 }
 
@@ -86,7 +86,7 @@ func emptyIndex(blocks uint64) *index {
 func (x *index) appendEntries(list []entry) {
 	for _, e := range list {
 		x.fingerprints, x.sums = append(x.fingerprints, e.fingerprint), append(x.sums, e.sum)
-		x.mark(e.fingerprint)
+		x.addToBloom(e.fingerprint)
 	}
 }
 
@@ -103,7 +103,7 @@ func (x *index) with(more []entry) *index {
 	} else {
 		next.bloom = x.bloom.Copy()
 		for _, e := range more {
-			next.mark(e.fingerprint)
+			next.addToBloom(e.fingerprint)
 		}
 	}
 	next.buildBuckets()
@@ -152,11 +152,11 @@ func (x *index) locations(p uint64, at *[probesPerKey]uint64) {
 func (x *index) markAll(fingerprints []uint64) {
 	x.bloom = bloom.New(uint(x.blocks*blockBits), probesPerKey)
 	for _, p := range fingerprints {
-		x.mark(p)
+		x.addToBloom(p)
 	}
 }
 
-func (x *index) mark(p uint64) {
+func (x *index) addToBloom(p uint64) {
 	var at [probesPerKey]uint64
 	x.locations(p, &at)
 	set := x.bloom.BitSet()
@@ -191,7 +191,7 @@ func (x *index) buildBuckets() {
 // absent.
 func (x *index) mayContain(p uint64) bool {
 	if len(x.fingerprints) == 0 {
-		return x.isUnknown
+		return x.isUnbuilt
 	}
 	return x.bloomMayContain(p)
 }
@@ -216,7 +216,7 @@ func (x *index) bloomMayContain(p uint64) bool {
 // find looks up a fingerprint and returns its checksum. An index that is not built yet matches
 // every fingerprint and returns 0, the unknown checksum.
 func (x *index) find(p uint64) (ListingChecksum, bool) {
-	if x.isUnknown {
+	if x.isUnbuilt {
 		return 0, true
 	}
 	bucket := p >> x.shift

@@ -87,12 +87,12 @@ type filter struct {
 
 // lookupResult is the result of a lookup in the filter. The base and each layer have a Bloom filter,
 // which is tested before their fingerprints.
-type answer uint8
+type lookupResult uint8
 
 const (
-	miss     answer = iota // no Bloom filter matches
-	falseHit               // a Bloom filter matches, but the key is absent or removed
-	hit                    // the fingerprint was found, and the key not removed
+	miss     lookupResult = iota // no Bloom filter matches
+	falseHit                     // a Bloom filter matches, but the key is absent or removed
+	hit                          // the fingerprint was found, and the key not removed
 )
 
 // mayContain reports whether any of the Bloom filters matches the fingerprint.
@@ -115,7 +115,7 @@ func (f *filter) prefetch(fingerprints []uint64) (sum uint64) {
 // lookup searches for the fingerprint of k, from the newest layer to the base. A match does not
 // count if the same layer or a newer one has removed k. For a hit, lookup also returns the checksum
 // of the key's listings.
-func (f *filter) lookup(fingerprint uint64, k Key) (answer, ListingChecksum) {
+func (f *filter) lookup(fingerprint uint64, k Key) (lookupResult, ListingChecksum) {
 	result := miss
 	if f.recent.added.mayContain(fingerprint) {
 		result = falseHit

@@ -20,17 +20,17 @@ import (
 // is published, so readers of that view never use outdated entries. All fields are accessed
 // atomically. Each entry is stored with a tag, which is a hash of the token and the entry. After a
 // torn read the tag does not match, so the result is a cache miss.
-type members struct {
-	size      int           // number of pairs; a power of two, or zero
-	pairs     []pair        // allocated on first use; most nodes never need the cache
-	steps     atomic.Uint64 // number of batches and resets
-	minStep   atomic.Uint64 // entries of earlier steps are not valid
+type membershipCache struct {
+	size      int              // number of pairs; a power of two, or zero
+	pairs     []cacheEntryPair // allocated on first use; most nodes never need the cache
+	steps     atomic.Uint64    // number of batches and resets
+	minStep   atomic.Uint64    // entries of earlier steps are not valid
 	count     atomic.Int64
 	once      sync.Once
 	allocated atomic.Bool
 }
 
-type pair struct {
+type cacheEntryPair struct {
 	touched atomic.Uint64 // the last step that touched a token of this pair
 	ways    [2]struct{ tag, entry atomic.Uint64 }
 }
@@ -38,23 +38,23 @@ type pair struct {
 // An entry stores a step in its lower 40 bits. The upper bits store the listing's expiry time, in
 // units of 1,024 s since 1970. The time is rounded down, so the entry expires slightly early.
 const (
-	stepBits   = 40
-	unitMillis = 1_024_000
+	stepBits         = 40
+	expiryUnitMillis = 1_024_000
 )
 
-func newMembers(count int) *members {
+func newMembershipCache(count int) *membershipCache {
 	if count <= 0 {
-		return &members{}
+		return &membershipCache{}
 	}
-	return &members{size: 1 << bits.Len(uint(count-1)/2)}
+	return &membershipCache{size: 1 << bits.Len(uint(count-1)/2)}
 }
 
 // allocate creates the cache's table on first use. Once m.allocated is true, any goroutine may read
 // m.pairs.
-func (m *members) allocate() {
+func (m *membershipCache) allocate() {
 	if !m.allocated.Load() {
 		m.once.Do(func() {
-			m.pairs = make([]pair, m.size)
+			m.pairs = make([]cacheEntryPair, m.size)
 			m.allocated.Store(true)
 		})
 	}
@@ -64,13 +64,13 @@ func tagOf(fingerprint, entry uint64) uint64 { return fingerprint ^ entry*0x9e37
 
 // candidatePairs returns the two pairs where a token may be. With only one candidate pair, a tenth of the
 // tokens would evict each other even in a half-empty cache. With two, evictions are rare.
-func (m *members) candidatePairs(fingerprint uint64) [2]*pair {
+func (m *membershipCache) candidatePairs(fingerprint uint64) [2]*cacheEntryPair {
 	last := uint64(len(m.pairs) - 1)
-	return [2]*pair{&m.pairs[fingerprint&last], &m.pairs[fingerprint>>32&last]}
+	return [2]*cacheEntryPair{&m.pairs[fingerprint&last], &m.pairs[fingerprint>>32&last]}
 }
 
 // has reports whether the cache has a valid entry for a token at time now.
-func (m *members) has(fingerprint uint64, now int64) bool {
+func (m *membershipCache) has(fingerprint uint64, now int64) bool {
 	if len(m.pairs) == 0 {
 		return false
 	}
@@ -79,7 +79,7 @@ func (m *members) has(fingerprint uint64, now int64) bool {
 		for i := range p.ways {
 			entry := p.ways[i].entry.Load()
 			if p.ways[i].tag.Load() == tagOf(fingerprint, entry) && entry != 0 {
-				return entry&(1<<stepBits-1) >= since && int64(entry>>stepBits)*unitMillis > now
+				return entry&(1<<stepBits-1) >= since && int64(entry>>stepBits)*expiryUnitMillis > now
 			}
 		}
 	}
@@ -87,11 +87,11 @@ func (m *members) has(fingerprint uint64, now int64) bool {
 }
 
 // add records that a token is listed until the given time. step identifies the view that was read.
-func (m *members) add(fingerprint uint64, step uint64, until int64) {
-	if len(m.pairs) == 0 || until < unitMillis {
+func (m *membershipCache) add(fingerprint uint64, step uint64, until int64) {
+	if len(m.pairs) == 0 || until < expiryUnitMillis {
 		return
 	}
-	entry := min(uint64(until/unitMillis), 1<<(64-stepBits)-1)<<stepBits | step
+	entry := min(uint64(until/expiryUnitMillis), 1<<(64-stepBits)-1)<<stepBits | step
 	places := m.candidatePairs(fingerprint)
 	way := &places[0].ways[fingerprint>>63]
 	for free, i := false, 0; i < 4; i++ {
@@ -115,7 +115,7 @@ func (m *members) add(fingerprint uint64, step uint64, until int64) {
 // invalidate begins a new step and invalidates the entries for a batch's tokens. If the cache is
 // not allocated yet, it invalidates all earlier steps instead, because a concurrent first query
 // could cache an answer from an older view.
-func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
+func (m *membershipCache) invalidate(h hasher, b *Batch) (step uint64) {
 	if !m.allocated.Load() {
 		return m.invalidateAll()
 	}
@@ -133,7 +133,7 @@ func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
 }
 
 // invalidateAll begins a new step and invalidates all entries.
-func (m *members) invalidateAll() (step uint64) {
+func (m *membershipCache) invalidateAll() (step uint64) {
 	step = m.steps.Add(1)
 	for old := m.minStep.Load(); old < step && !m.minStep.CompareAndSwap(old, step); {
 		old = m.minStep.Load()
@@ -153,7 +153,7 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 	if view.source == nil {
 		return false, false, ErrEmpty
 	}
-	c.members.allocate()
+	c.membershipCache.allocate()
 	at, surelyUnlisted := max(now.UnixMilli(), view.Time), true
 	for i := range q.Subjects {
 		for j := range q.Subjects[i].Asked {
@@ -162,7 +162,7 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 			if !view.filter.mayContain(fingerprint) {
 				continue // most lookups end here, after one memory access
 			}
-			if c.members.has(fingerprint, at) && !c.isPlaceholder(q, i, j) {
+			if c.membershipCache.has(fingerprint, at) && !c.isPlaceholder(q, i, j) {
 				return true, false, nil
 			}
 			if result, _ := view.filter.lookup(fingerprint, key); result == hit {
@@ -196,7 +196,7 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, statuses []TokenStatus)
 	if view.source == nil {
 		return false, ErrEmpty
 	}
-	c.members.allocate()
+	c.membershipCache.allocate()
 	at := max(now.UnixMilli(), view.Time)
 	var fingerprints [lookupBatchSize]uint64
 	for len(asked) > 0 {
@@ -213,7 +213,7 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, statuses []TokenStatus)
 		for i, fingerprint := range fingerprints[:n] {
 			switch {
 			case statuses[i] == Unlisted:
-			case c.members.has(fingerprint, at):
+			case c.membershipCache.has(fingerprint, at):
 				statuses[i] = Listed
 			default:
 				if found, _ := view.filter.lookup(fingerprint, Key{asked[i].Kind, asked[i].Token}); found != hit {
@@ -237,7 +237,7 @@ func (c *Checker) findMember(q *Query, v *risk.Verdict) (listed, stale bool, err
 			continue
 		}
 		key := Key{f.Listing.Item.Kind, f.Body.Token}
-		c.members.add(c.hasher.fingerprint(key), w.view.step, f.Listing.Item.Expiry)
+		c.membershipCache.add(c.hasher.fingerprint(key), w.view.cacheStep, f.Listing.Item.Expiry)
 	}
 	w.countLookups()
 	w.finish()
@@ -267,13 +267,13 @@ const (
 func (c *Checker) Warm(ctx context.Context) {
 	tick := time.NewTicker(warmEvery)
 	defer tick.Stop()
-	for buildsAtLastWarm := uint64(0); c.members.size > 0; {
+	for buildsAtLastWarm := uint64(0); c.membershipCache.size > 0; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		if builds := c.counters.builds.Load(); c.members.allocated.Load() && builds != buildsAtLastWarm {
+		if builds := c.counters.builds.Load(); c.membershipCache.allocated.Load() && builds != buildsAtLastWarm {
 			if c.warm(ctx) == nil {
 				buildsAtLastWarm = builds
 			}
@@ -292,7 +292,7 @@ func (c *Checker) warm(ctx context.Context) error {
 	pause := time.NewTicker(warmPause)
 	defer pause.Stop()
 	return view.source.Tokens(view.Version, stopIfDone(ctx, func(t KeySum) error {
-		if c.members.has(c.hasher.fingerprint(t.Key), c.config.Now().UnixMilli()) || int(c.members.count.Load()) > len(c.members.pairs)*3/2 {
+		if c.membershipCache.has(c.hasher.fingerprint(t.Key), c.config.Now().UnixMilli()) || int(c.membershipCache.count.Load()) > len(c.membershipCache.pairs)*3/2 {
 			return nil
 		}
 		if lookups++; lookups%warmBatchSize == 0 {

@@ -58,14 +58,14 @@ func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 	expect("gone", false, 0)
 
 	soon := authorityListing(k, 9)
-	soon.Listing.Item.Expiry = now + 3*unitMillis
+	soon.Listing.Item.Expiry = now + 3*expiryUnitMillis
 	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{soon} }, []Key{k}, nil))
 	expect("for an hour", true, 1)
-	now += unitMillis
+	now += expiryUnitMillis
 	expect("for the rest of it", true, 0)
-	now += 2 * unitMillis
+	now += 2 * expiryUnitMillis
 	expect("its time is over", false, 1)
-	now -= 2 * unitMillis
+	now -= 2 * expiryUnitMillis
 
 	q.Payment.Purpose = risk.PurposeAML
 	expect("for another purpose", true, 1)
@@ -142,7 +142,7 @@ func TestWarmCacheAvoidsReads(t *testing.T) {
 	source, keys := newTestSource(), keysFrom(1, 600)
 	c := newChecker(t, source, 0, Config{Members: 10_000, MaxAge: time.Hour})
 	c.ApplyBatch(source.list(keys...))
-	c.members.allocate() // Warm waits for the first question
+	c.membershipCache.allocate() // Warm waits for the first question
 	if err := c.warm(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -222,8 +222,8 @@ func TestRecallAgreesWithMember(t *testing.T) {
 // Before the first query, a batch marks nothing in the cache. A query that still uses the view
 // before this batch must not leave its answer in the cache.
 func TestFirstQuestionDoesNotCacheAnOlderView(t *testing.T) {
-	m, h, k := newMembers(16), newHasher(maphash.MakeSeed()), keyNumber(1)
-	batch, fingerprint, until := &Batch{Linked: []KeySum{{Key: k}}}, h.fingerprint(k), int64(10*unitMillis)
+	m, h, k := newMembershipCache(16), newHasher(maphash.MakeSeed()), keyNumber(1)
+	batch, fingerprint, until := &Batch{Linked: []KeySum{{Key: k}}}, h.fingerprint(k), int64(10*expiryUnitMillis)
 	before := m.invalidate(h, batch)
 	now := m.invalidate(h, batch)
 	m.allocate()

@@ -10,18 +10,18 @@ import (
 
 // countedSubject is a subject whose counters or usual amounts are read by rules.
 type countedSubject struct {
-	subject     int // index in the query
-	role        risk.Role
-	kind        risk.Kind
-	hash        uint64
-	paymentHash uint64        // hash of the payment and the subject; 0 if the payment cannot be identified
-	place       entryPosition // position of paymentHash in the payment table
+	subject       int // index in the query
+	role          risk.Role
+	kind          risk.Kind
+	hash          uint64
+	paymentHash   uint64        // hash of the payment and the subject; 0 if the payment cannot be identified
+	tablePosition entryPosition // position of paymentHash in the payment table
 }
 
 // setVelocity fills in the subjects' payment counters and usual amounts (the Moves facts). It skips
 // subjects for which no rule reads these facts.
 func (w *workspace) setVelocity(q *Query) {
-	wants := w.wants()
+	wants := w.neededVelocityFacts()
 	if wants == nil {
 		return
 	}
@@ -45,7 +45,7 @@ func (w *workspace) setVelocity(q *Query) {
 				d.read(s.hash, &w.payment, &m)
 			}
 		}
-		s.place = w.payment.place
+		s.tablePosition = w.payment.tablePosition
 		if wants.Roles[s.role] {
 			mergeVelocity(&w.facts.ByRole[s.role].Moves, &m)
 		}
@@ -73,7 +73,7 @@ func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 		if len(s.Asked) == 0 || !wants.Roles[s.Role] && !wants.Kinds[s.Kind] {
 			continue
 		}
-		counted := countedSubject{subject: i, role: s.Role, kind: s.Kind, hash: hashKey(ownKey(s))}
+		counted := countedSubject{subject: i, role: s.Role, kind: s.Kind, hash: hashKey(counterKey(s))}
 		if payment != 0 {
 			counted.paymentHash = max(1, mixHashes(payment, counted.hash))
 			if !w.payment.hasID {
@@ -140,7 +140,7 @@ func mergeVelocity(merged, subject *rules.Velocity) {
 // countPayment counts the payment once for each subject. It runs after the verdict, because a
 // stopped payment must not affect the usual amounts.
 func (w *workspace) countPayment(q *Query) {
-	if w.wants() == nil || !w.isPayment(&q.Payment) {
+	if w.neededVelocityFacts() == nil || !w.isPayment(&q.Payment) {
 		return
 	}
 	w.payment.isUsual = w.verdict.Advice <= risk.Observe
@@ -150,7 +150,7 @@ func (w *workspace) countPayment(q *Query) {
 		if slices.ContainsFunc(w.countedSubjects[:i], func(o countedSubject) bool { return o.hash == s.hash }) {
 			continue
 		}
-		w.payment.counterparty, w.payment.hash, w.payment.place, w.payment.kind = w.counterpartyHash(s), s.paymentHash, s.place, s.kind
+		w.payment.counterparty, w.payment.hash, w.payment.tablePosition, w.payment.kind = w.counterpartyHash(s), s.paymentHash, s.tablePosition, s.kind
 		w.payment.hasUnusualAmount = hasUnusualAmount && q.Subjects[s.subject].IsPayer()
 		w.checker.config.Dynamics.countPayment(s.hash, &w.payment)
 	}
@@ -172,7 +172,7 @@ func partyHash(q *Query, role risk.Role) uint64 {
 	if party < 0 {
 		return 0
 	}
-	return hashKey(ownKey(&q.Subjects[party]))
+	return hashKey(counterKey(&q.Subjects[party]))
 }
 
 // partyIndex returns the index of the subject that has the given role, or -1 if there is none. If
@@ -189,15 +189,15 @@ func (q *Query) partyIndex(role risk.Role) int {
 }
 
 // neededVelocityFacts reports which facts the rules need. It returns nil if the payment counters are not in use.
-func (w *workspace) wants() *rules.NeededFacts {
-	if w.checker.config.Dynamics == nil || !w.programs.wants.Any {
+func (w *workspace) neededVelocityFacts() *rules.NeededFacts {
+	if w.checker.config.Dynamics == nil || !w.programs.neededFacts.Any {
 		return nil
 	}
-	return &w.programs.wants
+	return &w.programs.neededFacts
 }
 
 // counterKey returns the key under which the payments of a subject are counted.
-func ownKey(s *Subject) Key {
+func counterKey(s *Subject) Key {
 	primary := risk.PrimaryToken(s.Kind, s.Asked)
 	return Key{primary.Kind, primary.Token}
 }

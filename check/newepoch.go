@@ -70,7 +70,7 @@ func (sl *slot) copyFrom(src *slot, hash uint64) {
 		atomic.StoreUint32(&sl.signs, atomic.LoadUint32(&src.signs))
 		atomic.StoreUint64(&sl.usualCount, atomic.LoadUint64(&src.usualCount))
 		atomic.StoreUint64(&sl.mean, atomic.LoadUint64(&src.mean))
-		atomic.StoreUint64(&sl.squares, atomic.LoadUint64(&src.squares))
+		atomic.StoreUint64(&sl.squaredDeviations, atomic.LoadUint64(&src.squaredDeviations))
 		for w := range sl.windows {
 			for b := range sl.windows[w] {
 				target, source := &sl.windows[w][b], &src.windows[w][b]

@@ -48,7 +48,7 @@ var noExceptions Exceptions
 
 // SetExceptions replaces the set of exceptions. It takes effect with the next check.
 func (c *Checker) SetExceptions(set *Exceptions) {
-	c.change(func(v *View) bool {
+	c.updateView(func(v *View) bool {
 		v.exceptions = set
 		return true
 	})

@@ -100,7 +100,7 @@ func TestParallelChecksWaitForNoLock(t *testing.T) {
 	}
 	// Each of the 4 workers looks up 6 identifiers per check. Lookups are added to the statistics
 	// in batches, so allow for up to 2 missing batches per worker.
-	if s := c.Stats(); s.Lookups < 4*checksPerWorker*6-4*2*lookupBatch {
+	if s := c.Stats(); s.Lookups < 4*checksPerWorker*6-4*2*lookupsPerCounterUpdate {
 		t.Errorf("only %d lookups were counted", s.Lookups)
 	}
 }

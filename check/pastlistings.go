@@ -129,7 +129,7 @@ func (w *workspace) addPastListings(q *Query, subject, tokenIndex int, list []ri
 		}
 		// A placeholder is a value that many people share, such as "unknown". Most of its listings are
 		// ignored.
-		w.addMatching(lookup, w.dropPlaceholderListings(q, subject, lookup, list), purpose, subject, firstInForce)
+		w.collectMatchingListings(lookup, w.dropPlaceholderListings(q, subject, lookup, list), purpose, subject, firstInForce)
 	}
 	return isOverridden
 }

@@ -49,28 +49,28 @@ const (
 
 // maxRepeatGapTicks is one minute, in ticks. Without a transaction id, checks that are further apart count
 // as different payments.
-const maxTimeDifference = int64(time.Minute/time.Millisecond) / tick
+const maxRepeatGapTicks = int64(time.Minute/time.Millisecond) / tickMillis
 
 // withTime puts the time of a payment without a transaction id into its hash.
 func withTime(hash uint64, paymentTime int64) uint64 {
-	return hash&^timeMask | uint64(paymentTime/tick)<<timeShift&timeMask
+	return hash&^timeMask | uint64(paymentTime/tickMillis)<<timeShift&timeMask
 }
 
 // matchesWithNearbyTime reports whether an entry and a hash refer to the same payment. It is used for payments
 // without a transaction id. The two must be equal except for their times, which may differ by up to
 // maxRepeatGapTicks.
-func isNear(entry, hash uint64) bool {
+func matchesWithNearbyTime(entry, hash uint64) bool {
 	stored := entry >> hashShift
 	difference := int16(stored>>timeShift) - int16(hash>>timeShift) // int16 wraps around, like the time
-	return (stored^hash)&^timeMask<<hashShift == 0 && -maxTimeDifference <= int64(difference) && int64(difference) <= maxTimeDifference
+	return (stored^hash)&^timeMask<<hashShift == 0 && -maxRepeatGapTicks <= int64(difference) && int64(difference) <= maxRepeatGapTicks
 }
 
 // tickMillis is the bucket width of the shortest counter window, in milliseconds. All other widths are
 // multiples of it, so a time in ticks determines the bucket in every window.
-const tick = int64(time.Minute/time.Millisecond) / bucketsPerWindow
+const tickMillis = int64(time.Minute/time.Millisecond) / bucketsPerWindow
 
 // maxEntryAge is how long a counted payment is remembered: one day, in ticks.
-const maxEntryAge = 24 * int64(time.Hour/time.Millisecond) / tick
+const maxEntryAge = 24 * int64(time.Hour/time.Millisecond) / tickMillis
 
 func newPaymentTable(count int) paymentTable {
 	sets := (count + entriesPerSet - 1) / entriesPerSet
@@ -99,19 +99,19 @@ func (p *paymentTable) markSet(dirty dirtyBits, hash uint64) {
 // newPaymentEntry returns an entry for a payment. It stores only the lower bits of the hash,
 // because the upper bits select the set.
 func newPaymentEntry(hash uint64, now int64) uint64 {
-	ticks := uint64(now/tick) & (1<<tickBits - 1)
+	ticks := uint64(now/tickMillis) & (1<<tickBits - 1)
 	return hash<<hashShift | ticks<<changeBits
 }
 
 // entryAge returns the age of an entry in ticks. The age can be negative if a concurrent check read
 // the clock slightly later.
 func entryAge(entry uint64, now int64) int64 {
-	age := (now/tick - int64(entry>>changeBits)) << (64 - tickBits)
+	age := (now/tickMillis - int64(entry>>changeBits)) << (64 - tickBits)
 	return age >> (64 - tickBits)
 }
 
 func isSamePayment(entry, hash uint64, now int64, hasID bool) bool {
-	if entry == 0 || entry>>hashShift != hash<<hashShift>>hashShift && (hasID || !isNear(entry, hash)) {
+	if entry == 0 || entry>>hashShift != hash<<hashShift>>hashShift && (hasID || !matchesWithNearbyTime(entry, hash)) {
 		return false
 	}
 	age := entryAge(entry, now)

@@ -196,7 +196,7 @@ func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
 
 // countOnce counts a payment in the same way as a check.
 func countOnce(d *VelocityCounters, k Key, s subjectPayment) {
-	s.place = d.payments.find(s.hash, s.now, true)
+	s.tablePosition = d.payments.find(s.hash, s.now, true)
 	d.countPayment(hashKey(k), &s)
 }
 
@@ -254,14 +254,14 @@ func TestOldestPaymentsAreReplaced(t *testing.T) {
 		return n
 	}
 	for i := range 3000 {
-		now := startTime + int64(i)*tick
+		now := startTime + int64(i)*tickMillis
 		p.add(p.find(hash(i), now, true), hash(i), now)
 	}
-	end := startTime + 3000*tick
+	end := startTime + 3000*tickMillis
 	if newest, oldest := countRemembered(2500, 3000, end), countRemembered(0, 1000, end); newest < 480 || oldest > 10 {
 		t.Errorf("got %d of the newest 500 and %d of the oldest 1000, want at least 480 and at most 10", newest, oldest)
 	}
-	if n := countRemembered(0, 3000, end+maxEntryAge*tick); n != 0 {
+	if n := countRemembered(0, 3000, end+maxEntryAge*tickMillis); n != 0 {
 		t.Errorf("after a day: got %d remembered payments, want 0", n)
 	}
 }

@@ -11,7 +11,7 @@ type Products struct {
 // setProducts sets the facts about products. It does nothing unless a rule reads them.
 func (w *workspace) setProducts(q *Query) {
 	// w.programs holds the compiled rules. Its field neededFacts records which facts they read.
-	if !w.programs.wants.Products || w.checker.config.Products == nil {
+	if !w.programs.neededFacts.Products || w.checker.config.Products == nil {
 		return
 	}
 	p := w.checker.config.Products(q, w.now)

@@ -106,15 +106,15 @@ type workspace struct {
 	partyHashes     [risk.Roles]uint64 // hashes of payer and payee; see partyHash
 	countedSubjects []countedSubject
 
-	programs       *period        // the compiled rules for this check; also used by Explain
-	brakedDecision rules.Decision // result of programs.brakeFallback
-	otherDecision  rules.Decision // result of a program that does not affect the verdict
-	beforeRules    risk.Advice    // the verdict's advice before the rules ran
-	missedRule     *rules.Rule    // a rule that an unknown field value may have kept from matching
-	firstDay       FirstDayPayment
+	programs        *period        // the compiled rules for this check; also used by Explain
+	brakedDecision  rules.Decision // result of programs.brakeFallback
+	otherDecision   rules.Decision // result of a program that does not affect the verdict
+	beforeRules     risk.Advice    // the verdict's advice before the rules ran
+	unknownWordRule *rules.Rule    // a rule that an unknown field value may have kept from matching
+	firstDay        FirstDayPayment
 
-	lookups uint64 // lookups not yet added to the shared counter
-	asked   uint64 // tokens that were looked up in this check
+	lookups        uint64 // lookups not yet added to the shared counter
+	lookupsInCheck uint64 // tokens that were looked up in this check
 
 	isRecheck bool // the payment was answered before; see [Checker.CheckAgain]
 }
@@ -127,11 +127,11 @@ type subjectListing struct {
 
 // lookupsPerCounterUpdate is the number of lookups that a workspace accumulates before updating the shared
 // counter.
-const lookupBatch = 1024
+const lookupsPerCounterUpdate = 1024
 
 func (w *workspace) countLookups() {
-	w.lookups += w.asked
-	if w.asked = 0; w.lookups >= lookupBatch {
+	w.lookups += w.lookupsInCheck
+	if w.lookupsInCheck = 0; w.lookups >= lookupsPerCounterUpdate {
 		w.checker.counters.lookups.Add(w.lookups)
 		w.lookups = 0
 	}

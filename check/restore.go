@@ -31,7 +31,7 @@ type Restorer struct {
 
 // maxFutureMillis is how far a record may be ahead of this node's clock, in milliseconds. Timestamps
 // can come from the network's shared clock, which may be up to 5 minutes ahead.
-const maxClockLead = 5 * int64(time.Minute/time.Millisecond)
+const maxFutureMillis = 5 * int64(time.Minute/time.Millisecond)
 
 // Restore returns a Restorer for loading saved portions. The time now is in Unix milliseconds.
 // Until [Restorer.Done] is called, answers that depend on counters include a warning that payments
@@ -81,7 +81,7 @@ func IsPaymentsPortion(portion []byte) bool { return len(portion) > 0 && portion
 
 // restoreSubject merges a saved record into the counters collected since startup.
 func (r *Restorer) restoreSubject(subject *savedSubject) {
-	if subject.last > r.now+maxClockLead {
+	if subject.last > r.now+maxFutureMillis {
 		r.Ahead++
 		return
 	}
@@ -91,8 +91,8 @@ func (r *Restorer) restoreSubject(subject *savedSubject) {
 	// A habit summarizes a subject's usual amounts. Signs are recent payments that suggest a stolen
 	// card.
 	if e, ok := r.d.habits.take(subject.hash, r.now); ok { // a newer habit was already restored
-		last := max(subject.last, e.last())
-		subject.last, subject.currency, subject.habit, subject.signs = last, e.currency(), e.habit(), e.signs().moveTo(e.last(), last)
+		last := max(subject.last, e.lastPaymentMillis())
+		subject.last, subject.currency, subject.habit, subject.signs = last, e.currency(), e.habit(), e.signs().shiftDays(e.lastPaymentMillis(), last)
 	}
 	i, sequence := r.lockSlot(subject.hash)
 	sl := &r.d.slots[i]
@@ -136,23 +136,23 @@ func (r *Restorer) lockSlot(hash uint64) (index uint64, sequence uint32) {
 
 // restoreHabit merges a subject's saved usual amounts into those collected since startup.
 func (r *Restorer) restoreHabit(e habitEntry) {
-	if e.last() > r.now+maxClockLead {
+	if e.lastPaymentMillis() > r.now+maxFutureMillis {
 		r.Ahead++
 		return
 	}
-	if _, exists := r.d.habits.find(e.hash, r.now); exists || e.hash == 0 || r.now-e.last() > IdleMillis {
+	if _, exists := r.d.habits.find(e.hash, r.now); exists || e.hash == 0 || r.now-e.lastPaymentMillis() > IdleMillis {
 		return // a newer record was restored, or the subject was idle for too long
 	}
 	r.d.GrowHabits()
 	for i := range r.d.slotsOf(e.hash) {
 		if atomic.LoadUint64(&r.d.slotsOf(e.hash)[i].hash) == e.hash {
-			r.restoreSubject(&savedSubject{hash: e.hash, last: e.last(), currency: e.currency(), habit: e.habit(), signs: e.signs()})
+			r.restoreSubject(&savedSubject{hash: e.hash, last: e.lastPaymentMillis(), currency: e.currency(), habit: e.habit(), signs: e.signs()})
 			return
 		}
 	}
 	r.d.habits.put(e)
 	r.Subjects++
-	r.Newest = max(r.Newest, e.last())
+	r.Newest = max(r.Newest, e.lastPaymentMillis())
 }
 
 // subjectFingerprint returns a non-zero fingerprint of a subject's hash.
@@ -161,7 +161,7 @@ func subjectFingerprint(hash uint64) uint32 { return uint32(hash>>32^hash) | 1 }
 // merge adds a record to a slot that the caller has locked.
 func (sl *slot) merge(subject *savedSubject) {
 	last := max(sl.last, subject.last)
-	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).moveTo(sl.last, last)|subject.signs.moveTo(subject.last, last)))
+	atomic.StoreUint32(&sl.signs, uint32(stolenCardSigns(sl.signs).shiftDays(sl.last, last)|subject.signs.shiftDays(subject.last, last)))
 	atomic.StoreInt64(&sl.last, last)
 	for w := range subject.windows {
 		for b := range subject.windows[w] {
@@ -205,8 +205,8 @@ func (r *Restorer) restorePayments(reader *portionReader, savedAt int64) {
 				return
 			}
 			// An entry stores only the lower bits of its time. The upper bits come from savedAt.
-			entryTicks := savedAt/tick - entryAge(entry, savedAt)
-			if age := r.now/tick - entryTicks; -maxClockLead/tick <= age && age <= maxEntryAge && p.restoreEntry(p.setAt(set), entry, r.now) {
+			entryTicks := savedAt/tickMillis - entryAge(entry, savedAt)
+			if age := r.now/tickMillis - entryTicks; -maxFutureMillis/tickMillis <= age && age <= maxEntryAge && p.restoreEntry(p.setAt(set), entry, r.now) {
 				r.Payments++
 			}
 		}

@@ -18,7 +18,7 @@ type payeeListings struct {
 	listedIdentifiers rules.Party
 	// delayingListings are the listings that have started a settlement delay. Listings that have ended
 	// since then are included.
-	delayStarters []*risk.ListingDetail
+	delayingListings []*risk.ListingDetail
 
 	unconfirmed        []unconfirmedReport
 	prepaymentListings []*risk.ListingDetail // scratch buffer for weighPrepayments
@@ -27,29 +27,29 @@ type payeeListings struct {
 // unconfirmedReport is a credible report that prepayments to a merchant are at risk. No independent
 // report has confirmed it yet.
 type unconfirmedReport struct {
-	listing *risk.Listing
-	weight  int // index in Verdict.Weights
+	listing     *risk.Listing
+	weightIndex int // index in Verdict.Weights
 }
 
 // resetPayee resets the data about the payee's listings. Most checks have no such data and return early.
 func (w *workspace) resetPayee() {
 	p := &w.payee
-	if p.listedIdentifiers == (rules.Party{}) && len(p.delayStarters) == 0 {
+	if p.listedIdentifiers == (rules.Party{}) && len(p.delayingListings) == 0 {
 		return
 	}
-	clear(p.delayStarters)
+	clear(p.delayingListings)
 	clear(p.unconfirmed)
-	p.listedIdentifiers, p.delayStarters, p.unconfirmed = rules.Party{}, p.delayStarters[:0], p.unconfirmed[:0]
+	p.listedIdentifiers, p.delayingListings, p.unconfirmed = rules.Party{}, p.delayingListings[:0], p.unconfirmed[:0]
 }
 
 func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
 
 // recordDelayingListings records which of a token's listings have started a settlement delay. It ignores
 // each listing's state and permitted purposes, because the reporter can change both.
-func (w *workspace) addDelayStarts(s *Subject, list []risk.ListingDetail) {
+func (w *workspace) recordDelayingListings(s *Subject, list []risk.ListingDetail) {
 	for i := range list {
 		if list[i].Listing.DelayFrom != 0 && s.isOnPayeesSide() {
-			w.payee.delayStarters = append(w.payee.delayStarters, &list[i])
+			w.payee.delayingListings = append(w.payee.delayingListings, &list[i])
 		}
 	}
 }
@@ -91,7 +91,7 @@ func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
 func (w *workspace) setSettlement() risk.Advice {
 	v := w.verdict
 	for _, report := range w.payee.unconfirmed {
-		if end, prepayments := risk.DelayEnd(report.listing, w.payee.delayStarters, w.now), &v.Weights[report.weight].Prepayments; w.now < end {
+		if end, prepayments := risk.DelayEnd(report.listing, w.payee.delayingListings, w.now), &v.Weights[report.weightIndex].Prepayments; w.now < end {
 			prepayments.Delays, prepayments.Until = true, max(prepayments.Until, end)
 		}
 	}
@@ -158,10 +158,10 @@ func (v *View) Settlement(kind risk.Kind, token risk.Token, listings []risk.List
 	}
 	lookup := risk.TokenLookup{Kind: kind, Scope: listings[index].Listing.Item.Scope, Token: token}
 	w := &workspace{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{lookup}}}}
-	w.addDelayStarts(&w.subjects[0], listings)
+	w.recordDelayingListings(&w.subjects[0], listings)
 	for w.phase = risk.PhasePre; w.phase < risk.Phases; w.phase++ {
 		first := len(w.inForce)
-		w.addMatching(&lookup, listings, risk.PurposeScreening, 0, first)
+		w.collectMatchingListings(&lookup, listings, risk.PurposeScreening, 0, first)
 		w.weighListings(&w.subjects[0], first, false)
 	}
 	w.setSettlement()

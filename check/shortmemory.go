@@ -33,11 +33,11 @@ func (c *Checker) FindMemoryShortage() *MemoryShortage {
 		return nil
 	}
 	now := c.config.Now()
-	needed := c.view.Load().rules.periodAt(now.UnixMilli()).wants
+	needed := c.view.Load().rules.periodAt(now.UnixMilli()).neededFacts
 	var worst *MemoryShortage
 	for _, candidate := range []MemoryShortage{
 		{Needed: longestWindow(needed.Windows), Remembered: d.countRetention(now)},
-		{Needed: habitWindow(needed.Habits), Remembered: d.usualAmountRetention(now), ReadsHabits: true},
+		{Needed: neededHabitRetention(needed.Habits), Remembered: d.usualAmountRetention(now), ReadsHabits: true},
 	} {
 		// Windows are only accurate to one bucket, so allow that much slack.
 		if candidate.Remembered < candidate.Needed-candidate.Needed/bucketsPerWindow && (worst == nil || candidate.Remembered < worst.Remembered) {
@@ -60,7 +60,7 @@ func longestWindow(windows uint8) time.Duration {
 // habitRetention is how long a node should remember the usual amounts of a customer who pays once a month.
 const habitRetention = 30 * 24 * time.Hour
 
-func habitWindow(readsHabits bool) time.Duration {
+func neededHabitRetention(readsHabits bool) time.Duration {
 	if readsHabits {
 		return habitRetention
 	}
@@ -126,8 +126,8 @@ func (d *VelocityCounters) usualAmountRetention(now time.Time) time.Duration {
 	sampled := 0
 	for setIndex := 0; setIndex < len(table.sets); setIndex += max(1, len(table.sets)/numSampledSets) {
 		sampled++
-		if nextEvicted, full := table.sets[setIndex].lowest(now.UnixMilli()); full {
-			ages = append(ages, now.UnixMilli()-nextEvicted.last())
+		if nextEvicted, full := table.sets[setIndex].nextToEvict(now.UnixMilli()); full {
+			ages = append(ages, now.UnixMilli()-nextEvicted.lastPaymentMillis())
 		}
 	}
 	if len(table.sets) < d.habits.limit || len(ages)*100 < sampled*minFullPercent {
@@ -139,10 +139,10 @@ func (d *VelocityCounters) usualAmountRetention(now time.Time) time.Duration {
 
 // nextToEvict returns the entry with the lowest rank, which is evicted next. full is false if the set
 // has a free or expired entry.
-func (s *habitSet) lowest(now int64) (e habitEntry, full bool) {
+func (s *habitSet) nextToEvict(now int64) (e habitEntry, full bool) {
 	for i := range s.hashes {
 		candidate := habitEntry{atomic.LoadUint64(&s.hashes[i]), atomic.LoadUint64(&s.states[i]), 0}
-		if candidate.hash == 0 || now-candidate.last() > IdleMillis {
+		if candidate.hash == 0 || now-candidate.lastPaymentMillis() > IdleMillis {
 			return e, false
 		}
 		if i == 0 || candidate.rank() < e.rank() {

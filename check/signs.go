@@ -18,7 +18,7 @@ import (
 // last payment, bit 1 the day before, and so on. Further signs on the same day are dropped, so that
 // the value fits into a [habitEntry]. That compact record is all that remains of a payer after its
 // eviction from the counters.
-type signs uint32
+type stolenCardSigns uint32
 
 const (
 	signBitmapBits = 7
@@ -29,7 +29,7 @@ const (
 func unixDay(millis int64) int64 { return millis / (24 * 60 * 60 * 1000) }
 
 // shiftDays shifts the bitmaps when the time of the last payment advances from last to next.
-func (s signs) moveTo(last, next int64) signs {
+func (s stolenCardSigns) shiftDays(last, next int64) stolenCardSigns {
 	if s == 0 {
 		return 0 // most payers have none
 	}
@@ -39,8 +39,8 @@ func (s signs) moveTo(last, next int64) signs {
 
 // set adds or removes a sign on the day of paidAt, depending on isSign. last is the time of the
 // payer's last payment.
-func (s signs) set(last, paidAt int64, isSign bool) signs {
-	firstBit := signs(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & lowerSignsMask
+func (s stolenCardSigns) set(last, paidAt int64, isSign bool) stolenCardSigns {
+	firstBit := stolenCardSigns(1) << uint64(max(0, unixDay(last)-unixDay(paidAt))) & lowerSignsMask
 	secondBit := firstBit << signBitmapBits
 	switch {
 	case isSign && s&firstBit != 0:
@@ -54,13 +54,13 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 }
 
 // setFacts sets facts.StolenCardSigns to the number of signs at time now.
-func (s signs) setFacts(last, now int64, facts *rules.Velocity) {
-	facts.StolenCardSigns = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
+func (s stolenCardSigns) setFacts(last, now int64, facts *rules.Velocity) {
+	facts.StolenCardSigns = int64(bits.OnesCount32(uint32(s.shiftDays(last, now))))
 }
 
 // addOrRemoveSign adds or removes a sign in a slot that the caller has locked.
 func (sl *slot) addOrRemoveSign(paidAt int64, isSign bool) {
-	atomic.StoreUint32(&sl.signs, uint32(signs(sl.signs).set(sl.last, paidAt, isSign)))
+	atomic.StoreUint32(&sl.signs, uint32(stolenCardSigns(sl.signs).set(sl.last, paidAt, isSign)))
 }
 
 // SetStolenCardSign adds or removes a sign after the outcome of a payment becomes known; see
@@ -71,7 +71,7 @@ func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isS
 	if !subject.IsPayer() || len(subject.Asked) == 0 {
 		return
 	}
-	hash := hashKey(ownKey(subject))
+	hash := hashKey(counterKey(subject))
 	i, sequence := d.lockSlot(hash)
 	if i == noSlot {
 		return
@@ -87,7 +87,7 @@ func (d *VelocityCounters) addOrRemoveSign(sl *slot, hash uint64, paidAt int64, 
 	if atomic.LoadUint64(&sl.hash) == hash {
 		sl.addOrRemoveSign(paidAt, isSign)
 	} else if e, ok := d.habits.find(hash, paidAt); ok {
-		d.habits.current.Load().put(e.withSigns(e.signs().set(e.last(), paidAt, isSign)), replaceExisting)
+		d.habits.current.Load().put(e.withSigns(e.signs().set(e.lastPaymentMillis(), paidAt, isSign)), replaceExisting)
 	}
 }
 

@@ -132,7 +132,7 @@ func TestClearedPaymentIsNotASign(t *testing.T) {
 	payment := subjectPayment{now: startTime - 1000, amount: 20_000, currency: encodeCurrency("CNY"), hash: 1 << 40, hasID: true, hasUnusualAmount: true}
 	count := func(isUsual bool) int64 {
 		payment.isUsual = isUsual
-		payment.place = d.payments.find(payment.hash, payment.now, true)
+		payment.tablePosition = d.payments.find(payment.hash, payment.now, true)
 		d.countPayment(hashKey(k), &payment)
 		return velocityAt(d, k, payment.now, 1).StolenCardSigns
 	}

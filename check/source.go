@@ -28,13 +28,13 @@ type Source interface {
 
 // truncatingSource is a Source that may omit some listings of a token that has many. The listings that
 // are in force at time now come first.
-type timedSource interface {
+type truncatingSource interface {
 	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, ListingChecksum, error)
 }
 
 // readListings reads a token's listings. now is the time of the check, in Unix milliseconds.
 func readListings(s Source, version uint64, k Key, now int64) ([]risk.ListingDetail, ListingChecksum, error) {
-	if timed, ok := s.(timedSource); ok {
+	if timed, ok := s.(truncatingSource); ok {
 		return timed.StandingAt(version, k.Kind, k.Token, now)
 	}
 	return s.Standing(version, k.Kind, k.Token)

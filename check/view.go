@@ -24,7 +24,7 @@ type View struct {
 	protections *risk.ProtectionIndex // the subjects under protection
 	source      Source                // nil until there is a state
 	generation  uint64                // how often the state has been replaced; see Reset
-	step        uint64                // sequence number of the last batch or reset; see membershipCache
+	cacheStep   uint64                // sequence number of the last batch or reset; see membershipCache
 	filter      filter
 	exceptions  *Exceptions   // the institution's own exceptions
 	identities  *Exceptions   // identity checks of payers; see identity.go
@@ -85,7 +85,7 @@ func (c *Checker) Wait(ctx context.Context, size uint64) (*View, error) {
 // updateView calls edit on a copy of the newest view and publishes the copy. If another goroutine
 // publishes a view first, updateView starts over. If edit returns false, it publishes nothing and
 // returns false.
-func (c *Checker) change(edit func(next *View) bool) bool {
+func (c *Checker) updateView(edit func(next *View) bool) bool {
 	for {
 		old := c.view.Load()
 		next := *old

@@ -11,7 +11,7 @@ import (
 // check's purpose. It adds all of them to w.matching, because even an ended listing shows when its
 // case began. It adds those in force to w.inForce as well. Listings already found through another
 // of the subject's tokens are skipped.
-func (w *workspace) addMatching(lookup *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
+func (w *workspace) collectMatchingListings(lookup *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
 	for i := range list {
 		detail := &list[i]
 		item := &detail.Listing.Item

@@ -23,7 +23,7 @@ func (w *workspace) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropAcceptedFieldValues(decision)
 	affectedRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
-	w.missedRule = affectedRule
+	w.unknownWordRule = affectedRule
 	// If a rule stops too many payments, the brake replaces it with its previous version. Test
 	// those previous versions too.
 	if replacements := w.programs.brakeFallback; replacements != nil {

@@ -180,8 +180,8 @@ func findAmbiguousAmount(columns []Column, row *Row) error {
 	return nil
 }
 
-// warnAboutEarlierRows wraps the error for an ambiguous amount with a warning that the earlier rows were
+// ambiguousUnitAfterRowsError wraps the error for an ambiguous amount with a warning that the earlier rows were
 // read as minor units.
-func lateUnitError(line int, err error) error {
+func ambiguousUnitAfterRowsError(line int, err error) error {
 	return bilingual.Errorf("第 %d 行：%v；此前各行的金额按分读取，结果可能有误", "line %d: %w; the amounts before this line were read as fen, so the answers for them may be wrong", line, err)
 }

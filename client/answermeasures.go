@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func (s *askedSubject) isOnPayeesSide() bool {
+func (s *questionSubject) isOnPayeesSide() bool {
 	role, err := risk.ParseRole(s.role)
 	if err != nil { // the caller specified no valid role
 		role = risk.RoleOther
@@ -23,13 +23,13 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, addedCount int) error {
 	}
 	var measures risk.Measures
 	measures.AddReason(advice, false)
-	return setMeasures(answer, measures)
+	return recomputeAdviceAndSettlement(answer, measures)
 }
 
 // recomputeAdviceAndSettlement recomputes the answer's advice and settlement, as a node does. It starts
 // from the advice already collected in measures, and adds what the answer's reasons and weights call
 // for. The warning for the payer is cleared if it no longer applies.
-func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
+func recomputeAdviceAndSettlement(answer *apiv1.CheckResponse, measures risk.Measures) error {
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)
 		if err != nil {

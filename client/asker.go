@@ -37,7 +37,7 @@ type Asker struct {
 	cfg    AskerConfig
 
 	// The next three fields are set before keys is stored for the first time.
-	nodes                []*askedNode
+	nodes                []*askerTarget
 	hasOtherInstitutions bool     // nodes of other institutions may answer
 	ownAddresses         []string // the institution's other nodes
 
@@ -50,18 +50,18 @@ type Asker struct {
 	recentLatencies latencies
 	hedges          hedgeBudget
 	calls           sync.Pool // contains *call values
-	began           time.Time
+	createdAt       time.Time
 	ctx             context.Context
 	cancel          context.CancelCauseFunc
-	keyringFetch    atomic.Pointer[fetch] // nil when no keyring is being fetched
-	mu              sync.Mutex            // guards the fields below; not held while sending
+	keyringFetch    atomic.Pointer[keyringRequest] // nil when no keyring is being fetched
+	mu              sync.Mutex                     // guards the fields below; not held while sending
 	keysFetchedAt   time.Time
 	closed          bool
 	group           sync.WaitGroup
 }
 
-// askedNode is a node that the Asker sends checks to. Each lane is one stream to the node.
-type askedNode struct {
+// askerTarget is a node that the Asker sends checks to. Each lane is one stream to the node.
+type askerTarget struct {
 	address string
 	index   int
 	lanes   []*lane
@@ -192,7 +192,7 @@ func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Asker{client: c, cfg: cfg, began: time.Now(), ownAddresses: cfg.Nodes}
+	a := &Asker{client: c, cfg: cfg, createdAt: time.Now(), ownAddresses: cfg.Nodes}
 	a.ctx, a.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	a.hedges.share = int64(cfg.Hedge.Share * hedgeUnit)
 	a.calls.New = func() any { return newCall() }
@@ -288,11 +288,11 @@ func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, e
 	}
 	question := *q
 	question.MaxAge = cmp.Or(question.MaxAge, a.cfg.MaxAge)
-	pending := pendingCheck{asker: a, question: &question, began: a.sinceBegun()}
+	pending := pendingCheck{asker: a, question: &question, began: a.timeSinceStart()}
 	answer, err := pending.run(ctx)
 	if err == nil {
 		q.addReasonsForDummyValues(answer)
-		q.reportUnknownCodes(a.keys.Load(), answer)
+		q.addReasonsForUnknownCodes(a.keys.Load(), answer)
 	}
 	if err == nil || a.cfg.NoAnswer == 0 || !isUnanswered(err) {
 		return answer, err

@@ -75,7 +75,7 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 		if subject.invalidReason != "" {
 			continue
 		}
-		a.buffer = a.keys.checkTokens(subject.subject, a.buffer)
+		a.buffer = a.keys.tokensForCheck(subject.subject, a.buffer)
 		for j := range a.buffer {
 			lookup := &a.buffer[j]
 			exception := exceptions.find(lookup, now)
@@ -86,7 +86,7 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 				replacedSubjects = append(replacedSubjects, int32(i))
 			}
 			reason := exception.reason(int32(i))
-			reason.OfPayer = a.keys.payerFirst && !subject.isOnPayeesSide()
+			reason.OfPayer = a.keys.payerAdviceFirst && !subject.isOnPayeesSide()
 			newReasons = append(newReasons, reason)
 		}
 	}
@@ -132,18 +132,18 @@ func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *ri
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
 			id, err := risk.ParseItemID(r.Listing)
-			return err == nil && r.Subject == subject && r.Reporter == e.reporter && e.covers(id.Leaf, r.ReportedAtMs)
+			return err == nil && r.Subject == subject && r.Reporter == e.reporter && e.mayBelongToListing(id.Leaf, r.ReportedAtMs)
 		})
 	}
 	return slices.ContainsFunc(answer.OtherInstitution.Standing, func(l *apiv1.StandingListing) bool {
-		return string(l.Token) == string(lookup.Token[:]) && l.Reporter == e.reporter && e.covers(l.ReportedAtLeaf, l.ReportedAtMs)
+		return string(l.Token) == string(lookup.Token[:]) && l.Reporter == e.reporter && e.mayBelongToListing(l.ReportedAtLeaf, l.ReportedAtMs)
 	})
 }
 
 // mayBelongToListing reports whether a listing already existed when the exception was last changed. It compares
 // ledger positions if the exception has one, and timestamps otherwise. Package check uses the same
 // rule.
-func (e *ownException) covers(leaf uint64, reportedAt int64) bool {
+func (e *ownException) mayBelongToListing(leaf uint64, reportedAt int64) bool {
 	if e.leaf == 0 {
 		return reportedAt <= e.changedMs+maxClockSkewMillis
 	}
@@ -183,7 +183,7 @@ func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) err
 			w.WarnsPayer, w.DelaysSettlement, w.SettlementUntilMs = false, false, 0
 		}
 	}
-	return setMeasures(answer, risk.Measures{})
+	return recomputeAdviceAndSettlement(answer, risk.Measures{})
 }
 
 // isRuleReason reports whether a reason comes from a rule rather than from a listing, the input or

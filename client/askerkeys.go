@@ -10,7 +10,7 @@ import (
 )
 
 // keyringRequest is a request for a new keyring. The done channel is closed when the request finishes.
-type fetch struct {
+type keyringRequest struct {
 	old  *Keyring
 	done chan struct{}
 }
@@ -27,7 +27,7 @@ func (a *Asker) renewKeys(old *Keyring) {
 	if a.closed || a.keyringFetch.Load() != nil || a.keys.Load() != old || time.Since(a.keysFetchedAt) < minRenewInterval {
 		return
 	}
-	f := &fetch{old: old, done: make(chan struct{})}
+	f := &keyringRequest{old: old, done: make(chan struct{})}
 	a.keyringFetch.Store(f)
 	a.group.Go(func() {
 		ctx, cancel := context.WithTimeout(a.ctx, askTimeout)
@@ -54,7 +54,7 @@ func (a *Asker) notifyChange() {
 	close(*a.changed.Swap(&next))
 }
 
-func (a *Asker) sinceBegun() time.Duration { return time.Since(a.began) }
+func (a *Asker) timeSinceStart() time.Duration { return time.Since(a.createdAt) }
 
 // hedgeAfter returns how long a check waits for its first node before it asks a second one. Zero means that no second
 // node is asked.
@@ -71,7 +71,7 @@ func (a *Asker) hedgeAfter() time.Duration {
 
 // timeUntilLaneReady returns how long it will be until any lane (a stream to a node) is usable again.
 func (a *Asker) timeUntilLaneReady() time.Duration {
-	now, shortest := a.sinceBegun(), maxRetry
+	now, shortest := a.timeSinceStart(), maxOverloadPause
 	for _, node := range a.nodes {
 		for _, l := range node.lanes {
 			shortest = min(shortest, max(0, time.Duration(max(l.pausedUntil.Load(), l.shedUntil.Load()))-now))
@@ -82,7 +82,7 @@ func (a *Asker) timeUntilLaneReady() time.Duration {
 
 // isShedding reports whether an overloaded node has requested a pause.
 func (a *Asker) isShedding() bool {
-	now := a.sinceBegun()
+	now := a.timeSinceStart()
 	for _, node := range a.nodes {
 		for _, l := range node.lanes {
 			if time.Duration(l.shedUntil.Load()) > now {

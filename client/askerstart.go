@@ -82,7 +82,7 @@ func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grp
 			return nil
 		}
 		if firstErr == nil {
-			firstErr = explainNoFailover(explain(address, err))
+			firstErr = explainNoFailover(wrapCallError(address, err))
 		}
 		if !isUnanswered(err) {
 			break
@@ -116,16 +116,16 @@ func (c *Client) ownNodeClient(address string) *Client {
 }
 
 // dial creates the lanes (gRPC streams) to each node. The first address is the configured node.
-func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNode, err error) {
+func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askerTarget, err error) {
 	for i, address := range addresses {
-		node := &askedNode{address: address, index: i}
+		node := &askerTarget{address: address, index: i}
 		nodes = append(nodes, node)
 		for range a.cfg.Streams {
 			l, config := newLane(a, node), a.client.tls
 			switch {
 			case i == 0: // the configured node is trusted
 			case a.cfg.OtherInstitutions:
-				config = acceptAndRecordOthers(config, allowedInstitutions, &l.otherInstitution)
+				config = acceptAnyInstitution(config, allowedInstitutions, &l.otherInstitution)
 			default:
 				config = acceptInstitutions(config, allowedInstitutions)
 			}
@@ -139,7 +139,7 @@ func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNod
 	return nodes, nil
 }
 
-func closeLanes(nodes []*askedNode) {
+func closeLanes(nodes []*askerTarget) {
 	for _, node := range nodes {
 		for _, l := range node.lanes {
 			_ = l.conn.Close()
@@ -190,7 +190,7 @@ func (a *Asker) firstError() error {
 	for _, node := range a.nodes {
 		for _, l := range node.lanes {
 			if cause := loadError(l.lastError.Load()); cause != nil && l.state.Load() == laneDown {
-				return explain(node.address, cause)
+				return wrapCallError(node.address, cause)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 const (
 	// maxPendingLanes is the maximum number of lanes (streams to nodes) on which a check may be pending at once.
-	maxOpenLanes = 2
+	maxPendingLanes = 2
 	// maxRefusals is how many times overloaded nodes may refuse a check before the check fails. More attempts would
 	// only add to their load.
 	maxRefusals = 3
@@ -45,7 +45,7 @@ type call struct {
 func newCall() *call {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
-	return &call{outcomes: make(chan outcome, maxOpenLanes), timer: timer}
+	return &call{outcomes: make(chan outcome, maxPendingLanes), timer: timer}
 }
 
 // outcome is the encoded answer to a check, or the error.
@@ -64,24 +64,24 @@ type pendingCheck struct {
 	keys     *Keyring // the keyring used to encode the request
 	call     *call
 	began    time.Duration // start of the check, relative to asker.createdAt
-	asked    time.Duration // when the check was last queued, relative to asker.createdAt
+	queuedAt time.Duration // when the check was last queued, relative to asker.createdAt
 	pause    time.Duration // last pause between two rounds over the nodes
 
-	openLanes int    // number of lanes on which the check is pending
-	tried     uint64 // nodes tried since the last pause, one bit for each
-	isAlone   bool   // the check must be sent in a message of its own
-	isHedged  bool
-	refusals  int
-	stale     *apiv1.CheckResponse // the stale answer with the newest data
-	lastError error                // the reason why there is no answer yet
+	pendingLanes    int    // number of lanes on which the check is pending
+	tried           uint64 // nodes tried since the last pause, one bit for each
+	needsOwnMessage bool   // the check must be sent in a message of its own
+	isHedged        bool
+	refusals        int
+	stale           *apiv1.CheckResponse // the stale answer with the newest data
+	lastError       error                // the reason why there is no answer yet
 }
 
 func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 	a := s.asker
 	s.call = a.calls.Get().(*call)
 	defer s.release()
-	s.isAlone = s.question.MinSize > 0 // waiting for MinSize would delay the other checks in the message
-	s.asked = s.began
+	s.needsOwnMessage = s.question.MinSize > 0 // waiting for MinSize would delay the other checks in the message
+	s.queuedAt = s.began
 	if a.keys.Load() == nil {
 		if err := s.waitForKeys(ctx); err != nil {
 			return s.giveUp(err)
@@ -90,7 +90,7 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 	s.encode(a.keys.Load())
 	s.call.timer.Reset(s.nextWake())
 	for {
-		for s.openLanes == 0 {
+		for s.pendingLanes == 0 {
 			sent, err := s.send(ctx)
 			if err != nil {
 				return s.giveUp(err)
@@ -101,7 +101,7 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 		}
 		select {
 		case o := <-s.call.outcomes:
-			s.openLanes--
+			s.pendingLanes--
 			answer, err := s.handleOutcome(o)
 			if answer != nil || err != nil {
 				return answer, err
@@ -121,7 +121,7 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 // release returns the call to the pool, unless a lane may still send an outcome to it.
 func (s *pendingCheck) release() {
 	s.call.timer.Stop()
-	if s.openLanes == 0 {
+	if s.pendingLanes == 0 {
 		s.asker.calls.Put(s.call)
 	}
 }
@@ -130,7 +130,7 @@ func (s *pendingCheck) release() {
 // previous request.
 func (s *pendingCheck) encode(keys *Keyring) {
 	buffer := s.call.request[:0]
-	if s.openLanes > 0 {
+	if s.pendingLanes > 0 {
 		buffer = nil
 	}
 	s.call.request, s.call.buffer = s.question.appendCheck(buffer, keys, s.call.buffer)
@@ -193,21 +193,21 @@ func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, maxWait
 // queue was full.
 func (s *pendingCheck) enqueue() (full, ok bool) {
 	entry := attempt{call: s.call, request: s.call.request}
-	hedgeDelay, now := s.asker.hedgeAfter(), s.asker.sinceBegun()
+	hedgeDelay, now := s.asker.hedgeAfter(), s.asker.timeSinceStart()
 	for _, skipSlowLanes := range []bool{hedgeDelay > 0, false} {
 		for _, node := range s.asker.nodes {
 			if s.tried&(1<<node.index) != 0 {
 				continue
 			}
-			l := node.lane(now, skipSlowLanes, hedgeDelay)
+			l := node.pickLane(now, skipSlowLanes, hedgeDelay)
 			switch {
 			case l == nil:
 			case s.stale != nil && s.asker.cfg.Stale == StaleTake && l.otherInstitution.Load() != nil:
 				// Another institution's answer would be no better than the stale answer that we already have.
-			case l.enqueue(entry, s.isAlone):
+			case l.enqueue(entry, s.needsOwnMessage):
 				s.tried |= 1 << node.index
-				s.openLanes++
-				s.asked = now
+				s.pendingLanes++
+				s.queuedAt = now
 				return false, true
 			default:
 				full = true
@@ -233,7 +233,7 @@ func (s *pendingCheck) handleOutcome(o outcome) (*apiv1.CheckResponse, error) {
 	if s.asker.ctx.Err() != nil {
 		return nil, ErrAskerClosed
 	}
-	err := explain(o.lane.node.address, o.err)
+	err := wrapCallError(o.lane.node.address, o.err)
 	switch code := status.Code(o.err); {
 	case errors.Is(o.err, errNotRead): // not the node's fault, so it may be asked again
 		s.tried &^= 1 << o.lane.node.index
@@ -245,8 +245,8 @@ func (s *pendingCheck) handleOutcome(o outcome) (*apiv1.CheckResponse, error) {
 		s.refusals++
 	case retryable(o.err):
 		s.lastError = err
-	case o.retryAlone && !s.isAlone:
-		s.isAlone = true
+	case o.retryAlone && !s.needsOwnMessage:
+		s.needsOwnMessage = true
 		s.tried &^= 1 << o.lane.node.index
 	default:
 		return nil, err
@@ -264,12 +264,12 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 		return nil, fmt.Errorf("answer from %s: %w", o.lane.node.address, err)
 	case answer.ErrorCode == uint32(codes.ResourceExhausted):
 		if answer.RetryAfterMs > 0 {
-			maxMillis := maxRetry.Milliseconds() // cap before multiplying, to avoid overflow
+			maxMillis := maxOverloadPause.Milliseconds() // cap before multiplying, to avoid overflow
 			o.lane.pauseForLoad(time.Duration(min(answer.RetryAfterMs, maxMillis)) * time.Millisecond)
 		}
 		return nil, status.Error(codes.ResourceExhausted, answer.Error)
 	case answer.Error != "":
-		return nil, explain(o.lane.node.address, status.Error(cmp.Or(codes.Code(answer.ErrorCode), codes.InvalidArgument), answer.Error))
+		return nil, wrapCallError(o.lane.node.address, status.Error(cmp.Or(codes.Code(answer.ErrorCode), codes.InvalidArgument), answer.Error))
 	case answer.Advice == "" || answer.Stale && answer.Advice == risk.Allow.String():
 		return nil, fmt.Errorf("answer from %s: the advice %q is not valid (stale: %t); use the same version for client and node", o.lane.node.address, answer.Advice, answer.Stale)
 	}
@@ -280,7 +280,7 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 	}
 	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < unknownAgeThreshold.Milliseconds() {
 		if s.asker.cfg.Hedge.On {
-			s.asker.recentLatencies.record(s.asker.sinceBegun() - s.began)
+			s.asker.recentLatencies.record(s.asker.timeSinceStart() - s.began)
 			s.asker.hedges.earn()
 		}
 		return answer, nil
@@ -298,7 +298,7 @@ func (s *pendingCheck) handleTimer() error {
 	if s.timeLeft() <= 0 {
 		return s.timeout()
 	}
-	if !s.isHedged && s.openLanes == 1 && s.asker.cfg.Hedge.On {
+	if !s.isHedged && s.pendingLanes == 1 && s.asker.cfg.Hedge.On {
 		s.isHedged = true
 		if s.asker.hedges.spend() {
 			if _, ok := s.enqueue(); !ok {
@@ -312,7 +312,7 @@ func (s *pendingCheck) handleTimer() error {
 
 // timeLeft returns the time remaining until the check times out.
 func (s *pendingCheck) timeLeft() time.Duration {
-	return s.asker.cfg.Timeout - (s.asker.sinceBegun() - s.began)
+	return s.asker.cfg.Timeout - (s.asker.timeSinceStart() - s.began)
 }
 
 // nextWake returns the time until the check should be hedged or times out.
@@ -322,7 +322,7 @@ func (s *pendingCheck) nextWake() time.Duration {
 	if after == 0 || s.isHedged {
 		return left
 	}
-	return min(left, max(0, after-(s.asker.sinceBegun()-s.asked)))
+	return min(left, max(0, after-(s.asker.timeSinceStart()-s.queuedAt)))
 }
 
 func (s *pendingCheck) timeout() error {

@@ -34,13 +34,13 @@ func NewSigningKey(file string) (risk.PublicKey, error) {
 	if err != nil {
 		return risk.PublicKey{}, err
 	}
-	if err := newFile(file, &pem.Block{Type: "PRIVATE KEY", Bytes: privateDER}, 0o600); err != nil {
+	if err := createPEMFile(file, &pem.Block{Type: "PRIVATE KEY", Bytes: privateDER}, 0o600); err != nil {
 		return risk.PublicKey{}, err
 	}
-	return publicKey(public), newFile(file+".pub", &pem.Block{Type: "PUBLIC KEY", Bytes: publicDER}, 0o644)
+	return publicKey(public), createPEMFile(file+".pub", &pem.Block{Type: "PUBLIC KEY", Bytes: publicDER}, 0o644)
 }
 
-func newFile(path string, block *pem.Block, mode os.FileMode) error {
+func createPEMFile(path string, block *pem.Block, mode os.FileMode) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("%s already exists; choose another file name", path)

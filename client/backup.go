@@ -20,7 +20,7 @@ func (c *Client) Backup(ctx context.Context, to io.Writer) (int64, error) {
 	}
 	stream, err := apiv1.NewClusterClient(conn).Backup(ctx, &apiv1.BackupRequest{})
 	if err != nil {
-		return 0, explain(c.Endpoint(), err)
+		return 0, wrapCallError(c.Endpoint(), err)
 	}
 	total := int64(0)
 	for {
@@ -29,7 +29,7 @@ func (c *Client) Backup(ctx context.Context, to io.Writer) (int64, error) {
 			return total, nil
 		}
 		if err != nil {
-			return total, explain(c.Endpoint(), err)
+			return total, wrapCallError(c.Endpoint(), err)
 		}
 		n, err := to.Write(part.Data)
 		total += int64(n)
@@ -51,7 +51,7 @@ func (c *Client) ConfirmBackup(ctx context.Context, size uint64, root []byte) er
 		return nil // older releases do not have this metric
 	}
 	if err != nil {
-		return explain(c.Endpoint(), err)
+		return wrapCallError(c.Endpoint(), err)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ type identifier struct {
 
 // subjects returns the normalised, distinct identifiers of a record.
 func (r *Report) subjects() ([]token.Subject, error) {
-	identifiers := append([]identifier{{kind: r.Kind, value: r.Value}}, r.others...)
+	identifiers := append([]identifier{{kind: r.Kind, value: r.Value}}, r.extraIdentifiers...)
 	hasWallet := slices.ContainsFunc(identifiers, func(id identifier) bool { return id.kind == risk.KindWallet })
 	var subjects []token.Subject
 	for _, id := range identifiers {
@@ -183,7 +183,7 @@ func (run *importRun) enqueueCase(row Row, parts []casePart) error {
 // case.
 func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (rows []Row, recordOutcomes []*apiv1.Outcome) {
 	if !slices.ContainsFunc(c.items, continuesCase) {
-		return c.lines, outcomes
+		return c.sourceRows, outcomes
 	}
 	for start := 0; start < len(c.items); {
 		end := reportEnd(c.items, start)
@@ -201,7 +201,7 @@ func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (rows []Row
 		if suspended && !merged.Suspended {
 			merged = &apiv1.Outcome{Status: merged.Status, Refusal: merged.Refusal, Listing: merged.Listing, Suspended: true}
 		}
-		rows, recordOutcomes = append(rows, c.lines[start]), append(recordOutcomes, merged)
+		rows, recordOutcomes = append(rows, c.sourceRows[start]), append(recordOutcomes, merged)
 		start = end
 	}
 	return rows, recordOutcomes
@@ -321,32 +321,32 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 		case entry.endedCount > 0:
 			result.ended = append(result.ended, entry.listing)
 		case !run.Sync: // only a sync ends listings that are missing from the file
-		case !run.Template.coversDate(entry.date):
+		case !run.Template.fileIsAtLeastAsNewAs(entry.date):
 			run.result.Kept++
 		case isListedElsewhere:
 			result.dropped = append(result.dropped, entry.listing) // end the whole case
 		default:
-			result.parts = append(result.parts, entry.dropped...) // remove only these listings from the case
+			result.droppedFromCase = append(result.droppedFromCase, entry.dropped...) // remove only these listings from the case
 		}
 	}
 }
 
 // rehashCandidates is keyed by case ID.
-type ownCases map[string]*ownCase
+type rehashCandidates map[string]*rehashCandidate
 
 // rehashCandidate is one of our cases that may use outdated tokens (keyed hashes), for example after
 // a key change. Such a case is ended once its identifiers are listed under their new tokens.
-type ownCase struct {
+type rehashCandidate struct {
 	size          int
 	listing       risk.ListingID // any listing of the case; ending it ends the whole case
 	keys          []listingKey
 	hasNewerToken bool // an identifier of the case has a newer token
 }
 
-func (c ownCases) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err error) {
+func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err error) {
 	entry := c[l.CaseId]
 	if entry == nil {
-		entry = &ownCase{size: len(l.Identifiers)}
+		entry = &rehashCandidate{size: len(l.Identifiers)}
 		entry.listing, err = risk.ParseItemID(l.Id)
 		c[l.CaseId] = entry
 	}
@@ -357,7 +357,7 @@ func (c ownCases) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err
 // findSupersededCases finds the outdated cases whose identifiers have all been relisted under their
 // newest tokens, and returns one listing from each. It adds the keys of the up-to-date cases to
 // listedKeys.
-func (c ownCases) replaced(newTokens moves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
+func (c rehashCandidates) findSupersededCases(newTokens listingMoves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
 			if !entry.hasNewerToken {

@@ -84,16 +84,16 @@ type batch struct {
 // checkRun is the state of one call of Checker.Run.
 type checkRun struct {
 	*Checker
-	columns        []Column
-	doubled        [][2]int           // see findSameFieldPairs
-	exceptions     *checkerExceptions // nil if the caller specified a node
-	hasPayeeColumn bool
-	keys           atomic.Pointer[Keyring]
-	inOrder        chan *batch
-	window         int      // current limit on unanswered batches
-	unanswered     []*batch // left over from a broken stream; to be sent again
-	answered       int
-	lastAnswerAt   time.Time // when the last answer arrived
+	columns            []Column
+	sameFieldPairs     [][2]int           // see findSameFieldPairs
+	exceptions         *checkerExceptions // nil if the caller specified a node
+	hasPayeeColumn     bool
+	keys               atomic.Pointer[Keyring]
+	batchesInFileOrder chan *batch
+	window             int      // current limit on unanswered batches
+	unanswered         []*batch // left over from a broken stream; to be sent again
+	answered           int
+	lastAnswerAt       time.Time // when the last answer arrived
 }
 
 // Run checks all rows. It returns the number of answered records, including records with errors.
@@ -118,7 +118,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 		defer exceptions.wait()
 		defer cancel()
 	}
-	run := &checkRun{Checker: c, columns: rows.Columns, doubled: doubledColumns(rows.Columns), exceptions: exceptions, hasPayeeColumn: slices.ContainsFunc(rows.Columns, isPayeeColumn), inOrder: make(chan *batch, batchWindow), window: batchWindow, lastAnswerAt: time.Now()}
+	run := &checkRun{Checker: c, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns), exceptions: exceptions, hasPayeeColumn: slices.ContainsFunc(rows.Columns, isPayeeColumn), batchesInFileOrder: make(chan *batch, batchWindow), window: batchWindow, lastAnswerAt: time.Now()}
 	run.keys.Store(keys)
 	work := make(chan *batch, batchWindow)
 	var group errgroup.Group
@@ -143,7 +143,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 // goroutines that prepare batches, and run.batchesInFileOrder preserves the file order.
 func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan<- *batch) error {
 	defer close(work)
-	defer close(run.inOrder)
+	defer close(run.batchesInFileOrder)
 	for {
 		b := &batch{ready: make(chan struct{})}
 		var readErr error
@@ -160,12 +160,12 @@ func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan
 				return nil
 			}
 			select {
-			case run.inOrder <- b:
+			case run.batchesInFileOrder <- b:
 			case <-ctx.Done():
 				return nil
 			}
 		}
-		if isEnd(readErr) {
+		if isEOF(readErr) {
 			return nil
 		}
 		if readErr != nil {
@@ -187,7 +187,7 @@ func (run *checkRun) prepare(b *batch) {
 		}
 		q, err := run.makeQuestion(row)
 		if errors.Is(err, errNoUnit) {
-			b.answers, b.fatalErr = b.answers[:i], lateUnitError(row.Line, err)
+			b.answers, b.fatalErr = b.answers[:i], ambiguousUnitAfterRowsError(row.Line, err)
 			break
 		}
 		if err == nil && len(q.subjects) == 0 && !q.NoSubjects {
@@ -211,7 +211,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	if q.Payment != nil {
 		q.Payment = proto.CloneOf(q.Payment)
 	}
-	for _, pair := range run.doubled {
+	for _, pair := range run.sameFieldPairs {
 		if a, b := row.Cells[pair[0]], row.Cells[pair[1]]; a != "" && b != "" && a != b {
 			return q, bilingual.Errorf("%s：列 %[3]q 为 %[2]q，而列 %[5]q 为 %[4]q，请只使用其中一列",
 				"%s: found %q in column %q but %q in column %q; fill in only one of these columns", run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
@@ -231,10 +231,10 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	return q, q.Validate()
 }
 
-// findSameFieldPairs returns the pairs of columns that the caller has mapped to the same field of the
+// columnsSharingField returns the pairs of columns that the caller has mapped to the same field of the
 // payment. A row may fill either column of a pair. For example, a table may have one column for
 // credits and one for debits.
-func doubledColumns(columns []Column) (pairs [][2]int) {
+func columnsSharingField(columns []Column) (pairs [][2]int) {
 	for i, c := range columns {
 		first := slices.IndexFunc(columns, func(other Column) bool { return other.Field == c.Field })
 		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject {
@@ -272,7 +272,7 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 		keyringOutdated := status.Code(err) == codes.FailedPrecondition
 		nodeBusy := errors.Is(err, errNodeBusy)
 		if !keyringOutdated && !nodeBusy && !retryable(err) || time.Since(run.lastAnswerAt) > limit || !pause(ctx, wait) {
-			return explain(address, err)
+			return wrapCallError(address, err)
 		}
 		if keyringOutdated {
 			keys, err := run.Client.FreshKeyring(ctx)
@@ -336,7 +336,7 @@ func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamCl
 		select {
 		case <-ctx.Done():
 			return
-		case b, ok := <-run.inOrder:
+		case b, ok := <-run.batchesInFileOrder:
 			if !ok {
 				_ = stream.CloseSend()
 				return
@@ -386,7 +386,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 				return err
 			}
 			b.questions[i].addReasonsForDummyValues(response)
-			b.questions[i].reportUnknownCodes(b.keys, response)
+			b.questions[i].addReasonsForUnknownCodes(b.keys, response)
 			if b.lacksPayee[i] && isPaymentAllowed(response) {
 				answer.Response, answer.Error = nil, errNoPayee.Error()
 			}
@@ -408,7 +408,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 // streamEndError converts io.EOF into a retryable error. Here, io.EOF means that the node has
 // closed the stream before it sent all answers. Other errors are returned unchanged.
 func streamEndError(err error) error {
-	if isEnd(err) {
+	if isEOF(err) {
 		return status.Error(codes.Unavailable, "the node ended the stream")
 	}
 	return err

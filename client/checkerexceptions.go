@@ -15,27 +15,27 @@ import (
 // checkerExceptions holds our institution's exceptions (private advice overrides) during a Checker
 // run. They are applied to answers from other institutions' nodes, which do not know them.
 type checkerExceptions struct {
-	institutions []string // institutions whose nodes apply the exceptions themselves
-	exceptions   atomic.Pointer[ownExceptions]
-	copied       chan struct{} // closed after the first download attempt
-	group        sync.WaitGroup
+	institutions      []string // institutions whose nodes apply the exceptions themselves
+	exceptions        atomic.Pointer[ownExceptions]
+	firstDownloadDone chan struct{} // closed after the first download attempt
+	group             sync.WaitGroup
 }
 
 // startExceptionDownload starts downloading our exceptions in the background, if other institutions'
 // nodes may answer.
 func (c *Client) startExceptionDownload(ctx context.Context, network *apiv1.NetworkResponse) *checkerExceptions {
-	result := &checkerExceptions{institutions: c.ownInstitutions(network), copied: make(chan struct{})}
+	result := &checkerExceptions{institutions: c.ownInstitutions(network), firstDownloadDone: make(chan struct{})}
 	isForeign := func(n *apiv1.Node) bool { return n.Api != "" && !slices.Contains(result.institutions, n.Institution) }
 	nodes := c.ownNodes(network)
 	if len(nodes) == 0 || !slices.ContainsFunc(network.Nodes, isForeign) {
 		result.exceptions.Store(&ownExceptions{})
-		close(result.copied)
+		close(result.firstDownloadDone)
 		return result
 	}
 	copier := &exceptionCopier{target: &result.exceptions, nodes: nodes}
 	result.group.Go(func() {
 		copier.update(ctx)
-		close(result.copied)
+		close(result.firstDownloadDone)
 		copier.run(ctx)
 	})
 	return result
@@ -55,7 +55,7 @@ func (e *checkerExceptions) apply(ctx context.Context, b *batch, questionIndex i
 		return nil
 	}
 	select {
-	case <-e.copied:
+	case <-e.firstDownloadDone:
 	case <-ctx.Done():
 		return ctx.Err()
 	}

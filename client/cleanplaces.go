@@ -23,14 +23,14 @@ type reportedPlace struct {
 const cleanPlaceDays = 60
 
 // disputeSampleDays is how far back estimateDisputeDelay reads confirmed frauds.
-const fraudDays = 180
+const disputeSampleDays = 180
 
 // CleanPlaces finds terminals and shops that were listed for stolen-card fraud, but where our
 // customers' payments are now free of fraud; see [blame.IsClean]. It returns the other
 // institutions' listings of those places. Once enough institutions report [risk.FoundClean] for a
 // listing, the listing stops blocking payments until the next fraud.
 func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Time) ([]risk.ListingID, error) {
-	undisputedAfter, err := c.undisputedAge(ctx, now)
+	undisputedAfter, err := c.estimateDisputeDelay(ctx, now)
 	if err != nil {
 		return nil, err
 	}
@@ -68,9 +68,9 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 
 // estimateDisputeDelay estimates how long disputes take to arrive. An older payment counts as
 // undisputed. The result is zero if too few frauds are known.
-func (c *Client) undisputedAge(ctx context.Context, now time.Time) (time.Duration, error) {
+func (c *Client) estimateDisputeDelay(ctx context.Context, now time.Time) (time.Duration, error) {
 	var delays []time.Duration
-	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}
+	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -disputeSampleDays).UnixMilli(), ToMs: now.UnixMilli()}
 	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-paidAt(d)))*time.Millisecond)

@@ -129,8 +129,8 @@ func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.Client
 	var refused certFailures
 	for tries, wait := 1, minRetryPause; ; tries, wait = tries+1, nextWait(wait) {
 		attemptCtx, cancel := context.WithTimeout(ctx, askTimeout)
-		conn, err := c.try(attemptCtx, !c.pinned, call)
-		allRefusedCert := refused.addFailed(conn, err)
+		conn, err := c.attemptWithConn(attemptCtx, !c.pinned, call)
+		allRefusedCert := refused.addAndCheckAllFailed(conn, err)
 		cancel()
 		if ctx.Err() != nil && previousErr != nil {
 			err = previousErr // more informative than the context error
@@ -138,7 +138,7 @@ func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.Client
 		previousErr = err
 		isPastDeadline := !time.Now().Before(deadline) && (tries > 1 || c.pinned)
 		if !retryable(err) || isPastDeadline || allRefusedCert || !pause(ctx, wait) {
-			return explain(conn.address, err)
+			return wrapCallError(conn.address, err)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (c *Client) Submit(ctx context.Context, request *apiv1.SubmitRequest) (*api
 		receipt, err = apiv1.NewCommandsClient(conn).Submit(ctx, request)
 		return err
 	})
-	return receipt, explain(address, err)
+	return receipt, wrapCallError(address, err)
 }
 
 const (

@@ -189,7 +189,7 @@ func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.R
 		changes = changes[len(batch):]
 		c.After.Version++
 		change := risk.InstitutionCodes{Version: c.After.Version, Closed: c.After.Closed, List: batch}
-		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isSavedForCosigning(err) || len(changes) == 0 {
+		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isAddedToDraft(err) || len(changes) == 0 {
 			return receipt, err
 		}
 	}

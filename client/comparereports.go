@@ -41,19 +41,19 @@ func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison
 
 const (
 	// minListingsPerExtend is the minimum number of listings that justifies an Extend command.
-	minExtended = 32
+	minListingsPerExtend = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
 	// Comparing a new list is wasted work. A list is assumed to be new once sampleEvery commands
 	// have had too few matches. From then on, only one command in sampleEvery is compared.
 	sampleEvery = 8
 	// maxDatePairs limits the distinct (expiry, source date) pairs among buffered records.
-	maxDates = 4096
+	maxDatePairs = 4096
 )
 
 // maxBufferedItems bounds memory use. The buffer is flushed when it holds this many identifiers.
 // Tests override it.
-var maxWaitingItems = 1 << 21
+var maxBufferedItems = 1 << 21
 
 // comparedCommand is a command being compared. done is closed once result and err are set.
 type comparedCommand struct {
@@ -65,10 +65,10 @@ type comparedCommand struct {
 
 // comparisons is the comparison state of an [importRun]. Only the reading goroutine uses it.
 type comparisons struct {
-	comparing []*comparedCommand // in file order
-	submitted int                // total commands added to comparing
-	misses    int                // commands with too few matches since buffering last began
-	waiting   *importBuffer      // nil unless buffering
+	comparing    []*comparedCommand // in file order
+	submitted    int                // total commands added to comparing
+	misses       int                // commands with too few matches since buffering last began
+	recordBuffer *importBuffer      // nil unless buffering
 
 	// comparedLedgerSize and comparedTime are the size and time of the oldest ledger state used by
 	// any comparison since the last flush. comparedLedgerSize is zero before the first comparison.
@@ -105,7 +105,7 @@ const noExtension = -1
 // submit sends a command, comparing it first if possible. isLast marks the end of the file. A file
 // that fits into one command is not compared.
 func (run *importRun) submit(command *pendingCommand, isLast bool) error {
-	if run.Comparer == nil && len(run.comparing) == 0 && run.waiting == nil || isLast && run.submitted == 0 {
+	if run.Comparer == nil && len(run.comparing) == 0 && run.recordBuffer == nil || isLast && run.submitted == 0 {
 		run.send(command)
 		return nil
 	}
@@ -119,10 +119,10 @@ func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 	} else {
 		close(compared.done)
 	}
-	if err := run.finishComparisons(comparisonsInFlight); err != nil || run.waiting == nil || run.waiting.items < maxWaitingItems {
+	if err := run.finishComparisons(comparisonsInFlight); err != nil || run.recordBuffer == nil || run.recordBuffer.items < maxBufferedItems {
 		return err
 	}
-	return run.sendWaiting(false)
+	return run.flushBufferedRecords(false)
 }
 
 // finishComparisons waits for the oldest comparisons until at most maxPending remain, and sends or
@@ -137,18 +137,18 @@ func (run *importRun) finishComparisons(maxPending int) error {
 			run.Comparer, command.result = nil, risk.ComparisonResult{}
 		}
 		matches := run.usableMatches(&command.result)
-		if run.waiting == nil && len(matches) >= minExtended {
-			run.startWaiting()
+		if run.recordBuffer == nil && len(matches) >= minListingsPerExtend {
+			run.startBuffering()
 		}
-		if run.waiting == nil {
+		if run.recordBuffer == nil {
 			run.misses++
 			run.send(command.pendingCommand)
 			continue
 		}
-		if err := run.waiting.addCommand(command.pendingCommand, matches); err != nil {
+		if err := run.recordBuffer.addCommand(command.pendingCommand, matches); err != nil {
 			return temporaryFileError(err)
 		}
-		run.sendDenseExtensions(run.waiting)
+		run.sendDenseExtensions(run.recordBuffer)
 	}
 	return run.ctx.Err()
 }
@@ -170,7 +170,7 @@ func (run *importRun) usableMatches(result *risk.ComparisonResult) map[int]risk.
 
 // startBuffering starts buffering in a temporary file. If that fails, the rest of the file is sent as
 // reports.
-func (run *importRun) startWaiting() {
+func (run *importRun) startBuffering() {
 	records, err := newWaitingRecords()
 	if err != nil {
 		run.Comparer = nil
@@ -178,7 +178,7 @@ func (run *importRun) startWaiting() {
 	}
 	run.misses = 0
 	run.waitForCommands() // extensions must not overtake earlier commands
-	run.waiting = &importBuffer{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
+	run.recordBuffer = &importBuffer{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
 }
 
 // stopComparing waits for outstanding comparisons and discards the buffer.
@@ -186,10 +186,10 @@ func (run *importRun) stopComparing() {
 	for _, command := range run.comparing {
 		<-command.done
 	}
-	if run.waiting != nil {
-		run.waiting.records.close()
+	if run.recordBuffer != nil {
+		run.recordBuffer.records.close()
 	}
-	run.comparing, run.waiting = nil, nil
+	run.comparing, run.recordBuffer = nil, nil
 }
 
 // addCommand buffers the records of a command.
@@ -201,12 +201,12 @@ func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.
 		if item := &command.items[start]; hasMatch {
 			index = w.findExtension(item.Expiry, item.SourceDate, match.Extends)
 		}
-		if index = w.recordKeys(command.keys[start:end], index); index != noExtension {
+		if index = w.assignKeysToExtension(command.keys[start:end], index); index != noExtension {
 			e := &w.extensions[index]
 			e.listings = append(e.listings, matchedListing{leaf: match.Listing.Leaf, item: match.Listing.Item, size: uint8(end - start), record: uint32(len(w.needsReport))})
 		}
 		w.needsReport, w.items = append(w.needsReport, index == noExtension), w.items+end-start
-		if err := w.records.add(command.lines[start], command.items[start:end], command.bodies[start:end]); err != nil {
+		if err := w.records.add(command.sourceRows[start], command.items[start:end], command.bodies[start:end]); err != nil {
 			return err
 		}
 	}
@@ -219,7 +219,7 @@ func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int
 	key := [2]int64{expiry, sourceDate}
 	index, isKnown := w.indexOf[key]
 	if !isKnown {
-		if len(w.indexOf) == maxDates {
+		if len(w.indexOf) == maxDatePairs {
 			return noExtension
 		}
 		index = int16(len(w.extensions))
@@ -235,7 +235,7 @@ func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int
 // assignKeysToExtension assigns a record's keys to an extension and returns its index. If an earlier
 // record with the same key is sent as a full report or has different dates, the order of the two
 // records matters. The result is then noExtension.
-func (w *importBuffer) recordKeys(keys []listingKey, index int16) int16 {
+func (w *importBuffer) assignKeysToExtension(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {
 		key.origin = risk.Origin{} // a report may also replace a listing that has no source list

@@ -159,10 +159,10 @@ type ForwardedRequest struct {
 // PassedToHub fetches the hub's inbox: the requests that institutions have sent with
 // [Client.PassToHub]. It first removes the requests whose IDs are in handledIDs.
 func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []ForwardedRequest, err error) {
-	return c.passedToHub(ctx, "", handledIDs)
+	return c.requestsForwardedToHub(ctx, "", handledIDs)
 }
 
-func (c *Client) passedToHub(ctx context.Context, topic string, handledIDs []string) (list []ForwardedRequest, err error) {
+func (c *Client) requestsForwardedToHub(ctx context.Context, topic string, handledIDs []string) (list []ForwardedRequest, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassedToHubResponse, error) {
 		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handledIDs, About: topic})
 	})

@@ -92,7 +92,7 @@ func (c *Client) Complaints(ctx context.Context, filter *apiv1.ListComplaintsReq
 // ComplaintRefusals returns, for each listing, why a complaint about it would be refused now. An
 // empty string means that it would be accepted.
 func (c *Client) ComplaintRefusals(ctx context.Context, listings ...risk.ListingID) ([]string, error) {
-	response, err := c.sealingKeysOf(ctx, listings)
+	response, err := c.fetchKeysAndRefusals(ctx, listings)
 	return response.GetRefusals(), err
 }
 
@@ -100,7 +100,7 @@ func (c *Client) ComplaintRefusals(ctx context.Context, listings ...risk.Listing
 // institution's pseudonym in the ledger. SealingKeys also returns the reporter of each given
 // listing, or "" for an unknown listing.
 func (c *Client) SealingKeys(ctx context.Context, listings ...risk.ListingID) (keys map[string][]byte, reporters []string, err error) {
-	response, err := c.sealingKeysOf(ctx, listings)
+	response, err := c.fetchKeysAndRefusals(ctx, listings)
 	keys = map[string][]byte{}
 	for _, k := range response.GetKeys() {
 		if k.Algorithm == uint32(risk.HPKE1) { // newer programs may use other algorithms
@@ -110,7 +110,7 @@ func (c *Client) SealingKeys(ctx context.Context, listings ...risk.ListingID) (k
 	return keys, response.GetReporters(), err
 }
 
-func (c *Client) sealingKeysOf(ctx context.Context, listings []risk.ListingID) (*apiv1.SealingKeysResponse, error) {
+func (c *Client) fetchKeysAndRefusals(ctx context.Context, listings []risk.ListingID) (*apiv1.SealingKeysResponse, error) {
 	request := &apiv1.SealingKeysRequest{}
 	for _, id := range listings {
 		request.Listings = append(request.Listings, id.String())
@@ -220,7 +220,7 @@ func NewSealingKey(file string) (public []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return public, newFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
+	return public, createPEMFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
 }
 
 // errNoSealingKeys means that the profile has no private encryption key. Without a key we cannot

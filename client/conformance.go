@@ -74,7 +74,7 @@ func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (lis
 	if err != nil {
 		return 0, err
 	}
-	importer := &Importer{Template: template, Keys: keys, To: author, Reporter: author.Reporter, anyCode: true,
+	importer := &Importer{Template: template, Keys: keys, To: author, Reporter: author.Reporter, allowsUnknownCodes: true,
 		Reject: func(r Reject) error { return fmt.Errorf("%s: %s", r.Input, r.Reason) }}
 	if len(keys.ring.Epochs()) > 1 { // older listings need replacing only after a key change
 		importer.Past, _ = author.To.(Exporter)

@@ -29,7 +29,7 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 			}
 			after = r.cursor(item)
 		}
-		if isEnd(err) {
+		if isEOF(err) {
 			return nil
 		}
 		return err
@@ -43,7 +43,7 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 			return visitErr
 		}
 		if !follow || !retryable(err) && err != nil {
-			return explain(address, err)
+			return wrapCallError(address, err)
 		}
 		if after != previousCursor {
 			wait = minRetryPause

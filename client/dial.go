@@ -70,7 +70,7 @@ func acceptInstitutions(config *tls.Config, names []string) *tls.Config {
 
 // acceptAnyInstitution returns a TLS config that accepts nodes of any institution. Each handshake stores the node's
 // institution in otherInstitution, or nil if it is one of ownInstitutions.
-func acceptAndRecordOthers(config *tls.Config, ownInstitutions []string, otherInstitution *atomic.Pointer[string]) *tls.Config {
+func acceptAnyInstitution(config *tls.Config, ownInstitutions []string, otherInstitution *atomic.Pointer[string]) *tls.Config {
 	config = config.Clone()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		name := institutionOf(state.PeerCertificates[0])

@@ -101,7 +101,7 @@ func (a *Author) addToDraft(signed *risk.Signed) error {
 	return &AddedToDraftError{Draft: &a.draftWriter.draft}
 }
 
-func isSavedForCosigning(err error) bool {
+func isAddedToDraft(err error) bool {
 	_, ok := errors.AsType[*AddedToDraftError](err)
 	return ok
 }

@@ -38,7 +38,7 @@ var passedDatePattern = regexp.MustCompile(` \(inspected on ([0-9]{4}-[0-9]{2}-[
 
 // passedInspectionNote returns the note to record when a passed inspection ends a listing. It
 // appends the date if there is room.
-func (i *inspections) liftNote(date string) string {
+func (i *inspectionImport) passedInspectionNote(date string) string {
 	if noteWithDate := fmt.Sprintf("%s (inspected on %s)", i.note, date); date != "" && len(noteWithDate) <= risk.MaxTextBytes {
 		return noteWithDate
 	}
@@ -85,7 +85,7 @@ func (e *earlierResults) validate(r *Report) error {
 const maxLookups = 8
 
 // findEarlierResults loads the ledger's results for each merchant with a dated result in the file.
-func (m *inspectedMerchants) findEarlierResults(ctx context.Context) error {
+func (m *passedMerchantExporter) findEarlierResults(ctx context.Context) error {
 	results := m.importer.Template.inspections
 	var merchants []token.Subject
 	for _, result := range results.latest {
@@ -134,7 +134,7 @@ func (m *inspectedMerchants) findEarlierResults(ctx context.Context) error {
 func (run *importRun) liftPassed(ctx context.Context, ids []risk.ListingID) error {
 	results, byNote := run.Template.inspections, map[string][]risk.ListingID{}
 	for _, id := range ids {
-		note := results.liftNote(results.days[id.String()])
+		note := results.passedInspectionNote(results.passDates[id.String()])
 		byNote[note] = append(byNote[note], id)
 	}
 	for note, noteIDs := range byNote {

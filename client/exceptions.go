@@ -37,7 +37,7 @@ func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override
 	if err != nil {
 		return nil, asFieldError(err)
 	}
-	if sharedErr := refuseShared(subject); sharedErr != nil && !e.Anybody {
+	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
 		return nil, fmt.Errorf("%w; or give --anybody if the exception is for everybody who has it", sharedErr)
 	}
 	return &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(keys.ring.ListingTokens(subject)), Advice: e.Advice.String(),
@@ -136,7 +136,7 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 				list = append(list, batch.Overrides...)
 			}
 		}
-		if isEnd(err) {
+		if isEOF(err) {
 			return nil
 		}
 		if list == nil && isOldNodeError(err) { // fall back for first-release nodes
@@ -208,7 +208,7 @@ func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list [
 				return nil
 			}
 		}
-		if isEnd(err) {
+		if isEOF(err) {
 			return nil
 		}
 		return err

@@ -37,7 +37,7 @@ var ToNodes = acceptNodes
 
 // CountAnswers counts the answers and the errors in a message, as a load test does.
 func CountAnswers(data []byte) (checks, errs int, err error) {
-	var a loadAnswer
+	var a loadResponseCounts
 	err = a.read(data)
 	return a.checks, a.errs, err
 }
@@ -60,7 +60,7 @@ func PlanOf(r UndoRange, parts ...*apiv1.ListChangesResponse) (*UndoPlan, error)
 
 // LimitWaitingItems sets the number of identifiers after which an import sends its waiting records.
 func LimitWaitingItems(t *testing.T, items int) {
-	before := maxWaitingItems
-	maxWaitingItems = items
-	t.Cleanup(func() { maxWaitingItems = before })
+	before := maxBufferedItems
+	maxBufferedItems = items
+	t.Cleanup(func() { maxBufferedItems = before })
 }

@@ -32,14 +32,14 @@ type matchedListing struct {
 
 func (l matchedListing) id() risk.ListingID { return risk.ListingID{Leaf: l.leaf, Item: l.item} }
 
-// flushRecordBuffer sends the buffered records. It extends the listings of unchanged records first.
+// flushBufferedRecords sends the buffered records. It extends the listings of unchanged records first.
 // It then sends the remaining records as reports, including any whose extension was refused. isLast
 // marks the end of the file.
-func (run *importRun) sendWaiting(isLast bool) error {
-	if err := run.finishComparisons(0); err != nil || run.waiting == nil {
+func (run *importRun) flushBufferedRecords(isLast bool) error {
+	if err := run.finishComparisons(0); err != nil || run.recordBuffer == nil {
 		return err
 	}
-	buffer := run.waiting
+	buffer := run.recordBuffer
 	if err := buffer.records.finish(); err != nil {
 		return temporaryFileError(err)
 	}
@@ -118,7 +118,7 @@ func (run *importRun) sendExtensions(buffer *importBuffer, showProgress bool) er
 	}
 	for i := range buffer.extensions {
 		e := &buffer.extensions[i]
-		if len(e.listings) < minExtended {
+		if len(e.listings) < minListingsPerExtend {
 			run.recordNotExtended(buffer, e.listings)
 			reportProgress(len(e.listings))
 			continue

@@ -24,7 +24,7 @@ type CallError struct {
 func (e *CallError) Error() string {
 	switch e.Status.Code() {
 	case codes.Unavailable:
-		if text := handshakeMessage(e.Status.Message()); text != "" {
+		if text := certificateErrorText(e.Status.Message()); text != "" {
 			return text
 		}
 		if !strings.HasPrefix(e.Status.Message(), "connection error") && !strings.HasPrefix(e.Status.Message(), "error reading") {
@@ -45,7 +45,7 @@ func (e *CallError) Error() string {
 // Chinese returns the Chinese text of the error, or "" if there is none. The text either comes from
 // the node or describes a failed TLS handshake.
 func (e *CallError) Chinese() string {
-	if text := handshakeMessage(e.Status.Message()); text != "" {
+	if text := certificateErrorText(e.Status.Message()); text != "" {
 		return handshakeInChinese(text)
 	}
 	for _, detail := range e.Status.Details() {
@@ -76,7 +76,7 @@ func (e *CallError) GRPCStatus() *status.Status { return e.Status }
 
 // wrapCallError wraps a gRPC error in an error with a readable text, usually a [CallError]. It
 // returns other errors unchanged.
-func explain(address string, err error) error {
+func wrapCallError(address string, err error) error {
 	if err == nil {
 		return nil
 	}

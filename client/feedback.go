@@ -67,7 +67,7 @@ type ProtectionSubject struct {
 // Protect protects a subject and returns the protection's ID. For a protected subject, members'
 // reports cannot raise the advice above step_up (verify the person again).
 func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject) (id string, receipt *apiv1.Receipt, err error) {
-	subject, err := keys.listedToken(p.Kind, p.Value)
+	subject, err := keys.newestEpochToken(p.Kind, p.Value)
 	if err != nil {
 		return "", nil, err
 	}

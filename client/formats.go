@@ -48,7 +48,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 // A sanctions list marks some aliases as weak (uncertain). These are imported into the watch list,
 // so the import may remove listings there too. Some sanctions lists keep their aliases in a separate
 // file. If that file was not read, the import keeps any name that could have come from it.
-func (run *importRun) setRemovableSanctions(rows *RowReader) {
+func (run *importRun) configureSanctionsSync(rows *RowReader) {
 	if run.subjects == nil {
 		return
 	}

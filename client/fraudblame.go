@@ -84,7 +84,7 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 	if err != nil || finding == nil {
 		return false, err
 	}
-	if fraud.Left = f.reportedSince(listings, fraud.Confirmed, finding); fraud.Left == "" {
+	if fraud.Left = f.alreadyReportedReason(listings, fraud.Confirmed, finding); fraud.Left == "" {
 		f.reported[f.keys.ring.ListSubject(subject).Token] = true
 		fraud.Blame, fraud.BlameInChinese = f.explain(finding)
 		f.addPlace(field.kind, value, fraud.Confirmed, finding)
@@ -95,7 +95,7 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 // alreadyReportedReason returns a skip reason if we already reported the subject after the fraud was
 // confirmed, and "" otherwise. finding is non-nil only for a place. A place is not skipped if its
 // evidence tier has changed.
-func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
+func (f *FraudFinder) alreadyReportedReason(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
 		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.EvidenceTier)

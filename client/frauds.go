@@ -91,7 +91,7 @@ func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fr
 	for {
 		row, err := rows.Next()
 		switch {
-		case isEnd(err):
+		case isEOF(err):
 			return f.chooseFromRows(ctx, rows.Columns, matches, byNumber, visit)
 		case err != nil:
 			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(row), err)
@@ -141,7 +141,7 @@ func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row
 		field := subjectFields[column.Field]
 		subject, err := token.Normalise(field.kind, row.Cells[i])
 		if err == nil {
-			err = refuseShared(subject)
+			err = refuseBroadIdentifier(subject)
 		}
 		if err == nil {
 			handled, err := f.handleCardPresent(ctx, field, subject, row.Cells[i], decisions, &fraud)
@@ -175,7 +175,7 @@ func (f *FraudFinder) reasonToSkip(ctx context.Context, field subjectField, s to
 	if err != nil {
 		return "", err
 	}
-	reason := f.reportedSince(listings, confirmedAt, nil)
+	reason := f.alreadyReportedReason(listings, confirmedAt, nil)
 	if reason == "" {
 		f.reported[f.keys.ring.ListSubject(s).Token] = true
 	}

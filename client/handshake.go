@@ -98,7 +98,7 @@ const handshakeFailed = "authentication handshake failed: "
 
 // certificateErrorText extracts one of our certificate errors from a gRPC error message. It returns ""
 // for any other error. Certificate errors need an operator, so they are not worth retrying.
-func handshakeMessage(message string) string {
+func certificateErrorText(message string) string {
 	_, desc, _ := strings.Cut(message, "desc = ")
 	if unquoted, err := strconv.Unquote(desc); err == nil {
 		message = unquoted

@@ -41,7 +41,7 @@ type ImportForecast struct {
 	UnreachableNodes    []string // our nodes that did not respond
 	NodesWithoutJournal []string // our nodes that keep no payment history
 
-	list string
+	listKey string
 }
 
 var (
@@ -79,9 +79,9 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 		return nil, err
 	}
 	forecast := s.finish()
-	forecast.list = im.listName()
+	forecast.listKey = im.listName()
 	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.JudgeImportResponse, error) {
-		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.toImportShare())
+		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.toAPICounts())
 	})
 	forecast.IsUnusual, forecast.BlocksUnattendedImports, forecast.LargestImport = response.GetUnusual(), response.GetStop(), response.GetLargest()
 	return forecast, err
@@ -93,7 +93,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 // confirmed means that a person approved the import. If an unusual import was not approved, the
 // node creates an inbox entry, and RecordImport returns its ID.
 func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, from, to uint64, confirmed bool) (entry string, err error) {
-	req := &apiv1.NoteImportRequest{Share: forecast.toImportShare(), SinceMs: forecast.Since.UnixMilli(), Confirmed: confirmed, From: from, To: to}
+	req := &apiv1.NoteImportRequest{Share: forecast.toAPICounts(), SinceMs: forecast.Since.UnixMilli(), Confirmed: confirmed, From: from, To: to}
 	if forecast.Kind != 0 {
 		req.Kind = forecast.Kind.String()
 	}
@@ -104,8 +104,8 @@ func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, fro
 }
 
 // toAPICounts returns the list's total and paid subject counts as an API message.
-func (f *ImportForecast) toImportShare() *apiv1.ImportShare {
-	return &apiv1.ImportShare{List: f.list, Subjects: f.Subjects, Paid: f.PaidSubjects}
+func (f *ImportForecast) toAPICounts() *apiv1.ImportShare {
+	return &apiv1.ImportShare{List: f.listKey, Subjects: f.Subjects, Paid: f.PaidSubjects}
 }
 
 // listName returns the key under which nodes group the imports of a list, or "" for an unnamed
@@ -123,23 +123,23 @@ func (im *Importer) listName() string {
 
 // forecastSearch reads a list, and sends its subjects to the nodes in batches.
 type forecastSearch struct {
-	find     func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)
+	findPaid func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)
 	keys     *Keyring
 	reporter string
 	batches  map[risk.Kind]*tokenBatch
 
-	forecast         ImportForecast
-	firstIdentifiers map[firstIdentifier]bool // for skipping duplicate records
+	forecast    ImportForecast
+	seenRecords map[recordIdentity]bool // for skipping duplicate records
 
-	mu     sync.Mutex
-	isPaid map[uint64]bool // has a key for each paid subject's number; true unless we already list it
+	mu                sync.Mutex
+	isPaidAndUnlisted map[uint64]bool // has a key for each paid subject's number; true unless we already list it
 }
 
 func newForecastSearch(im *Importer, find func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)) *forecastSearch {
-	return &forecastSearch{find: find, keys: im.Keys, reporter: im.Reporter.String(), batches: map[risk.Kind]*tokenBatch{}, firstIdentifiers: map[firstIdentifier]bool{}, isPaid: map[uint64]bool{}}
+	return &forecastSearch{findPaid: find, keys: im.Keys, reporter: im.Reporter.String(), batches: map[risk.Kind]*tokenBatch{}, seenRecords: map[recordIdentity]bool{}, isPaidAndUnlisted: map[uint64]bool{}}
 }
 
-type firstIdentifier struct {
+type recordIdentity struct {
 	kind  risk.Kind
 	token risk.Token
 }
@@ -152,13 +152,13 @@ type tokenBatch struct {
 }
 
 const (
-	maxBatchTokens  = 1 << 13 // tokens per request
-	maxOpenRequests = 2
+	maxBatchTokens        = 1 << 13 // tokens per request
+	maxConcurrentRequests = 2
 )
 
 func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowReader) error {
 	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(maxOpenRequests)
+	group.SetLimit(maxConcurrentRequests)
 	send := func(batch *tokenBatch) {
 		delete(s.batches, batch.kind)
 		group.Go(func() error { return s.sendBatch(groupCtx, batch) })
@@ -196,11 +196,11 @@ func (r *Report) canStopPayments() bool {
 // add appends a record's identifiers to the batches, and returns any batches that are now full.
 func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 	tokens := s.keys.ring.ListingTokens(subjects[0]) // includes older keys, to match older payments
-	first := firstIdentifier{subjects[0].Kind, tokens[0].Token}
-	if s.firstIdentifiers[first] {
+	first := recordIdentity{subjects[0].Kind, tokens[0].Token}
+	if s.seenRecords[first] {
 		return nil
 	}
-	s.firstIdentifiers[first] = true
+	s.seenRecords[first] = true
 	if s.forecast.Subjects == 0 {
 		s.forecast.Kind = subjects[0].Kind
 	} else if s.forecast.Kind != subjects[0].Kind {
@@ -234,7 +234,7 @@ func (s *forecastSearch) sendBatch(ctx context.Context, batch *tokenBatch) error
 	if len(batch.tokens) > 0 {
 		req.Kind = batch.kind.String()
 	}
-	response, err := s.find(ctx, req)
+	response, err := s.findPaid(ctx, req)
 	if isOldNodeError(err) {
 		return errCannotCompare
 	}
@@ -253,8 +253,8 @@ func (s *forecastSearch) recordResponse(batch *tokenBatch, response *apiv1.FindP
 			continue
 		}
 		subjectNumber := batch.subjects[index]
-		wasPaid, isKnown := s.isPaid[subjectNumber]
-		s.isPaid[subjectNumber] = (wasPaid || !isKnown) && !slices.Contains(response.Listed, index)
+		wasPaid, isKnown := s.isPaidAndUnlisted[subjectNumber]
+		s.isPaidAndUnlisted[subjectNumber] = (wasPaid || !isKnown) && !slices.Contains(response.Listed, index)
 	}
 	if response.SinceMs != 0 {
 		if since := time.UnixMilli(response.SinceMs); s.forecast.Since.IsZero() || since.Before(s.forecast.Since) {
@@ -273,7 +273,7 @@ func union(a, b []string) []string {
 
 // finish counts the paid subjects and returns the forecast. Call it after the last response.
 func (s *forecastSearch) finish() *ImportForecast {
-	for _, isPaid := range s.isPaid {
+	for _, isPaid := range s.isPaidAndUnlisted {
 		if isPaid {
 			s.forecast.PaidSubjects++
 		}

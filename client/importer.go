@@ -91,8 +91,8 @@ type Importer struct {
 	// bare numbers. If it is nil, the merchant table is used, and ImportResult.AmbiguousCodes counts those records.
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
-	types   codeTableState
-	anyCode bool // institution codes need not be in the directory
+	codeTableChoice    codeTableState
+	allowsUnknownCodes bool // institution codes need not be in the directory
 	// onRecord, if set, is called in a dry run with the identifiers of each valid record, including duplicates. Such a
 	// run builds no listings.
 	onRecord func(*Report, []token.Subject) error
@@ -160,13 +160,13 @@ type ImportResult struct {
 	// Suspended is the number of records whose listings the hub has suspended. These listings stay suspended.
 	Suspended int
 
-	unanswered bool // an interrupted command may still reach the ledger
+	hasUnansweredCommand bool // an interrupted command may still reach the ledger
 }
 
 const (
 	defaultInFlight = 8
 	// maxCommandBytes keeps a command with its bodies below risk.MaxEntryBytes.
-	batchBytes = risk.MaxEntryBytes - risk.MaxHeaderBytes - 64<<10
+	maxCommandBytes = risk.MaxEntryBytes - risk.MaxHeaderBytes - 64<<10
 )
 
 // listingKey identifies a listing within an import.
@@ -186,20 +186,20 @@ type importRun struct {
 	next     *pendingCommand
 	subjects *fileSubjects       // nil if earlier records are not needed
 	ended    map[listingKey]bool // nil until the first stale record
-	moves    moves               // nil if older listings are not replaced
+	moves    listingMoves        // nil if older listings are not replaced
 	comparisons
 
 	isInOtherFile func(*apiv1.Listing) bool // set if the source has other files that may contain a listing
 
 	hasExactNumbers bool // the file has long numbers that were not rounded
-	unread          unreadLines
-	sources         sources // maps the list's former origins to its current one; may be nil
-	isPublicList    bool    // the file is a public list, compiled from other lists
+	unreadableRows  unreadableLines
+	sources         currentOriginByFormer // maps the list's former origins to its current one; may be nil
+	isPublicList    bool                  // the file is a public list, compiled from other lists
 
-	mu       sync.Mutex
-	drafted  error // an [AddedToDraftError] if commands are drafted, not sent
-	result   ImportResult
-	inFlight map[listingKey]*pendingCommand
+	mu              sync.Mutex
+	addedToDraftErr error // an [AddedToDraftError] if commands are drafted, not sent
+	result          ImportResult
+	inFlight        map[listingKey]*pendingCommand
 	// ledgerSizeAfterExtend is the size of the ledger after the last [risk.Extend] command; zero if there was none.
 	ledgerSizeAfterExtend uint64
 }
@@ -218,7 +218,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	run := &importRun{Importer: im, ctx: groupCtx, group: group, next: newPendingCommand(),
 		inFlight: map[listingKey]*pendingCommand{}}
 	if im.To != nil {
-		im.To = leafRecorder{im.To, run}
+		im.To = positionRecorder{im.To, run}
 	}
 	run.markSource()
 	run.Template.isDryRun = run.To == nil
@@ -226,13 +226,13 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	if im.To == nil && im.onRecord == nil || im.Standing != nil || rows.IgnoresDuplicates() {
 		run.subjects = newFileSubjects(&im.Template, rows.Kinds(im.Template.Kind))
 	}
-	run.setRemovableSanctions(rows)
+	run.configureSanctionsSync(rows)
 	if im.To != nil && im.Past != nil && im.Keys != nil {
-		run.moves = moves{}
+		run.moves = listingMoves{}
 	}
 	err := run.refuseRoundedFile(rows)
 	if err == nil {
-		err = run.askForTableEarly(rows)
+		err = run.askForCodeTableEarly(rows)
 	}
 	if err == nil {
 		err = run.readAll(rows)
@@ -241,7 +241,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		im.HasRead()
 	}
 	if err == nil {
-		err = run.sendWaiting(true)
+		err = run.flushBufferedRecords(true)
 	}
 	run.stopComparing()
 	if sendErr := group.Wait(); sendErr != nil {
@@ -251,7 +251,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		err = ctx.Err()
 	}
 	if err == nil {
-		err = run.drafted // the next steps need the outcomes
+		err = run.addedToDraftErr // the next steps need the outcomes
 	}
 	if err == nil {
 		err = run.liftMoved(ctx)
@@ -265,7 +265,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 func (run *importRun) readAll(rows *RowReader) error {
 	for run.ctx.Err() == nil {
 		row, err := rows.Next()
-		if isEnd(err) {
+		if isEOF(err) {
 			err := run.submitNext(true)
 			run.progress(true)
 			return err
@@ -299,7 +299,7 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 		}
 		return run.reject(row, err)
 	}
-	if len(report.others) > 0 {
+	if len(report.extraIdentifiers) > 0 {
 		return run.addCase(rows, row, &report)
 	}
 	lookup := run.tokenOf(subject)
@@ -371,13 +371,13 @@ func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.T
 // subject still counts as present in the file.
 func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject, error) {
 	report := run.Template
-	report.acceptsSeveral = run.Cases
+	report.acceptsSeveralIdentifiers = run.Cases
 	if row.Fault != "" {
 		return report, token.Subject{}, row.Err()
 	}
 	if known, err := report.setFields(rows.Columns, row.Cells); err != nil {
 		subject, subjectErr := report.subject()
-		if !known || subjectErr != nil || len(report.others) > 0 {
+		if !known || subjectErr != nil || len(report.extraIdentifiers) > 0 {
 			subject = token.Subject{}
 		}
 		return report, subject, err
@@ -385,13 +385,13 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	if err := cmp.Or(run.askForTable(&report), report.validateInspection()); err != nil {
 		return report, token.Subject{}, err
 	}
-	if report.hasDays && run.result.Zone == "" {
+	if report.usedTimeZone && run.result.Zone == "" {
 		run.result.Zone = zoneName(report.now)
 	}
 	if report.Value == "" && len(rows.Kinds(0)) > 0 {
 		return report, token.Subject{}, errNoIdentifier
 	}
-	if len(report.others) > 0 {
+	if len(report.extraIdentifiers) > 0 {
 		return report, token.Subject{}, nil // see addCase
 	}
 	subject, err := report.subject()
@@ -413,7 +413,7 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 // enqueueItem adds an item to the next command.
 func (run *importRun) enqueueItem(row Row, key listingKey, item risk.Item, body risk.Body) error {
 	run.next.add(row, key, item, body)
-	if len(run.next.items) == risk.MaxItems || run.next.bytes > batchBytes {
+	if len(run.next.items) == risk.MaxItems || run.next.bytes > maxCommandBytes {
 		return run.submitNext(false)
 	}
 	return nil

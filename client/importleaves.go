@@ -11,7 +11,7 @@ import (
 
 // receiptGracePeriod is how long an interrupted import waits for outstanding receipts. Undoing the import
 // requires the ledger positions (leaves) in those receipts.
-const receiptWait = 2 * time.Second
+const receiptGracePeriod = 2 * time.Second
 
 // extendContext returns a context that outlives ctx by the given duration.
 func extendContext(ctx context.Context, extra time.Duration) (context.Context, context.CancelFunc) {
@@ -28,22 +28,22 @@ func extendContext(ctx context.Context, extra time.Duration) (context.Context, c
 
 // positionRecorder is a Sender that records the ledger position of each command, and whether the import
 // changed any listing.
-type leafRecorder struct {
+type positionRecorder struct {
 	Sender
 	run *importRun
 }
 
-func (r leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+func (r positionRecorder) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	sendCtx, stop := extendContext(ctx, receiptWait)
+	sendCtx, stop := extendContext(ctx, receiptGracePeriod)
 	defer stop()
 	receipt, err := r.Sender.Do(sendCtx, params, items, bodies)
 	r.run.mu.Lock()
 	defer r.run.mu.Unlock()
 	if err != nil {
-		r.run.result.unanswered = r.run.result.unanswered || sendCtx.Err() != nil || retryable(err)
+		r.run.result.hasUnansweredCommand = r.run.result.hasUnansweredCommand || sendCtx.Err() != nil || retryable(err)
 		return receipt, err
 	}
 	if params.Kind() == risk.KindExtend {

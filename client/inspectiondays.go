@@ -36,7 +36,7 @@ func (r *Report) ScanLatestInspections(rows *RowReader) error {
 	merchants, subjects := map[string][]inspectedRow{}, map[string]token.Subject{}
 	for {
 		row, err := rows.Next()
-		if isEnd(err) {
+		if isEOF(err) {
 			break
 		}
 		if err != nil {
@@ -110,7 +110,7 @@ func (r *Report) setInspectionTime(text string) error {
 	if start := time.UnixMilli(s.first).In(r.now.Location()); !s.day && start.Format(time.TimeOnly) == "00:00:00" {
 		s.last = start.AddDate(0, 0, 1).UnixMilli() - 1
 	}
-	r.hasDays = r.hasDays || s.day
+	r.usedTimeZone = r.usedTimeZone || s.day
 	r.inspectedOn, r.Body.Found = s, s.first // Found is the time of discovery
 	return nil
 }

@@ -39,13 +39,13 @@ const (
 )
 
 // inspectionImport is the state shared by all reports of one inspection import.
-type inspections struct {
-	results map[string]inspection      // by normalised merchant identifier
-	latest  map[string]latestRow       // set by Report.ScanLatestInspections
-	earlier map[string]*earlierResults // results from earlier imports
-	passed  []passedMerchant
-	days    map[string]string // date on which the merchant passed, by listing ID
-	note    string            // the reason given when lifting
+type inspectionImport struct {
+	results   map[string]recordedInspection // by normalised merchant identifier
+	latest    map[string]latestRow          // set by Report.ScanLatestInspections
+	earlier   map[string]*earlierResults    // results from earlier imports
+	passed    []passedMerchant
+	passDates map[string]string // date on which the merchant passed, by listing ID
+	note      string            // the reason given when lifting
 }
 
 type passedMerchant struct {
@@ -54,7 +54,7 @@ type passedMerchant struct {
 }
 
 // recordedInspection is a result and its line in the file.
-type inspection struct {
+type recordedInspection struct {
 	hasPassed bool
 	line      int
 }
@@ -67,13 +67,13 @@ type Inspection struct {
 	Note     string `json:"note,omitempty"`
 }
 
-var inspectionTable = []listfile.Field{
+var inspectionColumns = []listfile.Field{
 	{Name: "merchant", Required: true}, {Name: "result", Required: true}, {Name: "next"}, {Name: "note"}, {Name: "note_zh"},
 	{Name: "time", Titles: "巡检日期 巡检时间 检查日期 检查时间 本次巡检日期 日期 inspected inspected_on inspection_date inspection_time date"},
 }
 
 // InspectionFields returns the names of the columns that a file of inspections may have.
-func InspectionFields() []string { return RowOptions{}.WithFields(inspectionTable).Fields }
+func InspectionFields() []string { return RowOptions{}.WithFields(inspectionColumns).Fields }
 
 var inspectionFields = func() map[string]func(*Report, string) error {
 	fields := map[string]func(*Report, string) error{"result": (*Report).setResult, "next": (*Report).setNextInspection, "time": (*Report).setInspectionTime}
@@ -93,7 +93,7 @@ func NewInspectionReport(now time.Time, note string) Report {
 	if note == "" {
 		note = "The merchant has passed an inspection."
 	}
-	r.inspections = &inspections{results: map[string]inspection{}, note: note}
+	r.inspections = &inspectionImport{results: map[string]recordedInspection{}, note: note}
 	return r
 }
 
@@ -143,7 +143,7 @@ func (r *Report) validateInspection() error {
 
 // addResult records a result. It returns an error if another result for the merchant conflicts with
 // it or supersedes it.
-func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
+func (i *inspectionImport) addResult(r *Report, s token.Subject, line int) error {
 	previous, hasResult := i.results[s.Value]
 	hasPassed := r.isDelisted() // a pass delists the merchant
 	switch latest := i.latest[s.Value]; {
@@ -168,7 +168,7 @@ func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 		i.passed = append(i.passed, merchant)
 	}
 	if !hasResult {
-		i.results[s.Value] = inspection{hasPassed, line}
+		i.results[s.Value] = recordedInspection{hasPassed, line}
 	}
 	return nil
 }
@@ -183,20 +183,20 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 		return bilingual.Errorf("巡检结果须在网络启用协议 %d 后提交，请由清算机构用 risknet cluster protocol --raise 启用",
 			"inspection: inspections require protocol %d, but the network uses an older version; ask the hub to run risknet cluster protocol --raise", SourcesProtocol)
 	}
-	m := &inspectedMerchants{c, im}
+	m := &passedMerchantExporter{c, im}
 	im.Standing = m // supplies the current listings
 	return m.findEarlierResults(ctx)
 }
 
 // passedMerchantExporter finds the listings to lift: the current listings of merchants that passed.
-type inspectedMerchants struct {
+type passedMerchantExporter struct {
 	client   *Client
 	importer *Importer
 }
 
-func (m *inspectedMerchants) Export(ctx context.Context, ended bool, visit func(*apiv1.Listing) error) error {
+func (m *passedMerchantExporter) Export(ctx context.Context, ended bool, visit func(*apiv1.Listing) error) error {
 	results := m.importer.Template.inspections
-	results.days = map[string]string{}
+	results.passDates = map[string]string{}
 	if len(results.passed) > maxSingleLookups {
 		dateByToken := map[risk.Token]string{}
 		for _, merchant := range results.passed {
@@ -206,7 +206,7 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, visit func(
 		}
 		return m.client.ExportByReporter(ctx, m.importer.Reporter, ended, func(l *apiv1.Listing) error {
 			if date := dateByToken[risk.Token(l.Token)]; date != "" {
-				results.days[l.Id] = date
+				results.passDates[l.Id] = date
 			}
 			return visit(l)
 		})
@@ -220,7 +220,7 @@ func (m *inspectedMerchants) Export(ctx context.Context, ended bool, visit func(
 			if l.EndedAtMs != 0 || l.ExpiresAtMs <= wallclock.Now().UnixMilli() {
 				continue
 			}
-			results.days[l.Id] = merchant.day
+			results.passDates[l.Id] = merchant.day
 			if err := visit(l); err != nil {
 				return err
 			}
@@ -262,5 +262,5 @@ func RefuseInspectionFile(unusedTitles []string) error {
 // OpenInspections opens a file of inspections.
 func OpenInspections(in io.Reader, o RowOptions) (*RowReader, error) {
 	o.RefusesHiddenRows = true
-	return NewRowReader(in, o.WithFields(inspectionTable))
+	return NewRowReader(in, o.WithFields(inspectionColumns))
 }

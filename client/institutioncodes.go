@@ -86,7 +86,7 @@ func (k *Keyring) useCodes(in *apiv1.InstitutionCodes) error {
 
 // addReasonsForUnknownCodes adds a reason to the answer for each institution code that is not in the
 // directory. The node cannot do this, because it sees only hashes.
-func (q *Question) reportUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
+func (q *Question) addReasonsForUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
 		return
 	}
@@ -151,7 +151,7 @@ func (u UnlistedCode) Suggestion(codes *token.Codes) string {
 // countInstitutionCode counts a record whose institution code is unknown or retired. It returns
 // an error instead if the code has no replacement and the hub has declared the directory complete.
 func (run *importRun) countInstitutionCode(s token.Subject) error {
-	if run.Keys == nil || run.anyCode {
+	if run.Keys == nil || run.allowsUnknownCodes {
 		return nil
 	}
 	state, code := run.Keys.codes.StateOf(s.Kind, s.Value)

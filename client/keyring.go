@@ -26,12 +26,12 @@ type Keyring struct {
 	sendsAcquirer bool
 	// payerAdviceFirst is set if step_up or limit for the payer takes precedence. Any advice to delay or hold the
 	// money then appears only as settlement advice; see [risk.Measures].
-	payerFirst bool
+	payerAdviceFirst bool
 }
 
 // NewKeyring builds a keyring from a node's response.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
-	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
+	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerAdviceFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {
@@ -75,7 +75,7 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	var keys *Keyring
 	var err error
 	for _, node := range slices.Backward(c.trustedNodes(nil)) { // in reverse, so that a node the caller selected is tried first
-		if keys, err = node.keyring(ctx); err == nil {
+		if keys, err = node.fetchKeyringAndClose(ctx); err == nil {
 			break
 		}
 	}
@@ -89,7 +89,7 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 }
 
 // fetchKeyringAndClose fetches the keyring from the client's node, and then closes the client.
-func (c *Client) keyring(ctx context.Context) (keys *Keyring, err error) {
+func (c *Client) fetchKeyringAndClose(ctx context.Context) (keys *Keyring, err error) {
 	defer c.Close()
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		keys, err = fetchKeyring(ctx, conn)
@@ -110,7 +110,7 @@ func fetchKeyring(ctx context.Context, conn grpc.ClientConnInterface) (*Keyring,
 // Certificate errors are returned unchanged, because other nodes would fail in the same way.
 func explainNoFailover(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
-	if !ok || handshakeMessage(callErr.Status.Message()) != "" {
+	if !ok || certificateErrorText(callErr.Status.Message()) != "" {
 		return err
 	}
 	callErr.Alone = true // there is no other node to try
@@ -118,7 +118,7 @@ func explainNoFailover(err error) error {
 }
 
 // tokensForCheck returns the tokens that a check looks up for an identifier. It reuses buffer.
-func (k *Keyring) checkTokens(s token.Subject, buffer []risk.TokenLookup) []risk.TokenLookup {
+func (k *Keyring) tokensForCheck(s token.Subject, buffer []risk.TokenLookup) []risk.TokenLookup {
 	s = token.SubjectForLookup(s)
 	buffer = k.ring.AppendSubjectLookups(buffer[:0], s, k.scopes)
 	if len(buffer) == 0 { // no range of this type is listed; still look up the exact identifier
@@ -129,7 +129,7 @@ func (k *Keyring) checkTokens(s token.Subject, buffer []risk.TokenLookup) []risk
 
 // makeSubject converts a normalised identifier to a check subject with its tokens.
 func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenLookup) (*apiv1.Subject, []risk.TokenLookup) {
-	buffer = k.checkTokens(s, buffer)
+	buffer = k.tokensForCheck(s, buffer)
 	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(buffer))}
 	out.Acquirer = k.acquirerToSend(role, s)
 	tokens := make([]apiv1.AskedToken, len(buffer))
@@ -150,7 +150,7 @@ func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenL
 }
 
 // newestEpochToken returns the token of one identifier under the newest epoch.
-func (k *Keyring) listedToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
+func (k *Keyring) newestEpochToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil {
 		return risk.TokenLookup{}, asFieldError(err)
@@ -160,7 +160,7 @@ func (k *Keyring) listedToken(kind risk.Kind, raw string) (risk.TokenLookup, err
 
 // ListingToken returns the token under which an identifier is listed or protected now.
 func (k *Keyring) ListingToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
-	return k.listedToken(kind, raw)
+	return k.newestEpochToken(kind, raw)
 }
 
 // exactTokens returns the tokens of the identifier itself, without its wider scopes.

@@ -21,7 +21,7 @@ import (
 // check is answered.
 type lane struct {
 	asker *Asker
-	node  *askedNode
+	node  *askerTarget
 	conn  *grpc.ClientConn
 	queue chan attempt
 	// otherInstitution is the name of the node's institution, or nil if the node is ours.
@@ -38,8 +38,8 @@ type lane struct {
 }
 
 const (
-	laneDown   int32 = iota
-	laneProbed       // reopened after a failure, but no check has been answered yet
+	laneDown       int32 = iota
+	laneRecovering       // reopened after a failure, but no check has been answered yet
 	laneUp
 )
 
@@ -56,17 +56,17 @@ var (
 	errAnswerTimeout = status.Error(codes.Unavailable, "no answer came in time")
 )
 
-func newLane(a *Asker, node *askedNode) *lane {
+func newLane(a *Asker, node *askerTarget) *lane {
 	return &lane{asker: a, node: node, queue: make(chan attempt, a.cfg.Queue)}
 }
 
 // pickLane returns the lane with the shortest queue. It returns nil if no lane can be used.
-func (n *askedNode) lane(now time.Duration, avoidLate bool, hedgeDelay time.Duration) *lane {
+func (n *askerTarget) pickLane(now time.Duration, avoidLate bool, hedgeDelay time.Duration) *lane {
 	var best *lane
 	for _, l := range n.lanes {
 		switch state := l.state.Load(); {
 		case time.Duration(l.shedUntil.Load()) > now:
-		case state == laneDown, state == laneProbed && len(l.queue) > 0, avoidLate && l.isLate(now, hedgeDelay):
+		case state == laneDown, state == laneRecovering && len(l.queue) > 0, avoidLate && l.isLate(now, hedgeDelay):
 		case best == nil || len(l.queue) < len(best.queue):
 			best = l
 		}
@@ -77,7 +77,7 @@ func (n *askedNode) lane(now time.Duration, avoidLate bool, hedgeDelay time.Dura
 // pauseForLoad stops sending checks on the lane for as long as the node requested. The stream stays open, and
 // the node still answers the checks it has already received.
 func (l *lane) pauseForLoad(delay time.Duration) {
-	now, until := l.asker.sinceBegun(), l.shedUntil.Load()
+	now, until := l.asker.timeSinceStart(), l.shedUntil.Load()
 	if time.Duration(until) <= now { // otherwise another check in the same message already set the pause
 		l.shedUntil.CompareAndSwap(until, int64(now+jitter(delay)))
 	}
@@ -106,7 +106,7 @@ func (l *lane) enqueue(check attempt, alone bool) bool {
 // run keeps the stream open until the asker is closed.
 func (l *lane) run() {
 	for l.asker.ctx.Err() == nil {
-		delay, err := l.session()
+		delay, err := l.runSession()
 		if delay > 0 {
 			timer := time.NewTimer(delay)
 			l.failQueued(timer.C, err)
@@ -118,14 +118,14 @@ func (l *lane) run() {
 // startPause records why a stream broke and when it may be reopened. It returns the length of the pause.
 func (l *lane) startPause(opened bool, err error) time.Duration {
 	l.lastError.Store(&err)
-	delay := l.pauseAfter(opened, err)
-	l.pausedUntil.Store(int64(l.asker.sinceBegun() + delay))
+	delay := l.reconnectDelay(opened, err)
+	l.pausedUntil.Store(int64(l.asker.timeSinceStart() + delay))
 	return delay
 }
 
 // reconnectDelay returns the pause after a broken stream. The pause is zero if the stream had been open and a
 // request, rather than the node, caused the error.
-func (l *lane) pauseAfter(opened bool, err error) time.Duration {
+func (l *lane) reconnectDelay(opened bool, err error) time.Duration {
 	switch code := status.Code(err); {
 	case code == codes.ResourceExhausted:
 		return jitter(retryAfter(err))
@@ -150,18 +150,18 @@ func jitter(wait time.Duration) time.Duration { return wait/2 + rand.N(wait) }
 
 const (
 	// defaultOverloadPause is the pause if an overloaded node does not specify one.
-	defaultRetry = 100 * time.Millisecond
-	maxRetry     = 30 * time.Second
+	defaultOverloadPause = 100 * time.Millisecond
+	maxOverloadPause     = 30 * time.Second
 )
 
 // retryAfter returns the pause that an overloaded node requested.
 func retryAfter(err error) time.Duration {
 	for _, detail := range status.Convert(err).Details() {
 		if info, ok := detail.(*errdetails.RetryInfo); ok && info.GetRetryDelay().AsDuration() > 0 {
-			return min(info.GetRetryDelay().AsDuration(), maxRetry)
+			return min(info.GetRetryDelay().AsDuration(), maxOverloadPause)
 		}
 	}
-	return defaultRetry
+	return defaultOverloadPause
 }
 
 // failQueued fails each queued attempt with err until the pause ends.
@@ -182,7 +182,7 @@ func (l *lane) failQueued(until <-chan time.Time, err error) {
 func (l *lane) markUsable() {
 	l.pausedUntil.Store(0)
 	if l.failures.Load() > 0 {
-		l.state.Store(laneProbed)
+		l.state.Store(laneRecovering)
 	} else {
 		l.state.Store(laneUp)
 	}
@@ -191,7 +191,7 @@ func (l *lane) markUsable() {
 
 // recordAnswer records that the node has answered a message.
 func (l *lane) recordAnswer() {
-	if l.state.Load() == laneProbed {
+	if l.state.Load() == laneRecovering {
 		l.failures.Store(0)
 		l.state.Store(laneUp)
 		l.asker.notifyChange()

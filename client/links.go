@@ -61,7 +61,7 @@ func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.Merch
 
 // NamesKind reports whether the check has a subject of the given kind.
 func (q *Question) NamesKind(kind risk.Kind) bool {
-	return slices.ContainsFunc(q.subjects, func(s askedSubject) bool { return s.subject.Kind == kind })
+	return slices.ContainsFunc(q.subjects, func(s questionSubject) bool { return s.subject.Kind == kind })
 }
 
 // AnswerLink answers the question with the given id. answer is "yes" if the merchant number belongs

@@ -38,7 +38,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 	var draftErr error
 	for batch := range slices.Chunk(ids, maxItems) {
 		receipt, err := send(batch)
-		if isSavedForCosigning(err) {
+		if isAddedToDraft(err) {
 			draftErr = err // saved for cosigning; later commands join the same draft
 			continue
 		}

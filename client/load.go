@@ -83,7 +83,7 @@ var LoadModes = []string{"unary", "stream", "batch", "client"}
 // uses little CPU during the test.
 func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Mode == "client" {
-		return c.loadAsker(ctx, l)
+		return c.runAskerLoadTest(ctx, l)
 	}
 	keys, err := c.FreshKeyring(ctx)
 	if err != nil {
@@ -93,14 +93,14 @@ func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Mode == "batch" {
 		batchSize = loadBatchSize
 	}
-	pool, err := loadQuestions(keys, l, batchSize)
+	pool, err := makeLoadMessages(keys, l, batchSize)
 	if err != nil {
 		return LoadResult{}, err
 	}
 	streams := cmp.Or(l.Streams, defaultLoadStreams)
-	callers, runMode := streams, streamLoad
+	callers, runMode := streams, sendStreamLoad
 	if l.Mode == "unary" {
-		callers, runMode = cmp.Or(l.Callers, l.defaultCallers(defaultUnaryCallers)), unaryLoad
+		callers, runMode = cmp.Or(l.Callers, l.defaultCallers(defaultUnaryCallers)), sendUnaryLoad
 	}
 	var conns []*grpc.ClientConn
 	for range min(callers, streams) {
@@ -140,7 +140,7 @@ func (l Load) measure(ctx context.Context, callers, batchSize int, runCaller fun
 		group.Go(func() { runCaller(deadline, i, p, allStats[i%len(allStats)]) })
 	}
 	group.Wait()
-	p.missed(allStats[0], batchSize)
+	p.recordUnsent(allStats[0], batchSize)
 	return mergeLoadStats(allStats, time.Since(start)), ctx.Err()
 }
 
@@ -172,7 +172,7 @@ type loadStats struct {
 
 // recordAnswer records the response to one message. It expects one answer per check, and counts
 // any difference as errors. It skips this comparison if the response is empty or has only refusals.
-func (stats *loadStats) recordAnswer(started time.Time, asked *loadQuestion, out *loadAnswer) {
+func (stats *loadStats) recordAnswer(started time.Time, asked *loadQuestion, out *loadResponseCounts) {
 	if out.refused > 0 {
 		stats.mu.Lock()
 		stats.refused += int64(out.refused)
@@ -213,17 +213,17 @@ func mergeLoadStats(allStats []*loadStats, elapsed time.Duration) LoadResult {
 
 // sendUnaryLoad makes one call after another until the test ends. p schedules the calls, and is nil if
 // the test has no Rate.
-func unaryLoad(ctx context.Context, p *pace, c *loadCaller) {
+func sendUnaryLoad(ctx context.Context, p *pace, c *loadCaller) {
 	drainCtx, cancel := withDrainTime(ctx)
 	defer cancel()
-	answer := &loadAnswer{unary: true}
+	answer := &loadResponseCounts{unary: true}
 	for i := 0; ; i++ {
 		started, ok := p.next(ctx)
 		if !ok {
 			return
 		}
 		question := c.pool[i%len(c.pool)]
-		if err := c.conn.Invoke(drainCtx, apiv1.Checks_Check_FullMethodName, question, answer, loadOption); err == nil {
+		if err := c.conn.Invoke(drainCtx, apiv1.Checks_Check_FullMethodName, question, answer, loadCodecOption); err == nil {
 			c.recordAnswer(started, question, answer)
 		} else {
 			c.recordFailure(err, 1)
@@ -242,7 +242,7 @@ func withDrainTime(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // sendStreamLoad sends over a stream until the test ends, and opens a new stream whenever one breaks.
-func streamLoad(ctx context.Context, p *pace, c *loadCaller) {
+func sendStreamLoad(ctx context.Context, p *pace, c *loadCaller) {
 	for runLoadStream(ctx, p, c) != nil && pause(ctx, minRetryPause) {
 	}
 }
@@ -252,7 +252,7 @@ func streamLoad(ctx context.Context, p *pace, c *loadCaller) {
 func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 	drainCtx, cancel := withDrainTime(ctx)
 	defer cancel()
-	stream, err := c.conn.NewStream(withShortAnswers(drainCtx), &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadOption)
+	stream, err := c.conn.NewStream(withShortAnswers(drainCtx), &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadCodecOption)
 	if err != nil {
 		c.recordFailure(err, 1)
 		return err
@@ -278,7 +278,7 @@ func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 		}
 		_ = stream.CloseSend()
 	})
-	answer := &loadAnswer{}
+	answer := &loadResponseCounts{}
 	for sent := range inFlight {
 		if err == nil {
 			if err = stream.RecvMsg(answer); err == nil {
@@ -329,7 +329,7 @@ func (v *benchValues) Read(p []byte) (int, error) {
 
 // makeLoadMessages makes the messages of a load test. The seed is fixed, so each run has the same
 // questions.
-func loadQuestions(keys *Keyring, l Load, batchSize int) ([]*loadQuestion, error) {
+func makeLoadMessages(keys *Keyring, l Load, batchSize int) ([]*loadQuestion, error) {
 	random := rand.New(rand.NewPCG(1, 2))
 	pool := make([]*loadQuestion, max(loadPoolSize/batchSize, 2*defaultLoadStreams))
 	for i := range pool {
@@ -360,14 +360,14 @@ func (l Load) question(random *rand.Rand) (q Question, err error) {
 		Mcc: fmt.Sprint(5000 + random.IntN(1000)), Channel: "netsunion", Country: "CN", PayerCountry: "CN", Phase: "in"}
 	q.NoSubjects = l.Subjects == 0
 	for s := 0; s < l.Subjects && err == nil; s++ {
-		err = q.Set(loadSubject(random, s, l.Hits))
+		err = q.Set(randomLoadSubject(random, s, l.Hits))
 	}
 	return q, err
 }
 
 // randomLoadSubject makes up a subject. index is its position in the question, and selects its role and
 // kind. hits is the probability that the subject is a listed device.
-func loadSubject(random *rand.Rand, index int, hits float64) (field, value string) {
+func randomLoadSubject(random *rand.Rand, index int, hits float64) (field, value string) {
 	roles := []string{"payer.", "payee.", ""}
 	role := roles[index%len(roles)]
 	if random.Float64() < hits {

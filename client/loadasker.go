@@ -25,7 +25,7 @@ func (l Load) defaultCallers(withoutRate int) int {
 
 // runAskerLoadTest runs a load test through an [Asker]. Unlike the other modes, it hashes the identifiers
 // and decodes the answers during the test, as a payment system does.
-func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
+func (c *Client) runAskerLoadTest(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Raw || l.Address != "" {
 		return LoadResult{}, errors.New("load: the raw and address options are not supported in client mode, which hashes identifiers locally and uses the client's nodes")
 	}

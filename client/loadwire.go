@@ -35,13 +35,13 @@ func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, err
 // loadResponseCounts counts the answers in one response message. checks is the total.
 // refused counts the checks that the node shed because it was overloaded. errs counts the answers
 // that have another error, or that lack the advice or the ledger's root hash.
-type loadAnswer struct {
+type loadResponseCounts struct {
 	unary                 bool
 	checks, errs, refused int
 	hasRoot               bool // persists across messages, since a stream may omit an unchanged root
 }
 
-func (a *loadAnswer) read(data []byte) error {
+func (a *loadResponseCounts) read(data []byte) error {
 	a.checks, a.errs, a.refused = 0, 0, 0
 	if a.unary {
 		a.hasRoot = false
@@ -56,11 +56,11 @@ func (a *loadAnswer) read(data []byte) error {
 }
 
 // errSkipRemainingFields makes eachField stop early.
-var errStopFields = errors.New("skip the remaining fields")
+var errSkipRemainingFields = errors.New("skip the remaining fields")
 
 // countResponse counts one encoded CheckResponse. The field numbers are from check.proto. A node
 // writes the fields in the order of their numbers, so the scan can stop after field 17.
-func (a *loadAnswer) countResponse(data []byte) error {
+func (a *loadResponseCounts) countResponse(data []byte) error {
 	var hasAdvice, failed, refused bool
 	err := eachField(data, func(number protowire.Number, value []byte) error {
 		switch number {
@@ -74,11 +74,11 @@ func (a *loadAnswer) countResponse(data []byte) error {
 			refused = true
 		}
 		if number > 17 {
-			return errStopFields
+			return errSkipRemainingFields
 		}
 		return nil
 	})
-	if errors.Is(err, errStopFields) {
+	if errors.Is(err, errSkipRemainingFields) {
 		err = nil
 	}
 	a.checks++
@@ -120,7 +120,7 @@ func eachField(data []byte, visit func(protowire.Number, []byte) error) error {
 // loadCodec is a gRPC codec that only encodes loadQuestion and decodes loadResponseCounts.
 type loadCodec struct{}
 
-var loadOption = grpc.ForceCodecV2(encoding.CodecV2(loadCodec{}))
+var loadCodecOption = grpc.ForceCodecV2(encoding.CodecV2(loadCodec{}))
 
 func (loadCodec) Name() string { return proto.Name }
 
@@ -133,7 +133,7 @@ func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
 }
 
 func (loadCodec) Unmarshal(data mem.BufferSlice, v any) error {
-	a, ok := v.(*loadAnswer)
+	a, ok := v.(*loadResponseCounts)
 	if !ok {
 		return fmt.Errorf("load: unexpected response type %T", v)
 	}

@@ -24,7 +24,7 @@ var (
 func isPayeeColumn(c Column) bool { return strings.HasPrefix(c.Field, risk.RolePayee.String()+".") }
 
 func (q *Question) hasPayee() bool {
-	return slices.ContainsFunc(q.subjects, func(s askedSubject) bool { return s.role == risk.RolePayee.String() })
+	return slices.ContainsFunc(q.subjects, func(s questionSubject) bool { return s.role == risk.RolePayee.String() })
 }
 
 // isPaymentAllowed reports whether the answer lets the payment proceed unconditionally.

@@ -58,7 +58,7 @@ func ParseTime(text string) (int64, error) {
 
 // parseLocalTime is like [ParseTime], but a date or a time without a zone is in this machine's time
 // zone.
-func localTime(text string) (int64, error) {
+func parseLocalTime(text string) (int64, error) {
 	s, err := parseSpan(text, time.Local)
 	return s.first, err
 }

@@ -16,16 +16,16 @@ import (
 // under an old key are lost when that key is retired.
 
 // listingMoves maps an older listing to the new token of its subject.
-type moves map[listingKey]risk.Token
+type listingMoves map[listingKey]risk.Token
 
-func (m moves) add(newest risk.TokenLookup, oldTokens []risk.TokenLookup, item *risk.Item) {
+func (m listingMoves) add(newest risk.TokenLookup, oldTokens []risk.TokenLookup, item *risk.Item) {
 	for _, old := range oldTokens {
 		m[listingKey{newest.Kind, old.Token, item.List, item.Code, item.Origin}] = newest.Token
 	}
 }
 
 // newest returns the listingKey with its token replaced by the subject's newest token.
-func (m moves) newest(key listingKey) listingKey {
+func (m listingMoves) newest(key listingKey) listingKey {
 	if token, isMoved := m[key]; isMoved {
 		key.token = token
 	}
@@ -46,7 +46,7 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 		return nil
 	}
 	current, olderListings := map[listingKey]bool{}, map[listingKey]risk.ListingID{}
-	cases, reportProgress := ownCases{}, run.beginStage("compare", 0)
+	cases, reportProgress := rehashCandidates{}, run.beginStage("compare", 0)
 	// run.Past supplies the existing listings.
 	err := run.exportOwn(ctx, run.Past, false, func(l *apiv1.Listing) error {
 		reportProgress(1)
@@ -66,7 +66,7 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
 	}
-	toLift := cases.replaced(run.moves, current)
+	toLift := cases.findSupersededCases(run.moves, current)
 	for key, id := range olderListings {
 		if current[run.moves.newest(key)] {
 			toLift = append(toLift, id)

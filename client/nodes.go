@@ -108,12 +108,12 @@ func (a *attemptConn) connFor(method string) (*grpc.ClientConn, error) {
 // attempt makes a single call. If the node is unreachable and mayUseOthers is set, the next attempt
 // uses another node.
 func (c *Client) attempt(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (address string, err error) {
-	conn, err := c.try(ctx, mayUseOthers, call)
+	conn, err := c.attemptWithConn(ctx, mayUseOthers, call)
 	return conn.address, err
 }
 
 // attemptWithConn is like attempt, but returns the attemptConn.
-func (c *Client) try(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (*attemptConn, error) {
+func (c *Client) attemptWithConn(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (*attemptConn, error) {
 	conn := &attemptConn{client: c, mayUseOthers: mayUseOthers, address: c.Endpoint()}
 	err := call(ctx, conn)
 	// Do not fail over on ResourceExhausted. The node is up, and load alone is no reason to reveal
@@ -132,8 +132,8 @@ type certFailures []string
 
 // addAndCheckAllFailed records the node if err is a certificate error. It reports whether every eligible node
 // has now failed that way, in which case retrying is pointless.
-func (r *certFailures) addFailed(conn *attemptConn, err error) bool {
-	if handshakeMessage(status.Convert(err).Message()) == "" {
+func (r *certFailures) addAndCheckAllFailed(conn *attemptConn, err error) bool {
+	if certificateErrorText(status.Convert(err).Message()) == "" {
 		return false
 	}
 	if !slices.Contains(*r, conn.address) {

@@ -124,12 +124,12 @@ func (w noticeWriter) choose(english, chinese string) string {
 
 var measuresInChinese = map[string]string{"step_up": "要求重新核实身份", "limit": "限制交易金额", "delay_settlement": "延迟资金结算", "hold_funds": "暂缓支付资金", "deny": "拒绝交易"}
 
-var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "the amount was limited", "delay_settlement": "settlement was delayed",
+var measuresInEnglish = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "the amount was limited", "delay_settlement": "settlement was delayed",
 	"hold_funds": "the money was held", "deny": "it was refused"}
 
 // adviceTexts returns the texts for an answer's advice and settlement advice. It omits the
 // settlement advice if that is redundant.
-func measureTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
+func adviceTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
 	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
 		names = append(names, cmp.Or(texts[answer.Advice], answer.Advice))
 	}
@@ -153,7 +153,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 		if transactionID != "" {
 			text += "，交易号 " + transactionID
 		}
-		return text + "：" + strings.Join(measureTexts(d.Answer, measuresInChinese), "，并") + "。"
+		return text + "：" + strings.Join(adviceTexts(d.Answer, measuresInChinese), "，并") + "。"
 	}
 	text := "The payment on " + timestamp
 	if amount != "" {
@@ -162,7 +162,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	if transactionID != "" {
 		text += " (" + transactionID + ")"
 	}
-	return text + ": " + strings.Join(measureTexts(d.Answer, measures), ", and ") + "."
+	return text + ": " + strings.Join(adviceTexts(d.Answer, measuresInEnglish), ", and ") + "."
 }
 
 // describeReasons returns one line per distinct reason. A rule is described by its own text, and a

@@ -17,10 +17,10 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 	if err != nil {
 		return 0, err
 	}
-	run := &checkRun{Checker: c, columns: rows.Columns, doubled: doubledColumns(rows.Columns)}
+	run := &checkRun{Checker: c, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns)}
 	for answered := 0; ; answered++ {
 		row, err := rows.Next()
-		if isEnd(err) {
+		if isEOF(err) {
 			return answered, nil
 		}
 		if err != nil {
@@ -30,7 +30,7 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 		if row.Fault == "" {
 			q, err := run.makeQuestion(&row)
 			if errors.Is(err, errNoUnit) {
-				return answered, lateUnitError(row.Line, err)
+				return answered, ambiguousUnitAfterRowsError(row.Line, err)
 			}
 			if err == nil {
 				request, _ := q.request(keys, nil)

@@ -18,6 +18,6 @@ func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(conte
 		return nil, asFieldError(err)
 	}
 	q.addReasonsForDummyValues(answer)
-	q.reportUnknownCodes(keys, answer)
+	q.addReasonsForUnknownCodes(keys, answer)
 	return answer, nil
 }

@@ -54,9 +54,9 @@ func (p *pace) next(ctx context.Context) (time.Time, bool) {
 	return at, true
 }
 
-// missed notes what came and found no caller before the end, as having waited until
+// recordUnsent notes what came and found no caller before the end, as having waited until
 // now. These are the last ones: callers take them in order.
-func (p *pace) missed(g *loadStats, size int) {
+func (p *pace) recordUnsent(g *loadStats, size int) {
 	if p == nil {
 		return
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var roundedNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
+var scientificNotationPattern = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
 
 // parseOrderNumber normalises a transaction ID, so that it matches across files. It rejects a number
 // that a spreadsheet has rounded, because many payments would share it.
-func orderNumber(text string) (string, error) {
+func parseOrderNumber(text string) (string, error) {
 	number := listfile.NormaliseOrderNumber(text)
 	if isRounded(number) {
 		return "", bilingual.Errorf("交易号 %q 已被表格软件舍入，请将该列设为文本后重新保存", "transaction_id: %q was rounded by a spreadsheet; save the column as text", text)
@@ -30,7 +30,7 @@ const minRoundedLength = 20
 // isRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or
 // 4200000000000000000000000000.
 func isRounded(number string) bool {
-	return roundedNumber.MatchString(number) || len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
+	return scientificNotationPattern.MatchString(number) || len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
 }
 
 // RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number

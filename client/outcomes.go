@@ -125,7 +125,7 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	}
 	switch field {
 	case "transaction_id":
-		if text, err = orderNumber(text); err != nil {
+		if text, err = parseOrderNumber(text); err != nil {
 			return err
 		}
 		err = setText(&o.TransactionId, text, risk.MaxNameBytes)
@@ -134,7 +134,7 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	case "result":
 		o.Result, err = parseResult(text)
 	case "time":
-		o.AtMs, err = localTime(text)
+		o.AtMs, err = parseLocalTime(text)
 	case "note":
 		err = setText(&o.Note, text, risk.MaxNameBytes)
 	case "transaction_date":

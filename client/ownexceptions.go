@@ -24,20 +24,20 @@ import (
 // is immutable and needs no lock. Successive snapshots share their unchanged groups.
 type ownExceptions struct {
 	checksums []uint64 // one per group, from the node; may be nil
-	groups    [1 << groupBits]ownGroup
+	groups    [1 << groupBits]exceptionGroup
 }
 
 // groupBits is the number of leading bits of a token that select its group; see ExceptionsRequest.
 const groupBits = 10
 
 // exceptionGroup holds the exceptions whose tokens share the same leading bits.
-type ownGroup struct {
+type exceptionGroup struct {
 	exceptions []*ownException
-	tokens     []ownToken // sorted by token
+	tokens     []exceptionToken // sorted by token
 }
 
 // exceptionToken maps a token to the index of its exception in the group.
-type ownToken struct {
+type exceptionToken struct {
 	token     risk.Token
 	exception uint32
 }
@@ -53,14 +53,14 @@ type ownException struct {
 	leaf      uint64 // ledger index of that listing; zero if unknown
 }
 
-func (x *ownExceptions) group(token []byte) *ownGroup {
+func (x *ownExceptions) group(token []byte) *exceptionGroup {
 	return &x.groups[(int(token[0])<<8|int(token[1]))>>(16-groupBits)]
 }
 
 // find returns the exception in force for a token, or nil.
 func (x *ownExceptions) find(lookup *risk.TokenLookup, now int64) *ownException {
 	g := x.group(lookup.Token[:])
-	index, found := slices.BinarySearchFunc(g.tokens, lookup.Token, func(r ownToken, token risk.Token) int { return bytes.Compare(r.token[:], token[:]) })
+	index, found := slices.BinarySearchFunc(g.tokens, lookup.Token, func(r exceptionToken, token risk.Token) int { return bytes.Compare(r.token[:], token[:]) })
 	if !found {
 		return nil
 	}
@@ -78,14 +78,14 @@ func (x *ownExceptions) add(e *ownException, tokens []byte) {
 		if len(g.exceptions) == 0 || g.exceptions[len(g.exceptions)-1] != e {
 			g.exceptions = append(g.exceptions, e)
 		}
-		g.tokens = append(g.tokens, ownToken{risk.Token(tokens), uint32(len(g.exceptions) - 1)})
+		g.tokens = append(g.tokens, exceptionToken{risk.Token(tokens), uint32(len(g.exceptions) - 1)})
 	}
 }
 
 func (x *ownExceptions) sortTokens() {
 	for i := range x.groups {
 		g := &x.groups[i]
-		slices.SortFunc(g.tokens, func(a, b ownToken) int { return bytes.Compare(a.token[:], b.token[:]) })
+		slices.SortFunc(g.tokens, func(a, b exceptionToken) int { return bytes.Compare(a.token[:], b.token[:]) })
 	}
 }
 

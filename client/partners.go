@@ -25,7 +25,7 @@ func callPartnerService[Out any](ctx context.Context, c *Client, call func(conte
 // OrderNumber normalises an order number pasted from a spreadsheet or chat, so that both
 // institutions refer to the same order.
 func OrderNumber(text string) (string, error) {
-	number, err := orderNumber(text)
+	number, err := parseOrderNumber(text)
 	switch trimmed := strings.TrimSpace(text); {
 	case trimmed != "" && strings.Trim(trimmed, "#") == "":
 		return "", bilingual.Errorf("%q 是表格列宽不足时的显示，请加宽该列后重新复制订单号", "order: %q is how a spreadsheet shows a number in a narrow column; widen the column and copy the number again", text)

@@ -37,7 +37,7 @@ func FuzzPayments(f *testing.F) {
 		if err != nil {
 			return
 		}
-		run := &checkRun{Checker: checker, columns: rows.Columns, doubled: doubledColumns(rows.Columns)}
+		run := &checkRun{Checker: checker, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns)}
 		run.keys.Store(keys)
 		b := &batch{ready: make(chan struct{})}
 		for row, err := rows.Next(); err == nil; row, err = rows.Next() {

@@ -9,12 +9,12 @@ import (
 // pendingCommand is an import command that is being filled or sent. Its slices are parallel, with
 // one element per item. done is closed when the network has answered.
 type pendingCommand struct {
-	items  []risk.Item
-	bodies []risk.Body
-	lines  []Row
-	keys   []listingKey
-	bytes  int
-	done   chan struct{}
+	items      []risk.Item
+	bodies     []risk.Body
+	sourceRows []Row
+	keys       []listingKey
+	bytes      int
+	done       chan struct{}
 }
 
 // submitNext submits the current command and starts a new one. isLast marks the end of the file.
@@ -40,9 +40,9 @@ func (run *importRun) send(command *pendingCommand) {
 	run.mu.Unlock()
 	run.group.Go(func() error {
 		receipt, err := sendItems(run.ctx, run.To, command.items, command.bodies)
-		if isSavedForCosigning(err) { // saved as a draft; later commands join the same draft
+		if isAddedToDraft(err) { // saved as a draft; later commands join the same draft
 			run.mu.Lock()
-			run.drafted = err
+			run.addedToDraftErr = err
 			run.mu.Unlock()
 			run.finishCommand(command)
 			return nil
@@ -129,13 +129,13 @@ func (run *importRun) reject(row Row, reason error) error {
 
 func newPendingCommand() *pendingCommand {
 	return &pendingCommand{done: make(chan struct{}), items: make([]risk.Item, 0, risk.MaxItems), bodies: make([]risk.Body, 0, risk.MaxItems),
-		lines: make([]Row, 0, risk.MaxItems), keys: make([]listingKey, 0, risk.MaxItems)}
+		sourceRows: make([]Row, 0, risk.MaxItems), keys: make([]listingKey, 0, risk.MaxItems)}
 }
 
 func (c *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.Body) {
 	row.Cells = nil
 	c.items, c.bodies = append(c.items, item), append(c.bodies, body)
-	c.lines, c.keys = append(c.lines, row), append(c.keys, key)
+	c.sourceRows, c.keys = append(c.sourceRows, row), append(c.keys, key)
 	c.bytes += len(body.Data) + 24
 }
 
@@ -146,5 +146,5 @@ func (c *pendingCommand) hasSpaceFor(parts []casePart) bool {
 	for i := range parts {
 		size += len(parts[i].body.Data) + 24
 	}
-	return len(c.items)+len(parts) <= risk.MaxItems && size <= batchBytes
+	return len(c.items)+len(parts) <= risk.MaxItems && size <= maxCommandBytes
 }

@@ -208,7 +208,7 @@ func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err er
 // WaitingPermits returns the pending permit requests of all institutions. Only the hub may call it.
 // If handledIDs are given, it first removes those requests.
 func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list []WaitingPermit, err error) {
-	requests, err := c.passedToHub(ctx, topicPermit, handledIDs)
+	requests, err := c.requestsForwardedToHub(ctx, topicPermit, handledIDs)
 	for _, request := range requests {
 		permit := WaitingPermit{ID: request.ID, Institution: request.Institution, At: request.sentAt, Err: request.Err}
 		if permit.Err == nil {

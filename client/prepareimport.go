@@ -28,7 +28,7 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 	if err != nil {
 		return err
 	}
-	im.Keys, im.Cases, im.types.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
+	im.Keys, im.Cases, im.codeTableChoice.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
 	if err := validateCodeProtocol(im.Template.Item.Code, network.Protocol); err != nil {
 		return err
 	}

@@ -210,6 +210,6 @@ func publicKey(key ed25519.PublicKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [ed25519.PublicKeySize]byte(key)}
 }
 
-func isEnd(err error) bool { return errors.Is(err, io.EOF) }
+func isEOF(err error) bool { return errors.Is(err, io.EOF) }
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }

@@ -46,7 +46,7 @@ type Pace struct {
 // the ledger. The node holds this check, and answers as soon as it has applied the command. So
 // sending the check adds nothing to the measured time.
 func (c *Client) MeasurePublish(ctx context.Context, author *Author, pace Pace) (Spread, error) {
-	p := &publishRun{client: c, author: author, due: time.Now(), gap: pace.Every / 2,
+	p := &publishRun{client: c, author: author, due: time.Now(), commandInterval: pace.Every / 2,
 		spread: Spread{Own: newHistogram(), All: newHistogram(), OwnLift: newHistogram(), AllLift: newHistogram()}}
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -75,14 +75,14 @@ func (c *Client) MeasurePublish(ctx context.Context, author *Author, pace Pace) 
 
 // publishRun is the state of one call of MeasurePublish.
 type publishRun struct {
-	client *Client
-	author *Author
-	keys   *Keyring
-	nodes  []string
-	size   uint64    // the largest known size of the ledger
-	due    time.Time // scheduled time of the next command
-	gap    time.Duration
-	spread Spread
+	client          *Client
+	author          *Author
+	keys            *Keyring
+	nodes           []string
+	size            uint64    // the largest known size of the ledger
+	due             time.Time // scheduled time of the next command
+	commandInterval time.Duration
+	spread          Spread
 }
 
 // reportAndLift reports one subject and then lifts its listing.
@@ -98,7 +98,7 @@ func (p *publishRun) reportAndLift(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
-	q := Question{subjects: []askedSubject{{subject: subject}}}
+	q := Question{subjects: []questionSubject{{subject: subject}}}
 	in, _ := q.request(p.keys, nil)
 	reported, err := p.measureCommand(ctx, in, true, item, body)
 	if err != nil {
@@ -122,10 +122,10 @@ func (p *publishRun) measureCommand(ctx context.Context, in *apiv1.CheckRequest,
 			return nil, ctx.Err()
 		}
 		start = time.Now()
-	} else if p.gap == 0 {
+	} else if p.commandInterval == 0 {
 		start = time.Now()
 	}
-	p.due = p.due.Add(p.gap)
+	p.due = p.due.Add(p.commandInterval)
 	receipt, err := p.author.Do(ctx, &risk.Listings{}, []risk.Item{item}, []risk.Body{body})
 	if err != nil {
 		return nil, err
@@ -184,7 +184,7 @@ func (c *Client) waitForListedState(ctx context.Context, address string, in *api
 		case err == nil:
 			in.MinSize = answer.Size + 1 // another command came first; wait for the next
 		case !retryable(err):
-			return time.Time{}, explain(address, err)
+			return time.Time{}, wrapCallError(address, err)
 		case !pause(ctx, time.Millisecond):
 			return time.Time{}, ctx.Err()
 		}

@@ -122,12 +122,12 @@ func (c *Client) export(ctx context.Context, in *apiv1.ExportListingsRequest, ea
 				err = each(l)
 			}
 		}
-		if isEnd(err) {
+		if isEOF(err) {
 			return nil
 		}
 		return err
 	})
-	return explain(address, err)
+	return wrapCallError(address, err)
 }
 
 // Suspend suspends or resumes listings, depending on op. Only the hub, which operates the network,

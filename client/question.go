@@ -33,12 +33,12 @@ type Question struct {
 	NoSubjects bool
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
-	subjects []askedSubject
+	subjects []questionSubject
 }
 
 // questionSubject is one subject of a question. If the identifier is invalid, only subject.Kind is
 // set, and invalidReason explains the problem without quoting any part of the identifier.
-type askedSubject struct {
+type questionSubject struct {
 	role          string
 	subject       token.Subject
 	invalidReason string
@@ -50,7 +50,7 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	"transaction_id": func(p *apiv1.Payment, v string) error {
 		return setText(&p.TransactionId, listfile.NormaliseOrderNumber(v), risk.MaxNameBytes)
 	},
-	"time":           func(p *apiv1.Payment, v string) error { return parseInto(&p.TimeMs, v, localTime) },
+	"time":           func(p *apiv1.Payment, v string) error { return parseInto(&p.TimeMs, v, parseLocalTime) },
 	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").parseMinor) },
 	"amount_decimal": func(p *apiv1.Payment, v string) error { return setText(&p.AmountDecimal, v, risk.MaxNameBytes) },
 	"currency": func(p *apiv1.Payment, v string) error {
@@ -137,9 +137,9 @@ func QuestionFields() []string {
 }
 
 // parse normalises an identifier. If the identifier is invalid, the result contains the error.
-func (f subjectField) parse(text string) askedSubject {
+func (f subjectField) parse(text string) questionSubject {
 	subject, err := token.Normalise(f.kind, text)
-	parsed := askedSubject{role: f.role, subject: subject}
+	parsed := questionSubject{role: f.role, subject: subject}
 	if err != nil {
 		parsed.subject.Kind, parsed.err = f.kind, asFieldError(err)
 		parsed.invalidReason = strings.TrimPrefix(parsed.err.Error(), f.kind.String()+": ")
@@ -192,11 +192,11 @@ func (q *Question) Set(field, text string) error {
 }
 
 // parseError returns the error for an invalid identifier, or nil.
-func (s *askedSubject) parseError() error { return s.err }
+func (s *questionSubject) parseError() error { return s.err }
 
 // Validate returns an error if the question is not a valid check.
 func (q *Question) Validate() error {
-	readable := func(s askedSubject) bool { return s.invalidReason == "" }
+	readable := func(s questionSubject) bool { return s.invalidReason == "" }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
 		return bilingual.Errorf("请至少填写一个主体标识", "subject: is missing; specify at least one identifier")
@@ -257,7 +257,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !pause(ctx, wait) {
 			if err == nil {
 				q.addReasonsForDummyValues(answer)
-				q.reportUnknownCodes(keys, answer)
+				q.addReasonsForUnknownCodes(keys, answer)
 			}
 			return answer, err
 		}

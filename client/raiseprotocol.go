@@ -12,8 +12,8 @@ import (
 // From protocol 8 on, the new storage format stops them. Protocols 3 to 7 have no such effect, so
 // RaiseProtocol adds a stop record: a record that these programs cannot parse.
 const (
-	firstWithStopRecord = 3
-	lastWithStopRecord  = 7
+	firstStopRecordProtocol = 3
+	lastStopRecordProtocol  = 7
 )
 
 // RaiseProtocol activates a protocol version and then adds the record that stops old programs; see
@@ -30,11 +30,11 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 	var raiseReceipt *apiv1.Receipt
 	var raiseErr error
 	if network.Protocol < version {
-		if raiseReceipt, raiseErr = sender.Do(ctx, command, nil, nil); raiseErr != nil && !isSavedForCosigning(raiseErr) {
+		if raiseReceipt, raiseErr = sender.Do(ctx, command, nil, nil); raiseErr != nil && !isAddedToDraft(raiseErr) {
 			return nil, raiseErr
 		}
 	}
-	if protocol := max(network.Protocol, version); protocol >= firstWithStopRecord && protocol <= lastWithStopRecord {
+	if protocol := max(network.Protocol, version); protocol >= firstStopRecordProtocol && protocol <= lastStopRecordProtocol {
 		// The stop record takes the form of an update to the directory of institution codes. If the
 		// directory is still at version 0, the record is missing.
 		codes, err := node.InstitutionCodes(ctx)
@@ -43,7 +43,7 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 			receipt, err = sender.Do(ctx, risk.StopOlderPrograms(), nil, nil)
 		}
 		switch {
-		case err != nil && !isSavedForCosigning(err):
+		case err != nil && !isAddedToDraft(err):
 			return nil, fmt.Errorf("protocol %d is in force, but the record that stops old programs (protocols 1 and 2) may be missing; run the same command again: %w", protocol, err)
 		case receipt != nil || err != nil:
 			return receipt, err

@@ -12,7 +12,7 @@ import (
 // oldFieldErrorsInChinese translates field errors from nodes that run risknet's second release, which
 // sends only English. Errors from newer nodes include their own Chinese text. The keys must match
 // the old messages exactly, so they cannot be reworded.
-var rejectsInChinese = map[string]string{
+var oldFieldErrorsInChinese = map[string]string{
 	"contains something that is not a digit":                                              "含有非数字字符，请仅填写数字、空格和连字符",
 	"is not 12 to 19 digits long":                                                         "长度不是 12 至 19 位，请填写完整卡号",
 	"fails its check digit (Luhn)":                                                        "校验位不正确，请核对卡号",
@@ -113,7 +113,7 @@ func TranslateOldRejection(reason string) string {
 		}
 	}
 	longest := ""
-	for english := range rejectsInChinese {
+	for english := range oldFieldErrorsInChinese {
 		if strings.Contains(reason, english) && len(english) > len(longest) {
 			longest = english
 		}
@@ -122,7 +122,7 @@ func TranslateOldRejection(reason string) string {
 		return ""
 	}
 	if !hasField {
-		return rejectsInChinese[longest]
+		return oldFieldErrorsInChinese[longest]
 	}
-	return field + "：" + rejectsInChinese[longest]
+	return field + "：" + oldFieldErrorsInChinese[longest]
 }

@@ -51,7 +51,7 @@ func (r *Report) sourceDate() int64 {
 // fileIsAtLeastAsNewAs reports whether the file is at least as new as a listing with this source date. A file
 // must not end listings that came from a newer file. If date is a whole number of steps after the
 // file's timestamp, the listing came from an import of this same file.
-func (r *Report) coversDate(date int64) bool {
+func (r *Report) fileIsAtLeastAsNewAs(date int64) bool {
 	fileDate := r.Item.SourceDate
 	return fileDate == 0 || date <= fileDate || r.hasFileDate() && (date-fileDate)%r.renewalStep() == 0
 }

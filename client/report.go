@@ -33,19 +33,19 @@ type Report struct {
 	ambiguousTypeText string // the risk type as entered, if its meaning depends on CodeTable
 	hasRole           bool
 
-	others         []identifier // additional identifiers in the same case
-	acceptsSeveral bool         // the network accepts several identifiers per report
+	extraIdentifiers          []identifier // additional identifiers in the same case
+	acceptsSeveralIdentifiers bool         // the network accepts several identifiers per report
 
 	maskedField string // the first free-text field in which a personal number was masked
 
-	chain    string // blockchain of a wallet address that has no chain prefix
-	isDryRun bool   // the report will not be signed, so it needs no commitment
-	now      time.Time
-	hasDays  bool // a date was interpreted in the report's time zone
+	chain        string // blockchain of a wallet address that has no chain prefix
+	isDryRun     bool   // the report will not be signed, so it needs no commitment
+	now          time.Time
+	usedTimeZone bool // a date was interpreted in the report's time zone
 
-	inspections *inspections // set if the report is a merchant inspection; see inspections.go
-	result      string       // result of the inspection
-	inspectedOn span         // day of the inspection; zero if not known
+	inspections *inspectionImport // set if the report is a merchant inspection; see inspections.go
+	result      string            // result of the inspection
+	inspectedOn span              // day of the inspection; zero if not known
 
 	// isUndated is set if the user specified no source date. The date is then derived from
 	// fileTime, which is the file's timestamp, or zero if unknown.
@@ -146,10 +146,10 @@ var reportFields = func() map[string]func(*Report, string) error {
 // same case.
 func (r *Report) addIdentifier(kind risk.Kind, value string) error {
 	switch {
-	case r.Value != "" && !r.acceptsSeveral:
+	case r.Value != "" && !r.acceptsSeveralIdentifiers:
 		return errTwoIdentifiers
 	case r.Value != "":
-		r.others = append(r.others, identifier{kind: kind, value: value})
+		r.extraIdentifiers = append(r.extraIdentifiers, identifier{kind: kind, value: value})
 		return nil
 	}
 	r.Kind, r.Value = kind, value
@@ -160,14 +160,14 @@ func (r *Report) addIdentifier(kind risk.Kind, value string) error {
 // zone.
 func (r *Report) parseStart(text string) (int64, error) {
 	s, err := parseSpan(text, r.now.Location())
-	r.hasDays = r.hasDays || s.day
+	r.usedTimeZone = r.usedTimeZone || s.day
 	return s.first, err
 }
 
 // parseEnd parses an end time. A bare date means the end of that day.
 func (r *Report) parseEnd(text string) (int64, error) {
 	s, err := parseSpan(text, r.now.Location())
-	r.hasDays = r.hasDays || s.day
+	r.usedTimeZone = r.usedTimeZone || s.day
 	return s.last, err
 }
 
@@ -324,12 +324,12 @@ func (r *Report) subject() (token.Subject, error) {
 	if r.Anybody {
 		return s, nil
 	}
-	return s, refuseShared(s)
+	return s, refuseBroadIdentifier(s)
 }
 
 // refuseBroadIdentifier returns an error if an identifier covers many subjects, because a listing would
 // affect all of them.
-func refuseShared(s token.Subject) error {
+func refuseBroadIdentifier(s token.Subject) error {
 	why := token.WhyNonIdentifying(s)
 	switch {
 	case why != token.Identifying:

@@ -105,7 +105,7 @@ func (r *republishRun) recordCommand(leaf uint64, command *risk.Command) {
 	r.commands[leaf] = command
 	for _, item := range command.Items {
 		if report := r.commands[item.Target.Leaf]; item.Op == risk.ItemLift && report != nil {
-			r.lifted[risk.ListingID{Leaf: item.Target.Leaf, Item: firstOfReport(report.Items, item.Target.Item)}] = true
+			r.lifted[risk.ListingID{Leaf: item.Target.Leaf, Item: reportStartIndex(report.Items, item.Target.Item)}] = true
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 	command := r.commands[lostCommand.Leaf]
 	for i, item := range command.Items {
 		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAddIdentifier
-		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: firstOfReport(command.Items, uint16(i))}]
+		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: reportStartIndex(command.Items, uint16(i))}]
 		switch {
 		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // skip: the lifted report is not resent either
 		case hasEnded:
@@ -139,7 +139,7 @@ func (r *republishRun) removeLostListings(params *risk.Extend, result *Republish
 }
 
 // reportStartIndex returns the index of the first item of the report that contains item.
-func firstOfReport(items []risk.Item, item uint16) uint16 {
+func reportStartIndex(items []risk.Item, item uint16) uint16 {
 	for item > 0 && int(item) < len(items) && items[item].Op == risk.ItemAddIdentifier {
 		item--
 	}

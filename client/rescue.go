@@ -53,7 +53,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 	if len(keys) < int(network.Threshold) {
 		return nil, fmt.Errorf("key: too few keys (%d); %d of the hub's keys must sign together, so specify at least that many, plus a spare in case one is lost", len(keys), network.Threshold)
 	}
-	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
+	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueValidityDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
 		r.Keys = append(r.Keys, hex.EncodeToString(key.Bytes[:]))
 	}
@@ -71,7 +71,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 }
 
 // rescueValidityDays is how long a request is valid, slightly below the network's limit.
-const rescueDays = 6
+const rescueValidityDays = 6
 
 // votingNodes returns the voting nodes. It sets Spared for the hub's own nodes if the other nodes
 // are a majority.

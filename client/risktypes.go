@@ -73,7 +73,7 @@ func (r *Report) setRole(text string) error {
 func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	if len(kinds) == 0 {
 		kinds = append(kinds, r.Kind)
-		for _, other := range r.others {
+		for _, other := range r.extraIdentifiers {
 			kinds = append(kinds, other.kind)
 		}
 	}
@@ -107,15 +107,15 @@ type codeTableState struct {
 	askError error
 }
 
-// askForTableEarly scans the first rows, so that the user is asked for a table before anything is
+// askForCodeTableEarly scans the first rows, so that the user is asked for a table before anything is
 // sent.
-func (run *importRun) askForTableEarly(rows *RowReader) error {
-	if run.types.kinds = rows.Kinds(run.Template.Kind); run.AskCodeTable == nil {
+func (run *importRun) askForCodeTableEarly(rows *RowReader) error {
+	if run.codeTableChoice.kinds = rows.Kinds(run.Template.Kind); run.AskCodeTable == nil {
 		return nil
 	}
 	for _, row := range rows.Peek() {
 		report := run.Template
-		report.acceptsSeveral = true
+		report.acceptsSeveralIdentifiers = true
 		if row.Fault != "" {
 			continue
 		}
@@ -123,8 +123,8 @@ func (run *importRun) askForTableEarly(rows *RowReader) error {
 			continue // the import rejects the row later
 		}
 		_ = run.askForTable(&report) // errors specific to this row are reported later
-		if run.types.askError != nil {
-			return run.types.askError
+		if run.codeTableChoice.askError != nil {
+			return run.codeTableChoice.askError
 		}
 	}
 	return nil
@@ -133,15 +133,15 @@ func (run *importRun) askForTableEarly(rows *RowReader) error {
 // askForTable asks the user to choose a table if the report's risk type is ambiguous. The answer
 // applies to the whole list.
 func (run *importRun) askForTable(r *Report) error {
-	ambiguity := r.AmbiguousType(run.types.kinds...)
-	if ambiguity == nil || run.AskCodeTable == nil || run.types.askError != nil {
-		return run.types.askError
+	ambiguity := r.AmbiguousType(run.codeTableChoice.kinds...)
+	if ambiguity == nil || run.AskCodeTable == nil || run.codeTableChoice.askError != nil {
+		return run.codeTableChoice.askError
 	}
 	table, err := run.AskCodeTable(ambiguity)
 	if err == nil {
 		err = run.Template.useTable(table)
 	}
-	run.types.askError = err
+	run.codeTableChoice.askError = err
 	return cmp.Or(err, r.useTable(table))
 }
 
@@ -156,10 +156,10 @@ func (r *Report) useTable(table risk.CodeTable) error {
 // validateType rejects a risk type that the network does not support yet. It also counts the
 // records whose risk type is ambiguous.
 func (run *importRun) validateType(r *Report) error {
-	if err := validateCodeProtocol(r.Item.Code, run.types.protocol); err != nil {
+	if err := validateCodeProtocol(r.Item.Code, run.codeTableChoice.protocol); err != nil {
 		return err
 	}
-	if r.AmbiguousType(run.types.kinds...) == nil {
+	if r.AmbiguousType(run.codeTableChoice.kinds...) == nil {
 		return nil
 	}
 	if run.result.AmbiguousCodes == nil {
@@ -199,7 +199,7 @@ func (run *importRun) registerMerchantTableCode(kind risk.Kind, item *risk.Item)
 // isListedUnderPersonCode reports whether the file lists the subject under the person-table equivalent of
 // c's risk code. If so, the existing listing came from an import that used the merchant table by
 // mistake.
-func (run *importRun) isListedForPerson(c claim, token risk.Token) bool {
+func (run *importRun) isListedUnderPersonCode(c claim, token risk.Token) bool {
 	if run.Template.CodeTable != risk.PersonTable || c.code >= risk.PersonCodeOffset {
 		return false
 	}

@@ -23,7 +23,7 @@ var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表�
 	"ends in zeros after its 15th digit, so a spreadsheet may have rounded it; export the list again with the column as text, or say --exact if the numbers are correct")
 
 // longNumberKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
-var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
+var longNumberKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
 	1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<risk.KindStore | 1<<risk.KindDevice | 1<<risk.KindMiniProgram | 1<<risk.KindWallet)
 
 var stripSeparators = strings.NewReplacer(" ", "", "-", "")
@@ -31,7 +31,7 @@ var stripSeparators = strings.NewReplacer(" ", "", "-", "")
 // countRoundingZeros returns the length of the number at the end of an identifier. If all
 // digits after the 15th are zero, zeros is their count. isIssuedWithZeros reports whether digits 12
 // to 15 are also zero, which suggests that the zeros are genuine.
-func countZeros(value string) (length, zeros int, isIssuedWithZeros bool) {
+func countRoundingZeros(value string) (length, zeros int, isIssuedWithZeros bool) {
 	number := value[strings.LastIndexAny(value, "/:")+1:]
 	if len(number) <= sheetDigits || strings.Trim(number, "0123456789") != "" {
 		return len(number), 0, false
@@ -45,10 +45,10 @@ func countZeros(value string) (length, zeros int, isIssuedWithZeros bool) {
 // refuseSpreadsheetRounding rejects a number that appears to be rounded. A 16-digit number that ends in zero is
 // accepted if the file has other long numbers that are intact.
 func (run *importRun) refuseSpreadsheetRounding(s token.Subject) error {
-	if run.Exact || !roundedKinds.Has(s.Kind) {
+	if run.Exact || !longNumberKinds.Has(s.Kind) {
 		return nil
 	}
-	_, zeros, isIssuedWithZeros := countZeros(s.Value)
+	_, zeros, isIssuedWithZeros := countRoundingZeros(s.Value)
 	if zeros == 0 || isIssuedWithZeros || zeros == 1 && run.hasExactNumbers {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 			if row.Fault != "" || !run.mayBeRounded(c) {
 				continue
 			}
-			switch length, zeros, _ := countZeros(stripSeparators.Replace(row.Cells[i])); {
+			switch length, zeros, _ := countRoundingZeros(stripSeparators.Replace(row.Cells[i])); {
 			case zeros > 0:
 				longCount, roundedCount = longCount+1, roundedCount+1
 			case length > sheetDigits:
@@ -85,5 +85,5 @@ func (run *importRun) mayBeRounded(c Column) bool {
 	if c.Field == "value" {
 		kind, err = run.Template.Kind, nil
 	}
-	return err == nil && roundedKinds.Has(kind)
+	return err == nil && longNumberKinds.Has(kind)
 }

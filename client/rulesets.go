@@ -82,7 +82,7 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, base
 		return err
 	}
 	if sets.Active != baseVersion {
-		return otherActivatedError(sets.Active, baseVersion)
+		return activeSetChangedError(sets.Active, baseVersion)
 	}
 	if _, err := ActivateRules(ctx, author, version); err != nil {
 		return err
@@ -107,12 +107,12 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, base
 				return err
 			}
 		}
-		return otherActivatedError(set.Version, baseVersion)
+		return activeSetChangedError(set.Version, baseVersion)
 	}
 	return nil
 }
 
-func otherActivatedError(activeVersion, baseVersion uint32) error {
+func activeSetChangedError(activeVersion, baseVersion uint32) error {
 	return fmt.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on the active set", activeVersion, baseVersion)
 }
 

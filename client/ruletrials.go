@@ -78,7 +78,7 @@ func (c *Client) HubQuestions(ctx context.Context, limit uint32) (*apiv1.ListQue
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
 		return apiv1.NewTrialsClient(conn).ListQuestions(ctx, &apiv1.ListQuestionsRequest{Limit: limit})
 	})
-	return out, explainTrials(err)
+	return out, rewordTrialError(err)
 }
 
 // callTrial runs call on one node. It fails over only if the node is unreachable, because a trial
@@ -89,7 +89,7 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 	var firstErr error
 	var failures certFailures
 	for attempt := 1; ; attempt++ {
-		conn, err := c.try(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+		conn, err := c.attemptWithConn(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			out, err = call(ctx, apiv1.NewTrialsClient(conn))
 			return err
 		})
@@ -97,15 +97,15 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 			return out, firstErr // another institution's node refused; our own node's error is more useful
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
-		firstErr = cmp.Or(firstErr, explainTrials(explain(conn.address, err)))
-		if err == nil || isTimeout || !retryable(err) || failures.addFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, minRetryPause) {
-			return out, explainTrials(explain(conn.address, err))
+		firstErr = cmp.Or(firstErr, rewordTrialError(wrapCallError(conn.address, err)))
+		if err == nil || isTimeout || !retryable(err) || failures.addAndCheckAllFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, minRetryPause) {
+			return out, rewordTrialError(wrapCallError(conn.address, err))
 		}
 	}
 }
 
 // rewordTrialError rewords the error from a node that is too old for the requested trial.
-func explainTrials(err error) error {
+func rewordTrialError(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:

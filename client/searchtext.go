@@ -44,7 +44,7 @@ func ParseSearch(text string) (queries []SearchText, err error) {
 		if len(queries) == MaxSearchLines {
 			return nil, bilingual.Errorf("一次最多查找 %d 行，请减少后重试", "q: the search has more than %d lines; enter fewer lines", MaxSearchLines)
 		}
-		query, hasLabel := parseLabelled(line)
+		query, hasLabel := parseLabelledQuery(line)
 		if !hasLabel {
 			if query, err = parseSearchLine(line); err != nil {
 				return nil, err
@@ -109,10 +109,10 @@ func parseSearchLine(text string) (s SearchText, err error) {
 	if s.IsIdentifier || strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) || !strings.ContainsAny(text, "0123456789") { // a name is not an order number
 		return s, nil
 	}
-	if s.Order, err = orderNumber(stripGroupSeparators(text)); err != nil {
+	if s.Order, err = parseOrderNumber(stripGroupSeparators(text)); err != nil {
 		return s, bilingual.Errorf("%q 已被表格软件取整，请从原交易复制完整编号", "q: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
 	}
-	s.NeedsConfirmation = len(s.Kinds) > 0 && vagueness(s.Kinds[0]) < 2 || len(mask.Find(s.Text)) > 0 || len(mask.Find(s.Order)) > 0
+	s.NeedsConfirmation = len(s.Kinds) > 0 && formatLooseness(s.Kinds[0]) < 2 || len(mask.Find(s.Text)) > 0 || len(mask.Find(s.Order)) > 0
 	return s, nil
 }
 
@@ -145,13 +145,13 @@ func (s *SearchText) findKinds() {
 	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // a wallet ID starts with its provider's name, never with a number
 		s.Kinds = slices.DeleteFunc(s.Kinds, func(k risk.Kind) bool { return k == risk.KindWallet })
 	}
-	slices.SortStableFunc(s.Kinds, func(a, b risk.Kind) int { return vagueness(a) - vagueness(b) })
-	s.IsIdentifier = len(s.Kinds) > 0 && vagueness(s.Kinds[0]) < 2 && strings.ContainsAny(s.Text, "/@:+.")
+	slices.SortStableFunc(s.Kinds, func(a, b risk.Kind) int { return formatLooseness(a) - formatLooseness(b) })
+	s.IsIdentifier = len(s.Kinds) > 0 && formatLooseness(s.Kinds[0]) < 2 && strings.ContainsAny(s.Text, "/@:+.")
 }
 
 // formatLooseness rates how permissive a kind's format is, from 0 (strict) to 2 (accepts
 // almost any text).
-func vagueness(kind risk.Kind) int {
+func formatLooseness(kind risk.Kind) int {
 	switch kind {
 	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // almost any text with a slash fits
 		return 1

@@ -19,7 +19,7 @@ var searchLabels = map[string]string{
 
 // parseLabelledQuery parses a query that starts with a label, such as "merchant 0102/4711" or 订单号：T-1.
 // It returns false if there is no label or the value is invalid for that label.
-func parseLabelled(text string) (SearchText, bool) {
+func parseLabelledQuery(text string) (SearchText, bool) {
 	for offset, char := range text {
 		isSeparator := unicode.IsSpace(char) || char == ':' || char == '#'
 		isNumberAfterChinese := offset > 0 && char < unicode.MaxASCII && !isSeparator && text[offset-1] >= 0x80
@@ -47,7 +47,7 @@ func parseLabelled(text string) (SearchText, bool) {
 func parseAs(field, text string) (s SearchText, ok bool) {
 	switch field {
 	case "transaction_id": // the user says that it is an order number
-		order, err := orderNumber(stripGroupSeparators(text))
+		order, err := parseOrderNumber(stripGroupSeparators(text))
 		return SearchText{Text: text, Order: order}, err == nil && order != ""
 	case "record":
 		s, err := parseSearchLine(text)

@@ -32,8 +32,8 @@ type message struct {
 	sentAt time.Duration
 }
 
-// session opens the stream, and uses it until it breaks. It returns the pause before the next stream.
-func (l *lane) session() (rest time.Duration, err error) {
+// runSession opens the stream, and uses it until it breaks. It returns the pause before the next stream.
+func (l *lane) runSession() (rest time.Duration, err error) {
 	ctx, cancel := context.WithCancelCause(l.asker.ctx)
 	defer cancel(nil)
 	s := &session{lane: l}
@@ -129,7 +129,7 @@ const maxBatchBytes = 1 << 20
 // fillMessage adds the waiting checks to a message, without waiting for more.
 func (s *session) fillMessage(f *message, one attempt) {
 	limit := s.lane.asker.cfg.Batch
-	if s.lane.state.Load() == laneProbed {
+	if s.lane.state.Load() == laneRecovering {
 		limit = 1
 	}
 	f.calls, f.data = append(f.calls[:0], one.call), append(f.data[:0], one.request...)
@@ -145,7 +145,7 @@ func (s *session) fillMessage(f *message, one attempt) {
 
 // addInFlight records a message before it is sent, so that it is not lost if the stream breaks in between.
 func (s *session) addInFlight(f *message) {
-	f.sentAt = s.lane.asker.sinceBegun()
+	f.sentAt = s.lane.asker.timeSinceStart()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.inFlight = append(s.inFlight, f)

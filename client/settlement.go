@@ -86,7 +86,7 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 		if err != nil {
 			return bilingual.Errorf("第 %d 行：%v", "line %d: %w", rows.LineOf(Row{}), err)
 		}
-		if isTotal(rows.Columns, &row) {
+		if isTotalsRow(rows.Columns, &row) {
 			continue
 		}
 		if s.Read++; row.Fault != "" {
@@ -149,7 +149,7 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 		case "result":
 			result, err = parseSettlementResult(text)
 		case "transaction_id":
-			if text, err = orderNumber(text); err == nil {
+			if text, err = parseOrderNumber(text); err == nil {
 				err = q.Set(c.Field, text)
 			}
 		default:

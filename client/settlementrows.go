@@ -16,7 +16,7 @@ var totalRowPrefix = regexp.MustCompile(`(?i)^(合计|总计|小计|共计|共 *
 func IsTotal(cell string) bool { return totalRowPrefix.MatchString(strings.TrimLeft(cell, "`'\" ")) }
 
 // isTotalsRow reports whether a row is a totals row. A row with a time is always a payment.
-func isTotal(columns []Column, row *Row) bool {
+func isTotalsRow(columns []Column, row *Row) bool {
 	if !totalRowPrefix.MatchString(strings.TrimLeft(row.Text, "`'\" ,;|\t")) {
 		return false
 	}

@@ -30,7 +30,7 @@ func SourceOf(path string) string {
 var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
 
 // currentOriginByFormer maps a list's former origins to its current origin.
-type sources map[risk.Origin]risk.Origin
+type currentOriginByFormer map[risk.Origin]risk.Origin
 
 // markSource sets the list's mark as the origin of its reports, unless the user specified an
 // origin. Marks are keyed hashes and change when the key is rotated, so older marks are recorded in
@@ -39,7 +39,7 @@ func (run *importRun) markSource() {
 	if run.Source == "" || run.Keys == nil || run.Template.Item.Origin != unnamedOrigin {
 		return
 	}
-	run.sources = sources{}
+	run.sources = currentOriginByFormer{}
 	marks := run.Keys.ring.Marks(run.Reporter.String() + "/" + run.Source)
 	current := risk.Origin{Kind: risk.OriginOwn, Ref: marks[0]}
 	for _, mark := range marks[1:] {
@@ -76,7 +76,7 @@ func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey
 
 // liftReplaced ends the listings found by isReplacedByCopy. Each has a replacement, so the result
 // counts them in Moved rather than Lifted.
-func (run *importRun) liftCopied(ctx context.Context, ids []string) error {
+func (run *importRun) liftReplaced(ctx context.Context, ids []string) error {
 	listings := make([]risk.ListingID, len(ids))
 	for i, id := range ids {
 		var err error

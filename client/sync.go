@@ -54,11 +54,11 @@ const minDroppedForOtherList = 5
 
 // comparison is the result of comparing the current listings with the file.
 type comparison struct {
-	current int              // current listings within the file's scope; those from one record count once
-	ended   []risk.ListingID // marked as ended in the file
-	dropped []risk.ListingID // missing from the file
-	parts   []risk.ListingID // missing from the file, but others from the same record remain
-	copied  []string         // see isReplacedByCopy
+	current         int              // current listings within the file's scope; those from one record count once
+	ended           []risk.ListingID // marked as ended in the file
+	dropped         []risk.ListingID // missing from the file
+	droppedFromCase []risk.ListingID // missing from the file, but others from the same record remain
+	replacedByCopy  []string         // see isReplacedByCopy
 
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
 }
@@ -78,7 +78,7 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("sync: %w", err)
 	}
-	if err := run.liftCopied(ctx, found.copied); err != nil {
+	if err := run.liftReplaced(ctx, found.replacedByCopy); err != nil {
 		return err
 	}
 	var notLiftedErr error
@@ -86,13 +86,13 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 		run.result.PredictedShrinkage = shrunk
 	} else if shrunk != nil {
 		notLiftedErr = shrunk
-		found.dropped, found.parts = nil, nil
+		found.dropped, found.droppedFromCase = nil, nil
 	}
-	if missing := len(found.dropped) + len(found.parts); missing > 0 && run.unread.count > 0 {
-		notLiftedErr = &UnreadableLinesError{Lines: run.unread.lines, Count: run.unread.count, Dropped: missing}
-		found.dropped, found.parts = nil, nil
+	if missing := len(found.dropped) + len(found.droppedFromCase); missing > 0 && run.unreadableRows.count > 0 {
+		notLiftedErr = &UnreadableLinesError{Lines: run.unreadableRows.lines, Count: run.unreadableRows.count, Dropped: missing}
+		found.dropped, found.droppedFromCase = nil, nil
 	}
-	if err := run.liftWithReason(ctx, risk.LiftKeepingCase, found.parts, "The source does not name it any more."); err != nil {
+	if err := run.liftWithReason(ctx, risk.LiftKeepingCase, found.droppedFromCase, "The source does not name it any more."); err != nil {
 		return err
 	}
 	if run.Template.inspections != nil {
@@ -143,7 +143,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return err
 		}
 		if run.isReplacedByCopy(l, c, key) {
-			found.copied = append(found.copied, l.Id)
+			found.replacedByCopy = append(found.replacedByCopy, l.Id)
 			return nil
 		}
 		if !run.subjects.hasClaim(c) {
@@ -165,9 +165,9 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return nil
 		}
 		if !known {
-			known = run.isListedForPerson(c, key.token) // if so, end the listing with the merchant code
+			known = run.isListedUnderPersonCode(c, key.token) // if so, end the listing with the merchant code
 		}
-		if !known && !run.Template.coversDate(l.SourceDateMs) {
+		if !known && !run.Template.fileIsAtLeastAsNewAs(l.SourceDateMs) {
 			run.result.Kept++
 			return nil
 		}

@@ -115,7 +115,7 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 					progress(len(collector.reports))
 				}
 			}
-			if isEnd(err) {
+			if isEOF(err) {
 				return nil
 			}
 			return err
@@ -130,7 +130,7 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 			return collector.makePlan(), nil
 		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < retryTimeout && pause(ctx, wait): // start over, possibly on another node
 		default:
-			return nil, rewordListChangesError(explain(address, err))
+			return nil, rewordListChangesError(wrapCallError(address, err))
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 	if err := c.assignToImport(message); err != nil {
 		return err
 	}
-	changes := slices.DeleteFunc(message.Changes, c.recordRepeat)
+	changes := slices.DeleteFunc(message.Changes, c.recordIfRepeat)
 	if len(changes) > 0 {
 		if c.isRangeOpenEnded {
 			c.plan.To = message.Leaf + 1

@@ -13,7 +13,7 @@ func (r *ImportResult) LedgerRange() string {
 	switch {
 	case !r.CanUndo:
 		return ""
-	case r.unanswered:
+	case r.hasUnansweredCommand:
 		return fmt.Sprintf("%d-", r.From)
 	}
 	return undoRange(r.From, r.Size) // Size is the end of the range

@@ -97,7 +97,7 @@ func (c *changeCollector) recordChange(report *changedReport, change *apiv1.List
 
 // recordIfRepeat saves the time at which a different import repeated a listing's content. It
 // returns true for any change that is merely a repeat.
-func (c *changeCollector) recordRepeat(change *apiv1.ListingChange) bool {
+func (c *changeCollector) recordIfRepeat(change *apiv1.ListingChange) bool {
 	if change.Change != risk.Unchanged.String() {
 		return false
 	}

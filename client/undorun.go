@@ -168,10 +168,10 @@ func (u *UndoRun) sendAll(ctx context.Context, ids []risk.ListingID, counter *in
 			break
 		}
 		group.Go(func() error {
-			sendCtx, cancel := extendContext(groupCtx, receiptWait)
+			sendCtx, cancel := extendContext(groupCtx, receiptGracePeriod)
 			defer cancel()
 			receipt, err := send(sendCtx, batch)
-			if isSavedForCosigning(err) {
+			if isAddedToDraft(err) {
 				u.mu.Lock()
 				defer u.mu.Unlock()
 				u.draftErr = err

@@ -32,7 +32,7 @@ func (e *UnreadableLinesError) Error() string {
 const maxShownLines = 10
 
 // unreadableLines tracks the rejected lines that might contain an identifier.
-type unreadLines struct {
+type unreadableLines struct {
 	lines []int
 	count int
 }
@@ -44,8 +44,8 @@ func (run *importRun) recordUnreadableRow(rows *RowReader, row Row) {
 	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return
 	}
-	if run.unread.count++; len(run.unread.lines) < maxShownLines {
-		run.unread.lines = append(run.unread.lines, row.Line)
+	if run.unreadableRows.count++; len(run.unreadableRows.lines) < maxShownLines {
+		run.unreadableRows.lines = append(run.unreadableRows.lines, row.Line)
 	}
 }
 

@@ -98,7 +98,7 @@ func attacks() []attack {
 				}
 			}
 			resp := new(raft.AppendEntriesResponse)
-			err := from.trans.NetworkTransport.AppendEntries(raft.ServerID(to.ID), meantFor(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
+			err := from.trans.NetworkTransport.AppendEntries(raft.ServerID(to.ID), dialTarget(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
 				&raft.AppendEntriesRequest{RPCHeader: as, Term: term, PrevLogEntry: 1, PrevLogTerm: 1, Entries: list, LeaderCommitIndex: 9}, resp)
 			if err == nil && !resp.Success {
 				err = errors.New("raft refused it")
@@ -109,7 +109,7 @@ func attacks() []attack {
 	image := func(content string, size int64) func(*testServer, raft.RPCHeader, uint64, *testServer) error {
 		return func(from *testServer, as raft.RPCHeader, term uint64, to *testServer) error {
 			resp := new(raft.InstallSnapshotResponse)
-			err := from.trans.NetworkTransport.InstallSnapshot(raft.ServerID(to.ID), meantFor(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
+			err := from.trans.NetworkTransport.InstallSnapshot(raft.ServerID(to.ID), dialTarget(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
 				&raft.InstallSnapshotRequest{RPCHeader: as, SnapshotVersion: 1, Term: term, LastLogIndex: 99, LastLogTerm: term, Configuration: conf, ConfigurationIndex: 99, Size: size},
 				resp, strings.NewReader(content))
 			if err == nil && !resp.Success {
@@ -126,7 +126,7 @@ func attacks() []attack {
 		{"an image", image("forged", 6)},
 		{"an image that says less than it sends", image(strings.Repeat("x", 1<<20), 6)},
 		{"an order to lead", func(from *testServer, as raft.RPCHeader, _ uint64, to *testServer) error {
-			return from.trans.NetworkTransport.TimeoutNow(raft.ServerID(to.ID), meantFor(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
+			return from.trans.NetworkTransport.TimeoutNow(raft.ServerID(to.ID), dialTarget(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
 				&raft.TimeoutNowRequest{RPCHeader: as}, new(raft.TimeoutNowResponse))
 		}},
 	}
@@ -353,13 +353,13 @@ func TestServerWithoutAVoteCannotDeposeTheLeader(t *testing.T) {
 // A server knows of a leader in a later term, but raft does not know it yet. If another peer claims
 // to lead in a term between, it was not elected.
 func TestClaimToAnOlderTermIsRefused(t *testing.T) {
-	c := &claims{vouch: func(context.Context, string, uint64) bool { return true }, mine: func() uint64 { return 5 }, term: 7, leader: "a"}
+	c := &leaderClaims{confirmLeader: func(context.Context, string, uint64) bool { return true }, ownTerm: func() uint64 { return 5 }, term: 7, leader: "a"}
 	for _, test := range []struct {
 		server  string
 		term    uint64
 		refused bool
 	}{{"a", 7, false}, {"b", 7, true}, {"b", 6, true}, {"b", 5, true}, {"b", 4, false}} { // raft refuses 4 itself
-		if err := c.lead(test.server, test.term); (err != nil) != test.refused {
+		if err := c.verifyLeader(test.server, test.term); (err != nil) != test.refused {
 			t.Errorf("%s in term %d: %v", test.server, test.term, err)
 		}
 	}
@@ -399,17 +399,17 @@ func TestServerWithoutAVoteCannotKeepEndingTerms(t *testing.T) {
 func TestRepeatedClaimsOfOnePeerDoNotDisplaceOthers(t *testing.T) {
 	release, asked := make(chan struct{}), make(chan string, 200)
 	var work sync.WaitGroup
-	c := &claims{vouch: func(_ context.Context, server string, _ uint64) bool {
+	c := &leaderClaims{confirmLeader: func(_ context.Context, server string, _ uint64) bool {
 		asked <- server
 		<-release
 		return server == "leader"
-	}, mine: func() uint64 { return 1 }, quit: make(chan struct{}), work: &work, asking: map[string]bool{}, asked: map[string]time.Time{}}
+	}, ownTerm: func() uint64 { return 1 }, quit: make(chan struct{}), work: &work, beingVerified: map[string]bool{}, lastFailedAt: map[string]time.Time{}}
 	for term := uint64(2); term < 100; term++ {
-		if err := c.lead("liar", term); err != errUnproven {
+		if err := c.verifyLeader("liar", term); err != errUnproven {
 			t.Fatalf("term %d: %v", term, err)
 		}
 	}
-	if err := c.lead("leader", 3); err != errUnproven {
+	if err := c.verifyLeader("leader", 3); err != errUnproven {
 		t.Fatal(err)
 	}
 	first, second := <-asked, <-asked
@@ -418,7 +418,7 @@ func TestRepeatedClaimsOfOnePeerDoNotDisplaceOthers(t *testing.T) {
 	if first+second != "liarleader" && first+second != "leaderliar" || len(asked) > 0 {
 		t.Errorf("the others were asked about %s and %s, and %d more", first, second, len(asked))
 	}
-	if err := c.lead("leader", 3); err != nil {
+	if err := c.verifyLeader("leader", 3); err != nil {
 		t.Errorf("the leader is not believed: %v", err)
 	}
 }

@@ -21,25 +21,25 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 			return err
 		}
 	}
-	sent := contact{sentAt: time.Now(), number: t.peers.next(), term: args.Term}
+	sent := contact{sentAt: time.Now(), sequence: t.peers.nextSequence(), term: args.Term}
 	*resp = raft.AppendEntriesResponse{} // raft reuses this value, so clear the previous response
 	kind := entriesCall
 	if len(args.Entries) == 0 {
 		kind = heartbeatCall
 	}
-	err := t.peers.faults.record(t.log, kind, id, target, t.NetworkTransport.AppendEntries(id, meantFor(id, target), args, resp))
-	err = cmp.Or(err, t.terms.within(resp.Term), t.limitStepDowns(string(id), args.Term, resp.Term))
+	err := t.peers.faults.record(t.log, kind, id, target, t.NetworkTransport.AppendEntries(id, dialTarget(id, target), args, resp))
+	err = cmp.Or(err, t.terms.checkPlausible(resp.Term), t.limitStepDowns(string(id), args.Term, resp.Term))
 	if err == nil && resp.Term == args.Term {
-		sent.last, sent.agreed = resp.LastLog, resp.Success
+		sent.lastLogIndex, sent.succeeded = resp.LastLog, resp.Success
 		if sent.matched = matchedIndex(args, resp); sent.matched > 0 {
-			t.hints.recordConfirmed(id, args, sent.matched)
+			t.commitHints.recordConfirmed(id, args, sent.matched)
 		}
 		t.peers.recordContact(string(id), sent)
 	}
 	if isHeartbeat(args) {
 		t.outages.record(id, args.Term, err)
 	}
-	if err != nil && strings.Contains(err.Error(), notAdmitted) {
+	if err != nil && strings.Contains(err.Error(), entryRefusedText) {
 		t.peers.recordRefusal(string(id))
 	}
 	return err
@@ -55,7 +55,7 @@ func matchedIndex(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesRespon
 }
 
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, meantFor(id, target))
+	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, dialTarget(id, target))
 	if err != nil {
 		return nil, t.peers.faults.record(t.log, entriesCall, id, target, err)
 	}
@@ -73,22 +73,22 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 }
 
 func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	err := t.peers.faults.record(t.log, voteCall, id, target, t.NetworkTransport.RequestVote(id, meantFor(id, target), args, resp))
-	return cmp.Or(err, t.terms.within(resp.Term))
+	err := t.peers.faults.record(t.log, voteCall, id, target, t.NetworkTransport.RequestVote(id, dialTarget(id, target), args, resp))
+	return cmp.Or(err, t.terms.checkPlausible(resp.Term))
 }
 
 func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	err := t.peers.faults.record(t.log, voteCall, id, target, t.NetworkTransport.RequestPreVote(id, meantFor(id, target), args, resp))
-	return cmp.Or(err, t.terms.within(resp.Term))
+	err := t.peers.faults.record(t.log, voteCall, id, target, t.NetworkTransport.RequestPreVote(id, dialTarget(id, target), args, resp))
+	return cmp.Or(err, t.terms.checkPlausible(resp.Term))
 }
 
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := t.peers.faults.record(t.log, snapshotCall, id, target, t.NetworkTransport.InstallSnapshot(id, meantFor(id, target), args, resp, data))
-	return cmp.Or(err, t.terms.within(resp.Term), t.limitStepDowns(string(id), args.Term, resp.Term))
+	err := t.peers.faults.record(t.log, snapshotCall, id, target, t.NetworkTransport.InstallSnapshot(id, dialTarget(id, target), args, resp, data))
+	return cmp.Or(err, t.terms.checkPlausible(resp.Term), t.limitStepDowns(string(id), args.Term, resp.Term))
 }
 
 func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.NetworkTransport.TimeoutNow(id, meantFor(id, target), args, resp)
+	return t.NetworkTransport.TimeoutNow(id, dialTarget(id, target), args, resp)
 }
 
 // stepDownInterval limits how often each nonvoter can force the leader to step down.

@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// claims decides which server this one accepts as the leader of a term. Raft itself accepts any
+// leaderClaims decides which server this one accepts as the leader of a term. Raft itself accepts any
 // server that claims to lead in a higher term. Here, a server is accepted if this server has voted
 // for it in that term, or if enough others say that they follow it. Each term has one leader.
-type claims struct {
-	vouch func(ctx context.Context, server string, term uint64) bool // nil: every claim is accepted
-	quit  <-chan struct{}
-	work  *sync.WaitGroup
+type leaderClaims struct {
+	confirmLeader func(ctx context.Context, server string, term uint64) bool // nil: every claim is accepted
+	quit          <-chan struct{}
+	work          *sync.WaitGroup
 
-	mine func() uint64 // returns the stored term of raft
+	ownTerm func() uint64 // returns the stored term of raft
 
-	mu      sync.Mutex
-	term    uint64
-	leader  string // of term
-	voted   string // whom we voted for
-	votedIn uint64
-	asking  map[string]bool      // servers with a claim that is being verified; at most one claim for each
-	asked   map[string]time.Time // when the last claim of a server was not confirmed
+	mu            sync.Mutex
+	term          uint64
+	leader        string // of term
+	voted         string // whom we voted for
+	votedIn       uint64
+	beingVerified map[string]bool      // servers with a claim that is being verified; at most one claim for each
+	lastFailedAt  map[string]time.Time // when the last claim of a server was not confirmed
 }
 
 type claim struct {
@@ -39,17 +39,17 @@ var errUnproven = errors.New("the others are being asked whether this server lea
 // vouchAgain is the time after which a claim that was not confirmed is verified again.
 const vouchAgain = 100 * time.Millisecond
 
-// lead returns nil if this server accepts another one as the leader of a term. Otherwise it returns
+// verifyLeader returns nil if this server accepts another one as the leader of a term. Otherwise it returns
 // the reason.
-func (c *claims) lead(server string, term uint64) error {
-	if c.vouch == nil {
+func (c *leaderClaims) verifyLeader(server string, term uint64) error {
+	if c.confirmLeader == nil {
 		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	one := claim{server, term}
 	switch {
-	case term < c.mine(), one == claim{c.leader, c.term}:
+	case term < c.ownTerm(), one == claim{c.leader, c.term}:
 		return nil // raft refuses an older term itself, and returns the newer one
 	case term < c.term:
 		return fmt.Errorf("%s leads in term %d already, not %s in %d", c.leader, c.term, server, term)
@@ -59,7 +59,7 @@ func (c *claims) lead(server string, term uint64) error {
 		c.term, c.leader = term, server
 		return nil
 	}
-	if !c.asking[server] && time.Since(c.asked[server]) >= vouchAgain {
+	if !c.beingVerified[server] && time.Since(c.lastFailedAt[server]) >= vouchAgain {
 		c.ask(one)
 	}
 	return errUnproven
@@ -69,14 +69,14 @@ func (c *claims) lead(server string, term uint64) error {
 // servers, so it takes many members of the network to reach this limit.
 const maxAsking = 64
 
-func (c *claims) ask(one claim) {
-	if len(c.asking) >= maxAsking {
+func (c *leaderClaims) ask(one claim) {
+	if len(c.beingVerified) >= maxAsking {
 		return
 	}
-	if len(c.asked) > 4*maxAsking {
-		clear(c.asked)
+	if len(c.lastFailedAt) > 4*maxAsking {
+		clear(c.lastFailedAt)
 	}
-	c.asking[one.server] = true
+	c.beingVerified[one.server] = true
 	c.work.Go(func() {
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
@@ -87,11 +87,11 @@ func (c *claims) ask(one claim) {
 			case <-ctx.Done():
 			}
 		}()
-		confirmed := c.vouch(ctx, one.server, one.term)
+		confirmed := c.confirmLeader(ctx, one.server, one.term)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		delete(c.asking, one.server)
-		c.asked[one.server] = time.Now()
+		delete(c.beingVerified, one.server)
+		c.lastFailedAt[one.server] = time.Now()
 		if confirmed && one.term >= c.term && (one.term > c.term || c.leader == "") {
 			c.term, c.leader = one.term, one.server
 		}
@@ -99,15 +99,15 @@ func (c *claims) ask(one claim) {
 }
 
 // vote records for whom this server has voted.
-func (c *claims) vote(server string, term uint64) {
+func (c *leaderClaims) vote(server string, term uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.voted, c.votedIn = server, term
 }
 
-// found records the leader of a server that knows no network yet, because it cannot ask any other
+// acceptUnverified records the leader of a server that knows no network yet, because it cannot ask any other
 // server.
-func (c *claims) found(server string, term uint64) {
+func (c *leaderClaims) acceptUnverified(server string, term uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term > c.term {

@@ -80,11 +80,11 @@ func (codec) Decode(record []byte, l *raft.Log) error {
 // clone returns nil for an empty slice, as raft does.
 func clone(b []byte) []byte { return append([]byte(nil), b...) }
 
-// segments writes our codec's id into new files. raft-wal always writes the id of its own codec
+// codecSegmentFiler writes our codec's id into new files. raft-wal always writes the id of its own codec
 // there, and could then not open a log that was written with another one.
-type segments struct{ types.SegmentFiler }
+type codecSegmentFiler struct{ types.SegmentFiler }
 
-func (s segments) Create(info types.SegmentInfo) (types.SegmentWriter, error) {
+func (s codecSegmentFiler) Create(info types.SegmentInfo) (types.SegmentWriter, error) {
 	info.Codec = codecID
 	return s.SegmentFiler.Create(info)
 }

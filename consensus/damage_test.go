@@ -113,7 +113,7 @@ func wholeOrRefused(t *testing.T, dir string, want []string) (refused bool) {
 	t.Helper()
 	log, err := openLog(dir, newSilentRaftLogger())
 	if err != nil {
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), cureDamage) {
+		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
 			t.Fatalf("the refusal is %v", err)
 		}
 		return true
@@ -441,7 +441,7 @@ func BenchmarkMark(b *testing.B) {
 	}
 	defer mark.file.Close()
 	for i := uint64(0); b.Loop(); i++ {
-		if err := mark.set(i); err != nil {
+		if err := mark.writeMark(i); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -219,7 +219,7 @@ func (d *disk) GetLog(index uint64, l *raft.Log) error {
 		err = fmt.Errorf("%w: entry %d stands in its place", ErrDamaged, l.Index)
 	}
 	if err != nil && errors.Is(err, ErrDamaged) {
-		err = fmt.Errorf("read entry %d of the log: %w; %s", index, err, cureDamage)
+		err = fmt.Errorf("read entry %d of the log: %w; %s", index, err, damageRemedy)
 		d.log.Error("the log is damaged: this server applies nothing more", "error", err)
 		return d.fail(err)
 	}

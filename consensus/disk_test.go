@@ -189,7 +189,7 @@ func TestLeaderEndsAtADamagedEntry(t *testing.T) {
 		})
 		behind.gate.Heal()
 		err := <-leader.Failed()
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), cureDamage) {
+		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
 			t.Fatalf("Failed says %v", err)
 		}
 		leader.stop()
@@ -211,7 +211,7 @@ func TestDamageWhileApplyingEndsTheProcess(t *testing.T) {
 		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 		cmd.Env = append(os.Environ(), damagedInside+"=1")
 		out, err := cmd.CombinedOutput()
-		if err == nil || !strings.Contains(string(out), "panic: read entry") || !strings.Contains(string(out), cureDamage) {
+		if err == nil || !strings.Contains(string(out), "panic: read entry") || !strings.Contains(string(out), damageRemedy) {
 			t.Fatalf("it ended with %v and said\n%s", err, out)
 		}
 		return

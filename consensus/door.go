@@ -20,11 +20,11 @@ type Peer interface {
 	SpeaksFor(server string) error
 }
 
-// anybody is the only peer if the caller does not distinguish peers.
-type anybody struct{}
+// anonymousPeer is the only peer if the caller does not distinguish peers.
+type anonymousPeer struct{}
 
-func (anybody) Key() string            { return "" }
-func (anybody) SpeaksFor(string) error { return nil }
+func (anonymousPeer) Key() string            { return "" }
+func (anonymousPeer) SpeaksFor(string) error { return nil }
 
 // The maximum numbers of connections that are not identified yet, of peers, and of
 // connections of each peer.
@@ -36,21 +36,21 @@ const (
 
 var errTooMany = errors.New("too many connections")
 
-// doors accepts connections, and gives each to the door of its peer. So it is known which peer has
+// inboundRouter accepts connections, and gives each to the door of its peer. So it is known which peer has
 // sent a message; raft's transport does not tell.
-type doors struct {
-	t        *transport
-	listener net.Listener
-	peer     func(ctx context.Context, conn net.Conn) (Peer, error)
-	patience time.Duration // time in which a caller must identify itself
-	unknown  limitedConns
+type inboundRouter struct {
+	t                *transport
+	listener         net.Listener
+	peer             func(ctx context.Context, conn net.Conn) (Peer, error)
+	handshakeTimeout time.Duration // time in which a caller must identify itself
+	unknown          limitedConns
 
 	mu   sync.Mutex
-	open map[string]*door
+	open map[string]*peerReceiver
 }
 
 // accept accepts connections until the listener is closed.
-func (d *doors) accept() {
+func (d *inboundRouter) accept() {
 	for {
 		conn, err := d.listener.Accept()
 		if err != nil {
@@ -70,11 +70,11 @@ func (d *doors) accept() {
 
 // admit finds out who calls and which server is meant. A silent caller delays no others, and is
 // disconnected soon.
-func (d *doors) admit(conn net.Conn) error {
-	if err := conn.SetDeadline(time.Now().Add(d.patience)); err != nil {
+func (d *inboundRouter) admit(conn net.Conn) error {
+	if err := conn.SetDeadline(time.Now().Add(d.handshakeTimeout)); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), d.patience)
+	ctx, cancel := context.WithTimeout(context.Background(), d.handshakeTimeout)
 	defer cancel()
 	peer, err := d.peer(ctx, conn)
 	if err != nil {
@@ -97,7 +97,7 @@ func (d *doors) admit(conn net.Conn) error {
 	return door.connect(conn)
 }
 
-func (d *doors) doorOf(peer Peer) (*door, error) {
+func (d *inboundRouter) doorOf(peer Peer) (*peerReceiver, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if one := d.open[peer.Key()]; one != nil {
@@ -113,7 +113,7 @@ func (d *doors) doorOf(peer Peer) (*door, error) {
 
 // shutIdle closes a door without connections, to make room for another one. A connection that
 // arrives at this moment is closed, and its peer tries again.
-func (d *doors) shutIdle() bool {
+func (d *inboundRouter) shutIdle() bool {
 	for key, one := range d.open {
 		if one.open.empty() {
 			delete(d.open, key)
@@ -125,7 +125,7 @@ func (d *doors) shutIdle() bool {
 }
 
 // close stops the transports of the doors. The connections belong to the transport.
-func (d *doors) close() error {
+func (d *inboundRouter) close() error {
 	err := d.listener.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -170,8 +170,8 @@ func (c *limitedConns) leave(conn net.Conn) {
 	}
 }
 
-// door receives the messages of one peer. It uses raft's transport only for receiving.
-type door struct {
+// peerReceiver receives the messages of one peer. It uses raft's transport only for receiving.
+type peerReceiver struct {
 	t     *transport
 	peer  Peer
 	conns chan net.Conn
@@ -182,8 +182,8 @@ type door struct {
 	raft  *raft.NetworkTransport
 }
 
-func newDoor(t *transport, peer Peer) *door {
-	d := &door{t: t, peer: peer, conns: make(chan net.Conn), shut: make(chan struct{})}
+func newDoor(t *transport, peer Peer) *peerReceiver {
+	d := &peerReceiver{t: t, peer: peer, conns: make(chan net.Conn), shut: make(chan struct{})}
 	d.raft = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: d, Timeout: t.ioTimeout, Logger: t.log, MsgpackUseNewTimeFormat: true})
 	d.raft.SetHeartbeatHandler(func(rpc raft.RPC) { t.heartbeat(d, rpc) })
@@ -192,7 +192,7 @@ func newDoor(t *transport, peer Peer) *door {
 }
 
 // connect gives a connection to raft's transport.
-func (d *door) connect(conn net.Conn) error {
+func (d *peerReceiver) connect(conn net.Conn) error {
 	measured := &callerConn{Conn: conn, door: d, scanner: scanner{limits: ofRequests}}
 	d.open.enter(measured, maxPerDoor)
 	select {
@@ -205,7 +205,7 @@ func (d *door) connect(conn net.Conn) error {
 }
 
 // Accept, Close, Addr and Dial implement raft's StreamLayer.
-func (d *door) Accept() (net.Conn, error) {
+func (d *peerReceiver) Accept() (net.Conn, error) {
 	select {
 	case conn := <-d.conns:
 		return conn, nil
@@ -214,13 +214,13 @@ func (d *door) Accept() (net.Conn, error) {
 	}
 }
 
-func (d *door) Close() error {
+func (d *peerReceiver) Close() error {
 	d.once.Do(func() { close(d.shut) })
 	return nil
 }
 
-func (d *door) Addr() net.Addr { return address("") }
+func (d *peerReceiver) Addr() net.Addr { return address("") }
 
-func (d *door) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
+func (d *peerReceiver) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 	return nil, errors.New("a door leads in")
 }

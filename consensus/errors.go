@@ -38,8 +38,8 @@ var (
 	ErrRestart = errors.New("the log does not continue after images from other servers; this server must be restarted")
 )
 
-// cureDamage is the last part of each error text with ErrDamaged.
-const cureDamage = "put the data directory aside and rejoin under a new id"
+// damageRemedy is the last part of each error text with ErrDamaged.
+const damageRemedy = "put the data directory aside and rejoin under a new id"
 
 // proposalError translates raft's answer to a proposal. It separates the errors after which raft
 // has certainly written nothing from all others, after which the outcome is unknown.

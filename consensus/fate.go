@@ -6,20 +6,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// fate follows commands in this server's log before they are committed. It tells a proposal when it
+// proposalTracker follows commands in this server's log before they are committed. It tells a proposal when it
 // is on this disk. It tells the caller which commands were removed from the log again, because the
 // leader of a later term did not have them.
-type fate struct {
+type proposalTracker struct {
 	dropped func(payload []byte)
 
 	mu      sync.Mutex
 	waiting map[*byte]func() // by the address of the payload, because raft does not copy it
 }
 
-func newFate(dropped func([]byte)) *fate { return &fate{dropped: dropped, waiting: map[*byte]func(){}} }
+func newProposalTracker(dropped func([]byte)) *proposalTracker {
+	return &proposalTracker{dropped: dropped, waiting: map[*byte]func(){}}
+}
 
-// await calls a function once when the payload is on disk.
-func (f *fate) await(payload []byte, stored func()) {
+// callWhenStored calls a function once when the payload is on disk.
+func (f *proposalTracker) callWhenStored(payload []byte, stored func()) {
 	if stored == nil || len(payload) == 0 {
 		return
 	}
@@ -28,8 +30,8 @@ func (f *fate) await(payload []byte, stored func()) {
 	f.waiting[&payload[0]] = stored
 }
 
-// forget is called when raft has answered the proposal.
-func (f *fate) forget(payload []byte) {
+// stopTracking is called when raft has answered the proposal.
+func (f *proposalTracker) stopTracking(payload []byte) {
 	if len(payload) == 0 {
 		return
 	}
@@ -38,8 +40,8 @@ func (f *fate) forget(payload []byte) {
 	delete(f.waiting, &payload[0])
 }
 
-// onDisk is called by the log after each write.
-func (f *fate) onDisk(logs []*raft.Log) {
+// notifyStored is called by the log after each write.
+func (f *proposalTracker) notifyStored(logs []*raft.Log) {
 	if f == nil {
 		return
 	}
@@ -59,15 +61,15 @@ func (f *fate) onDisk(logs []*raft.Log) {
 	}
 }
 
-// truncated passes on the commands that are about to be removed.
-func (f *fate) truncated(payloads [][]byte) {
+// notifyDropped passes on the commands that are about to be removed.
+func (f *proposalTracker) notifyDropped(payloads [][]byte) {
 	for _, p := range payloads {
 		f.dropped(p)
 	}
 }
 
-// commands returns the commands between two indexes, up to the first entry that cannot be read.
-func (f *fate) commands(log raft.LogStore, from, to uint64) (payloads [][]byte) {
+// readPayloads returns the commands between two indexes, up to the first entry that cannot be read.
+func (f *proposalTracker) readPayloads(log raft.LogStore, from, to uint64) (payloads [][]byte) {
 	if f == nil || f.dropped == nil {
 		return nil
 	}

@@ -44,7 +44,7 @@ type callFault struct {
 	count         int       // failures since the last log line
 	lastUntrusted time.Time // time of the last certificate error
 	lastMessage   string    // empty if the fault has not been logged
-	pacing        pacing
+	limiter       logRateLimiter
 }
 
 // quietError marks an error that needs no further log line, usually because faultLog has handled
@@ -64,8 +64,8 @@ const (
 // the message, address and error together fit in maxFaultLogTextBytes. However, at least
 // minLoggedErrorBytes bytes of the error are kept. Raft logs the full error at debug level.
 const (
-	maxTextBytes = 165
-	minErrorText = 40
+	maxFaultLogTextBytes = 165
+	minLoggedErrorBytes  = 40
 )
 
 // record tracks the result of a call. It wraps a non-nil err in a quietError, unless err only says
@@ -98,7 +98,7 @@ func messageFor(err error) string {
 	switch {
 	case errors.As(err, &certErr), strings.Contains(text, "tls: "), strings.Contains(text, "x509: "), strings.HasPrefix(text, "certificate: "):
 		return msgUntrusted
-	case errors.As(err, &netErr), errors.Is(err, errGateDisconnected), isClosed([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+	case errors.As(err, &netErr), errors.Is(err, errGateDisconnected), hasClosedConnError([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return msgUnreachable
 	}
 	return msgRefused
@@ -128,10 +128,10 @@ func (f *faultLog) recordFailure(log *raftLogger, key faultKey, address raft.Ser
 	case now.Sub(fault.lastUntrusted) < time.Minute:
 		message = msgUntrusted // a certificate error often shows up as a connection reset
 	}
-	if !fault.pacing.allow(now, fault.lastMessage != message) {
+	if !fault.limiter.allow(now, fault.lastMessage != message) {
 		return
 	}
-	attrs := []any{"peer", string(address), "error", truncateErrorText(err.Error(), maxTextBytes-len(message)-len(address))}
+	attrs := []any{"peer", string(address), "error", truncateErrorText(err.Error(), maxFaultLogTextBytes-len(message)-len(address))}
 	if fault.lastMessage == message {
 		attrs = append(attrs, "failures", fault.count, "for", now.Sub(fault.since).Round(time.Second).String())
 	}
@@ -152,7 +152,7 @@ func (f *faultLog) recordSuccess(log *raftLogger, key faultKey, address raft.Ser
 		return
 	}
 	now := time.Now()
-	if !fault.pacing.allow(now, true) {
+	if !fault.limiter.allow(now, true) {
 		return // rate limited; a later success logs the recovery
 	}
 	message := "another node can be reached again"
@@ -160,11 +160,11 @@ func (f *faultLog) recordSuccess(log *raftLogger, key faultKey, address raft.Ser
 		message = "another node accepts this node's messages again"
 	}
 	log.output.Info(message, "peer", string(address), "after", now.Sub(fault.since).Round(time.Second).String())
-	*fault = callFault{pacing: fault.pacing}
+	*fault = callFault{limiter: fault.limiter}
 }
 
 func truncateErrorText(text string, limit int) string {
-	limit = max(limit, minErrorText)
+	limit = max(limit, minLoggedErrorBytes)
 	if len(text) <= limit {
 		return text
 	}

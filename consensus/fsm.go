@@ -14,7 +14,7 @@ import (
 
 // fsmAdapter passes committed entries and images (snapshots from other servers) to the state
 // machine. Its methods run on raft's state machine goroutine, unless noted otherwise.
-type delivery struct {
+type fsmAdapter struct {
 	machine Machine
 	mu      sync.Mutex // ApplyBatch and Install never overlap
 
@@ -26,32 +26,32 @@ type delivery struct {
 
 	counts imageCounts
 
-	committed func(index, term uint64) // called before committed entries are applied; may be nil
+	onCommitted func(index, term uint64) // called before committed entries are applied; may be nil
 
-	broken  atomic.Pointer[error]
-	down    chan struct{} // closed on the first failure
-	failure chan error    // receives only the first failure
+	firstErr       atomic.Pointer[error]
+	failedSignal   chan struct{} // closed on the first failure
+	failureReports chan error    // receives only the first failure
 }
 
-var _ raft.BatchingFSM = (*delivery)(nil)
+var _ raft.BatchingFSM = (*fsmAdapter)(nil)
 
-func newDelivery(machine Machine, at Position) *delivery {
-	d := &delivery{machine: machine, down: make(chan struct{}), failure: make(chan error, 1)}
+func newFSMAdapter(machine Machine, at Position) *fsmAdapter {
+	d := &fsmAdapter{machine: machine, failedSignal: make(chan struct{}), failureReports: make(chan error, 1)}
 	d.applied.Store(at.Index)
 	return d
 }
 
 // applyFailure is the result for an entry that the machine could not apply.
-type undelivered struct{ err error }
+type applyFailure struct{ err error }
 
 // ApplyBatch always returns one result for each entry.
-func (d *delivery) ApplyBatch(logs []*raft.Log) []any {
+func (d *fsmAdapter) ApplyBatch(logs []*raft.Log) []any {
 	entries := make([]Entry, len(logs))
 	for i, l := range logs {
 		entries[i] = entryOf(l)
 	}
-	if last := logs[len(logs)-1]; d.committed != nil {
-		d.committed(last.Index, last.Term)
+	if last := logs[len(logs)-1]; d.onCommitted != nil {
+		d.onCommitted(last.Index, last.Term)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -61,7 +61,7 @@ func (d *delivery) ApplyBatch(logs []*raft.Log) []any {
 	}
 	results = make([]any, len(logs))
 	for i := range results {
-		results[i] = undelivered{err}
+		results[i] = applyFailure{err}
 	}
 	return results
 }
@@ -76,12 +76,12 @@ func entryOf(l *raft.Log) Entry {
 }
 
 // Apply implements raft.FSM. In practice, raft calls ApplyBatch instead.
-func (d *delivery) Apply(l *raft.Log) any { return d.ApplyBatch([]*raft.Log{l})[0] }
+func (d *fsmAdapter) Apply(l *raft.Log) any { return d.ApplyBatch([]*raft.Log{l})[0] }
 
 // apply passes entries to the machine. After a failure, it rejects all later entries, because they
 // depend on the entry that failed.
-func (d *delivery) apply(entries []Entry) ([]any, error) {
-	if err := d.broken.Load(); err != nil {
+func (d *fsmAdapter) apply(entries []Entry) ([]any, error) {
+	if err := d.firstErr.Load(); err != nil {
 		return nil, *err
 	}
 	last := entries[len(entries)-1].Index
@@ -98,17 +98,17 @@ func (d *delivery) apply(entries []Entry) ([]any, error) {
 }
 
 // fail records the first failure and reports it through Replica.Failed.
-func (d *delivery) fail(err error) error {
-	if d.broken.CompareAndSwap(nil, &err) {
-		d.failure <- err
-		close(d.down)
+func (d *fsmAdapter) fail(err error) error {
+	if d.firstErr.CompareAndSwap(nil, &err) {
+		d.failureReports <- err
+		close(d.failedSignal)
 	}
 	return err
 }
 
 // Snapshot is called when raft wants to compact its log. Nothing is copied; see syncUpTo.
-func (d *delivery) Snapshot() (raft.FSMSnapshot, error) {
-	if err := d.broken.Load(); err != nil {
+func (d *fsmAdapter) Snapshot() (raft.FSMSnapshot, error) {
+	if err := d.firstErr.Load(); err != nil {
 		return nil, *err
 	}
 	return localSnapshot{d}, nil
@@ -117,8 +117,8 @@ func (d *delivery) Snapshot() (raft.FSMSnapshot, error) {
 // syncUpTo makes the state durable at least up to index. Raft does not deliver its barrier entries,
 // so the machine may be behind index. In that case, syncUpTo first advances the machine, so that
 // compaction leaves no gap between the state and the log. It runs on raft's snapshot goroutine.
-func (d *delivery) syncUpTo(index, term uint64) error {
-	if err := d.moveTo(index, term); err != nil {
+func (d *fsmAdapter) syncUpTo(index, term uint64) error {
+	if err := d.advanceMachineTo(index, term); err != nil {
 		return err
 	}
 	// If we crash here, the state may revert to its last Sync. The later entries are still in the
@@ -136,7 +136,7 @@ func (d *delivery) syncUpTo(index, term uint64) error {
 
 // raiseSynced advances d.synced to index. It never lowers d.synced, because a newer image may have
 // been installed in the meantime.
-func (d *delivery) raiseSynced(index uint64) {
+func (d *fsmAdapter) raiseSynced(index uint64) {
 	for {
 		old := d.synced.Load()
 		if index <= old || d.synced.CompareAndSwap(old, index) {
@@ -145,7 +145,7 @@ func (d *delivery) raiseSynced(index uint64) {
 	}
 }
 
-func (d *delivery) moveTo(index, term uint64) error {
+func (d *fsmAdapter) advanceMachineTo(index, term uint64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.applied.Load() >= index {
@@ -160,7 +160,7 @@ func (d *delivery) moveTo(index, term uint64) error {
 var errOlderImage = errors.New("the image is older than the state")
 
 // Restore replaces the state with an image that has been received but not yet installed.
-func (d *delivery) Restore(rc io.ReadCloser) error {
+func (d *fsmAdapter) Restore(rc io.ReadCloser) error {
 	for {
 		wrapper, ok := rc.(raft.ReadCloserWrapper)
 		if !ok {
@@ -179,10 +179,10 @@ func (d *delivery) Restore(rc io.ReadCloser) error {
 	return err
 }
 
-func (d *delivery) install(staged *stagedImage) error {
+func (d *fsmAdapter) install(staged *stagedImage) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.broken.Load(); err != nil {
+	if err := d.firstErr.Load(); err != nil {
 		return *err
 	}
 	want := staged.at
@@ -205,16 +205,16 @@ func (d *delivery) install(staged *stagedImage) error {
 }
 
 // localSnapshot is raft's view of a snapshot of this server.
-type localSnapshot struct{ d *delivery }
+type localSnapshot struct{ fsm *fsmAdapter }
 
 // Persist writes nothing, because the machine itself takes the place of the snapshot.
 func (s localSnapshot) Persist(sink raft.SnapshotSink) error {
-	in, ok := sink.(*incoming)
+	in, ok := sink.(*snapshotSink)
 	if !ok {
 		return fmt.Errorf("snapshot: unexpected sink type %T", sink)
 	}
 	in.local = true
-	return s.d.syncUpTo(in.at.Index, in.at.Term)
+	return s.fsm.syncUpTo(in.at.Index, in.at.Term)
 }
 
 func (localSnapshot) Release() {}

@@ -28,8 +28,8 @@ const (
 	hintBehind = 4 << 10
 )
 
-// hints has the pipelines of a leader and the latest commit.
-type hints struct {
+// commitHints has the pipelines of a leader and the latest commit.
+type commitHints struct {
 	newest atomic.Pointer[commit]
 	mu     sync.Mutex
 	lines  map[*pipeline]struct{}
@@ -40,7 +40,7 @@ type commit struct{ index, term uint64 }
 
 // committed is called before the entries of a commit are applied, also on followers, which have no
 // pipelines. It never waits.
-func (h *hints) committed(index, term uint64) {
+func (h *commitHints) committed(index, term uint64) {
 	h.newest.Store(&commit{index, term})
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -54,7 +54,7 @@ func (h *hints) committed(index, term uint64) {
 	}
 }
 
-func (h *hints) add(p *pipeline) {
+func (h *commitHints) add(p *pipeline) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.lines == nil {
@@ -67,7 +67,7 @@ func (h *hints) add(p *pipeline) {
 // first messages to a server in this way, and also after a broken connection. It starts a pipeline
 // after the first success. The entries of such a message may be committed before raft sends
 // anything through the pipeline.
-func (h *hints) recordConfirmed(id raft.ServerID, args *raft.AppendEntriesRequest, matched uint64) {
+func (h *commitHints) recordConfirmed(id raft.ServerID, args *raft.AppendEntriesRequest, matched uint64) {
 	h.before.Store(id, &raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term, PrevLogEntry: matched, LeaderCommitIndex: args.LeaderCommitIndex})
 }
 
@@ -79,7 +79,7 @@ func (p *pipeline) begin(id raft.ServerID) {
 	}
 }
 
-func (h *hints) remove(p *pipeline) {
+func (h *commitHints) remove(p *pipeline) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.lines, p)

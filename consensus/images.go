@@ -136,7 +136,7 @@ func (s *images) Create(_ raft.SnapshotVersion, index, term uint64, conf raft.Co
 		Index: index, Term: term,
 		Configuration: raft.EncodeConfiguration(conf), ConfigurationIndex: confIndex,
 	}
-	return &incoming{store: s, at: at}, nil
+	return &snapshotSink{store: s, at: at}, nil
 }
 
 // errReignOver ends the transfer of an image if the sender no longer leads. Otherwise raft would
@@ -174,8 +174,8 @@ func (o *outgoing) Close() error {
 	return err
 }
 
-// incoming is the sink for a local snapshot or for an image from the leader.
-type incoming struct {
+// snapshotSink is the sink for a local snapshot or for an image from the leader.
+type snapshotSink struct {
 	store   *images
 	at      Position
 	local   bool
@@ -183,14 +183,14 @@ type incoming struct {
 	size    int64
 }
 
-func (in *incoming) ID() string {
+func (in *snapshotSink) ID() string {
 	if in.local {
 		return stateID
 	}
 	return stagedID
 }
 
-func (in *incoming) Write(p []byte) (int, error) {
+func (in *snapshotSink) Write(p []byte) (int, error) {
 	if in.staging == nil {
 		staging, err := in.store.machine.StageImage()
 		if err != nil {
@@ -204,7 +204,7 @@ func (in *incoming) Write(p []byte) (int, error) {
 }
 
 // Close ends the transfer. Raft then opens the staged image and restores it.
-func (in *incoming) Close() error {
+func (in *snapshotSink) Close() error {
 	if in.local {
 		return nil
 	}
@@ -223,7 +223,7 @@ func (in *incoming) Close() error {
 	return nil
 }
 
-func (in *incoming) Cancel() error {
+func (in *snapshotSink) Cancel() error {
 	if in.staging == nil {
 		return nil
 	}

@@ -25,7 +25,7 @@ type LogSummary struct {
 // For a damaged log, the error is ErrDamaged. If the log was restored from an old copy, it is
 // valid, and Inspect cannot notice that entries are missing.
 func Inspect(dir string) (held LogSummary, err error) {
-	err = inspect(dir, verifyLog, func(log logStore) (err error) { held, err = holdings(log); return err })
+	err = withExistingLog(dir, verifyLog, func(log logStore) (err error) { held, err = summarizeLog(log); return err })
 	return held, err
 }
 
@@ -33,20 +33,20 @@ func Inspect(dir string) (held LogSummary, err error) {
 // because Start reads the rest.
 func InspectFirstAndLast(dir string) (held LogSummary, err error) {
 	unread := func(raft.LogStore) error { return nil }
-	err = inspect(dir, unread, func(log logStore) (err error) { held, err = holdings(log); return asDamageOf(err) })
+	err = withExistingLog(dir, unread, func(log logStore) (err error) { held, err = summarizeLog(log); return asDamageOf(err) })
 	return held, err
 }
 
-// asDamageOf is asDamage for an error that may be nil.
+// asDamageOf is classifyOpenError for an error that may be nil.
 func asDamageOf(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("consensus: inspect the log: %w", asDamage(err))
+	return fmt.Errorf("consensus: inspect the log: %w", classifyOpenError(err))
 }
 
-// inspect opens a log and calls read, unless there is no log.
-func inspect(dir string, verify func(raft.LogStore) error, read func(logStore) error) error {
+// withExistingLog opens a log and calls read, unless there is no log.
+func withExistingLog(dir string, verify func(raft.LogStore) error, read func(logStore) error) error {
 	_, err := os.Stat(dir)
 	fresh := errors.Is(err, fs.ErrNotExist)
 	if err == nil {
@@ -79,8 +79,8 @@ type Prospect struct{ Log, State, Last LastEntry }
 func PreviewRecovery(dir string, at Position) (Prospect, error) {
 	state := LastEntry{Term: at.Term, Index: at.Index}
 	p := Prospect{State: state, Last: state}
-	err := inspect(dir, verifyLog, func(log logStore) error {
-		held, err := holdings(log)
+	err := withExistingLog(dir, verifyLog, func(log logStore) error {
+		held, err := summarizeLog(log)
 		if err != nil {
 			return err
 		}
@@ -93,7 +93,7 @@ func PreviewRecovery(dir string, at Position) (Prospect, error) {
 	return p, err
 }
 
-func holdings(log logStore) (held LogSummary, err error) {
+func summarizeLog(log logStore) (held LogSummary, err error) {
 	if held.First, err = log.FirstIndex(); err != nil {
 		return held, err
 	}

@@ -30,9 +30,9 @@ type reign struct {
 // retry is how long a new leader waits before it tries the barrier again.
 const retry = 50 * time.Millisecond
 
-// watch follows raft's changes of leadership until quit. It runs longer than raft, because raft
+// watchLeadership follows raft's changes of leadership until quit. It runs longer than raft, because raft
 // waits for the reader of its notifications.
-func (r *Replica) watch(notify <-chan bool) {
+func (r *Replica) watchLeadership(notify <-chan bool) {
 	seen := make(chan raft.Observation, 16)
 	observer := raft.NewObserver(seen, false, func(o *raft.Observation) bool {
 		switch o.Data.(type) {
@@ -42,7 +42,7 @@ func (r *Replica) watch(notify <-chan bool) {
 		return false
 	})
 	r.raft.RegisterObserver(observer)
-	r.work.Go(func() {
+	r.goroutines.Go(func() {
 		defer r.raft.DeregisterObserver(observer)
 		for {
 			select {
@@ -52,7 +52,7 @@ func (r *Replica) watch(notify <-chan bool) {
 					r.beginReign()
 				}
 			case <-seen:
-			case <-r.quit:
+			case <-r.raftStopped:
 				r.endReign()
 				return
 			}
@@ -64,7 +64,7 @@ func (r *Replica) watch(notify <-chan bool) {
 
 func (r *Replica) tick() {
 	select {
-	case r.lead.changes <- struct{}{}:
+	case r.leadershipState.changes <- struct{}{}:
 	default: // the reader has not yet seen the last tick, and need not get two
 	}
 }
@@ -72,24 +72,24 @@ func (r *Replica) tick() {
 func (r *Replica) beginReign() {
 	r.ForgetStamps() // all entries of an earlier reign are applied before the first new one
 	now := &reign{ready: make(chan struct{}), over: make(chan struct{})}
-	r.lead.mu.Lock()
-	r.lead.reign = now
-	r.lead.mu.Unlock()
-	if !r.enter() {
+	r.leadershipState.mu.Lock()
+	r.leadershipState.reign = now
+	r.leadershipState.mu.Unlock()
+	if !r.beginRaftCall() {
 		return
 	}
 	go func() {
-		defer r.leave()
+		defer r.endRaftCall()
 		r.passBarrier(now)
 	}()
 }
 
 func (r *Replica) endReign() {
-	r.lead.mu.Lock()
-	defer r.lead.mu.Unlock()
-	if r.lead.reign != nil {
-		close(r.lead.reign.over)
-		r.lead.reign = nil
+	r.leadershipState.mu.Lock()
+	defer r.leadershipState.mu.Unlock()
+	if r.leadershipState.reign != nil {
+		close(r.leadershipState.reign.over)
+		r.leadershipState.reign = nil
 	}
 }
 
@@ -99,7 +99,7 @@ func (r *Replica) passBarrier(now *reign) {
 	for {
 		term := r.raft.CurrentTerm()
 		err := r.raft.Barrier(0).Error()
-		if err == nil && r.raft.CurrentTerm() == term && r.delivery.broken.Load() == nil {
+		if err == nil && r.raft.CurrentTerm() == term && r.fsm.firstErr.Load() == nil {
 			now.term = term
 			close(now.ready)
 			r.tick()
@@ -117,9 +117,9 @@ func (r *Replica) passBarrier(now *reign) {
 
 // awaitReady waits until this leader may propose, and returns its term.
 func (r *Replica) awaitReady(ctx context.Context) (uint64, error) {
-	r.lead.mu.Lock()
-	now := r.lead.reign
-	r.lead.mu.Unlock()
+	r.leadershipState.mu.Lock()
+	now := r.leadershipState.reign
+	r.leadershipState.mu.Unlock()
 	if now == nil {
 		return 0, ErrNotLeader
 	}
@@ -140,9 +140,9 @@ func (r *Replica) awaitReady(ctx context.Context) (uint64, error) {
 
 // Ready reports whether this server leads and has applied all entries of earlier terms.
 func (r *Replica) Ready() bool {
-	r.lead.mu.Lock()
-	now := r.lead.reign
-	r.lead.mu.Unlock()
+	r.leadershipState.mu.Lock()
+	now := r.leadershipState.reign
+	r.leadershipState.mu.Unlock()
 	if now == nil {
 		return false
 	}
@@ -158,7 +158,7 @@ func (r *Replica) Ready() bool {
 // Changes returns a channel that receives a value when the known leader, this server's role or the
 // result of Ready has changed. Several changes can be reported together. It is meant for one
 // reader, who then calls Leader, Ready or Stats.
-func (r *Replica) Changes() <-chan struct{} { return r.lead.changes }
+func (r *Replica) Changes() <-chan struct{} { return r.leadershipState.changes }
 
 // Leader returns the id and the address of the leader that this server knows. They are empty if
 // there is none.
@@ -170,13 +170,13 @@ func (r *Replica) Leader() (id, address string) {
 // Leadership returns the id of the leader that this server knows, or an empty one, and a channel
 // that is closed when this changes.
 func (r *Replica) Leadership() (id string, moved <-chan struct{}) {
-	r.lead.mu.Lock()
-	defer r.lead.mu.Unlock()
-	if id, _ = r.Leader(); id != r.lead.known {
-		close(r.lead.moved)
-		r.lead.known, r.lead.moved = id, make(chan struct{})
+	r.leadershipState.mu.Lock()
+	defer r.leadershipState.mu.Unlock()
+	if id, _ = r.Leader(); id != r.leadershipState.known {
+		close(r.leadershipState.moved)
+		r.leadershipState.known, r.leadershipState.moved = id, make(chan struct{})
 	}
-	return id, r.lead.moved
+	return id, r.leadershipState.moved
 }
 
 // TransferLeadership hands leadership to the other voter with the longest log. It returns when this
@@ -192,8 +192,8 @@ func (r *Replica) TransferLeadership(ctx context.Context) error {
 	return nil
 }
 
-// leadsIn returns the term in which this server leads according to raft, or 0 if it does not lead.
-func (r *Replica) leadsIn() uint64 {
+// termIfLeader returns the term in which this server leads according to raft, or 0 if it does not lead.
+func (r *Replica) termIfLeader() uint64 {
 	running := r.trans.replica.Load()
 	if running == nil || running.raft.State() != raft.Leader {
 		return 0

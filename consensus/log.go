@@ -36,7 +36,7 @@ type fileLog struct {
 	meta *metaStore
 }
 
-func (l fileLog) Newest(bytes uint64) uint64 { return l.meta.newest(bytes) }
+func (l fileLog) Newest(bytes uint64) uint64 { return l.meta.firstIndexOfLastBytes(bytes) }
 
 // segmentSize is the size of one file of the log, in bytes. Tests change it.
 var segmentSize = wal.DefaultSegmentSize
@@ -57,7 +57,7 @@ func openLogWith(dir string, logger *raftLogger, verify func(raft.LogStore) erro
 			err = fmt.Errorf("%w: %v", ErrDamaged, r)
 		}
 		if errors.Is(err, ErrDamaged) {
-			err = fmt.Errorf("%w; %s", err, cureDamage)
+			err = fmt.Errorf("%w; %s", err, damageRemedy)
 		}
 		if err != nil {
 			store, err = nil, fmt.Errorf("open the log in %s: %w", dir, err)
@@ -70,14 +70,14 @@ func openLogWith(dir string, logger *raftLogger, verify func(raft.LogStore) erro
 	if err != nil {
 		return nil, err
 	}
-	log, err := openLocked(dir, logger, verify)
+	log, err := openLogInLockedDir(dir, logger, verify)
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return lockedLog{log, lock}, nil
 }
 
-func openLocked(dir string, logger *raftLogger, verify func(raft.LogStore) error) (*markedLog, error) {
+func openLogInLockedDir(dir string, logger *raftLogger, verify func(raft.LogStore) error) (*markedLog, error) {
 	fresh, err := isFresh(dir)
 	if err != nil {
 		return nil, err
@@ -86,17 +86,17 @@ func openLocked(dir string, logger *raftLogger, verify func(raft.LogStore) error
 	if err != nil {
 		return nil, err
 	}
-	files := segments{segment.NewFiler(dir, logFS)}
-	meta := &metaStore{files: logFS, acknowledged: mark.last}
+	files := codecSegmentFiler{segment.NewFiler(dir, logFS)}
+	meta := &metaStore{fileSystem: logFS, acknowledgedIndex: mark.last}
 	log, err := wal.Open(dir, wal.WithLogger(logger), wal.WithCodec(codec{}), wal.WithSegmentFiler(files),
 		wal.WithMetaStore(meta), wal.WithSegmentSize(segmentSize))
 	if err != nil {
-		return nil, errors.Join(asDamage(err), mark.file.Close())
+		return nil, errors.Join(classifyOpenError(err), mark.file.Close())
 	}
 	mark.logStore = fileLog{log, meta}
 	err = syncSegments(dir)
 	if err == nil {
-		err = mark.check()
+		err = mark.checkAgainstMark()
 	}
 	if err == nil {
 		err = verify(log)
@@ -144,7 +144,7 @@ func isFresh(dir string) (bool, error) {
 
 // classifyOpenError classifies an error from opening the log. Operating system errors become
 // ErrDisk, except that a missing file counts as damage. All other errors become ErrDamaged.
-func asDamage(err error) error {
+func classifyOpenError(err error) error {
 	var errno syscall.Errno
 	switch {
 	case errors.Is(err, ErrDamaged):
@@ -172,7 +172,7 @@ func reconcileLog(log raft.LogStore, at Position) error {
 	if err != nil || !superseded {
 		return err
 	}
-	first, last, err := bounds(log)
+	first, last, err := firstAndLastIndex(log)
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func reconcileLog(log raft.LogStore, at Position) error {
 
 // isSuperseded reports whether the state is ahead of the log or conflicts with it.
 func isSuperseded(log raft.LogStore, at Position) (bool, error) {
-	first, last, err := bounds(log)
+	first, last, err := firstAndLastIndex(log)
 	if err != nil || last == 0 {
 		return false, err
 	}
@@ -207,7 +207,7 @@ func isSuperseded(log raft.LogStore, at Position) (bool, error) {
 	return entry.Term != at.Term, nil
 }
 
-func bounds(log raft.LogStore) (first, last uint64, err error) {
+func firstAndLastIndex(log raft.LogStore) (first, last uint64, err error) {
 	if first, err = log.FirstIndex(); err != nil {
 		return 0, 0, fmt.Errorf("first index of the log: %w", err)
 	}
@@ -221,9 +221,9 @@ func bounds(log raft.LogStore) (first, last uint64, err error) {
 // applied entries. On its own, raft deletes whatever a leader tells it to.
 type guardedLog struct {
 	logStore
-	d     *delivery
-	trail *trail
-	fate  *fate
+	fsm       *fsmAdapter
+	retention *logRetention
+	proposals *proposalTracker
 }
 
 // GetLog returns ErrLogNotFound for compacted entries, even if they are still readable from an open
@@ -240,12 +240,12 @@ func (g guardedLog) GetLog(index uint64, l *raft.Log) error {
 }
 
 func (g guardedLog) StoreLogs(logs []*raft.Log) error {
-	g.d.superseded.Store(false)
+	g.fsm.superseded.Store(false)
 	if err := g.logStore.StoreLogs(logs); err != nil {
 		return err
 	}
-	g.fate.onDisk(logs)
-	g.trail.grown(g.logStore)
+	g.proposals.notifyStored(logs)
+	g.retention.requestCompactionIfLarge(g.logStore)
 	return nil
 }
 
@@ -255,21 +255,21 @@ func (g guardedLog) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log
 // were superseded by an image. Some synced entries are retained for lagging servers; see
 // logRetention.
 func (g guardedLog) DeleteRange(from, to uint64) error {
-	isSynced := to <= g.d.synced.Load()
-	isUnapplied := from > g.d.applied.Load()
-	if !isSynced && !isUnapplied && !g.d.superseded.Load() {
+	isSynced := to <= g.fsm.synced.Load()
+	isUnapplied := from > g.fsm.applied.Load()
+	if !isSynced && !isUnapplied && !g.fsm.superseded.Load() {
 		return fmt.Errorf("cannot delete log entries %d to %d: the state has applied entry %d and is synced up to entry %d",
-			from, to, g.d.applied.Load(), g.d.synced.Load())
+			from, to, g.fsm.applied.Load(), g.fsm.synced.Load())
 	}
-	if isSynced && !isUnapplied && !g.d.superseded.Load() {
-		if to = g.trail.limit(g.logStore, to); to < from {
+	if isSynced && !isUnapplied && !g.fsm.superseded.Load() {
+		if to = g.retention.deletableUpTo(g.logStore, to); to < from {
 			return nil
 		}
 	}
-	if to <= g.d.applied.Load() {
+	if to <= g.fsm.applied.Load() {
 		return g.logStore.DeleteRange(from, to)
 	}
-	g.fate.truncated(g.fate.commands(g.logStore, max(from, g.d.applied.Load()+1), to))
+	g.proposals.notifyDropped(g.proposals.readPayloads(g.logStore, max(from, g.fsm.applied.Load()+1), to))
 	// If we crash here, Config.OnDropped receives these entries again and must ignore the
 	// duplicates.
 	fault.Point("consensus: entries handed over, not deleted")

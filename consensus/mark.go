@@ -43,7 +43,7 @@ type markedLog struct {
 func openMark(dir string, fresh bool) (*markedLog, error) {
 	name := filepath.Join(dir, markName)
 	if fresh {
-		if err := replacement.Write(name, encodeMark(0, 0)); err != nil {
+		if err := atomicFileWriter.Write(name, encodeMark(0, 0)); err != nil {
 			return nil, err
 		}
 	}
@@ -80,7 +80,7 @@ func decodeMark(raw []byte) (writes, last uint64, err error) {
 
 // checkAgainstMark returns ErrDamaged if the log ends before the mark, and advances the mark if the
 // log is longer. The log must already be synced to disk.
-func (m *markedLog) check() error {
+func (m *markedLog) checkAgainstMark() error {
 	last, err := m.LastIndex()
 	if err != nil {
 		return err
@@ -89,12 +89,12 @@ func (m *markedLog) check() error {
 		return fmt.Errorf("%w: it ends at entry %d, but entry %d was previously written to disk", ErrDamaged, last, m.last)
 	}
 	if last > m.last {
-		return m.set(last)
+		return m.writeMark(last)
 	}
 	return nil
 }
 
-func (m *markedLog) set(last uint64) error {
+func (m *markedLog) writeMark(last uint64) error {
 	m.writes, m.last = m.writes+1, last
 	if _, err := m.file.WriteAt(encodeMark(m.writes, last), 0); err != nil {
 		return fmt.Errorf("%s: %w", markName, err)
@@ -108,7 +108,7 @@ func (m *markedLog) StoreLogs(logs []*raft.Log) error {
 	if err := m.logStore.StoreLogs(logs); err != nil || len(logs) == 0 {
 		return err
 	}
-	return m.set(logs[len(logs)-1].Index)
+	return m.writeMark(logs[len(logs)-1].Index)
 }
 
 func (m *markedLog) StoreLog(l *raft.Log) error { return m.StoreLogs([]*raft.Log{l}) }
@@ -127,7 +127,7 @@ func (m *markedLog) DeleteRange(from, to uint64) error {
 		if from > first {
 			newLast = min(from-1, m.last)
 		}
-		if err := errors.Join(m.set(newLast), m.file.Sync()); err != nil {
+		if err := errors.Join(m.writeMark(newLast), m.file.Sync()); err != nil {
 			return err
 		}
 		// If we crash here, the mark lags behind the log, which is harmless.

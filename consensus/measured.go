@@ -16,7 +16,7 @@ const maxHeld = maxMessage + 4<<20
 // and writes the answers on one goroutine, which then closes the connection.
 type callerConn struct {
 	net.Conn
-	door    *door
+	door    *peerReceiver
 	scanner scanner
 	held    atomic.Int64 // bytes that the door counts
 	since   time.Time    // start of the wait for the rest of a message
@@ -84,13 +84,13 @@ func (c *callerConn) Close() error {
 	return c.Conn.Close()
 }
 
-// calledConn measures the answers of another server.
-type calledConn struct {
+// outboundConn measures the answers of another server.
+type outboundConn struct {
 	net.Conn
 	scanner scanner
 }
 
-func (c *calledConn) Read(p []byte) (int, error) {
+func (c *outboundConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if wrong := c.scanner.scan(p[:n]); wrong != nil {
 		return 0, errors.Join(wrong, c.Close())

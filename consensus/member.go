@@ -12,22 +12,24 @@ import (
 )
 
 // configChange is one step from the current configuration toward the desired one.
-type change struct {
-	verb verb
-	to   Server
+type configChange struct {
+	stepKind       changeKind
+	affectedServer Server
 }
 
-type verb string
+type changeKind string
 
 const (
-	addNonvoter verb = "add as nonvoter"
-	moveServer  verb = "move"
-	promote     verb = "promote to voter"
-	demote      verb = "demote to nonvoter"
-	remove      verb = "remove"
+	addNonvoter changeKind = "add as nonvoter"
+	moveServer  changeKind = "move"
+	promote     changeKind = "promote to voter"
+	demote      changeKind = "demote to nonvoter"
+	remove      changeKind = "remove"
 )
 
-func (c change) String() string { return fmt.Sprintf("%s: %s at %s", c.verb, c.to.ID, c.to.Address) }
+func (c configChange) String() string {
+	return fmt.Sprintf("%s: %s at %s", c.stepKind, c.affectedServer.ID, c.affectedServer.Address)
+}
 
 // Reconcile changes raft's configuration until it equals want, one committed step at a time. Only
 // the leader can do this, and only one call runs at a time.
@@ -37,12 +39,12 @@ func (c change) String() string { return fmt.Sprintf("%s: %s at %s", c.verb, c.t
 // reachable majority of voters. Reconcile performs all steps that it can, and returns an error that
 // lists the postponed ones. The caller can try again later.
 func (r *Replica) Reconcile(ctx context.Context, want []Server) error {
-	if err := checkWanted(want); err != nil {
+	if err := validateServerList(want); err != nil {
 		return err
 	}
 	select {
-	case r.turn <- struct{}{}:
-		defer func() { <-r.turn }()
+	case r.reconcileLock <- struct{}{}:
+		defer func() { <-r.reconcileLock }()
 	case <-ctx.Done():
 		return fmt.Errorf("reconcile: %w", context.Cause(ctx))
 	}
@@ -51,7 +53,7 @@ func (r *Replica) Reconcile(ctx context.Context, want []Server) error {
 		if err != nil {
 			return err
 		}
-		if err := r.cfg.held(); err != nil {
+		if err := r.cfg.checkAcceptsData(); err != nil {
 			return fmt.Errorf("reconcile: %w", err)
 		}
 		step, waiting := nextChange(r.Servers(), want, r.currentHealth(term))
@@ -61,17 +63,17 @@ func (r *Replica) Reconcile(ctx context.Context, want []Server) error {
 		if step == nil {
 			return nil
 		}
-		if err := r.change(ctx, *step); err != nil {
+		if err := r.commitConfigChange(ctx, *step); err != nil {
 			return fmt.Errorf("reconcile: %s: %w", step, err)
 		}
-		if step.to.ID == r.cfg.ID && (step.verb == demote || step.verb == remove) {
+		if step.affectedServer.ID == r.cfg.ID && (step.stepKind == demote || step.stepKind == remove) {
 			return nil // this server no longer leads; this was the last step
 		}
 		r.awaitVoters(ctx, term)
 	}
 }
 
-func checkWanted(want []Server) error {
+func validateServerList(want []Server) error {
 	ids, addresses, voters := map[string]bool{}, map[string]bool{}, 0
 	for _, s := range want {
 		switch {
@@ -94,22 +96,22 @@ func checkWanted(want []Server) error {
 }
 
 // commitConfigChange submits one step to raft, and waits until it is committed and applied.
-func (r *Replica) change(ctx context.Context, c change) error {
+func (r *Replica) commitConfigChange(ctx context.Context, c configChange) error {
 	return r.runExclusive(ctx, func() error {
 		if r.cfg.Permit != nil {
 			if err := r.cfg.Permit(r.Servers(), c.applyTo(r.Servers()), nil); err != nil {
 				return err
 			}
 		}
-		return r.ask(ctx, c)
+		return r.submitConfigChange(ctx, c)
 	})
 }
 
 // applyTo returns the configuration after the step.
-func (c change) applyTo(before []Server) []Server {
-	after := slices.DeleteFunc(slices.Clone(before), func(s Server) bool { return s.ID == c.to.ID })
-	to := c.to
-	switch c.verb {
+func (c configChange) applyTo(before []Server) []Server {
+	after := slices.DeleteFunc(slices.Clone(before), func(s Server) bool { return s.ID == c.affectedServer.ID })
+	to := c.affectedServer
+	switch c.stepKind {
 	case remove:
 		return after
 	case demote:
@@ -118,16 +120,16 @@ func (c change) applyTo(before []Server) []Server {
 	return append(after, to)
 }
 
-func (r *Replica) ask(ctx context.Context, c change) error {
-	id, address := raft.ServerID(c.to.ID), raft.ServerAddress(c.to.Address)
+func (r *Replica) submitConfigChange(ctx context.Context, c configChange) error {
+	id, address := raft.ServerID(c.affectedServer.ID), raft.ServerAddress(c.affectedServer.Address)
 	timeout := r.cfg.Election
 	return proposalError(r.await(ctx, func() error {
 		switch {
-		case c.verb == demote:
+		case c.stepKind == demote:
 			return r.raft.DemoteVoter(id, 0, timeout).Error()
-		case c.verb == remove:
+		case c.stepKind == remove:
 			return r.raft.RemoveServer(id, 0, timeout).Error()
-		case c.to.Voter:
+		case c.affectedServer.Voter:
 			return r.raft.AddVoter(id, address, 0, timeout).Error()
 		}
 		return r.raft.AddNonvoter(id, address, 0, timeout).Error()
@@ -143,9 +145,9 @@ func (r *Replica) awaitVoters(ctx context.Context, term uint64) {
 	defer timer.Stop()
 	for {
 		changed := r.peers.watch()
-		inTouch, lagging := r.currentHealth(term).inTouch, 0
+		inTouch, lagging := r.currentHealth(term).isReachable, 0
 		for _, id := range r.otherVoters() {
-			if seen, _ := r.peers.lastSeen(id, term); inTouch(id) && seen.last < index {
+			if seen, _ := r.peers.lastSeen(id, term); inTouch(id) && seen.lastLogIndex < index {
 				lagging++
 			}
 		}
@@ -166,9 +168,9 @@ func (r *Replica) awaitVoters(ctx context.Context, term uint64) {
 
 // serverHealth is the leader's view of which servers are reachable and up to date.
 type serverHealth struct {
-	self     string
-	inTouch  func(id string) bool // whether the server responded recently
-	caughtUp func(id string) bool // whether the server has confirmed nearly all committed entries
+	self        string
+	isReachable func(id string) bool // whether the server responded recently
+	caughtUp    func(id string) bool // whether the server has confirmed nearly all committed entries
 }
 
 func (r *Replica) currentHealth(term uint64) serverHealth {
@@ -178,8 +180,8 @@ func (r *Replica) currentHealth(term uint64) serverHealth {
 		return ok && now.Sub(seen.sentAt) <= 2*r.cfg.Heartbeat
 	}
 	return serverHealth{
-		self:    r.cfg.ID,
-		inTouch: func(id string) bool { return id == r.cfg.ID || inTouch(id) },
+		self:        r.cfg.ID,
+		isReachable: func(id string) bool { return id == r.cfg.ID || inTouch(id) },
 		caughtUp: func(id string) bool {
 			seen, _ := r.peers.lastSeen(id, term)
 			return inTouch(id) && seen.matched+maxInFlight >= committed && seen.matched > 0
@@ -189,9 +191,9 @@ func (r *Replica) currentHealth(term uint64) serverHealth {
 
 // nextChange returns the next step. If no step is possible, it returns nil and the reasons why any
 // remaining steps must wait.
-func nextChange(have, want []Server, c serverHealth) (*change, []string) {
+func nextChange(have, want []Server, c serverHealth) (*configChange, []string) {
 	plan := &planner{have: have, want: want, serverHealth: c}
-	for _, decide := range []func() *change{plan.move, plan.add, plan.promoteNext, plan.demoteNext, plan.drop} {
+	for _, decide := range []func() *configChange{plan.nextAddressChange, plan.nextAddition, plan.promoteNext, plan.demoteNext, plan.nextRemoval} {
 		if step := decide(); step != nil {
 			return step, nil
 		}
@@ -205,7 +207,7 @@ type planner struct {
 	waiting []string
 }
 
-func find(list []Server, id string) (Server, bool) {
+func findServer(list []Server, id string) (Server, bool) {
 	for _, s := range list {
 		if s.ID == id {
 			return s, true
@@ -215,38 +217,38 @@ func find(list []Server, id string) (Server, bool) {
 }
 
 // nextAddressChange returns the next step toward changing a server's address, or nil.
-func (p *planner) move() *change {
+func (p *planner) nextAddressChange() *configChange {
 	for _, w := range p.want {
-		h, ok := find(p.have, w.ID)
+		h, ok := findServer(p.have, w.ID)
 		if !ok || h.Address == w.Address {
 			continue
 		}
 		to := Server{ID: h.ID, Address: w.Address, Voter: h.Voter}
-		if step, free := p.vacate(to); !free {
+		if step, free := p.freeAddress(to); !free {
 			if step != nil {
 				return step
 			}
 			continue
 		}
-		return &change{moveServer, to}
+		return &configChange{moveServer, to}
 	}
 	return nil
 }
 
 // nextAddition returns the next step toward adding a new server as a nonvoter, or nil.
-func (p *planner) add() *change {
+func (p *planner) nextAddition() *configChange {
 	for _, w := range p.want {
-		if _, ok := find(p.have, w.ID); ok {
+		if _, ok := findServer(p.have, w.ID); ok {
 			continue
 		}
 		to := Server{ID: w.ID, Address: w.Address}
-		if step, free := p.vacate(to); !free {
+		if step, free := p.freeAddress(to); !free {
 			if step != nil {
 				return step
 			}
 			continue
 		}
-		return &change{addNonvoter, to}
+		return &configChange{addNonvoter, to}
 	}
 	return nil
 }
@@ -254,32 +256,32 @@ func (p *planner) add() *change {
 // freeAddress reports whether to.Address is free. If the address belongs to a server that is no
 // longer wanted, freeAddress also returns a step to remove that server. This happens when a server
 // loses its data and rejoins under a new id.
-func (p *planner) vacate(to Server) (*change, bool) {
+func (p *planner) freeAddress(to Server) (*configChange, bool) {
 	for _, h := range p.have {
 		if h.Address != to.Address || h.ID == to.ID {
 			continue
 		}
-		if _, wanted := find(p.want, h.ID); !wanted {
-			return p.ifSafe(change{remove, h}), false
+		if _, wanted := findServer(p.want, h.ID); !wanted {
+			return p.stepIfMajorityRemains(configChange{remove, h}), false
 		}
-		p.wait(fmt.Sprintf("%s needs the address %s, which %s still uses", to.ID, to.Address, h.ID))
+		p.recordPostponed(fmt.Sprintf("%s needs the address %s, which %s still uses", to.ID, to.Address, h.ID))
 		return nil, false
 	}
 	return nil, true
 }
 
 // promoteNext returns a step that promotes a caught-up server to voter, or nil.
-func (p *planner) promoteNext() *change {
+func (p *planner) promoteNext() *configChange {
 	for _, w := range p.want {
-		h, ok := find(p.have, w.ID)
+		h, ok := findServer(p.have, w.ID)
 		if !ok || h.Voter || !w.Voter {
 			continue
 		}
 		if !p.caughtUp(h.ID) {
-			p.wait(fmt.Sprintf("%s has not caught up and has no vote yet", h.ID))
+			p.recordPostponed(fmt.Sprintf("%s has not caught up and has no vote yet", h.ID))
 			continue
 		}
-		if step := p.ifSafe(change{promote, Server{ID: h.ID, Address: h.Address, Voter: true}}); step != nil {
+		if step := p.stepIfMajorityRemains(configChange{promote, Server{ID: h.ID, Address: h.Address, Voter: true}}); step != nil {
 			return step
 		}
 	}
@@ -287,13 +289,13 @@ func (p *planner) promoteNext() *change {
 }
 
 // demoteNext returns a step that demotes a voter other than this server, or nil.
-func (p *planner) demoteNext() *change {
+func (p *planner) demoteNext() *configChange {
 	for _, h := range p.have {
-		w, ok := find(p.want, h.ID)
+		w, ok := findServer(p.want, h.ID)
 		if !ok || w.Voter || !h.Voter || h.ID == p.self {
 			continue
 		}
-		if step := p.ifSafe(change{demote, h}); step != nil {
+		if step := p.stepIfMajorityRemains(configChange{demote, h}); step != nil {
 			return step
 		}
 	}
@@ -302,51 +304,51 @@ func (p *planner) demoteNext() *change {
 
 // nextRemoval returns a step that removes an unwanted server, or nil. This server is removed or
 // demoted only after all other steps are done.
-func (p *planner) drop() *change {
+func (p *planner) nextRemoval() *configChange {
 	for _, h := range p.have {
-		if _, ok := find(p.want, h.ID); ok || h.ID == p.self {
+		if _, ok := findServer(p.want, h.ID); ok || h.ID == p.self {
 			continue
 		}
-		if step := p.ifSafe(change{remove, h}); step != nil {
+		if step := p.stepIfMajorityRemains(configChange{remove, h}); step != nil {
 			return step
 		}
 	}
-	own, _ := find(p.have, p.self)
-	w, wanted := find(p.want, p.self)
+	own, _ := findServer(p.have, p.self)
+	w, wanted := findServer(p.want, p.self)
 	switch {
 	case !own.Voter || (wanted && w.Voter):
 		return nil
 	case len(p.waiting) > 0:
-		p.wait(p.self + " is the leader and is changed last")
+		p.recordPostponed(p.self + " is the leader and is changed last")
 		return nil
 	case wanted:
-		return p.ifSafe(change{demote, own})
+		return p.stepIfMajorityRemains(configChange{demote, own})
 	}
-	return p.ifSafe(change{remove, own})
+	return p.stepIfMajorityRemains(configChange{remove, own})
 }
 
-func (p *planner) wait(reason string) { p.waiting = append(p.waiting, reason) }
+func (p *planner) recordPostponed(reason string) { p.waiting = append(p.waiting, reason) }
 
 // stepIfMajorityRemains returns the step, or nil if it would leave no reachable majority of voters.
 // Such a step could be neither committed nor undone.
-func (p *planner) ifSafe(c change) *change {
+func (p *planner) stepIfMajorityRemains(c configChange) *configChange {
 	voters, reached := 0, 0
 	count := func(id string) {
 		voters++
-		if p.inTouch(id) {
+		if p.isReachable(id) {
 			reached++
 		}
 	}
 	for _, h := range p.have {
-		if h.Voter && h.ID != c.to.ID {
+		if h.Voter && h.ID != c.affectedServer.ID {
 			count(h.ID)
 		}
 	}
-	if c.verb == promote {
-		count(c.to.ID)
+	if c.stepKind == promote {
+		count(c.affectedServer.ID)
 	}
 	if voters == 0 || reached <= voters/2 {
-		p.wait(fmt.Sprintf("%s: only %d of the remaining %d voters answer", c, reached, voters))
+		p.recordPostponed(fmt.Sprintf("%s: only %d of the remaining %d voters answer", c, reached, voters))
 		return nil
 	}
 	return &c

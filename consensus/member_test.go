@@ -94,25 +94,25 @@ func TestChangesLeadToTheWantedConfiguration(t *testing.T) {
 			if !slices.ContainsFunc(have, func(s Server) bool { return s.Voter }) {
 				t.Fatalf("%s leaves no voter", step)
 			}
-			if s, ok := find(have, self); !ok || !s.Voter {
+			if s, ok := findServer(have, self); !ok || !s.Voter {
 				break // it has lost the lead, and the next leader continues
 			}
 		}
-		if s, ok := find(want, self); ok && s.Voter && !sameServers(have, want) {
+		if s, ok := findServer(want, self); ok && s.Voter && !sameServers(have, want) {
 			t.Fatalf("ended with %v, want %v", have, want)
 		}
 	})
 }
 
-func applyChange(have []Server, c change) []Server {
-	out := slices.DeleteFunc(slices.Clone(have), func(s Server) bool { return s.ID == c.to.ID })
-	switch c.verb {
+func applyChange(have []Server, c configChange) []Server {
+	out := slices.DeleteFunc(slices.Clone(have), func(s Server) bool { return s.ID == c.affectedServer.ID })
+	switch c.stepKind {
 	case remove:
 		return out
 	case demote:
-		c.to.Voter = false
+		c.affectedServer.Voter = false
 	}
-	return append(out, c.to)
+	return append(out, c.affectedServer)
 }
 
 func sameServers(a, b []Server) bool {
@@ -133,7 +133,7 @@ func TestReconcileRefusesNonsense(t *testing.T) {
 		{"no id", []Server{{Address: "a:1", Voter: true}}, "needs both an id"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if err := checkWanted(test.want); err == nil || !strings.Contains(err.Error(), test.says) {
+			if err := validateServerList(test.want); err == nil || !strings.Contains(err.Error(), test.says) {
 				t.Fatalf("the answer is %v", err)
 			}
 		})
@@ -233,12 +233,12 @@ func TestAServerWithALongerLogOfItsOwnGetsNoVote(t *testing.T) {
 		leader := n.leader()
 		n.publish(leader, "x")
 		term := leader.raft.CurrentTerm()
-		said := contact{sentAt: time.Now(), number: leader.peers.next(), term: term, last: 1000}
+		said := contact{sentAt: time.Now(), sequence: leader.peers.nextSequence(), term: term, lastLogIndex: 1000}
 		leader.peers.recordContact("other", said)
 		if leader.currentHealth(term).caughtUp("other") {
 			t.Error("it has agreed to nothing, and counts as caught up")
 		}
-		said.number, said.matched = leader.peers.next(), leader.raft.CommitIndex()
+		said.sequence, said.matched = leader.peers.nextSequence(), leader.raft.CommitIndex()
 		leader.peers.recordContact("other", said)
 		if !leader.currentHealth(term).caughtUp("other") {
 			t.Error("it has agreed to everything, and does not count as caught up")

@@ -112,7 +112,7 @@ func TestPeerCanSendOneLargeMessageAtATime(t *testing.T) {
 		memory.check(t)
 		n.publish(leader, "meanwhile")
 		n.sleep(30 * time.Second) // none of them ends its message
-		if door := leader.trans.doors.open[from.ID]; door.held.Load() > 1<<20 {
+		if door := leader.trans.inbound.open[from.ID]; door.held.Load() > 1<<20 {
 			t.Errorf("%d bytes are still held", door.held.Load())
 		}
 		n.publish(leader, "after")

@@ -31,9 +31,9 @@ const (
 //
 // The file consists of metaMagic, a four-byte CRC-32C of the JSON, and the JSON itself.
 type metaStore struct {
-	files        types.VFS // used to read and repair the last segments
-	acknowledged uint64    // the log must extend at least to this index; see markedLog
-	dir          string
+	fileSystem        types.VFS // used to read and repair the last segments
+	acknowledgedIndex uint64    // the log must extend at least to this index; see markedLog
+	dir               string
 
 	mu            sync.Mutex
 	cachedContent metaContent
@@ -97,7 +97,7 @@ func decodeMeta(raw []byte) (content metaContent, err error) {
 func (m *metaStore) repair() error {
 	last := len(m.cachedContent.Log.Segments) - 1
 	if last > 0 {
-		if err := m.repairFull(m.cachedContent.Log.Segments[last-1]); err != nil {
+		if err := m.repairFullSegment(m.cachedContent.Log.Segments[last-1]); err != nil {
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func (m *metaStore) repair() error {
 		return nil
 	}
 	tail := m.cachedContent.Log.Segments[last]
-	file, err := m.files.OpenWriter(m.dir, segment.FileName(tail))
+	file, err := m.fileSystem.OpenWriter(m.dir, segment.FileName(tail))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // listed, but not yet created; raft-wal creates it
 	}
@@ -127,10 +127,10 @@ func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) 
 		return nil, err
 	}
 	end := scan.lastIndex(tail.BaseIndex)
-	if end < m.acknowledged {
+	if end < m.acknowledgedIndex {
 		return nil, nil // entries are lost; leave the file unchanged, and let markedLog report the loss
 	}
-	if !scan.isValid && scan.end > 0 {
+	if !scan.checksumMatches && scan.end > 0 {
 		// More data follows the last batch, so that batch was complete and acknowledged.
 		return nil, fmt.Errorf("%w: the checksum of the batch ending at entry %d does not match", ErrDamaged, end)
 	}
@@ -145,8 +145,8 @@ func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) 
 // repairFullSegment rebuilds a full segment's index if it is missing. Versions up
 // to the first release marked a segment as full even if a torn write had left only part of its
 // index. They could then not read their own log.
-func (m *metaStore) repairFull(full types.SegmentInfo) error {
-	file, err := m.files.OpenWriter(m.dir, segment.FileName(full))
+func (m *metaStore) repairFullSegment(full types.SegmentInfo) error {
+	file, err := m.fileSystem.OpenWriter(m.dir, segment.FileName(full))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // raft-wal reports the missing file
 	}
@@ -194,7 +194,7 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 
 // firstIndexOfLastBytes implements logStore.Newest. In a full segment, the index follows the
 // entries, so IndexStart approximates their total size.
-func (m *metaStore) newest(bytes uint64) (first uint64) {
+func (m *metaStore) firstIndexOfLastBytes(bytes uint64) (first uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	files, total := m.cachedContent.Log.Segments, uint64(0)
@@ -238,7 +238,7 @@ func (m *metaStore) write(next metaContent) error {
 		return err
 	}
 	raw := binary.LittleEndian.AppendUint32([]byte(metaMagic), crc32.Checksum(body, castagnoli))
-	if err := replacement.Write(filepath.Join(m.dir, metaName), append(raw, body...)); err != nil {
+	if err := atomicFileWriter.Write(filepath.Join(m.dir, metaName), append(raw, body...)); err != nil {
 		return err
 	}
 	m.cachedContent = next
@@ -249,4 +249,4 @@ func (m *metaStore) Close() error { return nil }
 
 // atomicFileWriter atomically replaces the meta and mark files. All releases use the same suffix,
 // so a temporary file left by a crash is overwritten.
-var replacement = durable.Replacement{TempSuffix: ".next"}
+var atomicFileWriter = durable.Replacement{TempSuffix: ".next"}

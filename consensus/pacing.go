@@ -11,8 +11,8 @@ import (
 const (
 	// A message is not repeated within minRepeatPause. The pause then doubles with each repetition, up
 	// to maxRepeatPause.
-	firstPause   = time.Minute
-	longestPause = time.Hour
+	minRepeatPause = time.Minute
+	maxRepeatPause = time.Hour
 	// Up to maxBurst lines may be logged in quick succession. After that, one line is allowed per
 	// refillInterval.
 	maxBurst       = 10
@@ -23,28 +23,28 @@ const (
 // repetitions are logged with exponential backoff. Backoff does not help if a fault comes and goes,
 // because each line then differs from the previous one. All lines are therefore also limited by a
 // token bucket of size maxBurst.
-type pacing struct {
-	nextRepeat  time.Time     // earliest time to log a repetition
-	pause       time.Duration // current backoff
-	usedBurst   float64       // tokens in use as of usedTokensAt
-	usedBurstAt time.Time
+type logRateLimiter struct {
+	nextRepeat   time.Time     // earliest time to log a repetition
+	pause        time.Duration // current backoff
+	usedTokens   float64       // tokens in use as of usedTokensAt
+	usedTokensAt time.Time
 }
 
 // allow reports whether a line may be logged now, and if so, consumes a token. isNew is false if
 // the line repeats the previous line.
-func (p *pacing) allow(now time.Time, isNew bool) bool {
+func (p *logRateLimiter) allow(now time.Time, isNew bool) bool {
 	if !isNew && now.Before(p.nextRepeat) {
 		return false
 	}
-	used := max(0, p.usedBurst-float64(now.Sub(p.usedBurstAt))/float64(refillInterval)) + 1
+	used := max(0, p.usedTokens-float64(now.Sub(p.usedTokensAt))/float64(refillInterval)) + 1
 	if used > maxBurst {
 		return false
 	}
-	p.usedBurst, p.usedBurstAt = used, now
+	p.usedTokens, p.usedTokensAt = used, now
 	if isNew {
 		p.pause = 0
 	}
-	p.pause = min(max(2*p.pause, firstPause), longestPause)
+	p.pause = min(max(2*p.pause, minRepeatPause), maxRepeatPause)
 	p.nextRepeat = now.Add(p.pause)
 	return true
 }
@@ -57,10 +57,10 @@ type repeatFilter struct {
 }
 
 type repeatedLine struct {
-	pacing       pacing
-	last         time.Time
-	remainingNew int // occurrences left to log before backoff begins
-	skipped      int // lines that were suppressed since the last logged line
+	limiter           logRateLimiter
+	last              time.Time
+	linesUntilBackoff int // occurrences left to log before backoff begins
+	skipped           int // lines that were suppressed since the last logged line
 }
 
 const (
@@ -100,14 +100,14 @@ func (r *repeatFilter) allow(msg string, args []any) (allowed bool, skipped int)
 		r.byText[key] = line
 	}
 	if now.Sub(line.last) > quietPeriod {
-		line.remainingNew = repeatsBeforeBackoff
+		line.linesUntilBackoff = repeatsBeforeBackoff
 	}
 	line.last = now
-	if !line.pacing.allow(now, line.remainingNew > 0) {
+	if !line.limiter.allow(now, line.linesUntilBackoff > 0) {
 		line.skipped++
 		return false, 0
 	}
-	line.remainingNew = max(0, line.remainingNew-1)
+	line.linesUntilBackoff = max(0, line.linesUntilBackoff-1)
 	skipped, line.skipped = line.skipped, 0
 	return true, skipped
 }

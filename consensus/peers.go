@@ -8,11 +8,11 @@ import (
 
 // contact describes the last response that this server, as leader, received from a peer.
 type contact struct {
-	sentAt time.Time // when the request was sent
-	number uint64    // sequence number of the request
-	term   uint64
-	last   uint64 // last index of the other server's log
-	agreed bool   // whether the response reported success
+	sentAt       time.Time // when the request was sent
+	sequence     uint64    // sequence number of the request
+	term         uint64
+	lastLogIndex uint64 // last index of the other server's log
+	succeeded    bool   // whether the response reported success
 
 	// matched is the last index that the peer has confirmed in this term. Any later entries in the
 	// peer's log may come from another leader and may be deleted.
@@ -36,7 +36,7 @@ func newPeers() *peers {
 
 // nextSequence returns a new sequence number. Requests are ordered by these numbers, because the
 // clock is not precise enough.
-func (p *peers) next() uint64 { return p.lastSequence.Add(1) }
+func (p *peers) nextSequence() uint64 { return p.lastSequence.Add(1) }
 
 func (p *peers) recordContact(id string, c contact) {
 	p.mu.Lock()
@@ -48,7 +48,7 @@ func (p *peers) recordContact(id string, c contact) {
 	if c.term == before.term {
 		c.matched = max(c.matched, before.matched)
 	}
-	if c.number < before.number {
+	if c.sequence < before.sequence {
 		if c.term == before.term {
 			before.matched = c.matched
 			p.seen[id] = before
@@ -105,12 +105,12 @@ func (p *peers) watch() <-chan struct{} {
 // countLeaderConfirmations returns how many of the given servers have confirmed this leader in
 // term. It counts only responses to requests with a sequence number above since. The returned
 // channel is closed when the count may have increased.
-func (p *peers) countAgreed(ids []string, term uint64, since uint64) (int, <-chan struct{}) {
+func (p *peers) countLeaderConfirmations(ids []string, term uint64, since uint64) (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	count := 0
 	for _, id := range ids {
-		if c := p.seen[id]; c.agreed && c.term == term && c.number > since {
+		if c := p.seen[id]; c.succeeded && c.term == term && c.sequence > since {
 			count++
 		}
 	}

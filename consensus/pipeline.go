@@ -19,7 +19,7 @@ const rpcsInFlight = 4
 // Hints are sent through the pipeline too, but raft does not get their answers.
 type pipeline struct {
 	raft.AppendPipeline
-	hints   *hints
+	hints   *commitHints
 	state   hintState
 	turn    chan struct{} // held by the goroutine that is sending
 	wake    chan struct{} // wakes hintLater
@@ -33,7 +33,7 @@ type pipeline struct {
 }
 
 func (t *transport) newPipeline(inner raft.AppendPipeline, note func(raft.AppendFuture)) *pipeline {
-	p := &pipeline{AppendPipeline: inner, hints: &t.hints, turn: make(chan struct{}, 1), wake: make(chan struct{}, 1), window: make(chan struct{}, 1), note: note,
+	p := &pipeline{AppendPipeline: inner, hints: &t.commitHints, turn: make(chan struct{}, 1), wake: make(chan struct{}, 1), window: make(chan struct{}, 1), note: note,
 		answers: make(chan raft.AppendFuture), quit: make(chan struct{}), ended: make(chan struct{})}
 	p.hints.add(p)
 	t.goUnlessClosed(func() { p.hintLater(t.done) })

@@ -64,7 +64,7 @@ func testInPipeline(t *testing.T, test func(t *testing.T, p *pipeline, inner *te
 		test(t, p, inner, func() int { synctest.Wait(); return count })
 		_ = p.Close()
 		synctest.Wait()
-		if len(tr.hints.lines) > 0 {
+		if len(tr.commitHints.lines) > 0 {
 			t.Error("a closed pipeline is still told of commits")
 		}
 	})

@@ -26,13 +26,13 @@ const maxID = 255
 // such connections.
 var errMisdirected = errors.New("the connection is meant for another server")
 
-// meantFor adds the server's id to its address for Dial, because raft's transport distinguishes
+// dialTarget adds the server's id to its address for Dial, because raft's transport distinguishes
 // connections only by address. So it never reuses a connection for another id.
-func meantFor(id raft.ServerID, at raft.ServerAddress) raft.ServerAddress {
+func dialTarget(id raft.ServerID, at raft.ServerAddress) raft.ServerAddress {
 	return raft.ServerAddress(id) + "@" + at
 }
 
-// splitTarget returns the arguments of meantFor. No host:port has an "@".
+// splitTarget returns the arguments of dialTarget. No host:port has an "@".
 func splitTarget(target raft.ServerAddress) (id, address string) {
 	at := strings.LastIndexByte(string(target), '@')
 	return string(target[:max(at, 0)]), string(target[at+1:])

@@ -89,9 +89,9 @@ func TestPreface(t *testing.T) {
 				near.Write([]byte(test.sent))
 				near.Close()
 			}()
-			d := &door{conns: make(chan net.Conn, 1), shut: make(chan struct{})}
-			ds := &doors{t: &transport{id: "s1", log: newRaftLogger(slog.New(slog.DiscardHandler))}, patience: time.Minute, open: map[string]*door{"": d},
-				peer: func(context.Context, net.Conn) (Peer, error) { return anybody{}, nil }}
+			d := &peerReceiver{conns: make(chan net.Conn, 1), shut: make(chan struct{})}
+			ds := &inboundRouter{t: &transport{id: "s1", log: newRaftLogger(slog.New(slog.DiscardHandler))}, handshakeTimeout: time.Minute, open: map[string]*peerReceiver{"": d},
+				peer: func(context.Context, net.Conn) (Peer, error) { return anonymousPeer{}, nil }}
 			if err := ds.admit(far); (err == nil) != test.let {
 				t.Fatalf("the answer is %v", err)
 			}
@@ -136,7 +136,7 @@ func (namedPeer) SpeaksFor(string) error { return nil }
 func TestUnusedNamesAreReplacedByNewOnes(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
-		ds := n.leader().trans.doors
+		ds := n.leader().trans.inbound
 		for i := range 2 * maxDoors {
 			if _, err := ds.doorOf(namedPeer(fmt.Sprint(i))); err != nil {
 				t.Fatalf("peer %d: %v", i, err)

@@ -27,31 +27,31 @@ func errTooLarge(n int) error {
 
 // proposalClock assigns a timestamp to each proposal. The channel acts as a lock. A proposer holds
 // it until the payload is passed to raft, so the timestamps are in log order.
-type stamps struct {
-	turn    chan struct{}
-	now     func() time.Time
-	applied func() int64
-	last    int64
-	forget  atomic.Bool
+type proposalClock struct {
+	orderLock      chan struct{}
+	now            func() time.Time
+	lastAppliedAt  func() int64
+	last           int64
+	resetRequested atomic.Bool
 }
 
-func newStamps(now func() time.Time, applied func() int64) *stamps {
-	return &stamps{turn: make(chan struct{}, 1), now: now, applied: applied}
+func newProposalClock(now func() time.Time, applied func() int64) *proposalClock {
+	return &proposalClock{orderLock: make(chan struct{}, 1), now: now, lastAppliedAt: applied}
 }
 
 // next returns the next timestamp. The caller must hold s.orderLock.
-func (s *stamps) next() int64 {
-	if s.forget.Swap(false) {
+func (s *proposalClock) next() int64 {
+	if s.resetRequested.Swap(false) {
 		s.last = 0
 	}
-	s.last = max(s.now().UnixMilli(), s.last, s.applied())
+	s.last = max(s.now().UnixMilli(), s.last, s.lastAppliedAt())
 	return s.last
 }
 
 // ForgetStamps allows the next timestamp to be earlier than the last one that this server issued,
 // though never earlier than Machine.LastAt. Call it after the state machine's clock has been set
 // back.
-func (r *Replica) ForgetStamps() { r.stamps.forget.Store(true) }
+func (r *Replica) ForgetStamps() { r.clock.resetRequested.Store(true) }
 
 // Propose appends an entry to the log, and waits until this server has applied it. It returns the
 // state machine's result and the entry's index. Only the leader can propose.
@@ -77,40 +77,40 @@ func (r *Replica) ProposeStored(ctx context.Context, build func(at int64) []byte
 		return nil, 0, err
 	}
 	select {
-	case r.slots <- struct{}{}:
+	case r.proposalSlots <- struct{}{}:
 	case <-r.stopping:
 		return nil, 0, ErrStopped
 	case <-ctx.Done():
 		return nil, 0, fmt.Errorf("%w: %w", ErrBusy, context.Cause(ctx))
 	}
-	if !r.enter() {
-		<-r.slots
+	if !r.beginRaftCall() {
+		<-r.proposalSlots
 		return nil, 0, ErrStopped
 	}
 	future, payload, err := r.submit(ctx, build, stored)
 	if err != nil {
-		<-r.slots
-		r.leave()
+		<-r.proposalSlots
+		r.endRaftCall()
 		return nil, 0, err
 	}
-	return r.outcome(ctx, future, payload)
+	return r.awaitProposal(ctx, future, payload)
 }
 
 // submit builds a timestamped payload and passes it to raft.
 func (r *Replica) submit(ctx context.Context, build func(at int64) []byte, stored func()) (raft.ApplyFuture, []byte, error) {
 	select {
-	case r.stamps.turn <- struct{}{}:
-		defer func() { <-r.stamps.turn }()
+	case r.clock.orderLock <- struct{}{}:
+		defer func() { <-r.clock.orderLock }()
 	case <-r.stopping:
 		return nil, nil, ErrStopped
 	case <-ctx.Done():
 		return nil, nil, fmt.Errorf("%w: %w", ErrBusy, context.Cause(ctx))
 	}
-	payload := build(r.stamps.next())
+	payload := build(r.clock.next())
 	if len(payload) > MaxPayload {
 		return nil, nil, errTooLarge(len(payload))
 	}
-	r.fate.await(payload, stored)
+	r.proposals.callWhenStored(payload, stored)
 	timeout := r.cfg.Election
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = max(1, min(timeout, time.Until(deadline)))
@@ -120,13 +120,13 @@ func (r *Replica) submit(ctx context.Context, build func(at int64) []byte, store
 
 // awaitProposal waits until raft responds or ctx is done. In either case, the proposal occupies its
 // place in r.proposalSlots until raft responds.
-func (r *Replica) outcome(ctx context.Context, future raft.ApplyFuture, payload []byte) (any, uint64, error) {
+func (r *Replica) awaitProposal(ctx context.Context, future raft.ApplyFuture, payload []byte) (any, uint64, error) {
 	done := make(chan error, 1)
 	go func() {
-		defer r.leave()
+		defer r.endRaftCall()
 		err := future.Error()
-		r.fate.forget(payload)
-		<-r.slots
+		r.proposals.stopTracking(payload)
+		<-r.proposalSlots
 		done <- err
 	}()
 	select {
@@ -136,12 +136,12 @@ func (r *Replica) outcome(ctx context.Context, future raft.ApplyFuture, payload 
 		}
 	case <-ctx.Done():
 		return nil, 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, context.Cause(ctx))
-	case <-r.quit:
+	case <-r.raftStopped:
 		return nil, 0, errNeverAnswered
-	case <-r.delivery.down:
-		return nil, 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, *r.delivery.broken.Load())
+	case <-r.fsm.failedSignal:
+		return nil, 0, fmt.Errorf("%w: %w", ErrUnknownOutcome, *r.fsm.firstErr.Load())
 	}
-	if failed, ok := future.Response().(undelivered); ok {
+	if failed, ok := future.Response().(applyFailure); ok {
 		return nil, future.Index(), fmt.Errorf("%w: %w", ErrUnknownOutcome, failed.err)
 	}
 	return future.Response(), future.Index(), nil

@@ -92,5 +92,5 @@ func (t *transport) waitUntilReachable(id raft.ServerID, term uint64) error {
 // member of the cluster.
 func (t *transport) canSendTo(id raft.ServerID, term uint64) bool {
 	r := t.replica.Load()
-	return r != nil && r.leadsIn() == term && slices.ContainsFunc(t.knownServers(), func(s Server) bool { return s.ID == string(id) })
+	return r != nil && r.termIfLeader() == term && slices.ContainsFunc(t.knownServers(), func(s Server) bool { return s.ID == string(id) })
 }

@@ -21,7 +21,7 @@ func (r *Replica) ReadIndex(ctx context.Context) (uint64, error) {
 	index := r.raft.CommitIndex()
 	answer := make(chan error, 1)
 	select {
-	case r.reads <- answer:
+	case r.readRequests <- answer:
 	case <-r.stopping:
 		return 0, ErrStopped
 	case <-ctx.Done():
@@ -44,14 +44,14 @@ func (r *Replica) verifyReads() {
 	for {
 		var waiting []chan error
 		select {
-		case answer := <-r.reads:
+		case answer := <-r.readRequests:
 			waiting = append(waiting, answer)
 		case <-r.stopping:
 			return
 		}
 		for more := true; more; {
 			select {
-			case answer := <-r.reads:
+			case answer := <-r.readRequests:
 				waiting = append(waiting, answer)
 			default:
 				more = false
@@ -68,7 +68,7 @@ func (r *Replica) verifyReads() {
 // starts the round, but it also counts servers without a vote, and answers to earlier heartbeats.
 // So confirm counts the answers of the voters itself.
 func (r *Replica) confirm() error {
-	start := r.peers.next()
+	start := r.peers.nextSequence()
 	term := r.raft.CurrentTerm()
 	if err := r.raft.VerifyLeader().Error(); err != nil {
 		return fmt.Errorf("%w: %w", ErrNotLeader, err)
@@ -77,7 +77,7 @@ func (r *Replica) confirm() error {
 	defer patience.Stop()
 	for {
 		others := r.otherVoters()
-		count, changed := r.peers.countAgreed(others, term, start)
+		count, changed := r.peers.countLeaderConfirmations(others, term, start)
 		if count >= (len(others)+1)/2 { // with our own vote, these are more than half
 			break
 		}
@@ -125,4 +125,4 @@ func (r *Replica) Covered(index uint64) uint64 {
 }
 
 // Applied returns the last index up to which this server's machine has all entries.
-func (r *Replica) Applied() uint64 { return r.Covered(r.delivery.applied.Load()) }
+func (r *Replica) Applied() uint64 { return r.Covered(r.fsm.applied.Load()) }

@@ -21,7 +21,7 @@ type RecoverConfig struct {
 }
 
 // recoveryBatchSize is how many entries a recovery applies at a time.
-const recoverBatch = 256
+const recoveryBatchSize = 256
 
 // Recover makes this server the only voter of its network. Use it when a majority of the voters is
 // permanently lost. The server must not be running.
@@ -53,12 +53,12 @@ func recoverLog(log logStore, cfg *RecoverConfig, machine Machine) error {
 	if err := reconcileLog(log, machine.Position()); err != nil {
 		return err
 	}
-	if err := applyRest(log, machine); err != nil {
+	if err := applyRemainingEntries(log, machine); err != nil {
 		return err
 	}
 	// If we crash here, the machine holds the same entries as the log does.
 	fault.Point("consensus: recovery applied the log")
-	entry, err := soleVoter(log, cfg, machine.Position())
+	entry, err := newSoleVoterEntry(log, cfg, machine.Position())
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func recoverLog(log logStore, cfg *RecoverConfig, machine Machine) error {
 // given position. Like PreviewRecovery, it changes nothing.
 func VisitUnapplied(dir string, at Position, visit func(Entry) error) error {
 	skipVerify := func(raft.LogStore) error { return nil } // PreviewRecovery has verified the entries
-	return inspect(dir, skipVerify, func(log logStore) error {
+	return withExistingLog(dir, skipVerify, func(log logStore) error {
 		superseded, err := isSuperseded(log, at)
 		if err != nil || superseded {
 			return err
@@ -117,7 +117,7 @@ func visitAfter(log logStore, after uint64, visit func(Entry) error) error {
 }
 
 // applyRemainingEntries applies the rest of the log to the machine, and syncs the machine to disk.
-func applyRest(log logStore, machine Machine) error {
+func applyRemainingEntries(log logStore, machine Machine) error {
 	var batch []Entry
 	flush := func() error {
 		if len(batch) == 0 {
@@ -130,7 +130,7 @@ func applyRest(log logStore, machine Machine) error {
 		return nil
 	}
 	err := visitAfter(log, machine.Position().Index, func(e Entry) error {
-		if batch = append(batch, e); len(batch) == recoverBatch {
+		if batch = append(batch, e); len(batch) == recoveryBatchSize {
 			return flush()
 		}
 		return nil
@@ -152,8 +152,8 @@ const recoveryTermJump = 1 << 16
 
 // newSoleVoterEntry returns a configuration entry with cfg.Server as the only member. The entry's
 // index and term are higher than any in the log or the state.
-func soleVoter(log logStore, cfg *RecoverConfig, at Position) (Entry, error) {
-	stored, err := holdings(log)
+func newSoleVoterEntry(log logStore, cfg *RecoverConfig, at Position) (Entry, error) {
+	stored, err := summarizeLog(log)
 	if err != nil {
 		return Entry{}, err
 	}

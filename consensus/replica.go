@@ -141,7 +141,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Room = func(uint64) error { return nil }
 	}
 	if c.Peer == nil {
-		c.Peer = func(context.Context, net.Conn) (Peer, error) { return anybody{}, nil }
+		c.Peer = func(context.Context, net.Conn) (Peer, error) { return anonymousPeer{}, nil }
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -184,21 +184,21 @@ func (c *Config) raftConfig(logger *raftLogger, notify chan<- bool) *raft.Config
 
 // Replica is a running server of the network.
 type Replica struct {
-	cfg      Config
-	raft     *raft.Raft
-	disk     *disk
-	terms    *terms
-	delivery *delivery
-	trans    *transport
-	peers    *peers
-	lead     leadership
-	stamps   *stamps
-	fate     *fate
-	trail    *trail
+	cfg             Config
+	raft            *raft.Raft
+	disk            *disk
+	terms           *terms
+	fsm             *fsmAdapter
+	trans           *transport
+	peers           *peers
+	leadershipState leadership
+	clock           *proposalClock
+	proposals       *proposalTracker
+	retention       *logRetention
 
-	slots chan struct{} // semaphore with one slot per pending proposal
-	reads chan chan error
-	turn  chan struct{} // held by the running call of Reconcile
+	proposalSlots chan struct{} // semaphore with one slot per pending proposal
+	readRequests  chan chan error
+	reconcileLock chan struct{} // held by the running call of Reconcile
 
 	// firstElection ensures that only one election starts if both Start and Bootstrap call
 	// campaign. A second election would end the first term, causing pending proposals to fail.
@@ -211,10 +211,10 @@ type Replica struct {
 	stopped      bool
 	pendingCalls sync.WaitGroup
 
-	quit chan struct{} // closed when raft has shut down
-	work sync.WaitGroup
-	once sync.Once
-	err  error
+	raftStopped chan struct{} // closed when raft has shut down
+	goroutines  sync.WaitGroup
+	stopOnce    sync.Once
+	stopErr     error
 }
 
 // Start opens the log, reconciles it with the machine's position and starts the server. Entries
@@ -230,7 +230,7 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 	at := machine.Position()
 	store := cfg.store
 	if store == nil {
-		if store, err = openLogWith(cfg.Dir, logger, verifyBehind(max(at.Index, 1)-1)); err != nil {
+		if store, err = openLogWith(cfg.Dir, logger, verifyEntriesAfter(max(at.Index, 1)-1)); err != nil {
 			return nil, err
 		}
 	}
@@ -242,24 +242,24 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 		return nil, errors.Join(fmt.Errorf("consensus: read the term: %w", err), store.Close())
 	}
 	r := &Replica{
-		cfg:      cfg,
-		delivery: newDelivery(machine, at),
-		peers:    newPeers(),
-		lead:     leadership{changes: make(chan struct{}, 1), moved: make(chan struct{})},
-		stamps:   newStamps(cfg.Now, machine.LastAt),
-		fate:     newFate(cfg.OnDropped),
-		slots:    make(chan struct{}, maxInFlight),
-		reads:    make(chan chan error),
-		turn:     make(chan struct{}, 1),
-		stopping: make(chan struct{}),
-		quit:     make(chan struct{}),
+		cfg:             cfg,
+		fsm:             newFSMAdapter(machine, at),
+		peers:           newPeers(),
+		leadershipState: leadership{changes: make(chan struct{}, 1), moved: make(chan struct{})},
+		clock:           newProposalClock(cfg.Now, machine.LastAt),
+		proposals:       newProposalTracker(cfg.OnDropped),
+		proposalSlots:   make(chan struct{}, maxInFlight),
+		readRequests:    make(chan chan error),
+		reconcileLock:   make(chan struct{}, 1),
+		stopping:        make(chan struct{}),
+		raftStopped:     make(chan struct{}),
 	}
-	r.disk = newDisk(store, &r.cfg, r.delivery.fail, logger)
-	r.terms = &terms{StableStore: r.disk, onTerm: cfg.OnTerm, fail: r.delivery.fail, told: term}
+	r.disk = newDisk(store, &r.cfg, r.fsm.fail, logger)
+	r.terms = &terms{StableStore: r.disk, onTerm: cfg.OnTerm, fail: r.fsm.fail, reportedTerm: term}
 	r.terms.known.Store(term)
 	r.trans = newTransport(r, logger)
-	r.trail = newTrail(&r.cfg, r.late)
-	r.delivery.committed = r.trans.hints.committed
+	r.retention = newLogRetention(&r.cfg, r.lastUnneededIndex)
+	r.fsm.onCommitted = r.trans.commitHints.committed
 	if last, err := store.LastIndex(); at.Index > 0 || last > 0 || err != nil {
 		// The server list is unavailable until raft starts. Use a nonempty placeholder to show that
 		// this server already belongs to a network.
@@ -270,11 +270,11 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 	if err := r.startRaft(machine, logger, notify); err != nil {
 		return nil, errors.Join(err, r.trans.Close(), store.Close())
 	}
-	r.watch(notify)
-	r.work.Go(r.campaign)
-	r.work.Go(r.handOverLoop)
-	r.work.Go(func() { r.verifyOld(at.Index) })
-	r.work.Go(r.cutLong)
+	r.watchLeadership(notify)
+	r.goroutines.Go(r.campaign)
+	r.goroutines.Go(r.handOverLoop)
+	r.goroutines.Go(func() { r.verifyAppliedEntries(at.Index) })
+	r.goroutines.Go(r.compactLargeLogLoop)
 	r.pendingCalls.Go(r.verifyReads)
 	return r, nil
 }
@@ -286,7 +286,7 @@ func (r *Replica) startRaft(machine Machine, logger *raftLogger, notify chan<- b
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v", p)
-			if failed := r.delivery.broken.Load(); failed != nil {
+			if failed := r.fsm.firstErr.Load(); failed != nil {
 				err = *failed
 			}
 		}
@@ -294,8 +294,8 @@ func (r *Replica) startRaft(machine Machine, logger *raftLogger, notify chan<- b
 			err = fmt.Errorf("consensus: start raft: %w", err)
 		}
 	}()
-	r.raft, err = raft.NewRaft(r.cfg.raftConfig(logger, notify), r.delivery, guardedLog{r.disk, r.delivery, r.trail, r.fate},
-		r.terms, newImages(machine, &r.delivery.counts, r.trail.kept, r.leadsIn, r.stopping), r.trans)
+	r.raft, err = raft.NewRaft(r.cfg.raftConfig(logger, notify), r.fsm, guardedLog{r.disk, r.fsm, r.retention, r.proposals},
+		r.terms, newImages(machine, &r.fsm.counts, r.retention.imagePins, r.termIfLeader, r.stopping), r.trans)
 	if err == nil {
 		servers := r.Servers
 		r.trans.servers.Store(&servers)
@@ -315,7 +315,7 @@ func (r *Replica) Bootstrap() error {
 	// Pass the first term to Config.OnTerm now. If OnTerm failed during BootstrapCluster instead,
 	// the failure would end one of raft's goroutines.
 	if last, _ := r.disk.LastIndex(); last == 0 && r.raft.CurrentTerm() == 0 {
-		if err := r.terms.tell(1); err != nil {
+		if err := r.terms.reportTerm(1); err != nil {
 			return fmt.Errorf("bootstrap: %w", err)
 		}
 	}
@@ -349,4 +349,4 @@ func (r *Replica) campaign() {
 // the machine, the disk or Config.OnTerm, a damaged log (ErrDamaged), and repeated images without
 // progress (ErrRestart). After such an error, the replica applies no more entries and must be
 // stopped.
-func (r *Replica) Failed() <-chan error { return r.delivery.failure }
+func (r *Replica) Failed() <-chan error { return r.fsm.failureReports }

@@ -41,9 +41,9 @@ type limits struct {
 const maxMessage = maxAppendEntries * (MaxPayload + 4<<10)
 
 var (
-	ofRequests = limits{typed: true, bytes: maxMessage, text: MaxPayload + 4<<10, items: 2 * maxAppendEntries}
-	ofAnswers  = limits{bytes: 256 << 10, text: 128 << 10, items: 32}
-	ofServers  = limits{bytes: 256 << 10, text: maxID + 256, items: 1024} // a configuration
+	ofRequests          = limits{typed: true, bytes: maxMessage, text: MaxPayload + 4<<10, items: 2 * maxAppendEntries}
+	responseLimits      = limits{bytes: 256 << 10, text: 128 << 10, items: 32}
+	configurationLimits = limits{bytes: 256 << 10, text: maxID + 256, items: 1024} // a configuration
 )
 
 const (

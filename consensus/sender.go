@@ -83,21 +83,21 @@ func (t *transport) knownServers() []Server {
 // data to lose. The application still verifies the data.
 func (t *transport) checkLeader(server string, term uint64) error {
 	if len(t.knownServers()) == 0 {
-		t.claims.found(server, term)
+		t.leaderClaims.acceptUnverified(server, term)
 		return nil
 	}
-	return t.claims.lead(server, term)
+	return t.leaderClaims.verifyLeader(server, term)
 }
 
 // checkHandOver rejects a leadership transfer unless it comes from the current leader. If leaders
 // are not being verified, it accepts any sender.
 func (t *transport) checkHandOver(server string) error {
-	if t.claims.vouch == nil {
+	if t.leaderClaims.confirmLeader == nil {
 		return nil
 	}
-	t.claims.mu.Lock()
-	defer t.claims.mu.Unlock()
-	if t.claims.leader != server {
+	t.leaderClaims.mu.Lock()
+	defer t.leaderClaims.mu.Unlock()
+	if t.leaderClaims.leader != server {
 		return fmt.Errorf("%s is not the leader, so it cannot transfer leadership", server)
 	}
 	return nil

@@ -43,7 +43,7 @@ func newRaftLogger(out *slog.Logger) *raftLogger {
 func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	ctx := context.Background()
 	slogLevel := slogLevels[level]
-	if connectionErrors[msg] && isClosed(args) || isAlreadyLogged(msg, args) {
+	if connectionErrors[msg] && hasClosedConnError(args) || isAlreadyLogged(msg, args) {
 		slogLevel = min(slogLevel, slog.LevelDebug)
 	}
 	if !l.output.Enabled(ctx, slogLevel) {
@@ -83,8 +83,8 @@ func isAlreadyLogged(msg string, args []any) bool {
 	return msg == "failed to contact"
 }
 
-// isClosed reports whether args contains an error caused by a closed connection.
-func isClosed(args []any) bool {
+// hasClosedConnError reports whether args contains an error caused by a closed connection.
+func hasClosedConnError(args []any) bool {
 	for _, arg := range args {
 		err, ok := arg.(error)
 		if ok && (errors.Is(err, net.ErrClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.ErrClosedPipe) ||

@@ -357,9 +357,9 @@ func TestGuardedLog(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			store := newMemStore()
-			d := newDelivery(&testMachine{}, newPosition(6))
+			d := newFSMAdapter(&testMachine{}, newPosition(6))
 			d.raiseSynced(4)
-			guarded := guardedLog{store, d, newTrail(&Config{}, func() (uint64, bool) { return math.MaxUint64, true }), nil}
+			guarded := guardedLog{store, d, newLogRetention(&Config{}, func() (uint64, bool) { return math.MaxUint64, true }), nil}
 			for i := range uint64(9) {
 				if err := guarded.StoreLog(&raft.Log{Index: i + 1}); err != nil {
 					t.Fatal(err)
@@ -379,7 +379,7 @@ func TestGuardedLog(t *testing.T) {
 func TestOlderImageIsRefused(t *testing.T) {
 	machine := &testMachine{}
 	machine.state.At = newPosition(9)
-	d := newDelivery(machine, machine.state.At)
+	d := newFSMAdapter(machine, machine.state.At)
 	err := d.Restore(&stagedImage{staging: &testStaging{m: machine}, at: newPosition(8)})
 	if err == nil || machine.Position().Index != 9 {
 		t.Fatalf("restoring an older image returned %v with the state at %d, want an error and 9", err, machine.Position().Index)

@@ -44,7 +44,7 @@ func (r *Replica) Stats() Stats {
 	leader, _ := r.Leader()
 	first, _ := r.disk.FirstIndex() // zero after Stop
 	stalled, stalls := r.disk.stalled()
-	images := &r.delivery.counts
+	images := &r.fsm.counts
 	return Stats{
 		ID:        r.cfg.ID,
 		Role:      strings.ToLower(r.raft.State().String()),
@@ -55,16 +55,16 @@ func (r *Replica) Stats() Stats {
 		Last:      r.raft.LastIndex(),
 		Committed: r.raft.CommitIndex(),
 		Applied:   r.Applied(),
-		InFlight:  len(r.slots),
+		InFlight:  len(r.proposalSlots),
 		Servers:   r.Servers(),
 
 		ImagesSent:     images.sent.Load(),
 		ImagesReceived: images.installed.Load(),
 		ImagesRefused:  images.refused.Load(),
-		PrefaceRefused: r.trans.refused.Load(),
+		PrefaceRefused: r.trans.misdirectedCount.Load(),
 		Stalls:         stalls,
 		Stalled:        stalled,
-		Held:           r.cfg.held() != nil,
+		Held:           r.cfg.checkAcceptsData() != nil,
 	}
 }
 

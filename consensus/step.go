@@ -31,7 +31,7 @@ func checkStep(before, after []Server) error {
 		if s.Voter {
 			voters++
 		}
-		old, known := find(before, s.ID)
+		old, known := findServer(before, s.ID)
 		switch {
 		case !known && s.Voter:
 			return fmt.Errorf("configuration: new server %s must join as a non-voter", s.ID)
@@ -55,7 +55,7 @@ func checkStep(before, after []Server) error {
 // checkConfigChanges checks each configuration in a leader's message. It returns gap = true if the
 // entries do not follow on from this server's log, in which case raft would reject the message
 // anyway.
-func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error) {
+func (r *Replica) checkConfigChanges(c *raft.AppendEntriesRequest) (gap bool, err error) {
 	if gap, err = r.isGap(c); gap || err != nil {
 		return gap, err
 	}
@@ -76,7 +76,7 @@ func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error)
 // from an older state. That case must be reported as a gap, not as an error, so that the leader
 // retries with earlier entries and eventually sends an image (a snapshot).
 func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
-	applied := r.delivery.machine.Position()
+	applied := r.fsm.machine.Position()
 	if c.PrevLogEntry == applied.Index {
 		return c.PrevLogTerm != applied.Term, nil
 	}
@@ -98,7 +98,7 @@ func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
 }
 
 func (r *Replica) checkStepAt(c *raft.AppendEntriesRequest, i int) error {
-	applied, entry := r.delivery.machine.Position(), c.Entries[i]
+	applied, entry := r.fsm.machine.Position(), c.Entries[i]
 	if applied.Index >= entry.Index {
 		return nil // already applied; the log rejects any conflicting entry
 	}
@@ -115,7 +115,7 @@ func (r *Replica) checkStepAt(c *raft.AppendEntriesRequest, i int) error {
 		err = r.cfg.Permit(before, after, pending)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: entry %d: %w", notAdmitted, entry.Index, err)
+		return fmt.Errorf("%s: entry %d: %w", entryRefusedText, entry.Index, err)
 	}
 	return nil
 }
@@ -151,13 +151,13 @@ func (r *Replica) configBefore(applied Position, c *raft.AppendEntriesRequest, i
 // forwardConfigChanges checks a message that contains configurations and passes it to raft. It
 // waits for the response, because the configuration in the next message must be compared with the
 // result of this one. It returns false if the transport is closed.
-func (t *transport) forwardSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) bool {
+func (t *transport) forwardConfigChanges(rpc raft.RPC, c *raft.AppendEntriesRequest) bool {
 	r := t.replica.Load()
 	if r == nil {
 		rpc.Respond(nil, errors.New("this server is still starting"))
 		return true
 	}
-	gap, err := r.checkSteps(c)
+	gap, err := r.checkConfigChanges(c)
 	switch {
 	case err != nil:
 		t.log.Warn("rejected a configuration change", "from", string(c.ID), "error", err)
@@ -182,7 +182,7 @@ func (t *transport) forwardSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) boo
 }
 
 // hasConfigChange reports whether the message contains a configuration entry.
-func hasStep(c *raft.AppendEntriesRequest) bool {
+func hasConfigChange(c *raft.AppendEntriesRequest) bool {
 	return slices.ContainsFunc(c.Entries, func(e *raft.Log) bool { return e.Type == raft.LogConfiguration })
 }
 
@@ -193,12 +193,12 @@ func (r *Replica) runExclusive(ctx context.Context, changeConfig func() error) e
 	taken := 0
 	defer func() {
 		for range taken {
-			<-r.slots
+			<-r.proposalSlots
 		}
 	}()
 	for ; taken < maxInFlight; taken++ {
 		select {
-		case r.slots <- struct{}{}:
+		case r.proposalSlots <- struct{}{}:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-r.stopping:

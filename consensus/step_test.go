@@ -113,7 +113,7 @@ func (s *testServer) sendConfiguration(to *testServer, term, behind uint64, afte
 		}
 		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(one.ID), Address: raft.ServerAddress(one.Address), Suffrage: suffrage})
 	}
-	return s.trans.NetworkTransport.AppendEntries(raft.ServerID(to.ID), meantFor(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
+	return s.trans.NetworkTransport.AppendEntries(raft.ServerID(to.ID), dialTarget(raft.ServerID(to.ID), raft.ServerAddress(to.Address)),
 		&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: 3, ID: []byte(s.ID), Addr: []byte(s.Address)}, Term: term,
 			PrevLogEntry: behind, PrevLogTerm: entry.Term, LeaderCommitIndex: behind + 1,
 			Entries: []*raft.Log{{Index: behind + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}}}, new(raft.AppendEntriesResponse))

@@ -12,9 +12,9 @@ import (
 // stopPatience is how long Stop waits for a disk that hangs.
 const stopPatience = 10 * time.Second
 
-// enter counts a caller that waits for an answer of raft. It returns false if the replica is
+// beginRaftCall counts a caller that waits for an answer of raft. It returns false if the replica is
 // stopping. leave ends the wait.
-func (r *Replica) enter() bool {
+func (r *Replica) beginRaftCall() bool {
 	r.stopMu.Lock()
 	defer r.stopMu.Unlock()
 	if r.stopped {
@@ -24,17 +24,17 @@ func (r *Replica) enter() bool {
 	return true
 }
 
-func (r *Replica) leave() { r.pendingCalls.Done() }
+func (r *Replica) endRaftCall() { r.pendingCalls.Done() }
 
 // await sends a question to raft. If the caller's context ends first, the question continues
 // without the caller.
 func (r *Replica) await(ctx context.Context, ask func() error) error {
-	if !r.enter() {
+	if !r.beginRaftCall() {
 		return ErrStopped
 	}
 	done := make(chan error, 1)
 	go func() {
-		defer r.leave()
+		defer r.endRaftCall()
 		done <- ask()
 	}()
 	select {
@@ -42,10 +42,10 @@ func (r *Replica) await(ctx context.Context, ask func() error) error {
 		return err
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", ErrUnknownOutcome, context.Cause(ctx))
-	case <-r.quit:
+	case <-r.raftStopped:
 		return errNeverAnswered
-	case <-r.delivery.down:
-		return fmt.Errorf("%w: %w", ErrUnknownOutcome, *r.delivery.broken.Load())
+	case <-r.fsm.failedSignal:
+		return fmt.Errorf("%w: %w", ErrUnknownOutcome, *r.fsm.firstErr.Load())
 	}
 }
 
@@ -74,8 +74,8 @@ var errNeverAnswered = fmt.Errorf("%w: the server stopped", ErrUnknownOutcome)
 // If the disk hangs, Stop returns ErrDisk after some time. The log is then still open, and a
 // goroutine waits for it, so the process has to end.
 func (r *Replica) Stop() error {
-	r.once.Do(func() { r.err = r.stop() })
-	return r.err
+	r.stopOnce.Do(func() { r.stopErr = r.stop() })
+	return r.stopErr
 }
 
 func (r *Replica) stop() error {
@@ -96,14 +96,14 @@ func (r *Replica) stop() error {
 	case <-time.After(stopPatience):
 		err = errors.Join(err, fmt.Errorf("%w: it has not returned for %v, and the log is still open; end the process", ErrDisk, stopPatience))
 	}
-	close(r.quit)
-	r.work.Wait()
+	close(r.raftStopped)
+	r.goroutines.Wait()
 	return err
 }
 
 // handOverOnStop hands over leadership, unless raft cannot answer.
 func (r *Replica) handOverOnStop() {
-	if stalled, _ := r.disk.stalled(); stalled || r.delivery.broken.Load() != nil {
+	if stalled, _ := r.disk.stalled(); stalled || r.fsm.firstErr.Load() != nil {
 		return
 	}
 	if r.raft.State() != raft.Leader || len(r.otherVoters()) == 0 {

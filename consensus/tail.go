@@ -33,8 +33,8 @@ type segmentScan struct {
 	offsets []uint32 // offset of each entry's frame
 	end     int64    // end of the last complete append
 	// indexOffset is the file offset of the index frame's payload, or zero if the file has no index.
-	indexOffset int64
-	isValid     bool // whether the checksum of the last complete append matches
+	indexOffset     int64
+	checksumMatches bool // whether the checksum of the last complete append matches
 }
 
 // lastIndex returns the raft index of the file's last entry, given that its first entry has index
@@ -67,7 +67,7 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 			isValid := lengthOrCRC == in.checksum
 			err = in.skip(frameHeadSize)
 			in.checksum = 0
-			newest = segmentScan{offsets: offsets, end: in.offset, indexOffset: indexOffset, isValid: isValid}
+			newest = segmentScan{offsets: offsets, end: in.offset, indexOffset: indexOffset, checksumMatches: isValid}
 			continue
 		}
 		if kind == frameEntry {
@@ -77,7 +77,7 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 		}
 		err = in.skip(frameHeadSize + (int64(lengthOrCRC)+frameHeadSize-1)/frameHeadSize*frameHeadSize)
 	}
-	if newest.isValid {
+	if newest.checksumMatches {
 		complete = newest
 	}
 	if errors.Is(err, io.EOF) {

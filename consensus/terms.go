@@ -34,8 +34,8 @@ type terms struct {
 	begun  atomic.Bool   // raft has stored its term at the start
 	known  atomic.Uint64 // the stored term
 
-	mu   sync.Mutex
-	told uint64 // the highest reported term; at first the one that was stored at the start
+	mu           sync.Mutex
+	reportedTerm uint64 // the highest reported term; at first the one that was stored at the start
 }
 
 func (t *terms) SetUint64(key []byte, value uint64) error {
@@ -59,7 +59,7 @@ func (t *terms) SetUint64(key []byte, value uint64) error {
 
 func (t *terms) set(key []byte, value uint64) error {
 	if name := string(key); name == keyTerm || name == keyVoteTerm {
-		if err := t.tell(value); err != nil {
+		if err := t.reportTerm(value); err != nil {
 			return err
 		}
 	}
@@ -74,8 +74,8 @@ const maxTermsAhead = 1 << 20
 // maxTerm is the limit for a new server, which knows no term yet.
 const maxTerm = 1 << 62
 
-// within returns an error for a term that no real network can have reached.
-func (t *terms) within(term uint64) error {
+// checkPlausible returns an error for a term that no real network can have reached.
+func (t *terms) checkPlausible(term uint64) error {
 	known := t.known.Load()
 	if term <= known+maxTermsAhead || known == 0 && term <= maxTerm {
 		return nil
@@ -83,15 +83,15 @@ func (t *terms) within(term uint64) error {
 	return fmt.Errorf("term %d is too far ahead of this server's, %d", term, known)
 }
 
-func (t *terms) tell(term uint64) error {
+func (t *terms) reportTerm(term uint64) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if term <= t.told || t.onTerm == nil {
+	if term <= t.reportedTerm || t.onTerm == nil {
 		return nil
 	}
 	if err := t.onTerm(term); err != nil {
 		return fmt.Errorf("term %d is not anchored: %w", term, err)
 	}
-	t.told = term
+	t.reportedTerm = term
 	return nil
 }

@@ -164,7 +164,7 @@ func newLongEntry(index uint64) *raft.Log {
 // requireEntries fails the test unless the log contains exactly the entries 1 to last.
 func requireEntries(t testing.TB, log logStore, last uint64) {
 	t.Helper()
-	first, end, err := bounds(log)
+	first, end, err := firstAndLastIndex(log)
 	if err != nil || first != 1 || end != last {
 		t.Fatalf("got entries %d to %d (%v), want 1 to %d", first, end, err, last)
 	}

@@ -12,27 +12,27 @@ import (
 // larger than maxInFlight for the same reason as Config.TrailingLogs; see maxInFlight.
 const minTrailing = 2 * maxInFlight
 
-// trail decides how many applied entries stay in the log for other servers. Raft only counts
+// logRetention decides how many applied entries stay in the log for other servers. Raft only counts
 // entries. But an entry of an import has 200 KB, so 8,192 of them need more than a gigabyte of disk
 // and cache, and have to be read at each start. So minTrailing entries always stay. More entries
 // stay up to the maximum number, and up to the maximum size unless another server needs them,
 // because it is known to be late or has just got an image.
-type trail struct {
+type logRetention struct {
 	logs, bytes uint64
-	kept        *kept
+	imagePins   *kept
 	late        func() (needed uint64, known bool)
 
 	long  chan struct{} // has a value if the log should be cut because of its size
 	asked atomic.Uint64 // index up to which this was requested
 }
 
-func newTrail(c *Config, late func() (uint64, bool)) *trail {
-	return &trail{logs: c.TrailingLogs, bytes: c.TrailingBytes, kept: &kept{}, late: late, long: make(chan struct{}, 1)}
+func newLogRetention(c *Config, late func() (uint64, bool)) *logRetention {
+	return &logRetention{logs: c.TrailingLogs, bytes: c.TrailingBytes, imagePins: &kept{}, late: late, long: make(chan struct{}, 1)}
 }
 
-// limit returns the index up to which the log may be cut. The argument is the index that raft
+// deletableUpTo returns the index up to which the log may be cut. The argument is the index that raft
 // wants.
-func (t *trail) limit(log logStore, to uint64) uint64 {
+func (t *logRetention) deletableUpTo(log logStore, to uint64) uint64 {
 	last, err := log.LastIndex()
 	if err != nil {
 		return 0
@@ -45,7 +45,7 @@ func (t *trail) limit(log logStore, to uint64) uint64 {
 	} else {
 		long = min(long, newest-1)
 	}
-	return t.kept.limit(max(demanded, long), demanded)
+	return t.imagePins.limit(max(demanded, long), demanded)
 }
 
 // ledByOthers is how many times larger the log of a server may be that does not lead. Such a server
@@ -54,16 +54,16 @@ func (t *trail) limit(log logStore, to uint64) uint64 {
 // image would take minutes.
 const ledByOthers = 4
 
-func (t *trail) room(known bool) uint64 {
+func (t *logRetention) room(known bool) uint64 {
 	if known {
 		return t.bytes
 	}
 	return ledByOthers * t.bytes
 }
 
-// grown requests a cut if the log has become too large. It does so once for each file that can be
+// requestCompactionIfLarge requests a cut if the log has become too large. It does so once for each file that can be
 // deleted.
-func (t *trail) grown(log logStore) {
+func (t *logRetention) requestCompactionIfLarge(log logStore) {
 	_, known := t.late()
 	newest := log.Newest(t.room(known))
 	first, err := log.FirstIndex()
@@ -76,24 +76,24 @@ func (t *trail) grown(log logStore) {
 	}
 }
 
-// cutLong makes raft cut its log when it is too large. Raft itself only cuts it because of the
+// compactLargeLogLoop makes raft cut its log when it is too large. Raft itself only cuts it because of the
 // number of entries.
-func (r *Replica) cutLong() {
+func (r *Replica) compactLargeLogLoop() {
 	for {
 		select {
-		case <-r.trail.long:
+		case <-r.retention.long:
 			// Raft logs an error, and there is a new request with the next full file.
 			_ = r.await(context.Background(), func() error { return r.raft.Snapshot().Error() })
-		case <-r.quit:
+		case <-r.raftStopped:
 			return
 		}
 	}
 }
 
-// late returns the last entry that no other server needs. known is false for a leader that has just
+// lastUnneededIndex returns the last entry that no other server needs. known is false for a leader that has just
 // started. The last entry that another server has is also needed, because raft names it when it
 // sends the next one.
-func (r *Replica) late() (needed uint64, known bool) {
+func (r *Replica) lastUnneededIndex() (needed uint64, known bool) {
 	running := r.trans.replica.Load()
 	if running == nil {
 		return 0, false

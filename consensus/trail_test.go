@@ -32,8 +32,8 @@ func TestFollowersKeepMoreEntriesThanTheLeader(t *testing.T) {
 	defer log.Close()
 	appendTo(t, log, 1, 400)
 	c := Config{TrailingLogs: 1000, TrailingBytes: 1 << 11}
-	leader := newTrail(&c, func() (uint64, bool) { return math.MaxUint64, true }).limit(log, 400)
-	other := newTrail(&c, func() (uint64, bool) { return math.MaxUint64, false }).limit(log, 400)
+	leader := newLogRetention(&c, func() (uint64, bool) { return math.MaxUint64, true }).deletableUpTo(log, 400)
+	other := newLogRetention(&c, func() (uint64, bool) { return math.MaxUint64, false }).deletableUpTo(log, 400)
 	if other == 0 || other >= leader || log.Newest(ledByOthers<<11) != other+1 {
 		t.Errorf("a leader cuts up to %d, who does not lead up to %d", leader, other)
 	}

@@ -57,7 +57,7 @@ func (s streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return &calledConn{Conn: conn, scanner: scanner{limits: ofAnswers}}, nil
+	return &outboundConn{Conn: conn, scanner: scanner{limits: responseLimits}}, nil
 }
 
 type address string
@@ -70,32 +70,32 @@ func (a address) String() string { return string(a) }
 // otherwise raft would not use pre-votes.
 type transport struct {
 	*raft.NetworkTransport
-	id            string
-	log           *raftLogger
-	peers         *peers
-	outages       outages
-	terms         *terms
-	stepDowns     stepDowns
-	hints         hints
-	admit         func(proposer string, payload []byte) error
-	held          func() error // returns why this server accepts no new entries; nil if it does
-	unfit         func() error // returns why this server should not lead; nil if it may
-	verifyAddress func(peer Peer, server Server, address string) error
-	checkSpace    func(bytes uint64) error
-	checked       chan raft.RPC
-	done          chan struct{}
-	once          sync.Once
-	closing       sync.Mutex // serializes closing done with goUnlessClosed
-	conns         *Gate      // tracks all connections, so that Close can close them
-	aside         Gate       // cut to make the other voters elect a new leader
-	work          sync.WaitGroup
-	refused       atomic.Uint64 // number of connections that were meant for another server
+	id               string
+	log              *raftLogger
+	peers            *peers
+	outages          outages
+	terms            *terms
+	stepDowns        stepDowns
+	commitHints      commitHints
+	admit            func(proposer string, payload []byte) error
+	checkAcceptsData func() error // returns why this server accepts no new entries; nil if it does
+	unfit            func() error // returns why this server should not lead; nil if it may
+	verifyAddress    func(peer Peer, server Server, address string) error
+	checkSpace       func(bytes uint64) error
+	validatedRPCs    chan raft.RPC
+	done             chan struct{}
+	once             sync.Once
+	closing          sync.Mutex // serializes closing done with goUnlessClosed
+	conns            *Gate      // tracks all connections, so that Close can close them
+	stepDownGate     Gate       // cut to make the other voters elect a new leader
+	work             sync.WaitGroup
+	misdirectedCount atomic.Uint64 // number of connections that were meant for another server
 
 	onMisdirected func(id string)
 
-	doors            *doors
+	inbound          *inboundRouter
 	heartbeatHandler atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
-	claims           *claims
+	leaderClaims     *leaderClaims
 	servers          atomic.Pointer[func() []Server] // the newest configuration that raft knows
 	replica          atomic.Pointer[Replica]         // nil until raft has started
 	ioTimeout        time.Duration
@@ -108,24 +108,24 @@ var _ raft.WithPreVote = (*transport)(nil)
 func newTransport(r *Replica, logger *raftLogger) *transport {
 	cfg, diskGate, conns := &r.cfg, &r.disk.gate, new(Gate)
 	t := &transport{
-		id:            cfg.ID,
-		log:           logger,
-		peers:         r.peers,
-		terms:         r.terms,
-		admit:         cfg.Admit,
-		held:          cfg.held,
-		unfit:         cfg.unfit,
-		verifyAddress: cfg.Placed, // checks that a peer is at its configured address
-		checkSpace:    cfg.Room,   // checks that a snapshot fits on the disk
-		onMisdirected: cfg.OnMisdirected,
-		checked:       make(chan raft.RPC),
-		done:          make(chan struct{}),
-		conns:         conns,
-		ioTimeout:     cfg.IOTimeout,
+		id:               cfg.ID,
+		log:              logger,
+		peers:            r.peers,
+		terms:            r.terms,
+		admit:            cfg.Admit,
+		checkAcceptsData: cfg.checkAcceptsData,
+		unfit:            cfg.unfit,
+		verifyAddress:    cfg.Placed, // checks that a peer is at its configured address
+		checkSpace:       cfg.Room,   // checks that a snapshot fits on the disk
+		onMisdirected:    cfg.OnMisdirected,
+		validatedRPCs:    make(chan raft.RPC),
+		done:             make(chan struct{}),
+		conns:            conns,
+		ioTimeout:        cfg.IOTimeout,
 	}
-	t.claims = &claims{vouch: cfg.Vouch, mine: t.terms.known.Load, quit: t.done, work: &t.work, asking: map[string]bool{}, asked: map[string]time.Time{}}
+	t.leaderClaims = &leaderClaims{confirmLeader: cfg.Vouch, ownTerm: t.terms.known.Load, quit: t.done, work: &t.work, beingVerified: map[string]bool{}, lastFailedAt: map[string]time.Time{}}
 	stream := streamLayer{
-		dial:      conns.Dialer(t.aside.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial)))),
+		dial:      conns.Dialer(t.stepDownGate.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial)))),
 		advertise: cfg.Advertise,
 		closed:    make(chan struct{}),
 		once:      new(sync.Once),
@@ -139,9 +139,9 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		Logger:                  logger,
 		MsgpackUseNewTimeFormat: true,
 	})
-	t.doors = &doors{t: t, peer: cfg.Peer, patience: cfg.IOTimeout, open: map[string]*door{},
-		listener: conns.Listener(t.aside.Listener(diskGate.Listener(cfg.Gate.Listener(cfg.Listener))))}
-	t.work.Go(t.doors.accept)
+	t.inbound = &inboundRouter{t: t, peer: cfg.Peer, handshakeTimeout: cfg.IOTimeout, open: map[string]*peerReceiver{},
+		listener: conns.Listener(t.stepDownGate.Listener(diskGate.Listener(cfg.Gate.Listener(cfg.Listener))))}
+	t.work.Go(t.inbound.accept)
 	return t
 }
 
@@ -151,7 +151,7 @@ func (t *transport) checkAddressee(id string) error {
 	if id == t.id {
 		return nil
 	}
-	t.refused.Add(1)
+	t.misdirectedCount.Add(1)
 	if t.onMisdirected != nil {
 		t.onMisdirected(id)
 	}
@@ -160,7 +160,7 @@ func (t *transport) checkAddressee(id string) error {
 }
 
 // Consumer returns the channel with the messages that have passed all checks.
-func (t *transport) Consumer() <-chan raft.RPC { return t.checked }
+func (t *transport) Consumer() <-chan raft.RPC { return t.validatedRPCs }
 
 // SetHeartbeatHandler stores raft's heartbeat handler, which is called only for heartbeats that
 // pass validation.
@@ -168,7 +168,7 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.heartbeatHand
 
 // heartbeat validates a heartbeat and passes it directly to raft, bypassing raft's queue.
 // Heartbeats are therefore handled even while this server is busy writing.
-func (t *transport) heartbeat(from *door, rpc raft.RPC) {
+func (t *transport) heartbeat(from *peerReceiver, rpc raft.RPC) {
 	if err := t.checkMessage(from, rpc.Command); err != nil {
 		rpc.Respond(nil, err)
 		return
@@ -181,7 +181,7 @@ func (t *transport) heartbeat(from *door, rpc raft.RPC) {
 }
 
 // receiveLoop validates and forwards the messages from one peer.
-func (t *transport) receiveLoop(from *door) {
+func (t *transport) receiveLoop(from *peerReceiver) {
 	incoming := from.raft.Consumer()
 	for {
 		select {
@@ -207,8 +207,8 @@ func (t *transport) forward(rpc raft.RPC) bool {
 	case *raft.RequestVoteRequest:
 		rpc = t.watchVote(c, rpc)
 	case *raft.AppendEntriesRequest:
-		if hasStep(c) {
-			return t.forwardSteps(rpc, c)
+		if hasConfigChange(c) {
+			return t.forwardConfigChanges(rpc, c)
 		}
 	}
 	return t.deliver(rpc)
@@ -217,7 +217,7 @@ func (t *transport) forward(rpc raft.RPC) bool {
 // deliver passes a message to raft. It returns false if the transport is closed.
 func (t *transport) deliver(rpc raft.RPC) bool {
 	select {
-	case t.checked <- rpc:
+	case t.validatedRPCs <- rpc:
 		return true
 	case <-t.done:
 		rpc.Respond(nil, raft.ErrTransportShutdown)
@@ -235,7 +235,7 @@ func (t *transport) watchVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC
 		select {
 		case reply := <-replies:
 			if vote, ok := reply.Response.(*raft.RequestVoteResponse); ok && reply.Error == nil && vote.Granted {
-				t.claims.vote(string(c.ID), c.Term)
+				t.leaderClaims.vote(string(c.ID), c.Term)
 			}
 			rpc.RespChan <- reply
 		case <-t.done:
@@ -245,7 +245,7 @@ func (t *transport) watchVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC
 }
 
 // checkMessage validates the sender and content of a message before it reaches raft.
-func (t *transport) checkMessage(from *door, command any) error {
+func (t *transport) checkMessage(from *peerReceiver, command any) error {
 	if err := t.checkSender(from.peer, command); err != nil {
 		return err
 	}
@@ -269,13 +269,13 @@ func (t *transport) refuse(rpc raft.RPC, err error) {
 // checkContent rejects messages that would make raft panic, and entries that Config.Admit rejects.
 // Raft itself accepts any message that it can decode.
 func (t *transport) checkContent(command any) error {
-	if err := t.terms.within(termOf(command)); err != nil {
+	if err := t.terms.checkPlausible(termOf(command)); err != nil {
 		return err
 	}
 	switch c := command.(type) {
 	case *raft.AppendEntriesRequest:
 		if len(c.Entries) > 0 {
-			if err := t.held(); err != nil {
+			if err := t.checkAcceptsData(); err != nil {
 				return err
 			}
 		}
@@ -293,7 +293,7 @@ func (t *transport) checkContent(command any) error {
 	case *raft.TimeoutNowRequest:
 		return t.unfit() // an unfit server would only have to transfer leadership again
 	case *raft.InstallSnapshotRequest:
-		if err := t.held(); err != nil {
+		if err := t.checkAcceptsData(); err != nil {
 			return err
 		}
 		if c.SnapshotVersion != raft.SnapshotVersionMax || c.Size <= 0 || c.LastLogIndex == 0 {
@@ -309,9 +309,9 @@ func (t *transport) checkContent(command any) error {
 	return nil
 }
 
-// notAdmitted appears in the error for a rejected entry. The leader looks for this text to detect
+// entryRefusedText appears in the error for a rejected entry. The leader looks for this text to detect
 // the rejection.
-const notAdmitted = "the entry is not admitted"
+const entryRefusedText = "the entry is not admitted"
 
 func (t *transport) checkEntry(c *raft.AppendEntriesRequest, entry *raft.Log) error {
 	switch entry.Type {
@@ -325,7 +325,7 @@ func (t *transport) checkEntry(c *raft.AppendEntriesRequest, entry *raft.Log) er
 				proposer = string(c.ID)
 			}
 			if err := t.admit(proposer, entry.Data); err != nil {
-				return fmt.Errorf("%s: %w", notAdmitted, err)
+				return fmt.Errorf("%s: %w", entryRefusedText, err)
 			}
 		}
 		return nil
@@ -345,7 +345,7 @@ func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 			err = fmt.Errorf("configuration: %v", r)
 		}
 	}()
-	if err := wellFormed(data, ofServers); err != nil {
+	if err := wellFormed(data, configurationLimits); err != nil {
 		return c, fmt.Errorf("configuration: %w", err)
 	}
 	c = raft.DecodeConfiguration(data)
@@ -376,7 +376,7 @@ func (t *transport) Close() error {
 		close(t.done)
 		t.closing.Unlock()
 	})
-	err := errors.Join(t.NetworkTransport.Close(), t.doors.close())
+	err := errors.Join(t.NetworkTransport.Close(), t.inbound.close())
 	t.conns.Cut()
 	t.work.Wait()
 	return err

@@ -17,7 +17,7 @@ const handOverInterval = time.Second
 var errSlowDisk = errors.New("the disk is slow")
 
 // checkAcceptsData returns an error while Config.Hold stops this server from accepting new data.
-func (c *Config) held() error {
+func (c *Config) checkAcceptsData() error {
 	if c.Hold == nil {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (c *Config) held() error {
 // unfit returns an error if this server should not be the leader. An unfit server may still accept
 // entries from another leader.
 func (c *Config) unfit() error {
-	if err := c.held(); err != nil || c.Unfit == nil {
+	if err := c.checkAcceptsData(); err != nil || c.Unfit == nil {
 		return err
 	}
 	if err := c.Unfit(); err != nil {
@@ -49,12 +49,12 @@ func (r *Replica) handOverLoop() {
 		select {
 		case <-ticker.C:
 			if r.isRejectedByVoters() {
-				r.standAside()
+				r.disconnectToForceElection()
 			}
 			reason = r.cfg.unfit()
 		case <-r.disk.slow:
 			reason = errSlowDisk
-		case <-r.quit:
+		case <-r.raftStopped:
 			return
 		}
 		if reason == nil || r.raft.State() != raft.Leader {
@@ -98,13 +98,13 @@ const rejectionWindow = 5 * time.Second
 // disconnectToForceElection disconnects this server long enough for the other voters to elect a new
 // leader. A normal leadership transfer is impossible, because those voters have rejected this
 // server's last entry. The new leader overwrites that entry.
-func (r *Replica) standAside() {
+func (r *Replica) disconnectToForceElection() {
 	r.cfg.Logger.Warn("other voters are rejecting this server's entries; disconnecting temporarily so that they can elect a new leader")
-	r.trans.aside.Cut()
-	defer r.trans.aside.Heal()
+	r.trans.stepDownGate.Cut()
+	defer r.trans.stepDownGate.Heal()
 	select {
 	case <-time.After(6 * r.cfg.Election):
-	case <-r.quit:
+	case <-r.raftStopped:
 	}
 }
 
@@ -124,14 +124,14 @@ func (r *Replica) handOver(turn int) error {
 // successors returns the other reachable voters, sorted by log length, longest first.
 func (r *Replica) successors() []Server {
 	term := r.raft.CurrentTerm()
-	inTouch := r.currentHealth(term).inTouch
+	inTouch := r.currentHealth(term).isReachable
 	candidates := slices.DeleteFunc(r.Servers(), func(s Server) bool {
 		return !s.Voter || s.ID == r.cfg.ID || !inTouch(s.ID)
 	})
 	slices.SortStableFunc(candidates, func(a, b Server) int {
 		seenA, _ := r.peers.lastSeen(a.ID, term)
 		seenB, _ := r.peers.lastSeen(b.ID, term)
-		return cmp.Compare(seenB.last, seenA.last)
+		return cmp.Compare(seenB.lastLogIndex, seenA.lastLogIndex)
 	})
 	return candidates
 }

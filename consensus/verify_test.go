@@ -67,7 +67,7 @@ func TestDamageInNewEntriesIsFoundBeforeRaftStarts(t *testing.T) {
 		if err == nil {
 			_ = r.Stop()
 		}
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), cureDamage) {
+		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
 			t.Errorf("with a state at %d a start answers %v", at, err)
 		}
 	}
@@ -84,7 +84,7 @@ func TestDamageInOldEntriesIsFoundWhileRaftRuns(t *testing.T) {
 		}
 		select {
 		case err := <-r.Failed():
-			if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), cureDamage) {
+			if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
 				t.Errorf("%q: it fails of %v", entry, err)
 			}
 		case <-time.After(await.Patience):
@@ -110,13 +110,13 @@ func TestDiskErrorIsNotReportedAsDamage(t *testing.T) {
 	log := openTestLog(t, dir)
 	defer log.Close()
 	r := &Replica{disk: newDisk(unreadableLog{log}, &Config{StallAfter: time.Hour, StallLimit: time.Hour}, func(err error) error { return err }, newSilentRaftLogger()),
-		delivery: newDelivery(&testMachine{}, newPosition(60))}
-	r.verifyOld(60)
-	failed := r.delivery.broken.Load()
+		fsm: newFSMAdapter(&testMachine{}, newPosition(60))}
+	r.verifyAppliedEntries(60)
+	failed := r.fsm.firstErr.Load()
 	if failed == nil {
 		t.Fatal("nothing has failed")
 	}
-	if err := *failed; !errors.Is(err, ErrDisk) || errors.Is(err, ErrDamaged) || strings.Contains(err.Error(), cureDamage) {
+	if err := *failed; !errors.Is(err, ErrDisk) || errors.Is(err, ErrDamaged) || strings.Contains(err.Error(), damageRemedy) {
 		t.Errorf("it fails of %v", err)
 	}
 }
@@ -127,22 +127,22 @@ func TestTruncationDuringVerificationIsNoDamage(t *testing.T) {
 	log := openTestLog(t, dir)
 	defer log.Close()
 	r := &Replica{disk: newDisk(log, &Config{StallAfter: time.Hour, StallLimit: time.Hour}, func(err error) error { t.Error(err); return err }, newSilentRaftLogger()),
-		delivery: newDelivery(&testMachine{}, newPosition(60))}
+		fsm: newFSMAdapter(&testMachine{}, newPosition(60))}
 	if err := log.DeleteRange(12, 50); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := verifyEntry(log, 40, 0); err != nil && !r.cutMeanwhile(40, err) {
 		t.Errorf("an entry that was cut is damage: %v", err)
 	}
-	r.verifyOld(60)
+	r.verifyAppliedEntries(60)
 	if err := log.DeleteRange(51, 64); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := verifyEntry(log, 60, 0); err == nil || !r.cutMeanwhile(60, err) {
 		t.Errorf("an entry of a log that was dropped is damage: %v", err)
 	}
-	r.verifyOld(60)
-	if err := r.delivery.broken.Load(); err != nil {
+	r.verifyAppliedEntries(60)
+	if err := r.fsm.firstErr.Load(); err != nil {
 		t.Error(*err)
 	}
 }

@@ -33,7 +33,7 @@ type activity struct {
 	days            [activityDays]stoppedCounts // the last element is today
 	stoppedCount    int
 	hasMore         bool // there are older stopped payments, which were not counted
-	amounts         map[string]int64
+	stoppedSums     map[string]int64
 	fraudCount      int // stopped payments later confirmed as fraud or charged back
 	fraudSums       map[string]int64
 	newestDecisions []*apiv1.Decision
@@ -79,7 +79,7 @@ func (h *searchHandlers) startReadingActivity(s *apiv1.Subject) func(time.Durati
 }
 
 func (h *searchHandlers) readActivity(ctx context.Context, subject *apiv1.Subject) *activity {
-	result := &activity{amounts: map[string]int64{}, fraudSums: map[string]int64{}}
+	result := &activity{stoppedSums: map[string]int64{}, fraudSums: map[string]int64{}}
 	orderIDs, today := map[string]bool{}, startOfDay(wallclock.Now())
 	nextPage, err := h.node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
@@ -134,7 +134,7 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	}
 	currency, amount := decision.Payment.GetCurrency(), decision.Payment.GetAmount()
 	if amount != 0 {
-		a.amounts[currency] += amount
+		a.stoppedSums[currency] += amount
 	}
 	switch decision.LastFinding().GetResult() {
 	case "confirmed_fraud", "charged_back":

@@ -78,7 +78,7 @@ func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDraft {
 				return err
 			}
-			if openingErr := client.AddOpening(c.openingsPath, client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
+			if openingErr := client.AddOpening(c.institutionNamesPath, client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
 				return openingErr // the opening is the only link between name and reporter id
 			}
 			return err
@@ -120,7 +120,7 @@ func (c *Console) sendApplication(pc *pageContext, name string, text []byte) err
 		return err
 	}
 	opening := client.NamedCommitmentOpening{Opening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
-	if err := client.AddOpening(c.openingsPath, opening); err != nil {
+	if err := client.AddOpening(c.institutionNamesPath, opening); err != nil {
 		return err
 	}
 	return pc.redirect("institutions/" + params.Reporter.String())

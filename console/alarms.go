@@ -95,7 +95,7 @@ func (l locale) describeRulesOff(nodes []nodeView) (sentences []string) {
 			}
 			rule, until := match[1], match[2]
 			if untilTime, err := time.Parse(time.RFC3339, until); err == nil {
-				until = l.formatShortTime(untilTime.UnixMilli())
+				until = l.formatDayTimeMillis(untilTime.UnixMilli())
 			}
 			isDescribed[rule] = true
 			sentences = append(sentences, fmt.Sprintf(l.localize("The hub has turned rule %s off until %s.", "清算机构已停用规则 %s，至 %s 自动恢复。"), rule, until))

@@ -32,7 +32,7 @@ func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.A
 	start := time.Now()
 	err = node.WatchAlerts(ctx, c.lastCursor, false, func(a *apiv1.Alert) error {
 		c.alerts, c.lastCursor, c.lostAlerts = append(c.alerts, a), a.Cursor, c.lostAlerts+a.Lost
-		if len(c.alerts)%1000 == 0 && time.Since(start) > pageWait {
+		if len(c.alerts)%1000 == 0 && time.Since(start) > slowDataTimeout {
 			return errTimeBudgetExceeded
 		}
 		return nil

@@ -134,7 +134,7 @@ func (c *Console) alertsPage(pc *pageContext) error {
 // addCurrentStates looks up each group's listing and copies its state and note into views. Any
 // lookup still unfinished after slowDataTimeout is abandoned.
 func (c *Console) addCurrentStates(pc *pageContext, groups []*alertGroup, views []alertView) {
-	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
+	ctx, cancel := context.WithTimeout(pc.Context(), slowDataTimeout)
 	defer cancel()
 	var lookups errgroup.Group
 	lookups.SetLimit(8)
@@ -256,7 +256,7 @@ func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, err
 		if r.Error == "" {
 			continue
 		}
-		decision, err := c.findAlertedDecision(pc.Context(), group, outcomes[i].TransactionId)
+		decision, err := c.disambiguateDecision(pc.Context(), group, outcomes[i].TransactionId)
 		if err == nil && decision == nil {
 			err = errors.New(r.Error)
 		}
@@ -272,7 +272,7 @@ func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, err
 
 // disambiguateDecision returns the decision that the group's alerts refer to when several payments
 // share transactionID. If only one payment has that id, there is no ambiguity and it returns nil.
-func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
+func (c *Console) disambiguateDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	decisions, err := c.decisionsWithTransactionID(ctx, transactionID)
 	if err != nil || apiv1.AreOnePayment(decisions) {
 		return nil, err

@@ -22,8 +22,8 @@ type auditNode interface {
 func (c *Console) auditPages() routeTable {
 	h := &auditHandlers{Console: c, verifyTask: -1}
 	// Only the hub and auditors have a file of institution names. It is stored next to the profile.
-	if c.openingsPath != "" {
-		h.resultsDir = filepath.Join(filepath.Dir(c.openingsPath), "audit")
+	if c.institutionNamesPath != "" {
+		h.resultsDir = filepath.Join(filepath.Dir(c.institutionNamesPath), "audit")
 		if fullPath, err := filepath.Abs(h.resultsDir); err == nil { // pages show the full path
 			h.resultsDir = fullPath
 		}
@@ -58,7 +58,7 @@ func (l locale) explainAuditError(err error) *errorView {
 	if isPageError(err) {
 		return l.explainError(err)
 	}
-	view := l.newErrorView(err)
+	view := l.baseErrorView(err)
 	if view == nil || view.Hint != "" {
 		return view
 	}
@@ -102,7 +102,7 @@ type auditHandlers struct {
 	pastState    pastState     // the most recently rebuilt state of the network
 	dailyCounter ledgerCounter // counts the ledger entries of recent days
 
-	newestCache backgroundValue[*newestEntries]
+	newestEntriesCache backgroundValue[*newestEntries]
 }
 
 func (h *auditHandlers) openLedger() (auditLedger, error) { return openAuditLedger(h.node.Profile()) }

@@ -7,7 +7,7 @@ import (
 )
 
 // pageTextsInChinese maps the English texts of the pages to Chinese.
-var chineseTexts = mergeMaps(frameInChinese, riskInChinese, complaintsInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese, riskTypeFormInChinese,
+var pageTextsInChinese = mergeMaps(sharedTextsInChinese, riskInChinese, complaintsInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese, riskTypeFormInChinese,
 	mergeMaps(tableLabels...))
 
 // tableLabels holds the Chinese field labels that package fields defines for holds, warnings and
@@ -23,7 +23,7 @@ func mergeMaps(parts ...map[string]string) map[string]string {
 }
 
 // sharedTextsInChinese translates the text that all pages share.
-var frameInChinese = map[string]string{
+var sharedTextsInChinese = map[string]string{
 	"Skip the menu":         "跳过菜单",
 	"Menu":                  "菜单",
 	"Node":                  "节点",
@@ -63,7 +63,7 @@ var frameInChinese = map[string]string{
 }
 
 // protocolTermsInChinese maps protocol terms, such as "step_up", to Chinese.
-var chineseWords = mergeMaps(checkWordsInChinese, complaintWordsInChinese, ledgerWordsInChinese, inboxWordsInChinese)
+var protocolTermsInChinese = mergeMaps(checkWordsInChinese, complaintWordsInChinese, ledgerWordsInChinese, inboxWordsInChinese)
 
 var checkWordsInChinese = map[string]string{
 	"allow": "放行", "observe": "观察", "step_up": "核身", "limit": "限额", "delay_settlement": "延迟结算", "hold_funds": "冻结资金", "deny": "拒绝",

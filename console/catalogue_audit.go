@@ -102,7 +102,7 @@ var auditInChinese = map[string]string{
 
 // auditPhrasesInChinese translates the phrases that package audit uses to describe commands and
 // lost data. The "words" of a listing are its contents.
-var chinesePhrases = map[string]string{
+var auditPhrasesInChinese = map[string]string{
 	"%s as %s":                                 "%s，角色：%s",
 	"%s to %s":                                 "%s 转入阶段：%s",
 	"%s for %s, before for %s":                 "%s 的数据用途：%s；原为：%s",

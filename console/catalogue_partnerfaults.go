@@ -14,7 +14,7 @@ import (
 // release send these errors in English only, so the English texts must match that release exactly.
 // Newer nodes send their own Chinese translation. Arguments appear in the same order in both
 // languages, unless the Chinese text uses explicit indexes such as %[2]s.
-var partnerFaults = []struct{ english, chinese string }{
+var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"id: nobody has allowed this hold, or somebody has refused it since: hold nothing until a person allows it (risknet hold allow). risknet partner accept says what needs no person", "该止付请求尚未批准，或已被拒绝：批准之前请勿止付"},
 	{"change: only %s can do that, which has asked for the hold", "只有发起请求的 %s 可以执行此操作"},
 	{"answer: only %s can give it, which has the money", "只有持有资金的 %s 可以答复"},
@@ -113,7 +113,7 @@ var formatVerbs = regexp.MustCompile(`%[a-z]`)
 // partnerPatterns returns one regular expression per entry in legacyPartnerErrors. Each matches the
 // English error and captures its arguments.
 var partnerPatterns = sync.OnceValue(func() (list []*regexp.Regexp) {
-	for _, f := range partnerFaults {
+	for _, f := range legacyPartnerErrors {
 		parts := formatVerbs.Split(f.english, -1)
 		for i := range parts {
 			parts[i] = regexp.QuoteMeta(parts[i])
@@ -134,7 +134,7 @@ func translatePartnerFault(text string) string {
 			continue
 		}
 		position := 0
-		return chineseVerbs.ReplaceAllStringFunc(partnerFaults[i].chinese, func(verb string) string {
+		return chineseVerbs.ReplaceAllStringFunc(legacyPartnerErrors[i].chinese, func(verb string) string {
 			position++
 			valueIndex := position
 			if number := chineseVerbs.FindStringSubmatch(verb)[2]; number != "" {

@@ -54,11 +54,11 @@ func usedTexts(t *testing.T) (texts []string) {
 func TestEachTextIsTranslated(t *testing.T) {
 	texts := usedTexts(t)
 	for _, text := range texts {
-		if chineseTexts[text] == "" {
+		if pageTextsInChinese[text] == "" {
 			t.Errorf("%q is missing in the catalogue", text)
 		}
 	}
-	for text := range chineseTexts {
+	for text := range pageTextsInChinese {
 		if !slices.Contains(texts, text) {
 			t.Errorf("%q is in the catalogue, and no page uses it", text)
 		}
@@ -68,7 +68,7 @@ func TestEachTextIsTranslated(t *testing.T) {
 // If a text had two translations, one would replace the other on all pages.
 func TestNoTextHasTwoTranslations(t *testing.T) {
 	seen := map[string]bool{}
-	for _, part := range []map[string]string{frameInChinese, riskInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese} {
+	for _, part := range []map[string]string{sharedTextsInChinese, riskInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese} {
 		for text := range part {
 			if seen[text] {
 				t.Errorf("%q is in two catalogues", text)
@@ -78,8 +78,8 @@ func TestNoTextHasTwoTranslations(t *testing.T) {
 	}
 	for _, part := range tableLabels {
 		for text, chinese := range part {
-			if chineseTexts[text] != chinese {
-				t.Errorf("the translation of %q is %q in package fields, and %q in the catalogue", text, chinese, chineseTexts[text])
+			if pageTextsInChinese[text] != chinese {
+				t.Errorf("the translation of %q is %q in package fields, and %q in the catalogue", text, chinese, pageTextsInChinese[text])
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 		words = append(words, f.Terms...)
 	}
 	for _, word := range words {
-		if chineseWords[word] == "" {
+		if protocolTermsInChinese[word] == "" {
 			t.Errorf("%q is missing", word)
 		}
 	}
@@ -113,11 +113,11 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 // listing were lost since then, this answer is not known, and the page explains how they were lost.
 func TestReasonsForUnknownPastAnswersAreTranslated(t *testing.T) {
 	for _, loss := range []audit.LossCause{audit.LossByLift, audit.LossByUndo, audit.LossByRestore, audit.LossByErasure, audit.LossByRevision, audit.LossUnexplained} {
-		if chinesePhrases[loss.Sentence()] == "" {
+		if auditPhrasesInChinese[loss.Sentence()] == "" {
 			t.Errorf("%q is missing", loss.Sentence())
 		}
 	}
-	if chinesePhrases[audit.UnidentifiedFormat] == "" {
+	if auditPhrasesInChinese[audit.UnidentifiedFormat] == "" {
 		t.Errorf("%q is missing", audit.UnidentifiedFormat)
 	}
 }

@@ -92,7 +92,7 @@ func parseCheckForm(values url.Values) *checkForm {
 }
 
 // toCheckRequest converts the form into a check request, as `risknet check` does with its flags.
-func (f *checkForm) parseQuestion() (*client.Question, error) {
+func (f *checkForm) toCheckRequest() (*client.Question, error) {
 	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
 	values := map[string]string{}
 	for _, p := range f.Payment {
@@ -172,7 +172,7 @@ func (c *Console) checkPayment(pc *pageContext) error {
 		return pc.redirect("ask/" + strconv.Itoa(c.recentChecks.add(check)))
 	}
 	var question *client.Question
-	if question, check.err = check.form.parseQuestion(); check.err == nil {
+	if question, check.err = check.form.toCheckRequest(); check.err == nil {
 		check.answer, check.err = c.node.Check(pc.Context(), question)
 	}
 	return pc.redirect("ask/" + strconv.Itoa(c.recentChecks.add(check)))

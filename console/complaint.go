@@ -30,7 +30,7 @@ type complaintView struct {
 	Receipt      string // the complainant's receipt; see NeedsReceipt
 	WasForwarded bool   // an answer was just forwarded to the hub
 	Note         string
-	Papers       []hiddenPaper
+	Papers       []paperFormField
 	KeyNotice    *keyNotice // nil unless the encryption key is missing
 	AccessHint   string     // how to get access to texts that cannot be decrypted
 	DraftID      string     // id of a draft decision that awaits an auditor's signature
@@ -249,9 +249,9 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 		if complaint.Late {
 			falseReports++
 		}
-		return append(l.describeLiftEffects(complaint), l.falseReportText(complaint, falseReports))
+		return append(l.describeLiftEffects(complaint), l.penaltyText(complaint, falseReports))
 	case risk.ConfirmListing:
-		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.falseReportText(complaint, 3)}
+		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.penaltyText(complaint, 3)}
 	case risk.AskPapers:
 		return []string{l.translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
 	case risk.SendPapers:
@@ -262,18 +262,18 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 		return []string{l.translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
 	case risk.Amend:
 		if answer.AtMost == 0 {
-			return []string{l.translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), l.falseReportText(complaint, 1)}
+			return []string{l.translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), l.penaltyText(complaint, 1)}
 		}
-		return []string{l.translate("The listing stays. Its strictest advice is then: %s.", adviceText), l.falseReportText(complaint, 1)}
+		return []string{l.translate("The listing stays. Its strictest advice is then: %s.", adviceText), l.penaltyText(complaint, 1)}
 	case risk.Overturn:
-		return append(l.describeLiftEffects(complaint), l.falseReportText(complaint, 3))
+		return append(l.describeLiftEffects(complaint), l.penaltyText(complaint, 3))
 	}
 	return nil
 }
 
 // penaltyText says that n false reports are counted against the reporter. If the complaint's ground
 // is risk.NoLongerApplies, the listing was originally correct, so one fewer is counted.
-func (l locale) falseReportText(complaint *apiv1.Complaint, n int) string {
+func (l locale) penaltyText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.NoLongerApplies.String() {
 		n--
 	}

@@ -34,7 +34,7 @@ type confirmAnswerView struct {
 	Effects        []string
 	HiddenFields   []field
 	Note           string
-	Papers         []hiddenPaper
+	Papers         []paperFormField
 	KeylessReaders []string // intended readers that have no encryption key
 	NeedsAuditor   bool     // an auditor has to sign too
 	AuditorKeys    []signerChoice
@@ -89,7 +89,7 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 			return err
 		}
 		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message) // if this fails, sendAnswer reports the error later
-		page.KeylessReaders = pc.readersWithoutKey(sealer, reporters, complaint.Filer)
+		page.KeylessReaders = pc.readerDisplayNames(sealer, reporters, complaint.Filer)
 	}
 	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
 		if page.NeedsAuditor = true; len(form["cosigner"]) == 0 {
@@ -107,7 +107,7 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 
 // readerDisplayNames converts the reporter ids of a text's readers to display names, such as "the
 // hub". The result is sorted and has no duplicates.
-func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, filer string) (names []string) {
+func (l locale) readerDisplayNames(sealer *client.Sealer, reporters []string, filer string) (names []string) {
 	for _, reporter := range reporters {
 		name := l.translate("the reporter of the listing")
 		switch reporter {

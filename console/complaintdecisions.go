@@ -8,14 +8,14 @@ import (
 )
 
 // isHubDecision reports whether an answer to a complaint is the hub's ruling on it.
-func isDecision(a risk.ComplaintAnswer) bool {
+func isHubDecision(a risk.ComplaintAnswer) bool {
 	return a.Act == risk.Uphold || a.Act == risk.Amend || a.Act == risk.Overturn
 }
 
 // hasAcceptedDecision reports whether params contains a decision that the network accepted.
 func hasAcceptedDecision(params *risk.AnswerComplaints, outcomes []risk.Outcome) bool {
 	for i, a := range params.Answers {
-		if isDecision(a) && (i >= len(outcomes) || outcomes[i].Status != risk.Refused) {
+		if isHubDecision(a) && (i >= len(outcomes) || outcomes[i].Status != risk.Refused) {
 			return true
 		}
 	}
@@ -27,7 +27,7 @@ func (l locale) decisionsText(params *risk.AnswerComplaints) string {
 	var texts []string
 	for _, a := range params.Answers {
 		text := l.lookupLabel(stepLabels, a.Act.String())
-		if isDecision(a) && !slices.Contains(texts, text) {
+		if isHubDecision(a) && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
 	}

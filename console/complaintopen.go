@@ -35,10 +35,10 @@ type objection struct {
 // objectionStore holds the most recent objections entered in this console. At the hub, it also
 // holds the results of processing forwarded objections.
 type objectionStore struct {
-	mu               sync.Mutex
-	next             int
-	recentObjections [maxObjections]*objection
-	reports          []*forwardingResults
+	mu                sync.Mutex
+	next              int
+	recentObjections  [maxObjections]*objection
+	forwardingResults []*forwardingResults
 }
 
 func (s *objectionStore) add(obj *objection) (number int) {
@@ -65,8 +65,8 @@ var errObjectionExpired = newPageError("控制台已不再保留该异议页面�
 func (s *objectionStore) addForwardingResults(r *forwardingResults) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reports = append(s.reports, r)
-	return "complaints/passed/" + strconv.Itoa(len(s.reports)-1)
+	s.forwardingResults = append(s.forwardingResults, r)
+	return "complaints/passed/" + strconv.Itoa(len(s.forwardingResults)-1)
 }
 
 func (h *complaintHandlers) forwardingResultsPage(pc *pageContext) error {
@@ -82,10 +82,10 @@ func (h *complaintHandlers) forwardingResultsPage(pc *pageContext) error {
 func (s *objectionStore) findForwardingResults(number int) *forwardingResults {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if number < 0 || number >= len(s.reports) {
+	if number < 0 || number >= len(s.forwardingResults) {
 		return nil
 	}
-	return s.reports[number]
+	return s.forwardingResults[number]
 }
 
 // objectionFormView is the form for entering a customer's objection.
@@ -96,7 +96,7 @@ type objectionFormView struct {
 	Disputed      []disputedListing
 	Grounds       []option
 	Ground, Note  string
-	Papers        []hiddenPaper
+	Papers        []paperFormField
 	KeyNotice     *keyNotice
 	BlockingError *errorView // why the objection cannot be sent yet
 	Error         *errorView
@@ -104,7 +104,7 @@ type objectionFormView struct {
 
 type disputedListing struct{ Listing, RiskType string }
 
-func (h *complaintHandlers) objectionPage(pc *pageContext) error {
+func (h *complaintHandlers) objectionFormPage(pc *pageContext) error {
 	return h.showObjectionForm(pc, pc.URL.Query(), nil)
 }
 
@@ -215,7 +215,7 @@ func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) e
 	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
 		return h.showObjectionForm(pc, form, errors.New(pc.complaintRefusalText(obj.complaints[0].Refusal)))
 	}
-	obj.keylessReaders = pc.readersWithoutKey(sealer, keylessReporters, "")
+	obj.keylessReaders = pc.readerDisplayNames(sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
 	// Skip the preview if the user asked to send immediately and there is nothing to warn about.
 	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
@@ -240,7 +240,9 @@ type objectionView struct {
 
 type receiptView struct{ Receipt, Complaint, Listing, Refusal string }
 
-func (h *complaintHandlers) sentObjectionPage(pc *pageContext) error { return h.showObjection(pc, nil) }
+func (h *complaintHandlers) preparedObjectionPage(pc *pageContext) error {
+	return h.showObjection(pc, nil)
+}
 
 func (h *complaintHandlers) showObjection(pc *pageContext, formErr error) error {
 	obj, err := h.objections.get(pc.PathValue("number"))

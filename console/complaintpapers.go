@@ -30,15 +30,15 @@ const (
 
 // paperFormField carries a paper's name and hash over to the next form, so that the user need not
 // select the file again. JSON is the value of the hidden field.
-type hiddenPaper struct {
+type paperFormField struct {
 	client.DocumentInfo
 	JSON string
 }
 
-func toHiddenPapers(papers []client.DocumentInfo) (hidden []hiddenPaper) {
+func toHiddenPapers(papers []client.DocumentInfo) (hidden []paperFormField) {
 	for _, p := range papers {
 		text, _ := json.Marshal(p) // cannot fail, because all fields are strings
-		hidden = append(hidden, hiddenPaper{p, string(text)})
+		hidden = append(hidden, paperFormField{p, string(text)})
 	}
 	return hidden
 }

@@ -42,9 +42,9 @@ func (c *Console) complaintPages() routeTable {
 		"GET /complaints":                    h.complaintsPage,
 		"POST /complaints":                   h.findByReceipt,
 		"GET /complaints.csv":                h.complaintsCSV,
-		"GET /complaints/new":                h.objectionPage,
+		"GET /complaints/new":                h.objectionFormPage,
 		"POST /" + papersPath:                h.handleComplaintForm,
-		"GET /complaints/objected/{number}":  h.sentObjectionPage,
+		"GET /complaints/objected/{number}":  h.preparedObjectionPage,
 		"POST /complaints/objected/{number}": h.sendObjection,
 		"POST /complaints/passed":            h.submitForwardedRequests,
 		"GET /complaints/passed/{number}":    h.forwardingResultsPage,
@@ -99,7 +99,7 @@ type complaintRow struct {
 	IsOurTurn                            bool
 }
 
-func (h *complaintHandlers) newComplaintRow(pc *pageContext, complaint *apiv1.Complaint, reporterNames nameMap, hub string) complaintRow {
+func (h *complaintHandlers) newComplaintRow(pc *pageContext, complaint *apiv1.Complaint, reporterNames namesByReporter, hub string) complaintRow {
 	ownReporter := h.node.Profile().Reporter
 	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: pc.lookupLabel(groundLabels, complaint.Ground), State: pc.lookupLabel(stateLabels, complaint.State), Reporter: reporterNames.displayName(complaint.Reporter),
 		Due: formatTime(complaint.DueMs), DueMS: complaint.DueMs, IsLate: complaint.Late}
@@ -177,7 +177,7 @@ func (h *complaintHandlers) showComplaints(pc *pageContext, receipt string, form
 	if page.pager, err = pc.newPager("complaints", len(rows), rowsPerPage); err != nil {
 		return err
 	}
-	page.Rows, page.Views, page.ShowsClosed = rows[page.from:page.to], h.complaintViews(pc), showsClosedComplaints(pc)
+	page.Rows, page.Views, page.ShowsClosed = rows[page.from:page.to], h.complaintFilterLinks(pc), showsClosedComplaints(pc)
 	if page.CanObject {
 		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
@@ -200,7 +200,7 @@ func (h *complaintHandlers) role() string {
 	return roleMember
 }
 
-func (h *complaintHandlers) complaintViews(pc *pageContext) (links []viewLink) {
+func (h *complaintHandlers) complaintFilterLinks(pc *pageContext) (links []viewLink) {
 	current := pc.URL.Query().Get("view")
 	for _, view := range []struct{ name, title string }{{"", pc.translate("Open")}, {"all", pc.translate("Open at all institutions")}, {viewClosed, pc.translate("Closed")}, {viewLate, pc.localize("Late", "逾期")}} {
 		if view.name == "all" && h.role() != roleMember {

@@ -36,14 +36,14 @@ type Console struct {
 	guard *guard
 	pages http.Handler
 
-	// openingsPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
+	// institutionNamesPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
 	// names. The path is empty unless the user's role may see those names.
-	openingsPath string
-	profilePath  string      // path of the profile; empty if unknown
-	isDemo       bool        // see [Console.MarkDemo]
-	role         string      // role in the user's certificate
-	menu         []menuEntry // menu for this role
-	hasSearch    bool        // whether this role has a search page
+	institutionNamesPath string
+	profilePath          string      // path of the profile; empty if unknown
+	isDemo               bool        // see [Console.MarkDemo]
+	role                 string      // role in the user's certificate
+	menu                 []menuEntry // menu for this role
+	hasSearch            bool        // whether this role has a search page
 
 	tasks taskSet
 
@@ -60,7 +60,7 @@ type Console struct {
 	identifiers          knownIdentifiers
 	ruleSets             sync.Map      // maps a version to its ruleSet; a published set never changes
 	trialSummaries       sync.Map      // maps a rule set's SHA-256 to the summary of its last test on past payments
-	todayCounter         ledgerCounter // counts ledger events for the hub's start page
+	todayEventCounter    ledgerCounter // counts ledger events for the hub's start page
 	weeklyCounter        ledgerCounter // new listings per institution and week
 	nodeStatus           nodeStatusCache
 	outages              outageTracker
@@ -69,7 +69,7 @@ type Console struct {
 	yesterdayCache       backgroundValue[*dayTotals]
 	monthCounts          sync.Map                        // maps a month to its *backgroundValue[[]figures.RiskStatistic]
 	lastDayCache         backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
-	newLeafReader        func() (leafReader, error)
+	openLedgerReader     func() (leafReader, error)
 }
 
 // New returns a console. address is the host:port that browsers must use. directory contains the
@@ -81,9 +81,9 @@ func New(node Node, address, directory string) *Console {
 	}
 	c := &Console{node: node, guard: newGuard(address), role: role, menu: menus[role], tasks: newTaskSet()}
 	if role == roleHub || role == roleAuditor {
-		c.openingsPath = filepath.Join(directory, "openings.txt")
+		c.institutionNamesPath = filepath.Join(directory, "openings.txt")
 	}
-	c.newLeafReader = c.openLog
+	c.openLedgerReader = c.openLog
 	c.pages = http.StripPrefix("/"+c.guard.secret, c.routes())
 	return c
 }

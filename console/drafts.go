@@ -324,7 +324,7 @@ func (c *Console) handleDraft(pc *pageContext) error {
 		}
 		return pc.redirect("drafts")
 	}
-	size, err := c.signDraft(pc, draft, subject, action)
+	size, err := c.signOrSendDraft(pc, draft, subject, action)
 	switch {
 	case err != nil && size > 0: // the draft was sent, so its page may be gone
 		return c.showDrafts(pc, err)
@@ -338,7 +338,7 @@ func (c *Console) handleDraft(pc *pageContext) error {
 
 // signOrSendDraft signs a draft, sends it, or both, depending on action. It returns the ledger size
 // after sending, or zero if nothing was sent.
-func (c *Console) signDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, action string) (size uint64, err error) {
+func (c *Console) signOrSendDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, action string) (size uint64, err error) {
 	if _, _, err := c.explainDraft(pc, draft, subject, nil); err != nil {
 		return 0, err
 	}

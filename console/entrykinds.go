@@ -12,13 +12,13 @@ import (
 
 // entryKind describes how the start page presents one kind of inbox entry, such as "hold_asked".
 type entryKind struct {
-	name            string
-	topic           *entryTopic
-	singular        phrase        // text for one entry
-	plural          phrase        // text for several entries; %d is their count
-	button          phrase        // text of the button
-	defaultDeadline time.Duration // time allowed if an entry has no deadline of its own
-	hasOwnRows      bool          // the first few entries each get their own row
+	name                   string
+	topic                  *entryTopic
+	singular               phrase        // text for one entry
+	plural                 phrase        // text for several entries; %d is their count
+	button                 phrase        // text of the button
+	defaultDeadline        time.Duration // time allowed if an entry has no deadline of its own
+	showsEntriesSeparately bool          // the first few entries each get their own row
 }
 
 // phrase is a text in English and Chinese.

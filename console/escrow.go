@@ -41,10 +41,10 @@ type escrowView struct {
 const escrowOrdersPerPage = 100
 
 var (
-	errNoEscrow      = newPageError("没有该资金监管记录；全部记录见 risknet escrow list", "id: there is no such escrow; run `risknet escrow list` to see all escrows")
-	errNoDecision    = newPageError("请选择决定", "decision: a decision is required; select one")
-	errEscrowDate    = newPageError("请填写下次决定的日期，如 2027-12-31", "until: enter the date when the next decision is due, such as 2027-12-31")
-	errEscrowChanged = newPageError("监管中的订单刚刚发生变化，请重新查看后再决定", "orders: the orders in escrow have just changed; review them again before you decide")
+	errNoEscrow         = newPageError("没有该资金监管记录；全部记录见 risknet escrow list", "id: there is no such escrow; run `risknet escrow list` to see all escrows")
+	errNoEscrowDecision = newPageError("请选择决定", "decision: a decision is required; select one")
+	errEscrowDate       = newPageError("请填写下次决定的日期，如 2027-12-31", "until: enter the date when the next decision is due, such as 2027-12-31")
+	errEscrowChanged    = newPageError("监管中的订单刚刚发生变化，请重新查看后再决定", "orders: the orders in escrow have just changed; review them again before you decide")
 )
 
 func (c *Console) escrowFromURL(pc *pageContext) (escrowNode, *apiv1.Escrow, error) {
@@ -118,7 +118,7 @@ func (c *Console) decideEscrow(pc *pageContext) error {
 			return c.showEscrow(pc, errEscrowDate)
 		}
 	case request.Change != escrow.Pay && request.Change != escrow.Return:
-		return c.showEscrow(pc, errNoDecision)
+		return c.showEscrow(pc, errNoEscrowDecision)
 	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)):
 		return c.showEscrow(pc, errEscrowChanged)
 	}

@@ -101,7 +101,7 @@ func exceptionSubject(exception *apiv1.Override) string {
 // withdrawn. Such an exception is probably obsolete. isPartial is true if some rows were left
 // unchecked because of the row limit or a timeout.
 func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isPartial bool, err error) {
-	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
+	ctx, cancel := context.WithTimeout(pc.Context(), slowDataTimeout)
 	defer cancel()
 	group, groupContext := errgroup.WithContext(ctx)
 	group.SetLimit(8)

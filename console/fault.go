@@ -40,7 +40,7 @@ func isPageError(err error) bool {
 // pageError is shown in Chinese. Errors from a node or from package client stay in English so that
 // the user can quote them. A Chinese hint is added to those errors.
 func (l locale) explainError(err error) *errorView {
-	view := l.newErrorView(err)
+	view := l.baseErrorView(err)
 	if view == nil || !l.chinese {
 		return view
 	}
@@ -62,7 +62,7 @@ func (l locale) explainError(err error) *errorView {
 // baseErrorView returns the view that explainError then refines, or nil if err is nil. On Chinese
 // pages, it translates messages found in the translation catalogue, or adds a hint for a failed
 // call or a refused command.
-func (l locale) newErrorView(err error) *errorView {
+func (l locale) baseErrorView(err error) *errorView {
 	if err == nil {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (l locale) newErrorView(err error) *errorView {
 		view.Text = l.replaceFlags(view.Text)
 		return view
 	}
-	if chineseText := chineseTexts[view.Text]; chineseText != "" {
+	if chineseText := pageTextsInChinese[view.Text]; chineseText != "" {
 		return &errorView{Text: chineseText}
 	}
 	if call, ok := errors.AsType[*client.CallError](err); ok {
@@ -89,7 +89,7 @@ func (l locale) newErrorView(err error) *errorView {
 func (l locale) explainFieldErrors(text string) string {
 	var hints []string
 	for line := range strings.SplitSeq(text, "\n") {
-		hint := chineseTexts[line]
+		hint := pageTextsInChinese[line]
 		if hint == "" {
 			hint = l.replaceFieldName(line, client.TranslateOldRejection(line))
 		}
@@ -143,15 +143,15 @@ func (l locale) replaceFlags(text string) string {
 		"use risknet attest add --file", "send it under "+quoted("Inspections of merchants"), "--sheet NAME", quoted("Sheet of the workbook"), "--sheet", quoted("Sheet of the workbook")).Replace(text)
 	if l.chinese {
 		text = chineseColumnAdvice.ReplaceAllString(text, "在"+quoted("Columns")+"中填写 $1")
-		return chineseAnyColumnAdvice.ReplaceAllString(text, "在"+quoted("Columns")+"中")
+		return chineseGenericColumnAdvice.ReplaceAllString(text, "在"+quoted("Columns")+"中")
 	}
 	return englishColumnAdvice.ReplaceAllString(text, "${1}${2} under "+quoted("Columns"))
 }
 
 // These patterns match Chinese suggestions to use --column, with and without a specific column name.
 var (
-	chineseColumnAdvice    = regexp.MustCompile(` ?(?:使?用 )?--column '([^']+)'(?: 指[定明])?`)
-	chineseAnyColumnAdvice = regexp.MustCompile(`使?用 --column (?:列名=\S+ ?)?`)
+	chineseColumnAdvice        = regexp.MustCompile(` ?(?:使?用 )?--column '([^']+)'(?: 指[定明])?`)
+	chineseGenericColumnAdvice = regexp.MustCompile(`使?用 --column (?:列名=\S+ ?)?`)
 )
 
 // englishColumnAdvice matches English suggestions to use --column.

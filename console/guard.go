@@ -86,7 +86,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 		g.redeemLink(w, r, key)
 		return false
 	}
-	if !g.isAdmitted(r) {
+	if !g.isFromOwnBrowser(r) {
 		respondForbidden(w)
 		return false
 	}
@@ -98,7 +98,7 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 
 // isFromOwnBrowser reports whether the request carries the cookie and was not triggered by another
 // site.
-func (g *guard) isAdmitted(r *http.Request) bool {
+func (g *guard) isFromOwnBrowser(r *http.Request) bool {
 	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+g.address {
 		return false
 	}
@@ -121,7 +121,7 @@ func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 		delete(g.unusedLinks, key)
 		g.usedLinks[key] = page
 	} else if page, ok = g.usedLinks[key]; ok { // the admitted browser may reuse its link
-		ok = g.isAdmitted(r)
+		ok = g.isFromOwnBrowser(r)
 	}
 	g.mu.Unlock()
 	if !ok {

@@ -41,8 +41,8 @@ func (l locale) newHeadline(usualIntro, unusualIntro string, unusualParts, usual
 
 // entryCounts counts ledger entries by category.
 type entryCounts struct {
-	refused, undone, rollbacks int // these count as unusual
-	rules, institutions, other int
+	refused, undone, rollbacks                   int // these count as unusual
+	ruleChangeCount, admissionChangeCount, other int
 }
 
 // Command kinds that change the active rules, and kinds used to admit an institution.
@@ -61,16 +61,16 @@ func (n *entryCounts) add(kind string, refused bool) {
 	case kind == risk.KindRollbackRules.String():
 		n.rollbacks++
 	case slices.Contains(ruleChangeKinds, kind):
-		n.rules++
+		n.ruleChangeCount++
 	case slices.Contains(admissionKinds, kind):
-		n.institutions++
+		n.admissionChangeCount++
 	default:
 		n.other++
 	}
 }
 
 // partForCount returns a headline part that reports n events, or nil if n is zero.
-func (pc *pageContext) countPart(n int, text phrase, page string) []headlinePart {
+func (pc *pageContext) partForCount(n int, text phrase, page string) []headlinePart {
 	if n == 0 {
 		return nil
 	}
@@ -80,14 +80,14 @@ func (pc *pageContext) countPart(n int, text phrase, page string) []headlinePart
 // unusualEntryParts describes the entries that an auditor or the hub should review.
 func (pc *pageContext) unusualEntryParts(n *entryCounts) []headlinePart {
 	return slices.Concat(
-		pc.countPart(n.undone, phrase{"%d imports undone", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
-		pc.countPart(n.rollbacks, phrase{"%d rollbacks of the rule set", "规则集回退 %d 次"}, "rules"),
-		pc.countPart(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
+		pc.partForCount(n.undone, phrase{"%d imports undone", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
+		pc.partForCount(n.rollbacks, phrase{"%d rollbacks of the rule set", "规则集回退 %d 次"}, "rules"),
+		pc.partForCount(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
 }
 
 // refusedEntriesURL is the URL of the list of refused commands.
 const refusedEntriesURL = "ledger?result=refused"
 
 func (pc *pageContext) ruleChangeParts(n *entryCounts) []headlinePart {
-	return pc.countPart(n.rules, phrase{"the rules changed %d times", "规则变更 %d 次"}, "rules")
+	return pc.partForCount(n.ruleChangeCount, phrase{"the rules changed %d times", "规则变更 %d 次"}, "rules")
 }

@@ -169,11 +169,11 @@ func (c *Console) answerHold(pc *pageContext, hold *apiv1.Hold, act string, form
 // Errors for invalid form input. The page replaces each prefix with the field's label, so that
 // "reason: is missing" reads as a sentence.
 var (
-	errInvalidDate   = newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
-	errNoReason      = newPageError("请选择原因", "reason: is missing; choose one")
-	errNoOrderAmount = newPageError("请核实并填写订单总金额", "whole: is missing; enter the order's total amount")
-	errNoPayer       = newPageError("请核实付款人是哪家机构的客户", "payer: is missing; look up the order and select the payer's institution")
-	errForeignPayer  = newPageError("该订单不是由请求机构的客户支付，不得止付：请解除止付，并以该原因拒绝",
+	errInvalidDate              = newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
+	errNoReason                 = newPageError("请选择原因", "reason: is missing; choose one")
+	errNoOrderAmount            = newPageError("请核实并填写订单总金额", "whole: is missing; enter the order's total amount")
+	errNoPayer                  = newPageError("请核实付款人是哪家机构的客户", "payer: is missing; look up the order and select the payer's institution")
+	errPayerNotPartnersCustomer = newPageError("该订单不是由请求机构的客户支付，不得止付：请解除止付，并以该原因拒绝",
 		"payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
 )
 
@@ -197,7 +197,7 @@ func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *api
 	case "":
 		return errNoPayer
 	default:
-		return errForeignPayer
+		return errPayerNotPartnersCustomer
 	}
 	if text := formValue("until"); text != "" {
 		if request.UntilMs, _, err = client.ParseLocalTime(text); err != nil {

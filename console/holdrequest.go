@@ -44,7 +44,7 @@ func (c *Console) showAskHold(pc *pageContext, values url.Values, summary []stri
 }
 
 // submitHoldRequest shows a summary of the request, and sends the request once the user confirms.
-func (c *Console) askHold(pc *pageContext) error {
+func (c *Console) submitHoldRequest(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
 	}

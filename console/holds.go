@@ -81,7 +81,7 @@ func (l locale) enumOptions(values fields.EnumValues, options ...option) []optio
 
 // statesForFilter converts the value of the "state" filter to a list of states. An empty value
 // yields openStates. "all" yields nil, which matches every state.
-func allowedStates(name string, openStates ...string) []string {
+func statesForFilter(name string, openStates ...string) []string {
 	switch name {
 	case "":
 		return openStates
@@ -100,7 +100,7 @@ func (c *Console) findHolds(pc *pageContext) (holds []*apiv1.Hold, isPartial boo
 	if err := pc.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
-	request := &apiv1.ListHoldsRequest{States: allowedStates(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
+	request := &apiv1.ListHoldsRequest{States: statesForFilter(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
 		Direction: query.Get("direction"), Order: strings.TrimSpace(query.Get("order")), NewestFirst: true,
 		Group: query.Get("group"), Complaint: query.Get("complaint")}
 	if request.Order != "" && query.Get("state") == "" { // a search by order includes closed holds

@@ -118,7 +118,7 @@ func (l locale) formatAll(texts []explain.Text) (out []string) {
 // openings.txt. Each line of that file, called an opening, links a pseudonymous reporter id to a
 // name.
 func (c *Console) newExplainer(pc *pageContext, subjects ...*explain.Subject) (*explain.Explainer, error) {
-	openings, err := client.LoadOpenings(c.openingsPath)
+	openings, err := client.LoadOpenings(c.institutionNamesPath)
 	if err != nil {
 		return nil, err
 	}
@@ -266,7 +266,7 @@ func (c *Console) findCosignerSet(pc *pageContext, author *client.Author) (set c
 
 // selectedCosigners returns the keys that must sign after author, or nil if author's own keys
 // suffice.
-func (c *Console) cosigners(pc *pageContext, author *client.Author) ([]risk.ID, error) {
+func (c *Console) selectedCosigners(pc *pageContext, author *client.Author) ([]risk.ID, error) {
 	cosignerKeys, err := c.findCosignerSet(pc, author)
 	if err != nil || cosignerKeys.missingCount <= 0 {
 		return nil, err
@@ -333,7 +333,7 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 	case *risk.Admit:
 		reporter = p.Reporter
 	}
-	openings, _ := client.LoadOpenings(c.openingsPath)
+	openings, _ := client.LoadOpenings(c.institutionNamesPath)
 	for _, o := range openings {
 		if fullComment := strings.TrimSpace(comment + "\n" + o.String()); o.Reporter == reporter && len(fullComment) <= risk.MaxTextBytes {
 			return fullComment
@@ -346,7 +346,7 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 // openings that do not match the ledger. See draftComment.
 func (c *Console) saveInstitutionNames(pc *pageContext, draft *client.CommandDraft) error {
 	draftOpenings, _ := client.ParseCommitmentOpenings(draft.Comment)
-	if len(draftOpenings) == 0 || c.openingsPath == "" {
+	if len(draftOpenings) == 0 || c.institutionNamesPath == "" {
 		return nil
 	}
 	institutions, err := c.node.Institutions(pc.Context())
@@ -355,7 +355,7 @@ func (c *Console) saveInstitutionNames(pc *pageContext, draft *client.CommandDra
 	}
 	for _, o := range draftOpenings {
 		if slices.ContainsFunc(institutions, o.Matches) {
-			if err := client.AddOpening(c.openingsPath, o); err != nil {
+			if err := client.AddOpening(c.institutionNamesPath, o); err != nil {
 				return err
 			}
 		}
@@ -372,7 +372,7 @@ func (c *Console) submitHubCommand(pc *pageContext, cmd *hubCommand, send func(*
 		return err
 	}
 	if cmd.needsQuorum {
-		cosigners, err := c.cosigners(pc, author)
+		cosigners, err := c.selectedCosigners(pc, author)
 		if err != nil {
 			return err
 		}

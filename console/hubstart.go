@@ -219,7 +219,7 @@ func (c *Console) addMissedDeadlines(ctx context.Context, entries []*apiv1.Inbox
 }
 
 // newListingBarCharts returns bar charts of new listings, by institution and by risk type.
-func (pc *pageContext) reportBars(rows []countRow) (reporters, types []bar) {
+func (pc *pageContext) newListingBarCharts(rows []listingCountRow) (reporters, types []bar) {
 	byName, byType, ids := map[string]uint64{}, map[string]uint64{}, map[string]string{}
 	for _, row := range rows {
 		byName[row.Name] += row.Created

@@ -54,7 +54,7 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 		page.SelectedKind = pc.withCount(k.plural, len(selected))
 	}
 	if filter == "payments_passed" && len(selected) > 0 { // count payees, because a payee can have several entries
-		page.SelectedKind = pc.passedPaymentsText(selected)
+		page.SelectedKind = pc.allowedBeforeListingText(selected)
 	}
 	return choices, selected
 }
@@ -81,7 +81,7 @@ func (c *Console) hubTodosOutsideInbox(pc *pageContext) ([]todo, int) {
 	waitForStatus := c.startReadingNodes(time.Minute)
 	var todos hubTodos
 	c.addPendingDrafts(pc, &todos)
-	status, _ := waitForStatus(startPageTimeout)
+	status, _ := waitForStatus(todayPageMaxWait)
 	todos.downNodes = downNodes(newNodeViews(status.GetRows(), pc.now()))
 	c.outages.annotate(todos.downNodes)
 	return mostUrgentRows(pc.hubTodoRows(&todos)), todos.count()

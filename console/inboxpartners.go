@@ -39,7 +39,7 @@ func partnerLink(e *apiv1.InboxEntry) string {
 
 // isPendingHoldRequest reports whether an entry concerns a hold request for which no money is being
 // held yet. Such a request expires at the entry's due time.
-func canLapse(e *apiv1.InboxEntry) bool {
+func isPendingHoldRequest(e *apiv1.InboxEntry) bool {
 	return e.What == "hold_asked" || e.What == "hold_allowed" && e.Outcome == partner.Asked
 }
 
@@ -60,7 +60,7 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	entry.Summary = strings.Join(about, l.localize(", ", "，"))
 	switch {
 	case entry.Hold != "", entry.Group != "" && entry.Outcome != "":
-		if entry.OutcomeText = l.format(fields.HoldStates.Text(entry.Outcome)); canLapse(entry.InboxEntry) && entry.What == "hold_allowed" {
+		if entry.OutcomeText = l.format(fields.HoldStates.Text(entry.Outcome)); isPendingHoldRequest(entry.InboxEntry) && entry.What == "hold_allowed" {
 			entry.OutcomeText = l.format(fields.AllowedHoldState)
 		}
 		if entry.Reason != "" {
@@ -74,7 +74,7 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	}
 	switch {
 	case entry.DueMs == 0:
-	case canLapse(entry.InboxEntry):
+	case isPendingHoldRequest(entry.InboxEntry):
 		entry.DueText = l.translate("answer by %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))
 	case entry.Hold != "", entry.Group != "":
 		entry.DueText = l.translate("held until %s", l.formatDayTime(time.UnixMilli(entry.DueMs), wallclock.Now()))

@@ -118,13 +118,13 @@ func (c *Console) precisionText(pc *pageContext, institution *apiv1.Institution)
 // its node answers checks correctly. The report's hash is recorded in the ledger. To prevent
 // path traversal, callers must verify that reporter is a known id before they use the file.
 func (c *Console) conformanceReportPath(reporter string) string {
-	return filepath.Join(filepath.Dir(c.openingsPath), "conformance-"+reporter+".json")
+	return filepath.Join(filepath.Dir(c.institutionNamesPath), "conformance-"+reporter+".json")
 }
 
 // findOpening returns an institution's opening: the line of openings.txt that links its
 // pseudonymous reporter id to its name.
 func (c *Console) findOpening(pc *pageContext, reporter string) (client.NamedCommitmentOpening, error) {
-	openings, err := client.LoadOpenings(c.openingsPath)
+	openings, err := client.LoadOpenings(c.institutionNamesPath)
 	if err != nil {
 		return client.NamedCommitmentOpening{}, err
 	}
@@ -241,7 +241,7 @@ func (c *Console) buildStageCommand(pc *pageContext, values url.Values) (*hubCom
 	}
 	switch params.To {
 	case risk.StageSuspended:
-		cmd.extraWarnings, err = c.grantedProductWarnings(pc, reporter.String())
+		cmd.extraWarnings, err = c.warnAboutRemainingPermits(pc, reporter.String())
 	case risk.StageShadow:
 		params.Proof, err = c.conformanceProof(pc, reporter.String())
 	case risk.StageSigned:

@@ -151,7 +151,7 @@ func (pc *pageContext) resolvePartner(form url.Values) error {
 
 // reporterChoices returns a choice for each reporter id. A reporter id is an institution's
 // pseudonym. The institution's name in the other language becomes an alias, if it differs.
-func (pc *pageContext) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
+func (pc *pageContext) reporterChoices(reporterNames namesByReporter) ([]institutionChoice, error) {
 	otherLanguageNames, err := pc.console.loadNames(&pageContext{Request: pc.Request, console: pc.console, locale: pc.otherLanguage()})
 	var choices []institutionChoice
 	for reporter, name := range reporterNames {

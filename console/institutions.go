@@ -100,7 +100,7 @@ func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasN
 }
 
 // readInstitutionsExceptHub returns the institutions, sorted by stage and then by name.
-func (c *Console) readInstitutions(pc *pageContext) ([]institutionRow, error) {
+func (c *Console) readInstitutionsExceptHub(pc *pageContext) ([]institutionRow, error) {
 	rows, err := c.readAllInstitutions(pc)
 	return slices.DeleteFunc(rows, institutionRow.IsHub), err
 }
@@ -118,7 +118,7 @@ func (c *Console) readAllInstitutions(pc *pageContext) ([]institutionRow, error)
 	if err != nil {
 		return nil, err
 	}
-	openings, err := client.LoadOpenings(c.openingsPath)
+	openings, err := client.LoadOpenings(c.institutionNamesPath)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (c *Console) readAllInstitutions(pc *pageContext) ([]institutionRow, error)
 func formatPerMille(perMille uint32) string { return fmt.Sprintf("%d.%d%%", perMille/10, perMille%10) }
 
 func (c *Console) institutionsPage(pc *pageContext) error {
-	rows, err := c.readInstitutions(pc)
+	rows, err := c.readInstitutionsExceptHub(pc)
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (c *Console) institutionsPage(pc *pageContext) error {
 }
 
 func (c *Console) institutionsCSV(pc *pageContext) error {
-	rows, err := c.readInstitutions(pc)
+	rows, err := c.readInstitutionsExceptHub(pc)
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, ch
 
 // describeLargeReports describes each recent report that is more than twice as large as any earlier
 // report by the same institution.
-func (pc *pageContext) describeLargeReports(newest *newestEntries, reporterNames nameMap) (parts []headlinePart) {
+func (pc *pageContext) describeLargeReports(newest *newestEntries, reporterNames namesByReporter) (parts []headlinePart) {
 	lines := slices.Concat(newest.lines, newest.baseline)
 	for i, line := range newest.lines {
 		if !isLargeReport(line) {
@@ -65,7 +65,7 @@ func (pc *pageContext) describeLargeReports(newest *newestEntries, reporterNames
 		parts = append(parts, headlinePart{Text: text, Link: pc.absoluteURL(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}
 	if unnamedCount := len(parts) - maxNamedInstitutions; unnamedCount > 0 {
-		parts = append(parts[:maxNamedInstitutions], pc.countPart(unnamedCount, phrase{"%d more large reports", "另有 %d 次大批量报送"}, "ledger?kind="+risk.KindListings.String())...)
+		parts = append(parts[:maxNamedInstitutions], pc.partForCount(unnamedCount, phrase{"%d more large reports", "另有 %d 次大批量报送"}, "ledger?kind="+risk.KindListings.String())...)
 	}
 	return parts
 }

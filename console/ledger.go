@@ -27,7 +27,7 @@ type ledgerView struct {
 	InstitutionFilter field
 	CommandFilter     []commandGroup
 	Error             *errorView
-	Rows              []ledgerRow
+	Rows              []ledgerTableRow
 	Size              uint64
 	UnverifiedCount   uint64
 	DailyChart        *chart
@@ -50,7 +50,7 @@ func (p *ledgerView) HasFilter() bool {
 }
 
 // ledgerTableRow is an entry in the ledger page's table.
-type ledgerRow struct {
+type ledgerTableRow struct {
 	entryRow
 	IsRefused    bool
 	VerifiedAtMS int64 // time of the auditor's last verification; set only in the newest row it covered
@@ -209,7 +209,7 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 		return err
 	}
 	for _, line := range lines {
-		page.Rows = append(page.Rows, ledgerRow{entryRow: pc.newEntryRow(line, reporterNames), IsRefused: line.Refusal != ""})
+		page.Rows = append(page.Rows, ledgerTableRow{entryRow: pc.newEntryRow(line, reporterNames), IsRefused: line.Refusal != ""})
 	}
 	page.UnverifiedCount = h.markVerified(page.Rows, checkpoint.Size)
 	page.DailyChart, page.IsChartComplete = h.entriesByDayChart(pc, since, checkpoint.Size)
@@ -226,7 +226,7 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 
 // markVerified marks the newest row that was verified on this machine. It returns the number of
 // ledger entries not verified yet.
-func (h *auditHandlers) markVerified(rows []ledgerRow, size uint64) (unverified uint64) {
+func (h *auditHandlers) markVerified(rows []ledgerTableRow, size uint64) (unverified uint64) {
 	if h.resultsDir == "" {
 		return 0
 	}
@@ -237,7 +237,7 @@ func (h *auditHandlers) markVerified(rows []ledgerRow, size uint64) (unverified 
 	if unverified = lastReport.countUnverified(size); unverified == size {
 		return unverified
 	}
-	if index := slices.IndexFunc(rows, func(r ledgerRow) bool { return r.Entry < lastReport.Size }); index >= 0 {
+	if index := slices.IndexFunc(rows, func(r ledgerTableRow) bool { return r.Entry < lastReport.Size }); index >= 0 {
 		rows[index].VerifiedAtMS = lastReport.EndedMS
 	}
 	return unverified
@@ -247,7 +247,7 @@ func (h *auditHandlers) markVerified(rows []ledgerRow, size uint64) (unverified 
 // the start of the first day.
 func (h *auditHandlers) startCountingDays() (since int64) {
 	since = startOfDay(wallclock.Now()).AddDate(0, 0, 1-activityDays).UnixMilli()
-	h.dailyCounter.startReading(h.tasks.context, h.tasks.running.Go, since, h.newLeafReader)
+	h.dailyCounter.startReading(h.tasks.context, h.tasks.running.Go, since, h.openLedgerReader)
 	return since
 }
 
@@ -257,7 +257,7 @@ func (h *auditHandlers) startCountingDays() (since int64) {
 func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
 	today, counts := startOfDay(wallclock.Now()), h.dailyCounter.waitForCounts(since, 0)
 	if counts.reachedOldest || ledgerSize <= 2*leavesPerBundle {
-		counts = h.dailyCounter.waitForCounts(since, pageWait)
+		counts = h.dailyCounter.waitForCounts(since, slowDataTimeout)
 	}
 	result = &chart{Label: pc.localize("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, HasScale: true}
 	for i := range activityDays {
@@ -277,12 +277,12 @@ func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSi
 var reporterIDPattern = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
 
 // replaceIDs replaces the reporter ids in text with institution names.
-func (n nameMap) replaceIDs(text string) string {
+func (n namesByReporter) replaceIDs(text string) string {
 	return reporterIDPattern.ReplaceAllStringFunc(text, n.displayName)
 }
 
 // newEntryRow describes a ledger entry in the page's language.
-func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
+func (l locale) newEntryRow(line *audit.Line, reporterNames namesByReporter) entryRow {
 	description := l.commandText(line.Kind)
 	if details := l.formatPhrase(line.Said, reporterNames); details != "" { // Said is what the command said, such as its parameters
 		description = l.translate("%s: %s", description, details)
@@ -296,7 +296,7 @@ func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
 }
 
 // formatPhrase formats p in the page's language, replacing reporter ids with institution names.
-func (l locale) formatPhrase(p audit.Phrase, reporterNames nameMap) string {
+func (l locale) formatPhrase(p audit.Phrase, reporterNames namesByReporter) string {
 	if p.Format == "" {
 		return ""
 	}
@@ -315,7 +315,7 @@ func (l locale) formatPhrase(p audit.Phrase, reporterNames nameMap) string {
 			args[i] = arg
 		}
 	}
-	return fmt.Sprintf(l.localize(p.Format, chinesePhrases[p.Format]), args...)
+	return fmt.Sprintf(l.localize(p.Format, auditPhrasesInChinese[p.Format]), args...)
 }
 
 // resultText describes the result of a command.
@@ -437,7 +437,7 @@ func (h *auditHandlers) nodeName(pc *pageContext, ledger auditLedger, id risk.ID
 	nodes, _ := ledger.Nodes(pc.Context()) // on error, fall back to the id
 	for _, n := range nodes {
 		if n.Id == id.String() {
-			return pc.formatNode(namedNode{Name: n.Name, Institution: n.Institution})
+			return pc.formatNode(nodeIdentity{Name: n.Name, Institution: n.Institution})
 		}
 	}
 	return id.String()

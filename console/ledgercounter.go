@@ -30,7 +30,7 @@ const (
 	// longer.
 	targetStepDuration = 100 * time.Millisecond
 	// maxStoredEvents limits each event slice in [ledgerCounts]. Further events are only counted.
-	maxListedEvents = 1000
+	maxStoredEvents = 1000
 )
 
 // ledgerCounter counts the ledger entries since a given time. It reads backwards, because the
@@ -39,7 +39,7 @@ const (
 type ledgerCounter struct {
 	mu                       sync.Mutex
 	sinceMs                  int64
-	firstCounted, endCounted uint64 // half-open range of the counted leaves
+	countedStart, countedEnd uint64 // half-open range of the counted leaves
 	size                     uint64 // size of the ledger when last read; 0 until it is known
 	isComplete               bool   // the backward scan has reached the start time
 	counts                   ledgerCounts
@@ -151,7 +151,7 @@ func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 }
 
 func (c *ledgerCounts) addEvent(events *[]ledgerEvent, event ledgerEvent) {
-	if len(*events) == maxListedEvents {
+	if len(*events) == maxStoredEvents {
 		c.droppedEvents++
 		return
 	}
@@ -217,7 +217,7 @@ func (c *ledgerCounter) startReading(ctx context.Context, spawn func(func()), si
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.sinceMs != since && c.readDone == nil {
-		c.sinceMs, c.firstCounted, c.endCounted, c.isComplete, c.counts, c.err = since, 0, 0, false, ledgerCounts{}, nil
+		c.sinceMs, c.countedStart, c.countedEnd, c.isComplete, c.counts, c.err = since, 0, 0, false, ledgerCounts{}, nil
 	}
 	if c.readDone == nil {
 		done := make(chan struct{})
@@ -249,7 +249,7 @@ func (c *ledgerCounter) waitForCounts(since int64, timeout time.Duration) counte
 	if c.sinceMs != since { // the counts cover a different period
 		return counterState{}
 	}
-	return counterState{c.counts.clone(), c.isComplete, c.size > 0 && c.endCounted >= c.size, c.err}
+	return counterState{c.counts.clone(), c.isComplete, c.size > 0 && c.countedEnd >= c.size, c.err}
 }
 
 // read extends the counted range, first forwards to the newest leaf, then backwards to c.sinceMs.
@@ -264,23 +264,23 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 		return err
 	}
 	c.mu.Lock()
-	if c.size = checkpoint.Size; c.endCounted == 0 {
-		c.firstCounted, c.endCounted = checkpoint.Size, checkpoint.Size
+	if c.size = checkpoint.Size; c.countedEnd == 0 {
+		c.countedStart, c.countedEnd = checkpoint.Size, checkpoint.Size
 	}
 	c.mu.Unlock()
-	for c.endCounted < checkpoint.Size {
-		to := min((c.endCounted/leavesPerBundle+maxBundles)*leavesPerBundle, checkpoint.Size)
-		if _, err := c.countRange(ctx, log, c.endCounted, to); err != nil {
+	for c.countedEnd < checkpoint.Size {
+		to := min((c.countedEnd/leavesPerBundle+maxBundles)*leavesPerBundle, checkpoint.Size)
+		if _, err := c.countRange(ctx, log, c.countedEnd, to); err != nil {
 			return err
 		}
 	}
 	for bundles := uint64(1); !c.isComplete; {
 		start := time.Now()
 		from := uint64(0)
-		if endBundle := (c.firstCounted + leavesPerBundle - 1) / leavesPerBundle; endBundle > bundles {
+		if endBundle := (c.countedStart + leavesPerBundle - 1) / leavesPerBundle; endBundle > bundles {
 			from = (endBundle - bundles) * leavesPerBundle
 		}
-		hasOlder, err := c.countRange(ctx, log, from, c.firstCounted)
+		hasOlder, err := c.countRange(ctx, log, from, c.countedStart)
 		if err != nil {
 			return err
 		}
@@ -332,6 +332,6 @@ func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts.merge(&counts)
-	c.firstCounted, c.endCounted = min(c.firstCounted, from), max(c.endCounted, to)
+	c.countedStart, c.countedEnd = min(c.countedStart, from), max(c.countedEnd, to)
 	return hasOlder, nil
 }

@@ -51,15 +51,15 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 //
 // The auditor's summary should not change each time the auditor verifies the ledger. It is
 // therefore based on the last verification that is at least an hour old, if there is one.
-func (h *auditHandlers) getNewestEntries(lastReport *verificationReport, size uint64) *newestEntries {
+func (h *auditHandlers) cachedNewestEntries(lastReport *verificationReport, size uint64) *newestEntries {
 	verifiedCount, _ := lastReport.lastVerifiedBeforeSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
 	isUsable := func(n *newestEntries) bool {
 		return n != nil && n.verifiedCount == verifiedCount && time.Since(n.readAt) < newestEntriesMaxAge
 	}
-	newest := h.newestCache.value()
+	newest := h.newestEntriesCache.value()
 	if !isUsable(newest) || newest.size != size {
-		newest, _ = h.newestCache.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
+		newest, _ = h.newestEntriesCache.refresh(0, h.tasks.running.Go, func() (*newestEntries, error) {
 			ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 			defer cancel()
 			return h.readNewestEntries(ctx, verifiedCount), nil
@@ -140,7 +140,7 @@ func (pc *pageContext) verificationTodo(lastReport *verificationReport, size uin
 
 // ledgerHeadline returns a headline stating whether the newest entries look normal, or nil if they
 // could not be read.
-func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *newestEntries, reporterNames nameMap) *headline {
+func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *newestEntries, reporterNames namesByReporter) *headline {
 	if newest.readFailed {
 		return nil
 	}
@@ -163,8 +163,8 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 		categories.add(line.Kind, line.Refusal != "")
 	}
 	usualParts := slices.Concat(pc.ruleChangeParts(categories),
-		pc.countPart(categories.institutions, phrase{"%d changes in admission status", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
-		pc.countPart(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
+		pc.partForCount(categories.admissionChangeCount, phrase{"%d changes in admission status", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
+		pc.partForCount(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
 	return pc.newHeadline(fmt.Sprintf(pc.localize("Ledger activity was normal %s", "%s账本情况正常"), period),
 		fmt.Sprintf(pc.localize("Ledger activity was unusual %s", "%s账本有异常"), period), slices.Concat(pc.describeLargeReports(newest, reporterNames), pc.unusualEntryParts(categories)), usualParts)
 }

@@ -206,7 +206,7 @@ func (c *Console) extendListing(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
 	}
-	err := c.withListing(pc, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
+	err := c.actOnListing(pc, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
 		until, err := endOfDay(pc.PostForm.Get("until"))
 		if err == nil {
 			_, err = client.Extend(ctx, sender, listing, until)
@@ -270,7 +270,7 @@ func (c *Console) withdrawListing(pc *pageContext) error {
 		return errUnreadableForm
 	}
 	pageQuery := pc.URL.Query()
-	err := c.withListing(pc, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
+	err := c.actOnListing(pc, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
 		reason, err := risk.ParseLiftReason(pc.PostForm.Get("reason"))
 		if err != nil {
 			return err
@@ -287,7 +287,7 @@ func (c *Console) withdrawListing(pc *pageContext) error {
 
 // actOnListing calls action with the listing identified by the request URL and a sender that signs
 // with the user's profile.
-func (c *Console) withListing(pc *pageContext, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
+func (c *Console) actOnListing(pc *pageContext, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
 	listing, err := c.listingFromURL(pc)
 	if err != nil {
 		return err

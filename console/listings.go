@@ -20,7 +20,7 @@ import (
 const (
 	// slowDataTimeout is how long a page waits for slow data such as listings. Nodes do not index
 	// listings by institution, so a search may scan millions of keys between two matches.
-	pageWait = 150 * time.Millisecond
+	slowDataTimeout = 150 * time.Millisecond
 	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
 	endingSoonPeriod = 7 * 24 * time.Hour
 )
@@ -64,7 +64,7 @@ type listingRow struct {
 	IsOwn                                                         bool
 }
 
-func (c *Console) newListingRow(pc *pageContext, listing *apiv1.Listing, reporterNames nameMap) listingRow {
+func (c *Console) newListingRow(pc *pageContext, listing *apiv1.Listing, reporterNames namesByReporter) listingRow {
 	row := listingRow{Identifier: c.identifiers.lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: pc.subjectLabel("", listing.Kind), RiskType: cmp.Or(pc.riskTypeName(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
 		List: listing.List, Advice: listing.Advice, State: listing.State, Reporter: reporterNames.displayName(listing.Reporter), ReportedMS: listing.ReportedAtMs, ExpiresMS: listing.ExpiresAtMs,
 		IsOwn: listing.Reporter == c.node.Profile().Reporter, URL: listingURL(listing), Case: pc.joinWords(listing.Reference, pc.listingNote(listing))}
@@ -192,7 +192,7 @@ func (c *Console) listingsPage(pc *pageContext) error {
 		request.Limit = rowsPerPage
 		var listings []*apiv1.Listing
 		var next string
-		listings, next, page.ScannedCount, err = c.findListings(pc, request, pageWait-time.Since(start))
+		listings, next, page.ScannedCount, err = c.findListings(pc, request, slowDataTimeout-time.Since(start))
 		for _, l := range listings {
 			page.Rows = append(page.Rows, c.newListingRow(pc, l, nil))
 		}
@@ -230,7 +230,7 @@ func (c *Console) otherReporterName(pc *pageContext, request *apiv1.FindListings
 // ignoring the request's expiry filter. It returns "" if there are none.
 func (c *Console) currentCountLabel(pc *pageContext, request *apiv1.FindListingsRequest) string {
 	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: currentListingStates, Limit: maxCSVRows}
-	listings, next, _, err := c.findListings(pc, allRequest, pageWait)
+	listings, next, _, err := c.findListings(pc, allRequest, slowDataTimeout)
 	if err != nil || len(listings) == 0 {
 		return ""
 	}
@@ -325,7 +325,7 @@ func (c *Console) listingsCSV(pc *pageContext) error {
 		return err
 	}
 	request.Limit = maxCSVRows
-	listings, next, readCount, err := c.findListings(pc, request, pageWait)
+	listings, next, readCount, err := c.findListings(pc, request, slowDataTimeout)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // listingSearchResult holds the listings that a full search found, sorted by expiry.
-type listingSearch struct {
+type listingSearchResult struct {
 	listings []*apiv1.Listing
 	hasMore  bool // there are more than maxFoundListings
 }
@@ -27,7 +27,7 @@ func (c *Console) startListingSearch(pc *pageContext) error {
 	request.Limit = maxFoundListings
 	lang := pc.locale
 	number := c.tasks.start(func(ctx context.Context, t *task) (any, error) {
-		result, readCount := &listingSearch{}, uint64(0)
+		result, readCount := &listingSearchResult{}, uint64(0)
 		next, err := c.node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
 			readCount += uint64(page.Read)
 			result.listings = append(result.listings, page.Listings...)
@@ -38,7 +38,7 @@ func (c *Console) startListingSearch(pc *pageContext) error {
 		sortByExpiry(result.listings)
 		return result, err
 	})
-	c.tasks.get(number).wait(pageWait)
+	c.tasks.get(number).wait(slowDataTimeout)
 	return pc.redirect("found/" + strconv.Itoa(number))
 }
 
@@ -52,7 +52,7 @@ type listingSearchView struct {
 
 // searchResult returns the result and the task of the search identified by the request URL. The
 // result is nil while the search is running.
-func (c *Console) searchResult(pc *pageContext) (*listingSearch, *task, error) {
+func (c *Console) searchResult(pc *pageContext) (*listingSearchResult, *task, error) {
 	number, err := strconv.Atoi(pc.PathValue("number"))
 	t := c.tasks.get(number)
 	if err != nil || t == nil {
@@ -61,7 +61,7 @@ func (c *Console) searchResult(pc *pageContext) (*listingSearch, *task, error) {
 	if !t.hasEnded() {
 		return nil, t, nil
 	}
-	result, ok := t.result.(*listingSearch)
+	result, ok := t.result.(*listingSearchResult)
 	if !ok {
 		return nil, nil, errListingSearchExpired
 	}

@@ -37,8 +37,8 @@ func (l locale) otherLanguage() locale { return locale{!l.chinese} }
 // formatted with args.
 func (l locale) translate(english string, args ...any) string {
 	text := english
-	if l.chinese && chineseTexts[english] != "" {
-		text = chineseTexts[english]
+	if l.chinese && pageTextsInChinese[english] != "" {
+		text = pageTextsInChinese[english]
 	}
 	if len(args) > 0 {
 		return fmt.Sprintf(text, args...)
@@ -47,12 +47,12 @@ func (l locale) translate(english string, args ...any) string {
 }
 
 // plainEnglishTerms maps protocol terms to plainer English.
-var wordsInEnglish = map[string]string{"step_up": "verify payer", "delay_settlement": "settle later", "deny": "refuse"}
+var plainEnglishTerms = map[string]string{"step_up": "verify payer", "delay_settlement": "settle later", "deny": "refuse"}
 
 // termLabel returns the everyday word for a protocol term, such as "refuse" for "deny".
 func (l locale) termLabel(name string) string {
-	if !l.chinese && wordsInEnglish[name] != "" {
-		return wordsInEnglish[name]
+	if !l.chinese && plainEnglishTerms[name] != "" {
+		return plainEnglishTerms[name]
 	}
 	return l.literalTerm(name)
 }
@@ -60,8 +60,8 @@ func (l locale) termLabel(name string) string {
 // literalTerm is like termLabel, except that English pages show the protocol term itself, with
 // spaces for underscores. Use it when quoting rules or commands.
 func (l locale) literalTerm(name string) string {
-	if l.chinese && chineseWords[name] != "" {
-		return chineseWords[name]
+	if l.chinese && protocolTermsInChinese[name] != "" {
+		return protocolTermsInChinese[name]
 	}
 	return strings.ReplaceAll(name, "_", " ")
 }
@@ -102,7 +102,7 @@ func formatAnswerTime(text string) string {
 }
 
 // templateCacheKey is the key of the template cache.
-type pageTemplate struct {
+type templateCacheKey struct {
 	locale
 	name string
 }
@@ -113,7 +113,7 @@ var templates sync.Map
 
 // template returns the template of a page with its layout.
 func (l locale) template(name string) *template.Template {
-	key := pageTemplate{l, name}
+	key := templateCacheKey{l, name}
 	parsed, ok := templates.Load(key)
 	if !ok {
 		parsed, _ = templates.LoadOrStore(key, l.parseTemplate(name)) // another request may have parsed it first
@@ -122,7 +122,7 @@ func (l locale) template(name string) *template.Template {
 }
 
 func (l locale) parseTemplate(name string) *template.Template {
-	functions := template.FuncMap{"t": l.translate, "word": l.termLabel, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "localize": l.localize, "ago": l.relativeTimeHTML, "agoRFC3339": l.relativeTimeHTMLFromRFC3339, "due": l.timeLeftHTML, "until": l.formatDeadlineMillis, "short": l.formatShortTime, "entryRange": l.formatEntryRange, "downSince": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.formatMoney, "takenBy": l.takenByText,
+	functions := template.FuncMap{"t": l.translate, "word": l.termLabel, "subject": l.subjectLabel, "clock": formatTime, "local": formatAnswerTime, "localize": l.localize, "ago": l.relativeTimeHTML, "agoRFC3339": l.relativeTimeHTMLFromRFC3339, "due": l.timeLeftHTML, "until": l.formatDeadlineMillis, "short": l.formatDayTimeMillis, "entryRange": l.formatEntryRange, "downSince": func(n nodeView) string { return l.downSinceText(&n) }, "money": l.formatMoney, "takenBy": l.assigneeLabel,
 		"iconPath": func(icon string) string { return icons[icon] }}
 	return template.Must(template.New("layout.html").Funcs(functions).ParseFS(embeddedFiles, "templates/layout.html", "templates/parts.html", "templates/complaintparts.html", "templates/holdparts.html", "templates/newsparts.html", "templates/"+name))
 }

@@ -80,7 +80,7 @@ func (c *Console) readMonth(pc *pageContext, month string) (*figures.Month, erro
 	defer c.keysMu.RUnlock()
 	m, err := client.BuildMonthReport(pc.Context(), c.node, month, wallclock.Now())
 	if err == nil && c.role == roleAuditor {
-		openings, openingsErr := client.LoadOpenings(c.openingsPath)
+		openings, openingsErr := client.LoadOpenings(c.institutionNamesPath)
 		if openingsErr != nil {
 			return nil, openingsErr
 		}
@@ -101,7 +101,7 @@ const networkCountsMaxAge = 5 * time.Minute
 // listings reported. It runs in the background, because counting can take seconds. The returned
 // function waits up to the given timeout, then returns the counts and their timestamp. The timestamp
 // is zero until the first count has finished. If counting fails, the counts are empty.
-func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
+func (c *Console) startCountingNetworkActivity(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {
 		return func(time.Duration) ([]figures.RiskStatistic, int64) { return nil, 1 }
@@ -143,7 +143,7 @@ func (c *Console) monthPage(pc *pageContext) error {
 		}
 		lang := pc.figuresLanguage()
 		if m.Closed > 0 {
-			counts, countedMS := c.startNetworkCounts(m.Name)(briefWait)
+			counts, countedMS := c.startCountingNetworkActivity(m.Name)(briefWait)
 			m.Known, page.IsLoading = counts, countedMS == 0
 		}
 		if m.IsUnreadable() {

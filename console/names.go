@@ -9,27 +9,27 @@ import (
 )
 
 // namesByReporter maps pseudonymous reporter ids to display names.
-type nameMap map[string]string
+type namesByReporter map[string]string
 
 // loadNames returns a display name for every institution. The hub and auditors get real names from
 // openings.txt. That file maps reporter ids to names. Members see other institutions only under
 // fixed pseudonyms, such as "institution B".
-func (c *Console) loadNames(pc *pageContext) (nameMap, error) {
+func (c *Console) loadNames(pc *pageContext) (namesByReporter, error) {
 	institutions, err := c.node.Institutions(pc.Context())
 	if err != nil {
 		return nil, err
 	}
 	var openings []client.NamedCommitmentOpening
-	if c.openingsPath != "" {
-		if openings, err = client.LoadOpenings(c.openingsPath); err != nil {
+	if c.institutionNamesPath != "" {
+		if openings, err = client.LoadOpenings(c.institutionNamesPath); err != nil {
 			return nil, err
 		}
 	}
 	return pc.buildNames(institutions, openings, c.node.Profile()), nil
 }
 
-func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedCommitmentOpening, profile *client.Profile) nameMap {
-	reporterNames, letters := nameMap{}, client.InstitutionLetters(institutions)
+func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedCommitmentOpening, profile *client.Profile) namesByReporter {
+	reporterNames, letters := namesByReporter{}, client.InstitutionLetters(institutions)
 	for _, institution := range institutions {
 		reporterNames[institution.Reporter] = l.translate("institution %s", letters[institution.Reporter])
 		if index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Matches(institution) }); index >= 0 {
@@ -43,4 +43,4 @@ func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.
 }
 
 // displayName returns an institution's display name, or the reporter id if it is unknown.
-func (n nameMap) displayName(reporter string) string { return cmp.Or(n[reporter], reporter) }
+func (n namesByReporter) displayName(reporter string) string { return cmp.Or(n[reporter], reporter) }

@@ -9,10 +9,10 @@ import (
 )
 
 // hasFewListings reports whether all of a reporter's current listings can be fetched in a fraction
-// of pageWait. It returns false if there are none. With so few listings, sorting is cheap, so the
+// of slowDataTimeout. It returns false if there are none. With so few listings, sorting is cheap, so the
 // listings page shows the newest first by default.
 func (c *Console) hasFewListings(pc *pageContext, reporter string) bool {
-	listings, next, _, err := c.findListings(pc, &apiv1.FindListingsRequest{Reporter: reporter, States: currentListingStates, Limit: maxFoundListings}, pageWait/5)
+	listings, next, _, err := c.findListings(pc, &apiv1.FindListingsRequest{Reporter: reporter, States: currentListingStates, Limit: maxFoundListings}, slowDataTimeout/5)
 	return err == nil && next == "" && len(listings) > 0
 }
 
@@ -26,7 +26,7 @@ func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListing
 	next := query.Get("after")
 	if next == "" {
 		request.Limit = maxFoundListings
-		listings, next, page.ScannedCount, err = c.findListings(pc, request, pageWait)
+		listings, next, page.ScannedCount, err = c.findListings(pc, request, slowDataTimeout)
 	}
 	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
 		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
@@ -41,7 +41,7 @@ func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListing
 		listings = listings[offset:min(offset+rowsPerPage, len(listings))]
 	} else if err == nil {
 		request.Limit = rowsPerPage
-		listings, next, page.ScannedCount, err = c.findListings(pc, request, pageWait)
+		listings, next, page.ScannedCount, err = c.findListings(pc, request, slowDataTimeout)
 		if next != "" {
 			query.Set("after", next)
 			page.NextPageURL = pageURL("listings", query)

@@ -19,7 +19,7 @@ const statusInterval = 30 * time.Second
 type outage struct {
 	firstFailureMs, lastFailureMs int64
 	recoveredMs                   int64 // first successful poll afterwards, or 0 if still down
-	beganEarlier                  bool
+	wasDownAtFirstPoll            bool
 }
 
 // outageTracker tracks each node's latest outage and latest status, by node name. It covers only
@@ -47,7 +47,7 @@ func (t *outageTracker) record(rows []*apiv1.StatusRow, now time.Time) {
 			}
 			continue
 		case !ok || latest.recoveredMs != 0:
-			latest = outage{firstFailureMs: now.UnixMilli(), beganEarlier: t.lastStatus[row.Name] == nil}
+			latest = outage{firstFailureMs: now.UnixMilli(), wasDownAtFirstPoll: t.lastStatus[row.Name] == nil}
 		}
 		latest.lastFailureMs = now.UnixMilli()
 		t.latestOutage[row.Name] = latest
@@ -77,7 +77,7 @@ func (t *outageTracker) annotate(nodes []nodeView) {
 			continue
 		}
 		latest := t.latestOutage[n.Name]
-		n.DownSinceMS, n.WasAlreadyDown = latest.firstFailureMs, latest.beganEarlier
+		n.DownSinceMS, n.WasAlreadyDown = latest.firstFailureMs, latest.wasDownAtFirstPoll
 		if lastStatus := t.lastStatus[n.Name]; lastStatus != nil {
 			status := proto.CloneOf(lastStatus)
 			status.Role, status.Alarms = n.Role, nil
@@ -94,9 +94,9 @@ func (l locale) downSinceText(n *nodeView) string {
 		return ""
 	}
 	if n.WasAlreadyDown {
-		return l.localize("since "+l.formatShortTime(n.DownSinceMS)+" or earlier", "自 "+l.formatShortTime(n.DownSinceMS)+" 或更早")
+		return l.localize("since "+l.formatDayTimeMillis(n.DownSinceMS)+" or earlier", "自 "+l.formatDayTimeMillis(n.DownSinceMS)+" 或更早")
 	}
-	return l.localize("since ", "自 ") + l.formatShortTime(n.DownSinceMS)
+	return l.localize("since ", "自 ") + l.formatDayTimeMillis(n.DownSinceMS)
 }
 
 // describePastOutages returns a sentence about the latest outage of each node that has recovered.
@@ -109,11 +109,11 @@ func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentenc
 			continue
 		}
 		format := l.localize("%s (%s) did not answer from %s to %s (%s).", "%s（%s）自 %s 至 %s 无应答，持续%s。")
-		if latest.beganEarlier {
+		if latest.wasDownAtFirstPoll {
 			format = l.localize("%s (%s) was already down at %s and came back at %s. The observed outage lasted %s.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
 		}
 		duration := time.Duration(latest.recoveredMs-latest.firstFailureMs) * time.Millisecond
-		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.formatShortTime(latest.firstFailureMs), l.formatShortTime(latest.recoveredMs), l.formatRoughDuration(duration)))
+		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.formatDayTimeMillis(latest.firstFailureMs), l.formatDayTimeMillis(latest.recoveredMs), l.formatRoughDuration(duration)))
 	}
 	return sentences
 }

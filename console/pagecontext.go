@@ -37,7 +37,7 @@ type pageContext struct {
 
 // layoutData is the data passed to the layout template. Page holds the page's own data; the other fields
 // fill the menu and the header.
-type frame struct {
+type layoutData struct {
 	Root     string // secret prefix of all links
 	Language string // BCP 47
 	Theme    string // light or dark; empty to follow the system
@@ -63,7 +63,7 @@ type frame struct {
 
 // LinkWith returns a link to this page with one query parameter set, such as the language or the
 // theme.
-func (f frame) LinkWith(param, value string) string {
+func (f layoutData) LinkWith(param, value string) string {
 	query := maps.Clone(f.query)
 	query.Set(param, value)
 	return f.Root + "/" + pageURL(f.path, query)
@@ -74,7 +74,7 @@ func (c *Console) serve(w http.ResponseWriter, r *http.Request, handler func(*pa
 	defer cancel()
 	pc := &pageContext{Request: r.WithContext(ctx), console: c, w: w, locale: parseLocale(r.Header.Get("Accept-Language"))}
 	query := r.URL.Query()
-	if c.applyChoices(query) {
+	if c.applyLanguageAndTheme(query) {
 		_ = pc.redirect(pageURL(strings.TrimPrefix(r.URL.Path, "/"), query))
 		return
 	}
@@ -87,7 +87,7 @@ func (c *Console) serve(w http.ResponseWriter, r *http.Request, handler func(*pa
 }
 
 // applyLanguageAndTheme applies the "lang" and "theme" parameters and removes them from query.
-func (c *Console) applyChoices(query url.Values) (hasChanged bool) {
+func (c *Console) applyLanguageAndTheme(query url.Values) (hasChanged bool) {
 	if language := query.Get("lang"); language != "" {
 		l := parseLocale(language)
 		c.language.Store(&l)
@@ -127,7 +127,7 @@ func (pc *pageContext) redirect(page string) error {
 // render renders the named template with a translated title.
 func (pc *pageContext) render(status int, name, title, sharedURL string, page any) error {
 	c := pc.console
-	pageFrame := frame{Root: "/" + c.guard.secret, Language: pc.languageTag(), Title: pc.translate(title), SharedURL: sharedURL,
+	pageFrame := layoutData{Root: "/" + c.guard.secret, Language: pc.languageTag(), Title: pc.translate(title), SharedURL: sharedURL,
 		Institution: cmp.Or(c.node.Profile().Institution, c.role), IsDemo: c.isDemo, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(pc.Context()), Headline: pc.headline, Page: page,
 		path: strings.TrimPrefix(pc.URL.Path, "/"), query: pc.URL.Query()}
 	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.findMenuEntry(pageFrame.path)

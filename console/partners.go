@@ -38,7 +38,7 @@ func (c *Console) partnerPages() routeTable {
 		"GET /holds":             c.holdsPage,
 		"GET /holds.csv":         c.holdsCSV,
 		"GET /holds/ask":         c.askHoldPage,
-		"POST /holds/ask":        c.askHold,
+		"POST /holds/ask":        c.submitHoldRequest,
 		"POST /holds/group":      c.answerHoldGroup,
 		"GET /holds/{id}":        c.holdPage,
 		"POST /holds/{id}":       c.actOnHold,

@@ -60,7 +60,7 @@ func (pc *pageContext) absoluteURL(page string) string {
 }
 
 // assigneeLabel returns the label for a task assigned to the named colleague.
-func (l locale) takenByText(name string) string {
+func (l locale) assigneeLabel(name string) string {
 	return l.translate("%s has it", l.padForChinese(name))
 }
 

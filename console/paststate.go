@@ -59,11 +59,11 @@ func parseMoment(form []field) (m moment, err error) {
 // pastCheck is a check answered as of a past moment. The console keeps the last maxRecentValues of
 // them, in memory only.
 type pastCheck struct {
-	task   int
-	form   *checkForm
-	moment []field
-	size   uint64 // ledger size at that moment
-	answer *apiv1.CheckResponse
+	task         int
+	form         *checkForm
+	momentFields []field
+	size         uint64 // ledger size at that moment
+	answer       *apiv1.CheckResponse
 	// unknownErr is set if the original answer cannot be reconstructed. The answer field then
 	// reflects only listings whose contents have not been deleted.
 	unknownErr *audit.UnknownAnswerError
@@ -159,13 +159,13 @@ func (h *auditHandlers) startPastCheck(pc *pageContext) error {
 		return pc.showPastCheck(http.StatusOK, form, momentFields, pastAnswerTexts{}, nil, nil)
 	}
 	m, err := parseMoment(momentFields)
-	question, questionErr := form.parseQuestion()
+	question, questionErr := form.toCheckRequest()
 	if err = errors.Join(err, questionErr); err != nil {
 		return pc.showPastCheck(http.StatusBadRequest, form, momentFields, pastAnswerTexts{}, nil, err)
 	}
 	lang, taskNumberCh := pc.locale, make(chan int, 1)
 	number := h.tasks.start(func(ctx context.Context, t *task) (any, error) {
-		check, err := pastCheck{task: <-taskNumberCh, form: form, moment: momentFields}, error(nil)
+		check, err := pastCheck{task: <-taskNumberCh, form: form, momentFields: momentFields}, error(nil)
 		check.answer, check.size, err = h.answerPastCheck(ctx, t, lang, m, question)
 		if unknownErr, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
 			check.unknownErr, err = unknownErr, nil
@@ -263,17 +263,17 @@ func (h *auditHandlers) pastAnswerPage(pc *pageContext) error {
 	case check == nil:
 		return cmp.Or(t.err, errPastCheckExpired)
 	case t.err != nil:
-		return pc.showPastCheck(httpStatus(t.err), check.form, check.moment, pastAnswerTexts{}, nil, t.err)
+		return pc.showPastCheck(httpStatus(t.err), check.form, check.momentFields, pastAnswerTexts{}, nil, t.err)
 	}
 	var subjects []string
 	for _, s := range check.form.filledRows() {
 		subjects = append(subjects, pc.subjectLabel(s.Role, s.Kind)+" "+s.Value)
 	}
 	title := pc.translate("Answer when the ledger had %d entries", check.size)
-	if atMs, _, err := client.ParseLocalTime(check.moment[1].Value); err == nil && check.moment[1].Value != "" {
+	if atMs, _, err := client.ParseLocalTime(check.momentFields[1].Value); err == nil && check.momentFields[1].Value != "" {
 		title = pc.translate("Answer at %s, when the ledger had %d entries", formatTime(atMs), check.size)
 	}
-	return pc.showPastCheck(http.StatusOK, check.form, check.moment, pastAnswerTexts{title, pc.describeUnknownAnswer(check.unknownErr)}, h.newAnswerView(pc, check.answer, subjects), nil)
+	return pc.showPastCheck(http.StatusOK, check.form, check.momentFields, pastAnswerTexts{title, pc.describeUnknownAnswer(check.unknownErr)}, h.newAnswerView(pc, check.answer, subjects), nil)
 }
 
 // describeUnknownAnswer explains, in the page's language, why an answer cannot be reconstructed.
@@ -282,7 +282,7 @@ func (l locale) describeUnknownAnswer(e *audit.UnknownAnswerError) (reasons []st
 		return nil
 	}
 	addReason := func(format string, args ...any) {
-		reasons = append(reasons, fmt.Sprintf(l.localize(format, chinesePhrases[format]), args...))
+		reasons = append(reasons, fmt.Sprintf(l.localize(format, auditPhrasesInChinese[format]), args...))
 	}
 	for _, listing := range e.Listings {
 		if listing.At.IsZero() {

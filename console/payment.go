@@ -31,8 +31,8 @@ type paymentView struct {
 	Program, Node    string
 	Answer           *answerView
 	Facts            []factsView
-	CallerInfo       *callerInfo // nil if the payment was not stopped
-	HoldRequestURL   string      // empty if the user may not request a hold
+	CallerInfo       *customerGuidance // nil if the payment was not stopped
+	HoldRequestURL   string            // empty if the user may not request a hold
 	Events           []timelineEvent
 	Results          []string // the outcomes that the user can record
 	Note             string
@@ -49,7 +49,7 @@ type paymentParty struct {
 }
 
 // customerGuidance is what staff may tell a customer whose payment was stopped.
-type callerInfo struct {
+type customerGuidance struct {
 	IsForbidden bool // the law forbids any explanation
 	Text        string
 	Appeal      *apiv1.AnswerExit // instructions for an appeal
@@ -112,7 +112,7 @@ func (c *Console) showDecision(pc *pageContext, note string, formErr error) erro
 	if page.Transaction != "" && c.role == roleMember && c.canWrite() {
 		page.HoldRequestURL = pageURL("holds/ask", holdRequestValues(decision))
 	}
-	page.Verdict, page.CallerInfo = pc.verdictSentence(decision, page.Answer), c.newCallerInfo(pc, decision, page.Answer)
+	page.Verdict, page.CallerInfo = pc.verdictSentence(decision, page.Answer), c.newCustomerGuidance(pc, decision, page.Answer)
 	sameOrderDecisions, err := c.decisionsWithTransactionID(pc.Context(), page.Transaction)
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func holdRequestValues(decision *apiv1.Decision) url.Values {
 
 // reasonRows returns a row for each listing and for each rule that is stricter than every listing.
 // The remaining rules do not affect the advice, so they share the last row.
-func (l locale) reasonRows(a *answerView, reporterNames nameMap) (rows []reasonRow) {
+func (l locale) reasonRows(a *answerView, reporterNames namesByReporter) (rows []reasonRow) {
 	strictest := risk.Advice(0)
 	for _, r := range a.Reasons {
 		advice, _ := risk.ParseAdvice(r.Advice)
@@ -272,7 +272,7 @@ func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verd
 	result.Text = l.reportersText(len(reporters), subjectName, types)
 	for _, w := range a.Weights {
 		if w.Subject == *mainReason.Subject {
-			result.Explanation = l.weightText(&w.AnswerWeight)
+			result.Explanation = l.adviceLimitText(&w.AnswerWeight)
 		}
 	}
 	return result
@@ -299,7 +299,7 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 
 // adviceLimitText explains how strict the advice can be, given the number of independent reports about a
 // subject. A single report justifies only mild advice.
-func (l locale) weightText(w *apiv1.AnswerWeight) string {
+func (l locale) adviceLimitText(w *apiv1.AnswerWeight) string {
 	text := fmt.Sprintf(l.localize("With %d independent reports, the strictest possible advice is: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
 	if w.Origins == 1 {
 		text = fmt.Sprintf(l.localize("With only one report, the strictest possible advice is: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
@@ -314,15 +314,15 @@ func (l locale) weightText(w *apiv1.AnswerWeight) string {
 }
 
 // newCustomerGuidance returns what staff may tell the customer, or nil if the payment was not stopped.
-func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *answerView) *callerInfo {
+func (c *Console) newCustomerGuidance(pc *pageContext, decision *apiv1.Decision, a *answerView) *customerGuidance {
 	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, pc.chinese)
 	if errors.Is(err, client.ErrNoticeForbidden) {
-		return &callerInfo{IsForbidden: true}
+		return &customerGuidance{IsForbidden: true}
 	}
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	info := &callerInfo{Text: pc.localize("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), CanObject: len(a.Appeals) > 0}
+	info := &customerGuidance{Text: pc.localize("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), CanObject: len(a.Appeals) > 0}
 	if !info.CanObject {
 		return info
 	}

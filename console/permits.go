@@ -185,7 +185,7 @@ func (c *Console) requestPermit(pc *pageContext) error {
 
 // warnAboutRemainingPermits returns a warning if an institution would keep product permits after
 // its suspension.
-func (c *Console) grantedProductWarnings(pc *pageContext, reporter string) ([]string, error) {
+func (c *Console) warnAboutRemainingPermits(pc *pageContext, reporter string) ([]string, error) {
 	institution, _ := c.findOpening(pc, reporter) // on error, the name is empty and no code is found
 	code, products, err := client.PermittedProducts(pc.Context(), c.node, institution.Name)
 	switch {

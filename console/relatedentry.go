@@ -17,7 +17,7 @@ type relatedEntry struct {
 }
 
 // inboxLinkTargets lists the top-level paths that an inbox entry can link to; see [entryURL].
-var entryPages = []string{"holds", "warnings", "complaints", "alerts", "rules", "permits"}
+var inboxLinkTargets = []string{"holds", "warnings", "complaints", "alerts", "rules", "permits"}
 
 // findRelatedEntry returns the open inbox entry that links to page, or nil. Errors are ignored,
 // because the page works without the entry.
@@ -25,7 +25,7 @@ func (c *Console) findRelatedEntry(pc *pageContext, page string) *relatedEntry {
 	if openHold := pc.URL.Query().Get("open"); page == "holds" && openHold != "" { // the holds page shows one selected hold
 		page += "/" + openHold
 	}
-	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(entryPages, firstSegment(page)) {
+	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(inboxLinkTargets, firstSegment(page)) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(pc.Context(), briefWait)

@@ -83,7 +83,7 @@ func (pc *pageContext) showReportForm(values url.Values, file *upload, previousN
 	if pc.URL.Query().Has("subject") {
 		page.HasOnlyHash = page.Value == ""
 		if values.Get("kind") == risk.KindMerchant.String() {
-			page.MainFields = pc.withoutPersonTypes(page.MainFields)
+			page.MainFields = pc.withoutPersonalRiskTypes(page.MainFields)
 		}
 	}
 	for _, form := range [][]field{page.MainFields, page.OtherFields} {
@@ -139,14 +139,14 @@ func (c *Console) startReportDryRun(pc *pageContext) error {
 	} else if file != nil && values.Get("value") != "" {
 		err = newPageError("文件和单个标识只能二选一，请去掉其中一项", "value: both an identifier and a file were provided; remove one of them")
 	} else {
-		_, _, err = r.template(wallclock.Now())
+		_, _, err = r.recordDefaults(wallclock.Now())
 	}
 	if err != nil {
 		file.close()
 		return pc.showReportForm(values, nil, "", err)
 	}
 	r.dryRunTaskID = c.tasks.start(c.importTask(r, pc.locale, true))
-	c.tasks.get(r.dryRunTaskID).wait(pageWait)
+	c.tasks.get(r.dryRunTaskID).wait(slowDataTimeout)
 	return pc.redirect("report/" + strconv.Itoa(c.reports.add(r)))
 }
 
@@ -161,7 +161,7 @@ func (c *Console) sendReport(pc *pageContext) error {
 	defer r.mu.Unlock()
 	if r.importTaskID == nil && dryRun.hasEnded() && dryRun.err == nil {
 		r.importTaskID = new(c.tasks.start(c.importTask(r, pc.locale, false)))
-		c.tasks.get(*r.importTaskID).wait(pageWait)
+		c.tasks.get(*r.importTaskID).wait(slowDataTimeout)
 	}
 	return pc.redirect("report/" + pc.PathValue("number"))
 }

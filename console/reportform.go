@@ -123,7 +123,7 @@ func (f field) Groups() (groups []optionGroup) {
 }
 
 // withoutPersonalRiskTypes returns the form without the risk types for individuals.
-func (l locale) withoutPersonTypes(form []field) []field {
+func (l locale) withoutPersonalRiskTypes(form []field) []field {
 	for i := range form {
 		if form[i].Name == "code" {
 			form[i].Options = form[i].Options[:len(risk.RiskTypes())]
@@ -165,7 +165,7 @@ type submittedReport struct {
 
 // recordDefaults converts the form into default values for all records. Columns in the file
 // override them.
-func (r *submittedReport) template(now time.Time) (client.Report, client.RowOptions, error) {
+func (r *submittedReport) recordDefaults(now time.Time) (client.Report, client.RowOptions, error) {
 	options := client.RowOptions{Format: client.FormatValues, Guess: r.file != nil && r.values.Get("format") == ""}
 	kind, err := risk.Kind(0), error(nil)
 	if name := r.values.Get("kind"); name != "" {

@@ -96,7 +96,7 @@ func (r *importResult) recordFormat(rows *client.RowReader) {
 
 // prepareImport opens the file and sets up the importer, as `risknet list import` does.
 func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (*client.Importer, *client.RowReader, error) {
-	template, options, err := r.template(wallclock.Now())
+	template, options, err := r.recordDefaults(wallclock.Now())
 	if err != nil {
 		return nil, nil, err
 	}

@@ -41,8 +41,8 @@ func (c *ledgerCounts) addReports(week reporterWeek, delta weekCounts) {
 func (c *Console) reportsByWeek(pc *pageContext, reporter risk.ID) (result *chart, isComplete bool) {
 	thisWeek := startOfWeek(pc.now())
 	since := thisWeek.AddDate(0, 0, -7*(displayedWeeks-1)).UnixMilli()
-	c.weeklyCounter.startReading(c.tasks.context, c.tasks.running.Go, since, c.newLeafReader)
-	counts := c.weeklyCounter.waitForCounts(since, pageWait)
+	c.weeklyCounter.startReading(c.tasks.context, c.tasks.running.Go, since, c.openLedgerReader)
+	counts := c.weeklyCounter.waitForCounts(since, slowDataTimeout)
 	if counts.err != nil {
 		return nil, true
 	}

@@ -15,10 +15,10 @@ import (
 
 // minProtocolForApproval is the protocol version that introduced two-person approval of rule sets. It
 // also lets one person roll back a rule set or turn off a single rule.
-const approvalProtocol = 5
+const minProtocolForApproval = 5
 
 // maxHoursDisabled limits how long a rule can be turned off.
-const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
+const maxHoursDisabled = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func (c *Console) changeRulesPage(pc *pageContext) error {
 	cmd, err := c.buildRuleCommand(pc, pc.URL.Query())
@@ -63,8 +63,8 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	case "activate", "restore":
 		return cmd, c.prepareActivation(pc, cmd, values, network, sets)
 	case "off", "on":
-		if network.Protocol < approvalProtocol {
-			return nil, errors.New(pc.translate("protocol: turning off a single rule needs protocol %d; publish a rule set without the rule", approvalProtocol))
+		if network.Protocol < minProtocolForApproval {
+			return nil, errors.New(pc.translate("protocol: turning off a single rule needs protocol %d; publish a rule set without the rule", minProtocolForApproval))
 		}
 		return cmd, c.prepareRuleSwitch(pc, cmd, values, sets)
 	}
@@ -86,7 +86,7 @@ func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url
 	if err != nil {
 		return err
 	}
-	if isOldProtocol := network.Protocol < approvalProtocol; isOldProtocol || explain.WasInForce(sets, source) {
+	if isOldProtocol := network.Protocol < minProtocolForApproval; isOldProtocol || explain.WasInForce(sets, source) {
 		cmd.params = &risk.ActivateRules{Version: version}
 		if !isOldProtocol && sets.Active != 0 && values.Get("do") == "restore" {
 			cmd.params = &risk.RestoreRules{From: sets.Active, To: version}
@@ -114,11 +114,11 @@ func (c *Console) prepareRuleSwitch(pc *pageContext, cmd *hubCommand, values url
 		cmd.params = &risk.SwitchRule{Version: sets.Active, Rule: rule}
 		return nil
 	}
-	hours := maxOffHours
+	hours := maxHoursDisabled
 	if text := values.Get("hours"); text != "" {
 		var err error
-		if hours, err = strconv.Atoi(text); err != nil || hours < 1 || hours > maxOffHours {
-			return errors.New(pc.translate("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxOffHours))
+		if hours, err = strconv.Atoi(text); err != nil || hours < 1 || hours > maxHoursDisabled {
+			return errors.New(pc.translate("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxHoursDisabled))
 		}
 	}
 	cmd.editableFields = []field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}

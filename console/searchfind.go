@@ -92,7 +92,7 @@ func (h *searchHandlers) ledgerEndHint(pc *pageContext, entry string) string {
 	if len(entry) > maxEntryDigits {
 		return ""
 	}
-	log, err := h.newLeafReader()
+	log, err := h.openLedgerReader()
 	if err != nil {
 		return "" // findEntry has already reported this error
 	}
@@ -115,7 +115,7 @@ func (c *Console) missingListingReason(pc *pageContext, text string) string {
 	if err != nil {
 		return ""
 	}
-	log, err := c.newLeafReader()
+	log, err := c.openLedgerReader()
 	if err != nil {
 		return ""
 	}
@@ -146,7 +146,7 @@ func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, is
 	canSeePayments := h.canSeePayments()
 	if canSeePayments && s.Order != "" && (isConfirmedOrderNumber || !s.NeedsConfirmation) {
 		addSource("payments", "交易", h.findPayments)
-		addSource("hold requests", "止付请求", h.findHolds)
+		addSource("hold requests", "止付请求", h.findHoldsByOrder)
 		addSource("warnings", "风险提醒", h.findWarnings)
 	}
 	if isConfirmedOrderNumber {
@@ -158,7 +158,7 @@ func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, is
 	if s.ID != "" {
 		if canSeePayments {
 			addSource("payments", "交易", h.findDecision)
-			addSource("hold requests", "止付请求", h.findHold)
+			addSource("hold requests", "止付请求", h.findHoldByID)
 		}
 		addSource("complaints", "申诉", h.findComplaint)
 	}
@@ -226,11 +226,11 @@ func (h *searchHandlers) findDecision(pc *pageContext, s *client.SearchText) ([]
 	return []searchHit{pc.paymentHit(decision)}, nil
 }
 
-func (h *searchHandlers) findHolds(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+func (h *searchHandlers) findHoldsByOrder(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
 	return h.holdHits(pc, &apiv1.ListHoldsRequest{Order: s.Order, NewestFirst: true})
 }
 
-func (h *searchHandlers) findHold(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+func (h *searchHandlers) findHoldByID(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
 	return h.holdHits(pc, &apiv1.ListHoldsRequest{Id: s.ID, NewestFirst: true})
 }
 
@@ -301,7 +301,7 @@ func (c *Console) listingByID(ctx context.Context, text string) (*apiv1.Listing,
 	if err != nil {
 		return nil, err
 	}
-	log, err := c.newLeafReader()
+	log, err := c.openLedgerReader()
 	if err != nil {
 		return nil, err
 	}
@@ -310,7 +310,7 @@ func (c *Console) listingByID(ctx context.Context, text string) (*apiv1.Listing,
 }
 
 func (h *searchHandlers) findEntry(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
-	log, err := h.newLeafReader()
+	log, err := h.openLedgerReader()
 	if err != nil {
 		return nil, err
 	}
@@ -389,7 +389,7 @@ func (l locale) summarizeRiskTypes(listings []*apiv1.Listing) string {
 // countStopped counts a subject's stopped payments. It stops after 100 payments or when slowDataTimeout
 // has elapsed. hasMore reports whether the count may be incomplete.
 func (h *searchHandlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, hasMore bool) {
-	ctx, cancel := context.WithTimeout(ctx, pageWait)
+	ctx, cancel := context.WithTimeout(ctx, slowDataTimeout)
 	defer cancel()
 	next, err := h.node.Decisions(ctx, stoppedPaymentsRequest(s, 100), func(page *apiv1.ListDecisionsResponse) error {
 		n += len(page.Decisions)
@@ -418,7 +418,7 @@ func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText)
 	query := strings.ToLower(s.Text)
 	badge := pc.localize("institution", "机构")
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), query) }
-	if h.openingsPath == "" { // members have no file of institution names
+	if h.institutionNamesPath == "" { // members have no file of institution names
 		partners, err := h.node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {

@@ -23,9 +23,9 @@ type searchHandlers struct {
 // searchQuery is a search query and its results. A query may contain raw identifiers, so it is held
 // in memory only.
 type searchQuery struct {
-	text    string
-	isOrder bool                              // the user confirmed that the query is an order number
-	results [2]backgroundValue[[]resultGroup] // results in English and in Chinese
+	text          string
+	isOrderNumber bool                              // the user confirmed that the query is an order number
+	results       [2]backgroundValue[[]resultGroup] // results in English and in Chinese
 }
 
 func (c *Console) searchPages() routeTable {
@@ -79,7 +79,7 @@ func (h *searchHandlers) search(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
 	}
-	return pc.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: pc.PostForm.Get("q"), isOrder: pc.PostForm.Get("as") == "order"})))
+	return pc.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: pc.PostForm.Get("q"), isOrderNumber: pc.PostForm.Get("as") == "order"})))
 }
 
 var errSearchExpired = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this search is no longer available in the console; enter the query again")
@@ -101,7 +101,7 @@ func (h *searchHandlers) resultsPage(pc *pageContext) error {
 		page.Error = pc.explainError(err)
 		return pc.render(http.StatusBadRequest, "search.html", pc.localize("Search", "查找"), "", page)
 	}
-	groups, finishedAtMS := h.startSearch(pc, query, lines)(pageWait)
+	groups, finishedAtMS := h.startSearch(pc, query, lines)(slowDataTimeout)
 	page.Groups, page.IsLoading = groups, finishedAtMS == 0
 	if len(groups) == 1 && len(groups[0].Hits) == 1 && !groups[0].AsksIfOrder && len(groups[0].Failures) == 0 {
 		return pc.redirect(groups[0].Hits[0].URL)
@@ -125,7 +125,7 @@ func (h *searchHandlers) startSearch(pc *pageContext, query *searchQuery, lines 
 		// The search may outlive the request, so it uses a separate context.
 		backgroundPC := &pageContext{Request: pc.WithContext(ctx), console: pc.console, locale: pc.locale}
 		for i := range lines {
-			groups = append(groups, h.searchLine(backgroundPC, &lines[i], query.isOrder)...)
+			groups = append(groups, h.searchLine(backgroundPC, &lines[i], query.isOrderNumber)...)
 		}
 		return groups, nil
 	})

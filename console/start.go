@@ -90,10 +90,10 @@ func (c *Console) startPage(pc *pageContext) error {
 	c.countTasks(entries, 0)
 	tasks, notices := c.splitNotices(entries)
 	page := &startView{Day: pc.formatDayAndTime(now), Tasks: mostUrgentRows(c.todoRows(pc, tasks, now)), Notices: mostUrgentRows(c.todoRows(pc, notices, now)), InboxLinkText: pc.allEntriesText(len(tasks))}
-	if n := countLapsing(entries, now); n > 0 {
+	if n := countExpiringHoldRequests(entries, now); n > 0 {
 		page.TitleBadge = fmt.Sprintf("(%s) ", formatBadgeCount(n))
 	}
-	hours := newPastHours(counts, now)
+	hours := newHourlyPaymentCounts(counts, now)
 	unusualHours := hours.unusualHours()
 	var worstHour unusualHour
 	if len(unusualHours) > 0 && !unusualHours[0].isLowTraffic {
@@ -114,7 +114,7 @@ func (c *Console) startPage(pc *pageContext) error {
 		stoppedChart, allChart := hours.charts(pc.locale, unusualHours)
 		page.StoppedChart, page.TotalChart = stoppedChart.SVG(), allChart.SVG()
 	}
-	page.Figures = append(page.Figures, pc.passedPaymentsStat(entries))
+	page.Figures = append(page.Figures, pc.allowedBeforeListingStat(entries))
 	if !page.IsLoading && summary.err == nil {
 		total := hours.sum(displayedHours, 0)
 		missingReason := pc.missingAnswersReason(summary)
@@ -127,7 +127,7 @@ func (c *Console) startPage(pc *pageContext) error {
 }
 
 // newDaySummary describes the unusual hours in the past day, each with its likely cause.
-func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
+func (pc *pageContext) newDaySummary(hours *hourlyPaymentCounts, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
 	result := &daySummary{Text: pc.localize("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
 	switch {
 	case hours.oldestMs == 0:
@@ -163,7 +163,7 @@ func (pc *pageContext) countPayees(entries []*apiv1.InboxEntry) int {
 
 // allowedBeforeListingText summarizes inbox entries about payments that were allowed before their payee
 // was listed. If all entries concern one payee, it describes the entry with the most payments.
-func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
+func (pc *pageContext) allowedBeforeListingText(entries []*apiv1.InboxEntry) string {
 	if n := pc.countPayees(entries); n > 1 {
 		return pc.withCount(lookupEntryKind(entries[0].What).plural, n)
 	}
@@ -172,7 +172,7 @@ func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
 
 // allowedBeforeListingStat counts the payments that were allowed before their payee was listed. The count
 // is based on the open inbox entries.
-func (pc *pageContext) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
+func (pc *pageContext) allowedBeforeListingStat(entries []*apiv1.InboxEntry) stat {
 	payments, lookBackEntries := 0, []*apiv1.InboxEntry{}
 	for _, entry := range entries {
 		if entry.What == "payments_passed" {

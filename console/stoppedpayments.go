@@ -22,7 +22,7 @@ const (
 	// unusual hour.
 	maxComparedPayments = 1000
 	// stoppedPaymentsCacheTTL is how long the stopped payments are cached.
-	stoppedMaxAge = 50 * time.Second
+	stoppedPaymentsCacheTTL = 50 * time.Second
 	// Row limits for two tables on the start page: refused payments and top reasons.
 	maxRefusalRows, maxReasonRows = 4, 6
 )
@@ -66,7 +66,7 @@ func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sp
 // startLoadingStoppedPayments starts reading the stopped payments in the background. Errors are
 // cached too, so that the next page load does not retry immediately.
 func (c *Console) startLoadingStoppedPayments(now time.Time, worstHour unusualHour) func(time.Duration) (*stoppedSummary, int64) {
-	return c.stoppedPaymentsCache.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedSummary, error) {
+	return c.stoppedPaymentsCache.refresh(stoppedPaymentsCacheTTL, c.tasks.running.Go, func() (*stoppedSummary, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
 		s, err := c.readStoppedPayments(ctx, now, worstHour)

@@ -95,14 +95,14 @@ func (h *searchHandlers) subjectPage(pc *pageContext) error {
 	}
 	for _, listing := range listings {
 		row := subjectListing{h.newListingRow(pc, listing, reporterNames), pc.tierText(listing.Tier), listingHasEnded(listing)}
-		page.ShowsLetters = page.ShowsLetters || h.openingsPath == "" && !row.IsOwn // members have no file of institution names
+		page.ShowsLetters = page.ShowsLetters || h.institutionNamesPath == "" && !row.IsOwn // members have no file of institution names
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionURL = h.objectionLink(listings)
-	page.Verdict, page.Events = pc.describeListings(listings, h.node.Profile().Reporter), pc.reportEvents(listings, reporterNames)
+	page.Verdict, page.Events = pc.describeListings(listings, h.node.Profile().Reporter), pc.listingHistoryEvents(listings, reporterNames)
 	page.Related = pc.relatedNotes(listings)
 	if page.CanSeePayments {
-		subjectActivity, readAt := waitForActivity(pageWait)
+		subjectActivity, readAt := waitForActivity(slowDataTimeout)
 		if page.IsLoading = readAt == 0; !page.IsLoading {
 			if err := h.addActivity(pc, page, subjectActivity, listings); err != nil {
 				return err
@@ -191,7 +191,7 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 }
 
 // listingHistoryEvents returns an event for the start and for the end of each listing.
-func (l locale) reportEvents(listings []*apiv1.Listing, reporterNames nameMap) (events []subjectEvent) {
+func (l locale) listingHistoryEvents(listings []*apiv1.Listing, reporterNames namesByReporter) (events []subjectEvent) {
 	secondReport := findSecondReporterListing(listings)
 	for _, listing := range listings {
 		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.localize("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskTypeName(listing.Code)), URL: listingURL(listing), Class: "t-warn"}
@@ -239,7 +239,7 @@ func (h *searchHandlers) addActivity(pc *pageContext, page *subjectPageView, sub
 	}
 	page.Figures = []stat{{Label: pc.localize("Stopped at your institution, last 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
 		{Label: pc.localize("Amount stopped", "拦截金额"), Number: placeholderTotal(subjectActivity.stoppedCount)}, {Label: pc.localize("Fraud or charged back", "欺诈或拒付"), Number: explain.FormatNumber(subjectActivity.fraudCount)}}
-	if amounts := pc.formatSums(subjectActivity.amounts); len(amounts) > 0 {
+	if amounts := pc.formatSums(subjectActivity.stoppedSums); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
 		page.Figures[1].Note = strings.Join(amounts[1:], pc.localize(", ", "，"))
 	}

@@ -117,7 +117,7 @@ func (l locale) timeLeftHTML(millis int64) template.HTML {
 }
 
 // formatDayTimeMillis is like formatDayTime, but takes Unix milliseconds.
-func (l locale) formatShortTime(millis int64) string {
+func (l locale) formatDayTimeMillis(millis int64) string {
 	return l.formatDayTime(time.UnixMilli(millis), wallclock.Now())
 }
 

@@ -24,7 +24,7 @@ const (
 	todayTableRows = 20
 	// todayPageMaxWait is how long the page waits for the ledger and the nodes. If they take
 	// longer, the page shows partial data and reloads.
-	startPageTimeout = 150 * time.Millisecond
+	todayPageMaxWait = 150 * time.Millisecond
 	// csvWait is how long the CSV export waits for the ledger. It is generous because the file
 	// must be complete.
 	csvWait = 20 * time.Second
@@ -39,7 +39,7 @@ type todayView struct {
 	CountedUntilMS     int64  // events after this are not counted yet; 0 if all are
 	EntryCount         uint64
 	DroppedEvents      uint64 // events omitted because a list was full
-	Listings           []countRow
+	Listings           []listingCountRow
 	Created            uint64
 	Lifted             uint64
 	RefusedCount       int // refused commands
@@ -80,7 +80,7 @@ func (t *todayView) ReloadSeconds() int {
 	return 60
 }
 
-type countRow struct {
+type listingCountRow struct {
 	Name, Reporter, RiskType, Code string
 	listingCount
 }
@@ -123,13 +123,13 @@ func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration)
 		return nil, err
 	}
 	start := time.Now()
-	c.todayCounter.startReading(c.tasks.context, c.tasks.running.Go, since.UnixMilli(), c.newLeafReader)
+	c.todayEventCounter.startReading(c.tasks.context, c.tasks.running.Go, since.UnixMilli(), c.openLedgerReader)
 	waitForStatus := c.startReadingNodes(0) // runs in parallel with reading the ledger
 	names, err := c.loadNames(pc)
 	if err != nil {
 		return nil, err
 	}
-	counts := c.todayCounter.waitForCounts(since.UnixMilli(), timeout-time.Since(start))
+	counts := c.todayEventCounter.waitForCounts(since.UnixMilli(), timeout-time.Since(start))
 	page := &todayView{SinceMS: since.UnixMilli(), SinceDate: since.Format(time.DateOnly), EntryCount: counts.leafCount, DroppedEvents: counts.droppedEvents, Error: pc.explainError(counts.err), ExportURL: pageURL("today.csv", pc.URL.Query())}
 	switch {
 	case !counts.reachedOldest:
@@ -145,12 +145,12 @@ func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration)
 	page.Products, page.Undone = pc.eventRows(counts.products, names), pc.eventRows(counts.undone, names)
 	page.ComplaintDecisions = pc.eventRows(counts.decisions, names)
 	page.RefusedCount, page.Timeline = len(page.Refused), page.timeline()
-	page.Reporters, page.RiskTypes = pc.reportBars(page.Listings)
+	page.Reporters, page.RiskTypes = pc.newListingBarCharts(page.Listings)
 	page.Listings = page.Listings[:min(maxRows, len(page.Listings))]
 	for _, list := range []*[]eventRow{&page.StageChanges, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.ComplaintDecisions} {
 		*list = (*list)[:min(maxRows, len(*list))]
 	}
-	status, statusAtMs := waitForStatus(startPageTimeout - time.Since(start))
+	status, statusAtMs := waitForStatus(todayPageMaxWait - time.Since(start))
 	page.StatusAtMS = statusAtMs
 	page.nodes = newNodeViews(status.GetRows(), pc.now())
 	c.outages.annotate(page.nodes)
@@ -167,9 +167,9 @@ func (c *Console) readToday(pc *pageContext, maxRows int, timeout time.Duration)
 // maxLag is how many ledger entries a node may be behind before the page mentions it.
 const maxLag = 64
 
-func (l locale) listingCountRows(counts map[listingKey]*listingCount, names nameMap) (rows []countRow) {
+func (l locale) listingCountRows(counts map[listingKey]*listingCount, names namesByReporter) (rows []listingCountRow) {
 	for key, count := range counts {
-		row := countRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), RiskType: l.riskTypeName(uint32(key.code)), listingCount: *count}
+		row := listingCountRow{Name: names.displayName(key.reporter.String()), Reporter: key.reporter.String(), RiskType: l.riskTypeName(uint32(key.code)), listingCount: *count}
 		if key.code != 0 {
 			row.Code = strconv.Itoa(int(key.code))
 		}
@@ -177,13 +177,13 @@ func (l locale) listingCountRows(counts map[listingKey]*listingCount, names name
 			rows = append(rows, row)
 		}
 	}
-	slices.SortFunc(rows, func(a, b countRow) int {
+	slices.SortFunc(rows, func(a, b listingCountRow) int {
 		return cmp.Or(cmp.Compare(b.Created, a.Created), cmp.Compare(b.Lifted+b.Refused, a.Lifted+a.Refused), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Code, b.Code))
 	})
 	return rows
 }
 
-func (l locale) eventRows(events []ledgerEvent, names nameMap) (rows []eventRow) {
+func (l locale) eventRows(events []ledgerEvent, names namesByReporter) (rows []eventRow) {
 	for _, e := range events {
 		row := eventRow{AtMS: e.atMs, Actor: names.displayName(e.author.String()), Text: l.eventText(e.params, names)}
 		if e.refusal != risk.Accepted {
@@ -195,7 +195,7 @@ func (l locale) eventRows(events []ledgerEvent, names nameMap) (rows []eventRow)
 }
 
 // eventText describes what a command did.
-func (l locale) eventText(params risk.Params, names nameMap) string {
+func (l locale) eventText(params risk.Params, names namesByReporter) string {
 	switch p := params.(type) {
 	case *risk.RecordApplication:
 		return l.translate("%s has applied.", names.displayName(p.Reporter.String()))
@@ -270,7 +270,7 @@ func (c *Console) todayPage(pc *pageContext) error {
 		c.addPendingDrafts(pc, &todos)
 		return nil
 	})
-	page, err := c.readToday(pc, todayTableRows, startPageTimeout)
+	page, err := c.readToday(pc, todayTableRows, todayPageMaxWait)
 	if groupErr := group.Wait(); err == nil {
 		err = groupErr
 	}

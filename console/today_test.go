@@ -147,13 +147,13 @@ func TestUnreachableLedgerIsReadAgain(t *testing.T) {
 
 // UseLeaves makes the console read the given leaves instead of the node's ledger.
 func (c *Console) UseLeaves(leaves ...[]byte) {
-	c.newLeafReader = func() (leafReader, error) { return &memoryLedger{leaves: leaves}, nil }
+	c.openLedgerReader = func() (leafReader, error) { return &memoryLedger{leaves: leaves}, nil }
 }
 
 // BlockLedger blocks the console's ledger reads until release is called.
 func (c *Console) BlockLedger() (release func()) {
 	blocked := make(chan struct{})
-	c.newLeafReader = func() (leafReader, error) {
+	c.openLedgerReader = func() (leafReader, error) {
 		<-blocked
 		return &memoryLedger{}, nil
 	}

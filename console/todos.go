@@ -21,7 +21,7 @@ const (
 	maxRowsPerKind = 3
 	// A hold request asks an acquirer to withhold the money for an order. Requests that expire
 	// within holdExpiryWarningPeriod are counted in the title of the start page.
-	lapseWarningPeriod = 2 * time.Hour
+	holdExpiryWarningPeriod = 2 * time.Hour
 )
 
 // todoRow is a row of the task list. Rows are sorted by deadline, then by creation time. Both
@@ -35,7 +35,7 @@ type todoRow struct {
 // deadline only if they need action, such as answering a request for an extension ("hold_longer").
 // Otherwise, DueMs is merely the time at which the hold ends.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
-	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
+	if (e.Hold != "" || e.Group != "") && !isPendingHoldRequest(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0
 	}
 	return e.DueMs
@@ -60,7 +60,7 @@ func (c *Console) todoRows(pc *pageContext, entries []*apiv1.InboxEntry, now tim
 		})
 		individualRows := len(group)
 		switch {
-		case !lookupEntryKind(kind).hasOwnRows && len(group) > 1:
+		case !lookupEntryKind(kind).showsEntriesSeparately && len(group) > 1:
 			individualRows = 0
 		case len(group) > maxRowsPerKind:
 			individualRows = maxRowsPerKind - 1
@@ -161,7 +161,7 @@ func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainde
 	}
 	row.Text, row.ButtonText = l.withCount(lookupEntryKind(entries[0].What).plural, n), l.localize("All", "全部")
 	if entries[0].What == "payments_passed" {
-		row.Text, row.Link = pc.passedPaymentsText(entries), pc.absoluteURL("alerts")
+		row.Text, row.Link = pc.allowedBeforeListingText(entries), pc.absoluteURL("alerts")
 	}
 	if isRemainder {
 		row.Text = l.localize("Others: ", "其他：") + row.Text
@@ -204,9 +204,9 @@ func (l locale) formatTotals(sums map[string]int64) (texts []string) {
 
 // countExpiringHoldRequests counts the unclaimed hold requests that expire soon. An approved request still
 // counts until the money has been withheld.
-func countLapsing(entries []*apiv1.InboxEntry, now time.Time) (n int) {
+func countExpiringHoldRequests(entries []*apiv1.InboxEntry, now time.Time) (n int) {
 	for _, e := range entries {
-		if canLapse(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(lapseWarningPeriod).UnixMilli() {
+		if isPendingHoldRequest(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(holdExpiryWarningPeriod).UnixMilli() {
 			n++
 		}
 	}

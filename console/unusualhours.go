@@ -31,15 +31,15 @@ const (
 const hourMillis, dayMillis = int64(time.Hour / time.Millisecond), int64(24 * time.Hour / time.Millisecond)
 
 // hourlyPaymentCounts holds hourly payment counts for the displayed hours and the baseline days.
-type pastHours struct {
+type hourlyPaymentCounts struct {
 	startMs  int64 // start of the first displayed hour
 	oldestMs int64 // start of the oldest known hour; 0 if there is none
 	hours    map[int64]*apiv1.PaymentHour
 }
 
-func newPastHours(counts *apiv1.CountPaymentsResponse, now time.Time) *pastHours {
+func newHourlyPaymentCounts(counts *apiv1.CountPaymentsResponse, now time.Time) *hourlyPaymentCounts {
 	nowMs := now.UnixMilli()
-	p := &pastHours{startMs: nowMs - nowMs%hourMillis - (displayedHours-1)*hourMillis, oldestMs: counts.GetSinceMs(), hours: map[int64]*apiv1.PaymentHour{}}
+	p := &hourlyPaymentCounts{startMs: nowMs - nowMs%hourMillis - (displayedHours-1)*hourMillis, oldestMs: counts.GetSinceMs(), hours: map[int64]*apiv1.PaymentHour{}}
 	for _, h := range counts.GetHours() {
 		p.hours[h.AtMs] = h
 	}
@@ -48,20 +48,20 @@ func newPastHours(counts *apiv1.CountPaymentsResponse, now time.Time) *pastHours
 
 // baselineReadyAt returns the time at which a full baseline becomes available, or zero if there are
 // no payments.
-func (p *pastHours) baselineReadyAt() int64 {
+func (p *hourlyPaymentCounts) baselineReadyAt() int64 {
 	if p.oldestMs == 0 {
 		return 0
 	}
 	return p.oldestMs + baselineDays*dayMillis
 }
 
-func (p *pastHours) hasBaseline() bool {
+func (p *hourlyPaymentCounts) hasBaseline() bool {
 	return p.oldestMs != 0 && p.baselineReadyAt() <= p.startMs+displayedHours*hourMillis
 }
 
 // sum adds up the payment counts of consecutive hours. The range starts daysEarlier days before the
 // first displayed hour.
-func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
+func (p *hourlyPaymentCounts) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 	sum := &apiv1.PaymentHour{}
 	for i := range hours {
 		h := p.hours[p.startMs+int64(i)*hourMillis-int64(daysEarlier)*dayMillis]
@@ -88,7 +88,7 @@ type unusualHour struct {
 //
 // Small numbers are ignored; see minExcessStopped and minUsualPayments. The second case does not
 // apply to the current hour, which is incomplete.
-func (p *pastHours) unusualHours() (unusual []unusualHour) {
+func (p *hourlyPaymentCounts) unusualHours() (unusual []unusualHour) {
 	if !p.hasBaseline() {
 		return nil
 	}
@@ -149,7 +149,7 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 }
 
 // charts returns two hourly charts: stopped payments broken down by advice, and all payments.
-func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
+func (p *hourlyPaymentCounts) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
 	stopped, all = &chart{Height: 106, HasScale: true}, &chart{Height: 32, AlignsWithScale: true, Label: l.localize("All payments by hour", "每小时全部交易")}
 	busiestHour, mostStopped := p.startMs, uint64(0)
 	for i := range int64(displayedHours) {
@@ -187,7 +187,7 @@ func (l locale) periodStartText(startMs int64) string {
 }
 
 // figures returns the totals of checked and of stopped payments.
-func (p *pastHours) figures(l locale) []stat {
+func (p *hourlyPaymentCounts) figures(l locale) []stat {
 	total := p.sum(displayedHours, 0)
 	checked := stat{Label: fmt.Sprintf(l.localize("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.FormatNumber(total.Payments())}
 	weekAgo, completeHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
@@ -213,7 +213,7 @@ func (p *pastHours) figures(l locale) []stat {
 }
 
 // usualShareRange returns the lowest and highest daily share of stopped payments in the baseline.
-func (p *pastHours) usualShareRange() (lowest, highest float64, ok bool) {
+func (p *hourlyPaymentCounts) usualShareRange() (lowest, highest float64, ok bool) {
 	if !p.hasBaseline() {
 		return 0, 0, false
 	}

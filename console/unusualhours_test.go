@@ -40,7 +40,7 @@ func TestHoursAreComparedWithWeekBefore(t *testing.T) {
 		counts := uniformCounts(now, tc.days)
 		tc.modify(counts.Hours)
 		var got []string
-		for _, hour := range newPastHours(counts, now).unusualHours() {
+		for _, hour := range newHourlyPaymentCounts(counts, now).unusualHours() {
 			text, usual := hour.describe(locale{})
 			got = append(got, text+", "+usual)
 		}
@@ -58,7 +58,7 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 			counts.Hours[len(counts.Hours)-30].Deny = 240 // the day before
 		}
 		var texts []string
-		for _, f := range newPastHours(counts, now).figures(locale{}) {
+		for _, f := range newHourlyPaymentCounts(counts, now).figures(locale{}) {
 			texts = append(texts, f.Number+" "+f.Note)
 		}
 		return strings.Join(texts, "|")
@@ -69,7 +69,7 @@ func TestFiguresAreComparedWithUsualValues(t *testing.T) {
 	if got := figuresText(1); got != "24,000 |240 1.0%" {
 		t.Errorf("unexpected figures with one day of history: %s", got)
 	}
-	empty := newPastHours(nil, now)
+	empty := newHourlyPaymentCounts(nil, now)
 	if got := empty.figures(locale{}); got[0].Number != "0" || len(empty.unusualHours()) != 0 || empty.hasBaseline() {
 		t.Errorf("unexpected figures without payments: %+v", got)
 	}

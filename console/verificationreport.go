@@ -22,8 +22,8 @@ type verificationReport struct {
 	Origin, Network  string // the ledger's name and the network's id
 	Root             string
 	Before, Size     uint64 // Before counts the entries verified by earlier runs; Size counts all entries
-	SignedBy         namedNode
-	Cosigned         []namedNode
+	SignedBy         nodeIdentity
+	Cosigned         []nodeIdentity
 	Passed           bool // all entries were verified
 	Nodes            []verifiedNode
 	Problems         []problem
@@ -78,13 +78,13 @@ type earlierReport struct {
 }
 
 // nodeIdentity is a node and its institution. AtMS is the time of the node's signature, if any.
-type namedNode struct {
+type nodeIdentity struct {
 	Name, Institution string
 	AtMS              int64
 }
 
 type verifiedNode struct {
-	namedNode
+	nodeIdentity
 	Size, Records uint64
 	Answer        string // nodeMatches, nodeDiffers or nodeUnreadable
 	Error         string
@@ -98,11 +98,11 @@ const (
 
 // problem is a finding of a verification.
 type problem struct {
-	Kind     string      // one of the problem constants below
-	Accused  []namedNode // the nodes at fault
-	Number   uint64      // an entry number or a ledger size, depending on Kind
-	Text     string      // error text from package audit
-	Evidence string      // name of the evidence file, or empty
+	Kind     string         // one of the problem constants below
+	Accused  []nodeIdentity // the nodes at fault
+	Number   uint64         // an entry number or a ledger size, depending on Kind
+	Text     string         // error text from package audit
+	Evidence string         // name of the evidence file, or empty
 }
 
 const (
@@ -160,14 +160,14 @@ func (l locale) problemText(p *problem) string {
 }
 
 // formatNode formats a node as "name (institution)".
-func (l locale) formatNode(node namedNode) string {
+func (l locale) formatNode(node nodeIdentity) string {
 	if node.Institution == "" {
 		return node.Name
 	}
 	return l.translate("%s (%s)", node.Name, node.Institution)
 }
 
-func (l locale) formatNodes(nodes []namedNode) string {
+func (l locale) formatNodes(nodes []nodeIdentity) string {
 	text := ""
 	for i, node := range nodes {
 		if i > 0 {
@@ -182,34 +182,34 @@ func (l locale) formatNodes(nodes []namedNode) string {
 // node whose ledger was read.
 func (r *verificationReport) addResults(verification *audit.VerificationResult, err error, nodes []*apiv1.Node, nodeAddress string) {
 	r.Size, r.Root, r.Origin = verification.Signed.Size, hex.EncodeToString(verification.Signed.Root[:]), verification.Signed.Origin
-	findNode := func(name string) namedNode {
+	findNode := func(name string) nodeIdentity {
 		index := slices.IndexFunc(nodes, func(n *apiv1.Node) bool { return n.Name == name || n.Http == name })
 		if index < 0 {
-			return namedNode{Name: name}
+			return nodeIdentity{Name: name}
 		}
-		return namedNode{Name: nodes[index].Name, Institution: nodes[index].Institution}
+		return nodeIdentity{Name: nodes[index].Name, Institution: nodes[index].Institution}
 	}
 	r.SignedBy = findNode(nodeAddress)
 	if report := verification.Report; report != nil {
 		r.Passed, r.Network, r.Before, r.Size = true, report.Network.String(), report.Before, report.Size
-		r.SignedBy = namedNode{Name: report.SignedBy, Institution: report.Signer}
+		r.SignedBy = nodeIdentity{Name: report.SignedBy, Institution: report.Signer}
 		for _, c := range report.Cosigners {
-			r.Cosigned = append(r.Cosigned, namedNode{c.Node, c.Institution, c.Time.UnixMilli()})
+			r.Cosigned = append(r.Cosigned, nodeIdentity{c.Node, c.Institution, c.Time.UnixMilli()})
 		}
 	}
 	if err != nil {
 		p, _ := problemFromError(err)
-		p.Accused = []namedNode{r.SignedBy}
+		p.Accused = []nodeIdentity{r.SignedBy}
 		r.Problems = append(r.Problems, p)
 	}
 	for _, n := range verification.Nodes {
-		result := verifiedNode{namedNode: namedNode{Name: n.Name, Institution: n.Institution}, Size: n.Size, Records: n.Records, Answer: nodeMatches}
+		result := verifiedNode{nodeIdentity: nodeIdentity{Name: n.Name, Institution: n.Institution}, Size: n.Size, Records: n.Records, Answer: nodeMatches}
 		if n.Err != nil {
 			result.Answer, result.Error = nodeUnreadable, n.Err.Error()
 		}
 		if n.Wrong {
 			result.Answer = nodeDiffers
-			r.Problems = append(r.Problems, problem{Kind: problemNodeRecords, Accused: []namedNode{result.namedNode}, Text: result.Error})
+			r.Problems = append(r.Problems, problem{Kind: problemNodeRecords, Accused: []nodeIdentity{result.nodeIdentity}, Text: result.Error})
 		}
 		r.Nodes = append(r.Nodes, result)
 	}
@@ -228,7 +228,7 @@ func (r *verificationReport) addResults(verification *audit.VerificationResult, 
 			p.Accused = append(p.Accused, findNode(name))
 		}
 		if len(p.Accused) == 0 {
-			p.Accused = []namedNode{r.SignedBy}
+			p.Accused = []nodeIdentity{r.SignedBy}
 		}
 		r.Problems = append(r.Problems, p)
 	}
@@ -252,10 +252,10 @@ func (r *verificationReport) saveEvidence(dir string, alarms []audit.Alarm) erro
 }
 
 // UnreadableNodes returns the nodes whose records could not be read.
-func (r *verificationReport) UnreadableNodes() (nodes []namedNode) {
+func (r *verificationReport) UnreadableNodes() (nodes []nodeIdentity) {
 	for _, n := range r.Nodes {
 		if n.Answer == nodeUnreadable {
-			nodes = append(nodes, n.namedNode)
+			nodes = append(nodes, n.nodeIdentity)
 		}
 	}
 	return nodes

@@ -83,7 +83,7 @@ func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	size, sizeErr := h.ledgerSize(pc.Context())
 	if sizeErr == nil {
 		page.Task, page.IsComplete = pc.verificationTodo(lastReport, size), lastReport.countUnverified(size) == 0
-		if newest := h.getNewestEntries(lastReport, size); newest == nil {
+		if newest := h.cachedNewestEntries(lastReport, size); newest == nil {
 			page.IsLoading = true
 		} else if reporterNames, err := h.loadNames(pc); err == nil {
 			page.Headline = pc.ledgerHeadline(lastReport, newest, reporterNames)

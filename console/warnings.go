@@ -46,7 +46,7 @@ func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning,
 	if err := pc.resolvePartner(query); err != nil {
 		return nil, false, err
 	}
-	request := &apiv1.ListWarningsRequest{States: allowedStates(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen), Partner: query.Get("partner"), Direction: query.Get("direction"), NewestFirst: true}
+	request := &apiv1.ListWarningsRequest{States: statesForFilter(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen), Partner: query.Get("partner"), Direction: query.Get("direction"), NewestFirst: true}
 	order, openOnly := strings.TrimSpace(query.Get("order")), query.Get("state") == ""
 	if order != "" && openOnly {
 		request.States, openOnly = nil, false

@@ -10,13 +10,13 @@ import (
 
 //go:generate go test ../node ../node/config ../risk ../rules ../token -run PageOf|PermissionsPage -pages
 
-var write = flag.Bool("pages", false, "rewrite the generated documentation pages instead of checking that they are up to date")
+var rewritePages = flag.Bool("pages", false, "rewrite the generated documentation pages instead of checking that they are up to date")
 
 // Check fails the test if the file differs from text. With the flag -pages, it writes the file
 // instead. The path is relative to the package under test.
 func Check(t *testing.T, path, text string) {
 	t.Helper()
-	if *write {
+	if *rewritePages {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

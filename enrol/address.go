@@ -106,7 +106,7 @@ func hostsOf(r Request) []string {
 //
 // A host used by another institution is also rejected, whatever the port. Certificates are issued
 // per host, so the new node could impersonate that institution's node.
-func refuseUsedAddresses(network *apiv1.NetworkResponse, terms Terms, r Request) error {
+func verifyAddressesUnused(network *apiv1.NetworkResponse, terms Terms, r Request) error {
 	for _, n := range network.Nodes {
 		if n.Name == terms.Name {
 			continue // its record will be replaced
@@ -131,7 +131,7 @@ func CheckMove(network *apiv1.NetworkResponse, record *risk.NodeRecord) error {
 	if err := checkAddresses(record.Raft, record.API, record.HTTP); err != nil {
 		return err
 	}
-	return refuseUsedAddresses(network, Terms{Name: record.Name, Institution: record.Institution}, Request{Raft: record.Raft, API: record.API, HTTP: record.HTTP})
+	return verifyAddressesUnused(network, Terms{Name: record.Name, Institution: record.Institution}, Request{Raft: record.Raft, API: record.API, HTTP: record.HTTP})
 }
 
 // isLoopback reports whether host is localhost or a loopback address. Institutions may share such a

@@ -50,7 +50,7 @@ func TestWildcardHostIsRefusedOnBothSides(t *testing.T) {
 		t.Errorf("the joiner: %v", err)
 	}
 	s := d.authenticatedJoiner() // a program that does not validate its addresses
-	s.sendRequest(csrFor("n6"), func(r *request) { r.API = o.API })
+	s.sendRequest(csrFor("n6"), func(r *requestMessage) { r.API = o.API })
 	if got := s.receiveError(); !strings.HasPrefix(got, "api: ") || d.registry.count() != 0 {
 		t.Errorf("the inviter: %q, %d registered", got, d.registry.count())
 	}
@@ -90,7 +90,7 @@ func TestHostOfAnotherInstitutionIsRefused(t *testing.T) {
 	} {
 		r := request
 		r.Raft = raft
-		if err := refuseUsedAddresses(network, terms, r); (err == nil) != (want == "") || err != nil && err.Error() != want {
+		if err := verifyAddressesUnused(network, terms, r); (err == nil) != (want == "") || err != nil && err.Error() != want {
 			t.Errorf("%s: %v, want %q", raft, err, want)
 		}
 	}

@@ -46,13 +46,13 @@ type CreatedNetwork struct {
 
 // lowercaseNamePattern matches valid names for a new network, its hub and its first node. The
 // network's name appears in certificates and identifies the ledger.
-var networkName = regexp.MustCompile(`^` + dnsLabelPattern + `(\.` + dnsLabelPattern + `)*$`)
+var lowercaseNamePattern = regexp.MustCompile(`^` + dnsLabelPattern + `(\.` + dnsLabelPattern + `)*$`)
 
 func (o *CreateNetworkOptions) validate() error {
 	switch {
-	case !networkName.MatchString(o.Name):
+	case !lowercaseNamePattern.MatchString(o.Name):
 		return fmt.Errorf("name: %q must be lowercase letters, digits and hyphens, separated by dots, such as risk.example", o.Name)
-	case !networkName.MatchString(o.Institution) || !networkName.MatchString(o.Node):
+	case !lowercaseNamePattern.MatchString(o.Institution) || !lowercaseNamePattern.MatchString(o.Node):
 		return errors.New("institution, node: must be lowercase letters, digits and hyphens, such as hub and n1")
 	case o.Threshold < 1 || o.Keys < o.Threshold || o.Keys > risk.MaxSigners:
 		return fmt.Errorf("keys: cannot use %d with a threshold of %d; the threshold must be at least 1, and the number of keys must be between the threshold and %d", o.Keys, o.Threshold, risk.MaxSigners)
@@ -60,26 +60,26 @@ func (o *CreateNetworkOptions) validate() error {
 	if err := checkAddresses(o.Raft, o.API, o.HTTP); err != nil {
 		return err
 	}
-	err := refuseExisting(o.Dir)
-	if _, occupied := errors.AsType[*occupiedError](err); occupied {
+	err := verifyDirAbsent(o.Dir)
+	if _, occupied := errors.AsType[*dirExistsError](err); occupied {
 		return fmt.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
 	}
 	return err
 }
 
 // A networkWriter writes the first files of a network.
-type founder struct {
+type networkWriter struct {
 	CreateNetworkOptions
-	dir           *stagedDir
-	ca            *node.Authority
-	reporter      risk.ID // the hub's id
-	salt          [16]byte
-	node          risk.ID // the first node's id
-	keys          []ed25519.PrivateKey
-	checkpointKey ed25519.PrivateKey // signs checkpoints of the ledger
-	tokenKey      [32]byte           // hashes identifiers, such as card numbers, into tokens
-	network       risk.Hash
-	founding      []*risk.Signed // the first commands of the ledger
+	dir              *stagedDir
+	ca               *node.Authority
+	hubID            risk.ID // the hub's id
+	salt             [16]byte
+	firstNodeID      risk.ID // the first node's id
+	keys             []ed25519.PrivateKey
+	checkpointKey    ed25519.PrivateKey // signs checkpoints of the ledger
+	tokenKey         [32]byte           // hashes identifiers, such as card numbers, into tokens
+	network          risk.Hash
+	foundingCommands []*risk.Signed // the first commands of the ledger
 }
 
 // CreateNetwork creates the directory of a new network, with the CA, the hub's keys and profile, and the
@@ -88,7 +88,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	f := &founder{CreateNetworkOptions: o}
+	f := &networkWriter{CreateNetworkOptions: o}
 	var err error
 	if f.dir, err = newStagedDir(o.Dir); err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	if f.ca, err = node.NewAuthority(o.Name, o.Now); err != nil {
 		return nil, err
 	}
-	for _, secret := range [][]byte{f.reporter[:], f.salt[:], f.node[:], f.tokenKey[:]} {
+	for _, secret := range [][]byte{f.hubID[:], f.salt[:], f.firstNodeID[:], f.tokenKey[:]} {
 		_, _ = rand.Read(secret) // never fails since Go 1.24
 	}
 	_, f.checkpointKey, _ = ed25519.GenerateKey(rand.Reader)
@@ -118,7 +118,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 }
 
 // writeAll writes files into a subdirectory of the new directory.
-func (f *founder) writeAll(dir string, files map[string][]byte) error {
+func (f *networkWriter) writeAll(dir string, files map[string][]byte) error {
 	if err := os.MkdirAll(filepath.Join(f.dir.tempPath, dir), 0o700); err != nil {
 		return fmt.Errorf("dir: %w", err)
 	}
@@ -130,7 +130,7 @@ func (f *founder) writeAll(dir string, files map[string][]byte) error {
 	return syncDir(filepath.Join(f.dir.tempPath, dir))
 }
 
-func (f *founder) writeAuthority() error {
+func (f *networkWriter) writeAuthority() error {
 	key, err := f.ca.KeyPEM()
 	if err != nil {
 		return err
@@ -138,12 +138,12 @@ func (f *founder) writeAuthority() error {
 	return f.writeAll(".", map[string][]byte{"ca.pem": f.ca.CertificatePEM(), caKeyFile: key})
 }
 
-func (f *founder) origin() string { return "risknet/" + f.Name }
+func (f *networkWriter) ledgerName() string { return "risknet/" + f.Name }
 
 // writeFirstNode writes the first node's directory. It contains only what that node needs.
-func (f *founder) writeFirstNode() error {
+func (f *networkWriter) writeFirstNode() error {
 	var err error
-	if f.founding, err = f.commands(); err != nil {
+	if f.foundingCommands, err = f.commands(); err != nil {
 		return err
 	}
 	checkpointKey, err := node.SigningKeyPEM(f.checkpointKey)
@@ -155,7 +155,7 @@ func (f *founder) writeFirstNode() error {
 		return err
 	}
 	cfg := node.DefaultConfig()
-	cfg.Name, cfg.ID, cfg.Network, cfg.Reporter = f.Node, f.node.String(), f.network.String(), f.reporter.String()
+	cfg.Name, cfg.ID, cfg.Network, cfg.Reporter = f.Node, f.firstNodeID.String(), f.network.String(), f.hubID.String()
 	cfg.TokenKeys, cfg.LogKey, cfg.Founding = "token.keys", "log.key", "founding.bin"
 	cfg.TLS = node.TLSConfig{CA: "ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	cfg.Listen.Raft, cfg.Listen.API, cfg.Listen.HTTP = f.Raft, f.API, f.HTTP
@@ -164,22 +164,22 @@ func (f *founder) writeFirstNode() error {
 		return err
 	}
 	return f.writeAll(f.Node, map[string][]byte{
-		configFile: text, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key, "log.key": checkpointKey, "founding.bin": node.FormatFounding(f.founding),
+		configFile: text, "ca.pem": f.ca.CertificatePEM(), "tls.pem": cert, "tls.key": key, "log.key": checkpointKey, "founding.bin": node.FormatFounding(f.foundingCommands),
 		"token.keys": node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: f.tokenKey}}),
 	})
 }
 
 // commands returns the first commands of the ledger. They create the network, add its first node
 // and activate its rules.
-func (f *founder) commands() ([]*risk.Signed, error) {
+func (f *networkWriter) commands() ([]*risk.Signed, error) {
 	var hubKeys []risk.PublicKey
 	for _, key := range f.keys {
 		hubKeys = append(hubKeys, publicKey(key))
 	}
 	commandParams := []risk.Params{
-		&risk.FoundNetwork{Name: f.Name, Origin: f.origin(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
-			HubCommitment: risk.CommitInstitution(f.salt, f.reporter, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
-		&risk.NodeRecord{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.checkpointKey)},
+		&risk.FoundNetwork{Name: f.Name, Origin: f.ledgerName(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
+			HubCommitment: risk.CommitInstitution(f.salt, f.hubID, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
+		&risk.NodeRecord{Node: f.firstNodeID, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.checkpointKey)},
 	}
 	if len(f.Rules) > 0 {
 		commandParams = append(commandParams, &risk.PublishRules{Hash: sha256.Sum256(f.Rules)}, &risk.ActivateRules{Version: 1})
@@ -197,28 +197,28 @@ func (f *founder) commands() ([]*risk.Signed, error) {
 	return commands, nil
 }
 
-func (f *founder) sign(params risk.Params) (*risk.Signed, error) {
+func (f *networkWriter) sign(params risk.Params) (*risk.Signed, error) {
 	now := f.Now.UnixMilli()
-	c := &risk.Command{Network: f.network, Author: f.reporter, Time: now, NotAfter: now + risk.MaxCommandValidityMillis, Params: params}
+	c := &risk.Command{Network: f.network, Author: f.hubID, Time: now, NotAfter: now + risk.MaxCommandValidityMillis, Params: params}
 	var bodies []risk.Body
 	if params.Kind() == risk.KindPublishRules {
 		bodies = []risk.Body{risk.NewBody(f.Rules)}
 		c.Items = []risk.Item{{Op: risk.ItemDocument, Commitment: bodies[0].Commit()}}
 	}
 	for _, key := range f.keys {
-		c.Signers = append(c.Signers, risk.Signer{Reporter: f.reporter, Key: publicKey(key).ID(), Algorithm: risk.Ed25519})
+		c.Signers = append(c.Signers, risk.Signer{Reporter: f.hubID, Key: publicKey(key).ID(), Algorithm: risk.Ed25519})
 	}
 	return risk.Sign(c, bodies, f.keys...)
 }
 
 // writeHub writes the hub's keys and profile. The profile lists only Threshold keys. The others are
 // spares.
-func (f *founder) writeHub() error {
+func (f *networkWriter) writeHub() error {
 	cert, key, err := f.ca.Issue(node.Identity{Network: f.Name, Institution: f.Institution, Role: node.RoleHub, Name: f.Institution}, nil, f.Now)
 	if err != nil {
 		return err
 	}
-	outbox, err := client.OutboxOf(f.founding)
+	outbox, err := client.OutboxOf(f.foundingCommands)
 	if err != nil {
 		return err
 	}
@@ -238,8 +238,8 @@ func (f *founder) writeHub() error {
 	}
 	profile := map[string]any{
 		"endpoint": f.API, "http": f.HTTP, "ca": "ca.pem", "certificate": f.Institution + "/tls.pem", "key": f.Institution + "/tls.key",
-		"signing_key": signingKeyPaths[0], "outbox": f.Institution + "/outbox.ndjson", "institution": f.Institution, "reporter": f.reporter.String(),
-		"network": f.network.String(), "log_key": node.LogVerifier(f.origin(), f.checkpointKey),
+		"signing_key": signingKeyPaths[0], "outbox": f.Institution + "/outbox.ndjson", "institution": f.Institution, "reporter": f.hubID.String(),
+		"network": f.network.String(), "log_key": node.LogVerifier(f.ledgerName(), f.checkpointKey),
 	}
 	if f.Threshold > 1 {
 		profile["cosigning_keys"] = signingKeyPaths[1:f.Threshold]
@@ -251,7 +251,7 @@ func (f *founder) writeHub() error {
 	// The ledger knows institutions only by id. Each line of openings.txt gives the name for one id,
 	// and the salt needed to verify that name.
 	return f.writeAll(".", map[string][]byte{f.Institution + ".yaml": text,
-		"openings.txt": fmt.Appendf(nil, "%s %x %s\n", f.reporter, f.salt, f.Institution)})
+		"openings.txt": fmt.Appendf(nil, "%s %x %s\n", f.hubID, f.salt, f.Institution)})
 }
 
 func publicKey(key ed25519.PrivateKey) risk.PublicKey {

@@ -86,7 +86,7 @@ func (a *acceptor) acceptAll(ctx context.Context) {
 // receiveOne serves a connection. If the joiner has the token, it passes the request to Wait.
 func (a *acceptor) receiveOne(ctx context.Context, conn net.Conn) {
 	m := &session{Invitation: a.Invitation, conn: tls.Server(conn, a.tls), address: conn.RemoteAddr().String()}
-	m.stop = context.AfterFunc(ctx, func() { conn.Close() })
+	m.stopAutoClose = context.AfterFunc(ctx, func() { conn.Close() })
 	err := m.receiveRequest(ctx)
 	if err == nil {
 		select {
@@ -107,7 +107,7 @@ func (a *acceptor) recordFailure(ctx context.Context, m *session, err error) {
 	switch {
 	case ctx.Err() != nil: // it failed because the invitation has ended
 		return
-	case m.isAttempt:
+	case m.countsAsAttempt:
 		a.wrongAttempts++
 	case time.Since(a.lastNotice) < noticeInterval:
 		a.unreported++

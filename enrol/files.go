@@ -17,12 +17,12 @@ const (
 )
 
 // verifyDirAbsent returns an error if dir exists, so that a node's keys are never overwritten.
-func refuseExisting(dir string) error {
+func verifyDirAbsent(dir string) error {
 	if dir == "" {
 		return errors.New("dir: is missing; specify a directory that does not exist yet")
 	}
 	if _, err := os.Lstat(dir); err == nil {
-		return &occupiedError{dir}
+		return &dirExistsError{dir}
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("dir: %w", err)
 	}
@@ -30,9 +30,9 @@ func refuseExisting(dir string) error {
 }
 
 // dirExistsError means that the directory exists already.
-type occupiedError struct{ dir string }
+type dirExistsError struct{ dir string }
 
-func (e *occupiedError) Error() string {
+func (e *dirExistsError) Error() string {
 	if _, err := os.Lstat(filepath.Join(e.dir, caKeyFile)); err == nil {
 		return fmt.Sprintf("dir: %s exists and contains a network's CA key; do not delete it, and specify a new directory instead", e.dir)
 	}
@@ -87,7 +87,7 @@ func (d *stagedDir) complete(files map[string][]byte) (string, error) {
 	if err := syncDir(d.tempPath); err != nil {
 		return "", err
 	}
-	if err := refuseExisting(d.finalPath); err != nil {
+	if err := verifyDirAbsent(d.finalPath); err != nil {
 		return "", err
 	}
 	if err := os.Rename(d.tempPath, d.finalPath); err != nil {
@@ -118,7 +118,7 @@ func (j *joiner) writeKeys(dir *stagedDir) error {
 // buildConfig returns the new node's configuration as YAML. Paths in it are relative to the
 // configuration file. buildConfig also sets j.reporter, the id under which the node's institution
 // reports.
-func (j *joiner) config(a *admission) ([]byte, error) {
+func (j *joiner) buildConfig(a *admission) ([]byte, error) {
 	cfg := node.DefaultConfig()
 	if j.options.Tune != nil {
 		j.options.Tune(&cfg)

@@ -85,7 +85,7 @@ func (h *Hub) Register(ctx context.Context, terms Terms, r Request) (Membership,
 	if err != nil {
 		return Membership{}, err
 	}
-	if err := refuseUsedAddresses(network, terms, r); err != nil {
+	if err := verifyAddressesUnused(network, terms, r); err != nil {
 		return Membership{}, err
 	}
 	membership := Membership{Network: h.Author.Network, Origin: network.Origin, Reporter: h.Reporter}

@@ -175,17 +175,17 @@ type Joined struct {
 // session is the inviter's side of one connection.
 type session struct {
 	*Invitation
-	conn           *tls.Conn
-	address        string
-	stop           func() bool // keeps conn open when the invitation ends; returns false if it is too late
-	isAttempt      bool        // whether an error counts toward maxWrongAttempts
-	endsInvitation bool        // whether an error ends the invitation
-	joinRequest    Request
-	keyToCertify   any // public key of the node's certificate
+	conn            *tls.Conn
+	address         string
+	stopAutoClose   func() bool // keeps conn open when the invitation ends; returns false if it is too late
+	countsAsAttempt bool        // whether an error counts toward maxWrongAttempts
+	endsInvitation  bool        // whether an error ends the invitation
+	joinRequest     Request
+	keyToCertify    any // public key of the node's certificate
 }
 
 func (s *session) close() {
-	s.stop()
+	s.stopAutoClose()
 	_ = s.conn.Close()
 }
 
@@ -207,7 +207,7 @@ func (s *session) finish(ctx, invitationCtx context.Context) (*Joined, error) {
 	if err := s.approve(invitationCtx); err != nil {
 		return nil, err
 	}
-	if !s.stop() {
+	if !s.stopAutoClose() {
 		return nil, context.Cause(invitationCtx)
 	}
 	defer context.AfterFunc(ctx, func() { s.conn.NetConn().Close() })()
@@ -224,7 +224,7 @@ func (s *session) exchangeProofs(ctx context.Context) error {
 	}
 	var h hello
 	err := receive(s.conn, &h)
-	s.isAttempt = err == nil || errors.Is(err, errProtocol)
+	s.countsAsAttempt = err == nil || errors.Is(err, errProtocol)
 	if err != nil {
 		return s.sendError(err)
 	}
@@ -254,7 +254,7 @@ func (s *session) sendError(err error) error {
 
 // readRequest reads and validates the joiner's request.
 func (s *session) readRequest() error {
-	var r request
+	var r requestMessage
 	if err := receive(s.conn, &r); err != nil {
 		return err
 	}

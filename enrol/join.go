@@ -80,7 +80,7 @@ func (o *JoinOptions) check() error {
 	if late := time.Since(o.Token.Expires); late > 0 {
 		return fmt.Errorf("token: expired %s ago; ask the hub's operator for a new invitation, and check the clock of this machine", late.Round(time.Second))
 	}
-	return refuseExisting(o.Dir)
+	return verifyDirAbsent(o.Dir)
 }
 
 // connect dials the inviter and verifies its certificate.
@@ -138,26 +138,26 @@ func verifyChain(leaf, ca *x509.Certificate, usage x509.ExtKeyUsage) error {
 }
 
 // nodeKeys are the private keys of the new node. They are never sent.
-type keys struct {
+type nodeKeys struct {
 	tls *ecdsa.PrivateKey
 	log ed25519.PrivateKey
 }
 
-func newKeys() (keys, error) {
+func newKeys() (nodeKeys, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return keys{}, err
+		return nodeKeys{}, err
 	}
 	_, log, err := ed25519.GenerateKey(rand.Reader)
-	return keys{tls: key, log: log}, err
+	return nodeKeys{tls: key, log: log}, err
 }
 
-func (k keys) logPublic() ed25519.PublicKey { return k.log.Public().(ed25519.PublicKey) }
+func (k nodeKeys) logPublic() ed25519.PublicKey { return k.log.Public().(ed25519.PublicKey) }
 
 // joiner is one attempt to join.
 type joiner struct {
 	options  JoinOptions
-	keys     keys
+	keys     nodeKeys
 	conn     *tls.Conn
 	terms    Terms
 	network  string
@@ -235,7 +235,7 @@ func (j *joiner) requestAdmission() error {
 	if err != nil {
 		return err
 	}
-	err = send(j.conn, &request{CSR: csr, LogKey: j.keys.logPublic(), LogSignature: ed25519.Sign(j.keys.log, logKeyProofText(csr)),
+	err = send(j.conn, &requestMessage{CSR: csr, LogKey: j.keys.logPublic(), LogSignature: ed25519.Sign(j.keys.log, logKeyProofText(csr)),
 		Raft: j.options.Raft, API: j.options.API, HTTP: j.options.HTTP})
 	if err != nil {
 		return connectionError(err)
@@ -262,7 +262,7 @@ func (j *joiner) completeDirectory(dir *stagedDir, a *admission) (*JoinedNode, e
 	if _, err := risk.ParseHash(a.Network); err != nil {
 		return nil, fmt.Errorf("admission: network: %w", err)
 	}
-	config, err := j.config(a)
+	config, err := j.buildConfig(a)
 	if err != nil {
 		return nil, err
 	}

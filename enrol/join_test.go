@@ -266,13 +266,13 @@ func TestOversizedMessageIsRefused(t *testing.T) {
 }
 
 // sendRequest sends a valid request after change has changed it.
-func (s *manualJoiner) sendRequest(template *x509.CertificateRequest, change func(*request)) {
+func (s *manualJoiner) sendRequest(template *x509.CertificateRequest, change func(*requestMessage)) {
 	s.t.Helper()
 	csr, err := x509.CreateCertificateRequest(rand.Reader, template, s.keys.tls)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	r := &request{CSR: csr, LogKey: s.keys.logPublic(), LogSignature: ed25519.Sign(s.keys.log, logKeyProofText(csr)),
+	r := &requestMessage{CSR: csr, LogKey: s.keys.logPublic(), LogSignature: ed25519.Sign(s.keys.log, logKeyProofText(csr)),
 		Raft: s.options.Raft, API: s.options.API, HTTP: s.options.HTTP}
 	if change != nil {
 		change(r)
@@ -290,16 +290,16 @@ func TestRequestBeyondTheInvitationIsRefused(t *testing.T) {
 	withHost.DNSNames, withURI.URIs = []string{"n1.example"}, append(withURI.URIs, hub)
 	for name, c := range map[string]struct {
 		csr    *x509.CertificateRequest
-		change func(*request)
+		change func(*requestMessage)
 		want   string
 	}{
 		"another name":             {csrFor("n1"), nil, "csr: the certificate request must contain only"},
 		"a host":                   {withHost, nil, "csr: the certificate request must contain only"},
 		"an identity":              {withURI, nil, "csr: the certificate request must contain only"},
-		"a spoiled request":        {csrFor("n6"), func(r *request) { r.CSR[len(r.CSR)-1] ^= 1 }, "csr: the certificate request is malformed"},
-		"somebody else's log key":  {csrFor("n6"), func(r *request) { r.LogKey = make([]byte, 32) }, "log_key: the request is not signed"},
-		"an address of everywhere": {csrFor("n6"), func(r *request) { r.Raft = "0.0.0.0:7001" }, "raft: "},
-		"one address twice":        {csrFor("n6"), func(r *request) { r.HTTP = r.API }, "three different addresses"},
+		"a spoiled request":        {csrFor("n6"), func(r *requestMessage) { r.CSR[len(r.CSR)-1] ^= 1 }, "csr: the certificate request is malformed"},
+		"somebody else's log key":  {csrFor("n6"), func(r *requestMessage) { r.LogKey = make([]byte, 32) }, "log_key: the request is not signed"},
+		"an address of everywhere": {csrFor("n6"), func(r *requestMessage) { r.Raft = "0.0.0.0:7001" }, "raft: "},
+		"one address twice":        {csrFor("n6"), func(r *requestMessage) { r.HTTP = r.API }, "three different addresses"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := openInvitation(t, nil)

@@ -44,7 +44,7 @@ type welcome struct {
 	Suffrage    string `json:"suffrage,omitempty"`
 }
 
-type request struct {
+type requestMessage struct {
 	CSR          []byte `json:"csr"` // DER; its common name is the node's name
 	LogKey       []byte `json:"log_key"`
 	LogSignature []byte `json:"log_signature"` // signature of the CSR with the log key

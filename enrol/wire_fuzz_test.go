@@ -11,7 +11,7 @@ import (
 // consumes more than the maximum message size, and that errors contain no control characters.
 func FuzzMessage(f *testing.F) {
 	for _, message := range []any{&hello{Proof: []byte("proof")}, &welcome{Name: "n2", Suffrage: "voter"}, &welcome{Error: "no\nnot you"},
-		&request{CSR: []byte("csr"), Raft: "127.0.0.1:1"}, &statusMessage{Word: statusReady}, &admission{CA: []byte("ca"), TokenKeys: []tokenKey{{Epoch: 1}}}} {
+		&requestMessage{CSR: []byte("csr"), Raft: "127.0.0.1:1"}, &statusMessage{Word: statusReady}, &admission{CA: []byte("ca"), TokenKeys: []tokenKey{{Epoch: 1}}}} {
 		var data bytes.Buffer
 		if err := send(&data, message); err != nil {
 			f.Fatal(err)
@@ -20,7 +20,7 @@ func FuzzMessage(f *testing.F) {
 		f.Add(append([]byte{0, 0, 0x80, 1}, data.Bytes()[4:]...))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		for _, message := range []any{&hello{}, &welcome{}, &request{}, &statusMessage{}, &admission{}} {
+		for _, message := range []any{&hello{}, &welcome{}, &requestMessage{}, &statusMessage{}, &admission{}} {
 			in := bytes.NewReader(data)
 			if receive(in, message) != nil {
 				continue

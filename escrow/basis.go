@@ -44,7 +44,7 @@ func (l *Listings) weigh(withSuspended bool) risk.Weight {
 	return l.Policy.Weigh(l.Now, eligible)
 }
 
-func (l *Listings) suffices(weight risk.Weight) bool {
+func (l *Listings) isEnoughForEscrow(weight risk.Weight) bool {
 	// weight.Named is set if the listings identify the merchant only by name.
 	// weight.AtMost is the strictest advice that they allow.
 	return !weight.Named && (weight.Authority || weight.Origins >= 2 && weight.AtMost >= risk.StepUp && !l.IsProtected)
@@ -52,7 +52,7 @@ func (l *Listings) suffices(weight risk.Weight) bool {
 
 // JustifiesEscrow reports whether the listings justify an escrow. They do if an authority, or two
 // independent sources (origins), report that the merchant endangers prepaid money.
-func (l *Listings) JustifiesEscrow() bool { return l.suffices(l.weigh(false)) }
+func (l *Listings) JustifiesEscrow() bool { return l.isEnoughForEscrow(l.weigh(false)) }
 
 // ExpireAt returns the time when so many listings will have expired that the rest no longer justify
 // an escrow. It returns zero if the listings do not justify one now.
@@ -78,7 +78,9 @@ func (l *Listings) ExpireAt() int64 {
 
 // AreSuspended reports whether the listings do not permit an escrow now, but would if the suspended
 // ones were resumed.
-func (l *Listings) AreSuspended() bool { return !l.JustifiesEscrow() && l.suffices(l.weigh(true)) }
+func (l *Listings) AreSuspended() bool {
+	return !l.JustifiesEscrow() && l.isEnoughForEscrow(l.weigh(true))
+}
 
 // WorstRiskCode returns the risk type of the most severe listing that is in force and can justify an escrow, or zero.
 func (l *Listings) WorstRiskCode() uint32 {
@@ -98,7 +100,7 @@ func (l *Listings) WorstRiskCode() uint32 {
 func (l *Listings) ValidateForEscrow() error {
 	weight := l.weigh(false)
 	switch {
-	case l.suffices(weight):
+	case l.isEnoughForEscrow(weight):
 		return nil
 	case l.AreSuspended():
 		return bilingual.Errorf("清算机构已暂停该商户的名单记录；记录恢复后方可启动资金监管",

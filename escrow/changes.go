@@ -23,7 +23,7 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	case Refunded:
 		return o.admitRefund(e)
 	case Remove:
-		if o.State != Withheld || o.Open != o.Amount || o.events >= maxOrderEvents {
+		if o.State != Withheld || o.Open != o.Amount || o.eventCount >= maxOrderEvents {
 			return false, bilingual.Errorf("订单 %s 已有后续记录，不能删除", "orders: %s cannot be removed, because it has changed since it was added", o.Order)
 		}
 		return true, nil
@@ -41,7 +41,7 @@ func (o *Order) admitRelease(nextState, finalState string) (bool, error) {
 }
 
 func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
-	if earlier := o.find(e.What, ""); earlier != nil && (e.Amount == 0 || e.Amount == earlier.Amount) {
+	if earlier := o.findAppliedEvent(e.What, ""); earlier != nil && (e.Amount == 0 || e.Amount == earlier.Amount) {
 		return false, nil
 	}
 	switch {
@@ -57,7 +57,7 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 }
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
-	earlier := o.find(Refunded, e.Reference)
+	earlier := o.findAppliedEvent(Refunded, e.Reference)
 	// A hold is another institution's request to withhold the money. If a refund ended a hold, its
 	// amount has already been subtracted from o.Open. e may be that same refund, so add back the
 	// refunds that the escrow has not recorded yet.
@@ -72,7 +72,7 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 		return false, o.wrongStateError()
 	case e.Amount > refundable:
 		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, not %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
-	case e.Amount != 0 && e.Amount < refundable && o.events >= maxOrderEvents:
+	case e.Amount != 0 && e.Amount < refundable && o.eventCount >= maxOrderEvents:
 		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has reached the limit of %d records; a further refund must cover the whole remaining amount", o.Order, maxOrderEvents)
 	}
 	if e.Amount == 0 {

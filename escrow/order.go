@@ -23,7 +23,7 @@ type Order struct {
 	Unsaved []*Event
 
 	applied       []*Event // events that have moved money since the order was added
-	events        int      // number of events, including those that moved no money
+	eventCount    int      // number of events, including those that moved no money
 	escrowRefunds int64    // sum of the refunds that were recorded in the escrow
 	// holdRefunds is the total amount of the holds that were released because of a refund. The same refund
 	// is usually recorded in the escrow too, so only the larger of holdRefunds and escrowRefunds
@@ -74,7 +74,7 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 		return nil
 	}
 	o := &Order{EscrowOrder: &apiv1.EscrowOrder{Escrow: add.Escrow, Order: add.Order, PaidBy: add.PaidBy, Amount: add.Amount, Currency: add.Currency, Open: add.Amount, AddedAtMs: add.AtMs},
-		LastAt: events[len(events)-1].AtMs, events: len(events)}
+		LastAt: events[len(events)-1].AtMs, eventCount: len(events)}
 	for _, e := range rest {
 		if end != nil && end.AtMs < e.AtMs {
 			o.release(end)
@@ -132,7 +132,7 @@ func (o *Order) release(e *Event) {
 }
 
 // findAppliedEvent returns the applied event with the given kind and reference, or nil.
-func (o *Order) find(kind, reference string) *Event {
+func (o *Order) findAppliedEvent(kind, reference string) *Event {
 	if i := slices.IndexFunc(o.applied, func(e *Event) bool { return e.What == kind && e.Reference == reference }); i >= 0 {
 		return o.applied[i]
 	}
@@ -148,7 +148,7 @@ func (o *Order) apply(e *Event) {
 	default: // includes unknown events from newer versions
 		return
 	}
-	if o.find(e.What, e.Reference) != nil { // several nodes have recorded the same fact
+	if o.findAppliedEvent(e.What, e.Reference) != nil { // several nodes have recorded the same fact
 		return
 	}
 	o.applied = append(o.applied, e)
@@ -218,7 +218,7 @@ func (o *Order) applyHold(h *apiv1.Hold) {
 	case h.State == partner.Released && h.Reason == "refunded":
 		kind = HoldRefunded
 	}
-	if kind != "" && h.Currency == o.Currency && o.find(kind, h.Id) == nil {
+	if kind != "" && h.Currency == o.Currency && o.findAppliedEvent(kind, h.Id) == nil {
 		e := &Event{Escrow: o.Escrow, Order: o.Order, What: kind, Reference: h.Id, Amount: h.Held, Words: h.EndedAs}
 		o.apply(e)
 		o.Unsaved = append(o.Unsaved, e)

@@ -174,7 +174,7 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetMaxLifetimes, *risk.SetInstitutionCodes:
 		err = e.explainSettings(ctx, &effect, p)
 	case *risk.ActivateRules:
-		err = e.explainActivateCommand(ctx, &effect, p.Version)
+		err = e.explainActivationEverywhere(ctx, &effect, p.Version)
 	case *risk.RestoreRules, *risk.SwitchRule, *risk.SetRulesStage:
 		err = e.explainRules(ctx, &effect, p)
 	case *risk.SetHolidays, *risk.AnswerComplaints, *risk.Erase, *risk.Undo:
@@ -243,7 +243,7 @@ func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 			effect.addEffect("key %s signs for this institution", "由密钥 %s 代表该机构签名", key.ID())
 		}
 	case *risk.ChangeStage:
-		e.explainAdvance(effect, p)
+		e.explainInstitutionStage(effect, p)
 	}
 }
 
@@ -258,7 +258,7 @@ func (e *Explainer) admittedName(p *risk.Admit) Text {
 	return Textf("an institution that is not in this profile's openings.txt", "一家机构（本机 openings.txt 中没有其名称）")
 }
 
-func (e *Explainer) explainAdvance(effect *Effect, p *risk.ChangeStage) {
+func (e *Explainer) explainInstitutionStage(effect *Effect, p *risk.ChangeStage) {
 	stage := Textf("its current stage", "当前阶段")
 	if institution := e.institution(p.Reporter); institution != nil {
 		stage = Textf("%s", "“%s”", Keyword(institution.Stage))

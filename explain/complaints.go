@@ -11,7 +11,7 @@ import (
 
 // complaintFinder finds a complaint and the listings of an identifier.
 // [client.Client] implements it.
-type complaintNode interface {
+type complaintFinder interface {
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
@@ -55,7 +55,7 @@ func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, param
 
 func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer risk.ComplaintAnswer) error {
 	complaint := Textf("complaint %s", "申诉 %s", answer.Complaint)
-	if node, ok := e.node.(complaintNode); ok {
+	if node, ok := e.node.(complaintFinder); ok {
 		c, err := node.Complaint(ctx, answer.Complaint.String(), 0)
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 
 // markSubjectsFound sets isFound on each of e.subjects that the listing refers to. e.subjects are
 // the identifiers that the signer expects in the command.
-func (e *Explainer) markSubjectsFound(ctx context.Context, node complaintNode, listingID string) error {
+func (e *Explainer) markSubjectsFound(ctx context.Context, node complaintFinder, listingID string) error {
 	for _, s := range e.subjects {
 		listings, err := node.ListingsOf(ctx, s.Asked.Kind.String(), []*apiv1.AskedToken{{Epoch: uint32(s.Asked.Epoch), Token: s.Asked.Token[:]}})
 		if err != nil {

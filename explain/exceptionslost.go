@@ -44,7 +44,7 @@ func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string
 // of its exceptions would end. The nodes in exemptNodes do not have to report a count.
 // needlessExemptions lists the exempt nodes that reported one anyway.
 func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []string) (needlessExemptions []string, err error) {
-	nodes, laggingNodes, err := waitForStatus(ctx, node)
+	nodes, laggingNodes, err := waitForNodesToCatchUp(ctx, node)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ const (
 // waitForNodesToCatchUp waits until every running node has caught up with the longest ledger seen at the
 // start, and returns the status of all nodes. After catchUpTimeout it gives up and also returns the
 // names of the lagging nodes.
-func waitForStatus(ctx context.Context, node Node) (nodes []*apiv1.StatusRow, laggingNodes []string, err error) {
+func waitForNodesToCatchUp(ctx context.Context, node Node) (nodes []*apiv1.StatusRow, laggingNodes []string, err error) {
 	targetSize := uint64(0)
 	for deadline := time.Now().Add(catchUpTimeout); ; {
 		if nodes, err = node.Status(ctx); err != nil {

@@ -74,7 +74,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "payments_can_go_on" && !isDone:
 		texts = append(texts, ReleasedPayments(e.Reason))
 	case e.What == "listings_doubted":
-		texts = append(texts, explainDoubtedListings(e))
+		texts = append(texts, explainOverblockingClaim(e))
 	case e.What == "rule_refuses_good_customers":
 		texts = append(texts, explainGoodCustomersRefused(e)...)
 	case e.What == "rules_braked" || e.What == "members_braked":

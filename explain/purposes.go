@@ -9,7 +9,7 @@ import (
 )
 
 func purposeList(purposes risk.Purpose) commaList {
-	return wordList(strings.Split(purposes.String(), "+"))
+	return keywordList(strings.Split(purposes.String(), "+"))
 }
 
 // explainPurposes explains a change of the purposes for which an institution may use the shared data.
@@ -35,9 +35,9 @@ func (e *Explainer) explainPurposes(effect *Effect, p *risk.SetPurposes) {
 // explainPurposesEntry explains the inbox entry that an institution receives when its purposes
 // change.
 func explainPurposesEntry(e *apiv1.InboxEntry) Text {
-	text := Textf("you may now use the shared data for %s", "贵机构现可将共享数据用于：%s", wordList(e.Purposes))
+	text := Textf("you may now use the shared data for %s", "贵机构现可将共享数据用于：%s", keywordList(e.Purposes))
 	if len(e.EndedPurposes) == 0 {
 		return text
 	}
-	return Textf("%s; your nodes refuse checks for %s", "%s；贵机构节点将拒绝以下用途的查询：%s", text, wordList(e.EndedPurposes))
+	return Textf("%s; your nodes refuse checks for %s", "%s；贵机构节点将拒绝以下用途的查询：%s", text, keywordList(e.EndedPurposes))
 }

@@ -126,7 +126,7 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 	add(before.Advice != after.Advice, "advises %s instead of %s", "建议措施改为“%s”，原为“%s”", Keyword(after.Advice.String()), Keyword(before.Advice.String()))
 	add(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode, without effect", "改为影子模式，不再影响结果")
 	add(before.Mode != after.Mode && after.Mode == rules.On, "now takes effect instead of running in shadow mode", "由影子模式转为正式生效")
-	add(before.Phases != after.Phases, "runs in phase %s instead of %s", "执行阶段改为%s，原为%s", wordList(after.PhaseNames()), wordList(before.PhaseNames()))
+	add(before.Phases != after.Phases, "runs in phase %s instead of %s", "执行阶段改为%s，原为%s", keywordList(after.PhaseNames()), keywordList(before.PhaseNames()))
 	add(before.When != after.When, "has a different condition", "触发条件已修改")
 	add(before.Code != after.Code, "has risk code %d instead of %d", "风险类型代码改为 %d，原为 %d", after.Code, before.Code)
 	add(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives a different reason", "理由已修改")
@@ -147,7 +147,7 @@ func (e *Explainer) trialResult(program *rules.Program) string {
 }
 
 // explainActivationEverywhere explains a command that activates a rule set on every node at once.
-func (e *Explainer) explainActivateCommand(ctx context.Context, effect *Effect, version uint32) error {
+func (e *Explainer) explainActivationEverywhere(ctx context.Context, effect *Effect, version uint32) error {
 	sets, err := e.node.RuleSets(ctx)
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer version", version, err)
 	}
 	effect.Set, effect.Trial = version, e.trialResult(program)
-	effect.addReplacement(params, program.Name(), len(program.Rules()), sets.Active)
+	effect.addRuleSetReplacement(params, program.Name(), len(program.Rules()), sets.Active)
 	for _, w := range program.Warnings() {
 		effect.Warnings = append(effect.Warnings, Textf("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
 	}

@@ -37,7 +37,7 @@ func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params 
 	case *risk.SetMaxLifetimes:
 		return e.explainLifetimes(ctx, effect, p.Lives) // Lives: the maximum lifetimes
 	case *risk.SetInstitutionCodes:
-		return e.explainCodes(ctx, effect, p)
+		return e.explainInstitutionCodes(ctx, effect, p)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (e *Explainer) explainLifetimes(ctx context.Context, effect *Effect, after 
 	return nil
 }
 
-func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.SetInstitutionCodes) error {
+func (e *Explainer) explainInstitutionCodes(ctx context.Context, effect *Effect, p *risk.SetInstitutionCodes) error {
 	if p.StopsOlderPrograms() {
 		effect.addEffect("locks out programs that support only protocols 1 and 2: the command stores an empty directory of institution codes, so those programs can no longer read the network's data",
 			"使只支持协议 1 和 2 的旧程序拒绝读取本网络的数据：仅在机构代码目录中写入一条空记录，不增加任何代码")
@@ -144,9 +144,9 @@ func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.Se
 		index := slices.IndexFunc(before.List, func(o risk.InstitutionCodeEntry) bool { return o.Code() == code.Code() })
 		previous := Textf("; it is new", "；为新增")
 		if index >= 0 {
-			previous = Textf("; previously %s", "；原为 %s", codeText(&before.List[index]))
+			previous = Textf("; previously %s", "；原为 %s", institutionCodeText(&before.List[index]))
 		}
-		effect.addEffect("%s is %s%s", "%s 为 %s%s", code.Code(), codeText(code), previous)
+		effect.addEffect("%s is %s%s", "%s 为 %s%s", code.Code(), institutionCodeText(code), previous)
 	}
 	if change.Closed != before.Closed {
 		if change.Closed {
@@ -158,7 +158,7 @@ func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.Se
 	return nil
 }
 
-func codeText(code *risk.InstitutionCodeEntry) Text {
+func institutionCodeText(code *risk.InstitutionCodeEntry) Text {
 	var names, namesZH, kinds, kindsZH []string
 	for _, name := range code.Names {
 		suffix, suffixZH := "", ""

@@ -94,7 +94,7 @@ func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32
 }
 
 // addRuleSetReplacement explains which rule set becomes active, and which one it replaces.
-func (effect *Effect) addReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
+func (effect *Effect) addRuleSetReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
 	set := Textf("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
 		effect.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)

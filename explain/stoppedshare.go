@@ -38,7 +38,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 
 // explainOverblockingClaim explains a member's claim that some listings stop too many payments. The claim
 // could be false, so the text marks it as unverified.
-func explainDoubtedListings(e *apiv1.InboxEntry) Text {
+func explainOverblockingClaim(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")
 	if e.Reporter == "" {
 		return Textf("your %[1]s may be stopping unusually many payments at other institutions; this is not verified, so check that your list is correct", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)

@@ -64,7 +64,7 @@ func render(arg any, isChinese bool, translate func(string) string) any {
 	return arg
 }
 
-func wordList(names []string) (list commaList) {
+func keywordList(names []string) (list commaList) {
 	for _, name := range names {
 		list = append(list, Keyword(name))
 	}

@@ -37,12 +37,12 @@ func TrialCoverage(reach *apiv1.Reach) Text {
 	if quietInstitutions > 0 {
 		institutionsText = Textf("%s (few or none at %d more)", "%s（另有 %d 家仅有少量交易或没有交易）", institutionsText, quietInstitutions)
 	}
-	return Textf("%s payments%s, %s to %s%s", "%s 笔交易%s，%s 至 %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), coverageText(reach))
+	return Textf("%s payments%s, %s to %s%s", "%s 笔交易%s，%s 至 %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), percentCoveredText(reach))
 }
 
 // percentCoveredText describes the percentage of all checks that a trial covers. It is empty if the trial
 // covers them all.
-func coverageText(r *apiv1.Reach) Text {
+func percentCoveredText(r *apiv1.Reach) Text {
 	if r.GetLeftOut() == 0 {
 		return Textf("", "")
 	}
@@ -138,13 +138,13 @@ func Trial(result *apiv1.TrialResult) Text {
 		released = NewlyAllowed(result)
 	}
 	// The result reads "would stop ...; would let ... through. Of 1,000 payments at 3 institutions, ...".
-	return Textf("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), missingText(result.GetReach()), remarks)
+	return Textf("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), describeMissingNodes(result.GetReach()), remarks)
 }
 
 // maxMissingShown limits how many missing nodes or members one line lists.
 const maxMissingShown = 5
 
-func missingText(reach *apiv1.Reach) Text {
+func describeMissingNodes(reach *apiv1.Reach) Text {
 	var names commaList
 	missing := reach.GetMissing()
 	for _, m := range missing[:min(len(missing), maxMissingShown)] {

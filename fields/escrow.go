@@ -30,7 +30,7 @@ var (
 )
 
 // keywordValue returns the Value function for a field that contains a protocol keyword, such as a state.
-func wordValue[M any](words EnumValues, get func(M) string) func(M) Value {
+func keywordValue[M any](words EnumValues, get func(M) string) func(M) Value {
 	return func(m M) Value { return Value{get(m), words.Text(get(m))} }
 }
 
@@ -38,7 +38,7 @@ func wordValue[M any](words EnumValues, get func(M) string) func(M) Value {
 // purchase order until delivery.
 var Escrow = Table[escrowView]{
 	{"id", Always, "Id", "编号", plainValue(escrowView.GetId)},
-	{"state", Always, "State", "状态", wordValue(EscrowStates, escrowView.GetState)},
+	{"state", Always, "State", "状态", keywordValue(EscrowStates, escrowView.GetState)},
 	{"code", Always, "Risk type", "风险类型", riskTypeValue(escrowView.GetCode)},
 	{"clause", Always, "Contract clause", "协议条款", plainValue(escrowView.GetClause)},
 	{"started_by", Always, "Started by", "启动人", plainValue(escrowView.GetStartedBy)},
@@ -77,13 +77,13 @@ var EscrowOrder = Table[escrowOrder]{
 	{"paid_by", Always, "Buyer's institution", "付款机构", plainValue(escrowOrder.GetPaidBy)},
 	{"amount", Always, "Amount", "金额", amountValue(escrowOrder.GetAmount, escrowOrder.GetCurrency)},
 	{"currency", Always, "Currency", "币种", plainValue(escrowOrder.GetCurrency)},
-	{"state", Always, "State", "状态", wordValue(OrderStates, escrowOrder.GetState)},
+	{"state", Always, "State", "状态", keywordValue(OrderStates, escrowOrder.GetState)},
 	{"open", Always, "Open", "未结", amountValue(escrowOrder.GetOpen, escrowOrder.GetCurrency)},
 	{"paid_out", Always, "Paid out", "已结算", amountValue(escrowOrder.GetPaidOut, escrowOrder.GetCurrency)},
 	{"refunded", Always, "Refunded", "已退款", amountValue(escrowOrder.GetRefunded, escrowOrder.GetCurrency)},
 	{"returned", Always, "Returned", "已退回", amountValue(escrowOrder.GetReturned, escrowOrder.GetCurrency)},
 	{"to_do", IfSet, "", "", plainValue(escrowOrder.GetToDo)}, // next action: pay_out or return
-	{"reason", IfSet, "Reason", "原因", wordValue(OrderReasons, escrowOrder.GetReason)},
+	{"reason", IfSet, "Reason", "原因", keywordValue(OrderReasons, escrowOrder.GetReason)},
 	{"reference", IfSet, "Reference", "凭证或理由", plainValue(escrowOrder.GetReference)},
 	{"by", IfSet, "", "", plainValue(escrowOrder.GetBy)},
 	{"hold", IfSet, "Hold", "止付", plainValue(escrowOrder.GetHold)},
@@ -101,7 +101,7 @@ var CustomerOrder = EscrowOrder[:6:6]
 var Confirmation = Table[confirmation]{
 	{"partner", Always, "Partner", "合作机构", plainValue(confirmation.GetPartner)},
 	{"order", Always, "Order", "订单号", plainValue(confirmation.GetOrder)},
-	{"state", Always, "State", "状态", wordValue(ConfirmationStates, confirmation.GetState)},
+	{"state", Always, "State", "状态", keywordValue(ConfirmationStates, confirmation.GetState)},
 	{"by", Always, "", "", plainValue(confirmation.GetBy)},
 	{"at", Always, "Confirmed at", "确认时间", timeValue(confirmation.GetAtMs)},
 }

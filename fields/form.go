@@ -110,7 +110,7 @@ func setHours[M any](field func(M) *uint32) func(M, string) error {
 
 // setRiskType returns a setter for a risk type. Non-numeric input becomes 0, which fails validation
 // later.
-func setCode[M any](field func(M) *uint32) func(M, string) error {
+func setRiskType[M any](field func(M) *uint32) func(M, string) error {
 	return func(m M, text string) error {
 		n, _ := strconv.ParseUint(text, 10, 16)
 		*field(m) = uint32(n)

@@ -33,7 +33,7 @@ var HoldRequestForm = Form[holdRequest]{
 	{Field: listfile.Field{Name: "amount", Required: true, Hint: "or use --amount-decimal for all lines", PreferredTitles: "止付金额 请求止付金额 申请止付金额 应止付金额 amount_asked_for amount_to_hold hold_amount",
 		Titles: "amount_decimal 订单金额 支付金额 涉案金额 被骗金额"},
 		EnglishLabel: "Amount", ChineseLabel: "金额", Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "code", Required: true, Hint: "or use --code for all lines"}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
+	{Field: listfile.Field{Name: "code", Required: true, Hint: "or use --code for all lines"}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setRiskType(func(req holdRequest) *uint32 { return &req.Code })},
 	{Field: listfile.Field{Name: "merchant"}, EnglishLabel: "Merchant, if you know it", ChineseLabel: "商户号（选填）", Example: "0102/4711",
 		FlagUsage: "the merchant's `identifier`, such as 0102/4711; the partner receives only a hash of it", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
@@ -59,7 +59,7 @@ func rejectReceivedHold(_ holdRequest, direction string) error {
 // numbers separately.
 var WarningRequestForm = Form[warningRequest]{
 	{Field: listfile.Field{Name: "partner", Required: true}, EnglishLabel: "Partner", ChineseLabel: "合作机构", FlagUsage: "the `institution` to warn (required)", Set: setText(func(req warningRequest) *string { return &req.Partner })},
-	{Field: listfile.Field{Name: "code", Required: true}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req warningRequest) *uint32 { return &req.Code })},
+	{Field: listfile.Field{Name: "code", Required: true}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setRiskType(func(req warningRequest) *uint32 { return &req.Code })},
 	{Field: listfile.Field{Name: "note"}, EnglishLabel: "Words for the partner", ChineseLabel: "给对方的说明", FlagUsage: "a note that explains your suspicion to the other institution; phone numbers and similar personal data are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
 }
 

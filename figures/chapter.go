@@ -14,7 +14,7 @@ import (
 // The field is empty in a total row.
 
 // channelDisplayOrder lists the channels in display order.
-var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherKey, ""}
+var channelDisplayOrder = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherKey, ""}
 
 // chapterChannelNames holds display names for channels. Channels not listed here use
 // scenarioNames.
@@ -43,7 +43,7 @@ func (l Language) channelName(channel string) string {
 func sortByRailAndChannel(lines []Line) {
 	slices.SortFunc(lines, func(a, b Line) int {
 		return cmp.Or(compareCurrencies(a.Currency, b.Currency), slices.Index(Rails, a.Of)-slices.Index(Rails, b.Of),
-			slices.Index(chapterChannels, a.Channel)-slices.Index(chapterChannels, b.Channel))
+			slices.Index(channelDisplayOrder, a.Channel)-slices.Index(channelDisplayOrder, b.Channel))
 	})
 }
 
@@ -156,7 +156,7 @@ func (m *Month) RailComparison(l Language) *Comparison {
 // WalletComparison returns the chart of the largest foreign wallets, or nil if there is nothing to
 // compare.
 func (m *Month) WalletComparison(l Language) *Comparison {
-	lines := m.namedWallets(l)
+	lines := m.foreignWalletLines(l)
 	return newComparison(l.translate("Daily amount of the largest foreign wallets, CNY"), lines[:min(len(lines), maxChartedWallets)])
 }
 
@@ -168,7 +168,7 @@ func newComparison(title string, lines []NamedLine) *Comparison {
 }
 
 // foreignWalletLines returns the foreign wallets with CNY payments this month, largest amount first.
-func (m *Month) namedWallets(l Language) []NamedLine {
+func (m *Month) foreignWalletLines(l Language) []NamedLine {
 	return yuanLines(m.ForeignWallets, func(line *Line) string {
 		brand := l.walletName(line.Of)
 		switch line.Of {
@@ -213,7 +213,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 		}
 	}
 	if line := findLine(m.AllForeignWallets, "", "CNY"); line != nil && line.Count > 0 {
-		largest := m.namedWallets(l)
+		largest := m.foreignWalletLines(l)
 		s.Wallets = l.describe(l.format("Foreign wallets used domestically: ", "境外钱包在境内使用（外包内用）："), line, largest[:min(len(largest), maxDescribedWallets)])
 	}
 	return s

@@ -126,7 +126,7 @@ func (c *monthCounter) recordWalletNames(d *Day) {
 
 // hasInconsistentWalletNames reports whether any institution supplied wallet names on some days but
 // not on others. The month-on-month change of a wallet would then be misleading.
-func (c *monthCounter) areWalletsPartlyNamed() bool {
+func (c *monthCounter) hasInconsistentWalletNames() bool {
 	for institution := range c.withWallets {
 		if c.withoutWallets[institution] {
 			return true
@@ -136,7 +136,7 @@ func (c *monthCounter) areWalletsPartlyNamed() bool {
 }
 
 func (c *monthCounter) fillTables(m *Month) {
-	m.Launch, m.walletsPartlyNamed = c.launch, c.areWalletsPartlyNamed()
+	m.Launch, m.walletsPartlyNamed = c.launch, c.hasInconsistentWalletNames()
 	// m.By is broken down by institution, m.Scenes by scenario, and m.Wallets by direction and country.
 	for table, lines := range [tableCount]*[]Line{allTable: &m.All, railTable: &m.Rails, railChannelTable: &m.RailChannels, foreignWalletTable: &m.ForeignWallets,
 		foreignWalletTotalTable: &m.AllForeignWallets, institutionTable: &m.By, scenarioTable: &m.Scenes, crossBorderTable: &m.Wallets} {
@@ -148,7 +148,7 @@ func (c *monthCounter) fillTables(m *Month) {
 // sortedLines returns the rows of a table, ordered by currency with CNY first, and then by
 // descending amount. An institution's averages are computed over the days that it closed.
 func (c *monthCounter) sortedLines(table int) []Line {
-	lines, isTableComparable := []Line{}, c.isComparable && (table != foreignWalletTable || !c.areWalletsPartlyNamed())
+	lines, isTableComparable := []Line{}, c.isComparable && (table != foreignWalletTable || !c.hasInconsistentWalletNames())
 	for key, s := range c.tables[table] {
 		days, isComparable, sinceLaunch := c.closedDays, isTableComparable, s.sinceLaunch
 		if table >= institutionTable {

@@ -59,7 +59,7 @@ var (
 
 // canonicalTerm looks up text in synonyms and then in knownTerms, ignoring case. It returns the
 // canonical spelling.
-func normalizeWord(text string, knownTerms, synonyms map[string]string) (term string, ok bool) {
+func canonicalTerm(text string, knownTerms, synonyms map[string]string) (term string, ok bool) {
 	term = risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text)))
 	if synonym := synonyms[term]; synonym != "" {
 		return synonym, true
@@ -74,7 +74,7 @@ func ParseRail(text string) (string, error) {
 	for _, rail := range Rails {
 		words[rail] = rail
 	}
-	word, ok := normalizeWord(text, words, railSynonyms)
+	word, ok := canonicalTerm(text, words, railSynonyms)
 	if !ok {
 		return "", fmt.Errorf("rail: %q is not known; use %s", text, strings.Join(Rails, ", "))
 	}
@@ -86,7 +86,7 @@ func ParseChannel(text string) (string, error) {
 	if word, ok := risk.Channels.Canonical(strings.TrimSpace(norm.NFKC.String(text))); ok {
 		return word, nil
 	}
-	word, ok := normalizeWord(text, scenarioByChannel, channelSynonyms)
+	word, ok := canonicalTerm(text, scenarioByChannel, channelSynonyms)
 	if !ok {
 		return "", fmt.Errorf("channel: %q is not known; use %s", text, strings.Join(Channels(), ", "))
 	}

@@ -159,7 +159,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreada
 		}
 		counter.add(d)
 	}
-	counter.compareMonths(m, closedByInstitution)
+	counter.compareInstitutions(m, closedByInstitution)
 	for _, r := range unreadable { // an unreadable day was closed, so it is not missing
 		if closedByInstitution[r.Institution] != nil {
 			closedByInstitution[r.Institution][r.From] = true
@@ -180,7 +180,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreada
 // also determines whether the same institutions reported in this month and the previous one. If
 // not, the report omits the month-on-month change of the totals, which would mostly reflect
 // institutions joining or leaving.
-func (c *monthCounter) compareMonths(m *Month, closedByInstitution map[string]map[string]bool) {
+func (c *monthCounter) compareInstitutions(m *Month, closedByInstitution map[string]map[string]bool) {
 	c.daysByInstitution, c.isComparable = map[string]dayCounts{}, true
 	var joined []Remark
 	for institution, dates := range closedByInstitution {

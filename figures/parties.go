@@ -31,7 +31,7 @@ func (p Party) differsFrom(other Party) bool {
 }
 
 // eitherDiffersFrom reports whether the payees or the payers are definitely different.
-func (p Parties) differFrom(other Parties) bool {
+func (p Parties) eitherDiffersFrom(other Parties) bool {
 	return p.Payee.differsFrom(other.Payee) || p.Payer.differsFrom(other.Payer)
 }
 
@@ -45,7 +45,7 @@ func (b *Book) findPayment(transactionID string, parties Parties) (key [16]byte,
 		if key = shortHash(transactionID); keyParties != (Parties{}) {
 			key = shortHash(fmt.Sprint(transactionID, "\x00", keyParties))
 		}
-		if earlier, found = b.payments[key]; !found || !earlier.parties.differFrom(parties) {
+		if earlier, found = b.payments[key]; !found || !earlier.parties.eitherDiffersFrom(parties) {
 			break
 		}
 	}

@@ -103,7 +103,7 @@ const maxSignatures = 100
 // those whose names match no verifier. The others stay valid, because each covers only the text.
 //
 // If a line is malformed or too many signatures remain, note.Open still rejects the result.
-func keepSignaturesOf(signed []byte, verifiers []Verifier) []byte {
+func dropUnknownSignatures(signed []byte, verifiers []Verifier) []byte {
 	sigStart := bytes.LastIndex(signed, []byte("\n\n")) + 2
 	if sigStart < 2 || len(signed) > MaxCheckpointBytes || bytes.Count(signed[sigStart:], []byte("\n")) <= maxSignatures {
 		return signed
@@ -127,7 +127,7 @@ var ErrOtherKeys = errors.New("none of the given keys has signed it")
 // must be valid. Signatures by other keys are ignored. The returned signatures are in note order, one
 // per key, so a caller can count them toward a quorum. verifiers must not contain duplicates.
 func OpenCheckpoint(signed []byte, origin string, verifiers ...Verifier) (Checkpoint, []Signature, error) {
-	opened, err := note.Open(keepSignaturesOf(signed, verifiers), note.VerifierList(verifiers...))
+	opened, err := note.Open(dropUnknownSignatures(signed, verifiers), note.VerifierList(verifiers...))
 	if _, unverified := errors.AsType[*note.UnverifiedNoteError](err); unverified {
 		err = ErrOtherKeys
 	}

@@ -132,7 +132,7 @@ const snapshotComparisonTimeout = 15 * time.Second
 // an error if the snapshot's ledger lacks commands of this node, or if the ledgers cannot be compared.
 // Any node may serve the snapshot's ledger, because the response is verified against the snapshot's
 // root hash.
-func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.NodeRecord) error {
+func (r *recovery) verifySnapshotLosesNothing(snapshotHead risk.Head, nodes []*risk.NodeRecord) error {
 	localHead := r.store.Head()
 	if localHead.Size == 0 || localHead == snapshotHead {
 		return nil
@@ -198,7 +198,7 @@ const (
 
 // watchAheadOfNetwork periodically compares the local ledger with the network's while this node's data is
 // not up to date. It raises an alarm if the network is missing commands.
-func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error {
+func (r *recovery) watchAheadOfNetwork(ctx context.Context, checker *check.Checker) error {
 	var lastHead risk.Head
 	confirmations := 0
 	for env.Pause(ctx, aheadInterval) {
@@ -312,7 +312,7 @@ func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrusted
 	if alarm == nil {
 		return nil
 	}
-	if strings.Contains(untrusted.reason, hasDiverged) {
+	if strings.Contains(untrusted.reason, divergedMarker) {
 		r.raiseAheadAlarm(alarm)
 		return errReopen
 	}
@@ -329,7 +329,7 @@ func (r *recovery) raiseAheadAlarm(alarm *aheadError) {
 		return
 	}
 	r.log.Error("alarm", "error", alarmErr)
-	err := env.WriteFile(r.aheadOfNetworkFile(), fmt.Appendf(nil, "%s\n%s\n", r.self.server(), alarmErr))
+	err := env.WriteFile(r.aheadOfNetworkFile(), fmt.Appendf(nil, "%s\n%s\n", r.self.raftServerID(), alarmErr))
 	if err == nil {
 		err = removeIfExists(r.untrustedFile())
 	}
@@ -359,7 +359,7 @@ func (r *recovery) loadAheadAlarm() error {
 		return err
 	}
 	server, text, _ := strings.Cut(string(data), "\n")
-	if server != r.self.server() {
+	if server != r.self.raftServerID() {
 		return removeIfExists(r.aheadOfNetworkFile()) // the node has been rebuilt since
 	}
 	alarmErr := errors.New(strings.TrimSpace(text))
@@ -378,7 +378,7 @@ func removeIfExists(path string) error {
 // openPeerLedger returns a reader for another node's ledger. The reader accepts only data that
 // matches the root hash in head.
 func (r *recovery) openPeerLedger(record *risk.NodeRecord, head risk.Head) *peerledger.KnownLedger {
-	return peerledger.New(r.creds, r.peers.reach, record).LedgerWithHead(head)
+	return peerledger.New(r.creds, r.peers.netDialer, record).LedgerWithHead(head)
 }
 
 // readyLedgers opens the ledgers of all ready voters. A node is ready if it follows a leader that
@@ -392,11 +392,11 @@ func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger,
 		r.log.Debug("an impossible answer of another node is ignored", "error", err)
 	}
 	isVoter := map[Identity]bool{}
-	for _, p := range r.known.newest() {
+	for _, p := range r.peerDirectory.newest() {
 		isVoter[p.identity(r.creds.Identity.Network)] = p.Voter
 	}
 	var voters, nonVoters []*peerledger.KnownLedger
-	for _, address := range r.known.addresses() {
+	for _, address := range r.peerDirectory.addresses() {
 		nodeIdentity := Identity{Network: r.creds.Identity.Network, Institution: address.institution, Role: RoleNode, Name: address.name}
 		state, ok := peerStates[nodeIdentity]
 		if !ok || !state.Ready || state.Size == 0 || len(state.Root) != len(risk.Hash{}) {

@@ -19,8 +19,8 @@ func (n *Node) alarms() (messages []string) {
 		loadError(&n.creds.RefusalError),
 		n.features.exceptions.KeyRotationAlarm(), // a new hashing key disabled some local overrides
 		n.rules.brake.Alarm(),                    // a new rule stopped too many legitimate payments and was reverted
-		loadError(&n.rules.memory.tooSmall),
-		loadError(&n.replication.clocks.wrong),
+		loadError(&n.rules.memory.tooSmallAlarm),
+		loadError(&n.replication.clocks.skewAlarm),
 		n.institution.membershipError(),
 		loadError(&n.recovery.cloneAlarm),
 		loadError(&n.recovery.aheadOfNetworkAlarm),
@@ -50,7 +50,7 @@ func loadError(stored *atomic.Pointer[error]) error {
 func (n *Node) allAlarms() []string {
 	messages := n.alarms()
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
-		messages = append(messages, noNetwork+problem.Error())
+		messages = append(messages, noNetworkPrefix+problem.Error())
 	}
 	errs := []error{loadError(&n.checkpoints.diverged), n.features.exceptions.OutdatedAlarm(), loadError(&n.recovery.wrongAddress), n.keys.Err()}
 	if record := n.access.ownRecord(); record != nil {

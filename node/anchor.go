@@ -63,7 +63,7 @@ func (a *anchor) load() ledger.Anchor {
 }
 
 // advance moves the anchor forward and saves it. It never lowers a value.
-func (a *anchor) raise(size uint64, root ledger.Hash, index, term uint64) error {
+func (a *anchor) advance(size uint64, root ledger.Hash, index, term uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	next := a.last
@@ -105,7 +105,7 @@ func removeSavedPosition(dir string) error {
 
 // persistTerm saves a term in the anchor. Raft calls it before storing a higher term or a vote.
 // Without it, a node restored from old data could vote twice in the same term.
-func (r *recovery) persistTerm(term uint64) error { return r.anchor.raise(0, ledger.Hash{}, 0, term) }
+func (r *recovery) persistTerm(term uint64) error { return r.anchor.advance(0, ledger.Hash{}, 0, term) }
 
 // anchorInterval is how often a changed ledger head is saved. Entries added since the last save are
 // not protected: if the data is rolled back to that save while the leader is unreachable, the loss
@@ -136,7 +136,7 @@ func (r *recovery) runAnchor(ctx context.Context) error {
 
 func (r *recovery) saveAnchor() error {
 	index, head := r.store.Position().Index, r.store.Head()
-	return r.anchor.raise(head.Size, ledger.Hash(head.Root), index, 0)
+	return r.anchor.advance(head.Size, ledger.Hash(head.Root), index, 0)
 }
 
 // compareHistory verifies that the ledger still has the anchored root at the anchored size. Comparing

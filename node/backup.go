@@ -55,7 +55,7 @@ func explainArchiveError(backup *os.File, err error) error {
 func removeOldVerifications(scratch string) {
 	oldDirs, _ := filepath.Glob(filepath.Join(scratch, verifyPrefix+"*")) // the pattern is well-formed
 	for _, dir := range oldDirs {
-		lock, err := lockWithin(0, dir)
+		lock, err := lockDataWithTimeout(0, dir)
 		if err != nil {
 			continue
 		}
@@ -159,7 +159,7 @@ func nextIncarnation(cfg *Config) (incarnation, error) {
 			self.Number = max(self.Number, found.Number)
 		}
 	}
-	self.Number = nextNumber(self.Number, time.Now())
+	self.Number = nextIncarnationNumber(self.Number, time.Now())
 	return self, nil
 }
 

@@ -25,9 +25,9 @@ type base struct {
 	peers   *peers
 	data    *dataDir
 
-	closing chan struct{} // closed on shutdown, to end running calls
-	abandon atomic.Bool   // shut down as if the process were killed
-	fatal   chan error    // receives the error that stops the node
+	closing      chan struct{} // closed on shutdown, to end running calls
+	simulateKill atomic.Bool   // shut down as if the process were killed
+	fatal        chan error    // receives the error that stops the node
 }
 
 // stopIfTooOld stops the node if err indicates that this binary is too old for the data that its peers

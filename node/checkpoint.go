@@ -31,7 +31,7 @@ import (
 const (
 	checkpointInterval = time.Second
 	// minCheckpointInterval is the minimum time between two rounds.
-	checkpointGap = 100 * time.Millisecond
+	minCheckpointInterval = 100 * time.Millisecond
 	// recosignAfter is how often an unchanged checkpoint is cosigned again. A cosignature's timestamp
 	// lets an auditor detect backdating of later ledger entries (leaves).
 	recosignAfter   = 10 * time.Second
@@ -50,10 +50,10 @@ type checkpoints struct {
 	checker  *check.Checker
 	key      ed25519.PrivateKey
 
-	signers  atomic.Pointer[signers]
-	newest   atomic.Pointer[signedHead]
-	wanted   chan struct{}         // signals a request for a new checkpoint
-	diverged atomic.Pointer[error] // why this node has stopped signing
+	signers        atomic.Pointer[signers]
+	newest         atomic.Pointer[signedHead]
+	roundRequested chan struct{}         // signals a request for a new checkpoint
+	diverged       atomic.Pointer[error] // why this node has stopped signing
 
 	// ask sends a signed checkpoint (a note) to a peer for cosigning.
 	ask       func(ctx context.Context, peer *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error)
@@ -64,7 +64,7 @@ type checkpoints struct {
 
 // newCheckpoints must be called after the store is opened. key is the node's log signing key.
 func newCheckpoints(b *base, rec *recovery, s *store.Store, view *check.Checker, key ed25519.PrivateKey) *checkpoints {
-	c := &checkpoints{base: b, recovery: rec, store: s, checker: view, key: key, wanted: make(chan struct{}, 1)}
+	c := &checkpoints{base: b, recovery: rec, store: s, checker: view, key: key, roundRequested: make(chan struct{}, 1)}
 	c.ask = c.askCosigner
 	return c
 }
@@ -97,18 +97,18 @@ func (c *checkpoints) signersFor(origin string) (*signers, error) {
 
 // signedHead is a checkpoint with its cosignatures. It is immutable once stored in checkpoints.newest.
 type signedHead struct {
-	checkpoint ledger.Checkpoint
-	note       []byte
-	lines      map[risk.ID]cosignerLine
-	complete   bool // all nodes that were asked have answered
-	rounds     int  // number of cosigning rounds run for this checkpoint
+	checkpoint   ledger.Checkpoint
+	note         []byte
+	cosignatures map[risk.ID]cosignerLine
+	complete     bool // all nodes that were asked have answered
+	rounds       int  // number of cosigning rounds run for this checkpoint
 }
 
 // cosignerRounds is the maximum number of rounds that a checkpoint request waits for cosignatures. It
 // gives a busy peer another chance to respond, but limits the delay if a peer is down.
 const cosignerRounds = 3
 
-func (h *signedHead) isCollected() bool { return h.complete || h.rounds >= cosignerRounds }
+func (h *signedHead) isDoneCollecting() bool { return h.complete || h.rounds >= cosignerRounds }
 
 type cosignerLine struct {
 	line        string
@@ -119,19 +119,19 @@ type cosignerLine struct {
 // text returns the signed note followed by its cosignatures.
 func (h *signedHead) text() []byte {
 	text := slices.Clone(h.note)
-	for _, id := range slices.SortedFunc(maps.Keys(h.lines), func(a, b risk.ID) int { return slices.Compare(a[:], b[:]) }) {
-		text = append(text, h.lines[id].line...)
+	for _, id := range slices.SortedFunc(maps.Keys(h.cosignatures), func(a, b risk.ID) int { return slices.Compare(a[:], b[:]) }) {
+		text = append(text, h.cosignatures[id].line...)
 	}
 	return text
 }
 
 // run signs the anchored head and collects cosignatures, round after round, until ctx is done.
 func (c *checkpoints) run(ctx context.Context) error {
-	for env.Pause(ctx, checkpointGap) {
-		timer := time.NewTimer(checkpointInterval - checkpointGap)
+	for env.Pause(ctx, minCheckpointInterval) {
+		timer := time.NewTimer(checkpointInterval - minCheckpointInterval)
 		select {
 		case <-timer.C:
-		case <-c.wanted:
+		case <-c.roundRequested:
 		case <-ctx.Done():
 		}
 		timer.Stop()
@@ -166,11 +166,11 @@ func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 	defer deadline.Stop()
 	for {
 		head := c.newest.Load()
-		if head != nil && head.checkpoint.Size >= size && head.isCollected() || c.diverged.Load() != nil {
+		if head != nil && head.checkpoint.Size >= size && head.isDoneCollecting() || c.diverged.Load() != nil {
 			return head
 		}
 		select {
-		case c.wanted <- struct{}{}:
+		case c.roundRequested <- struct{}{}:
 		default: // a request is already pending
 		}
 		select {
@@ -187,7 +187,7 @@ func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 
 // freshCheckpointText returns the text of a fresh checkpoint, or nil if nothing is signed yet. It fails
 // once this node has diverged.
-func (c *checkpoints) freshText(ctx context.Context) ([]byte, error) {
+func (c *checkpoints) freshCheckpointText(ctx context.Context) ([]byte, error) {
 	head := c.waitForCheckpoint(ctx)
 	if err := loadError(&c.diverged); err != nil || head == nil {
 		return nil, err
@@ -234,7 +234,7 @@ func (c *checkpoints) sign(head ledger.Checkpoint) ([]byte, error) {
 // dates the round by this node's own cosignature, because the peers' cosignatures may come from
 // earlier rounds.
 func (c *checkpoints) isFreshlyCosigned(h *signedHead) bool {
-	return h.complete && c.now().Sub(h.lines[c.id].at) <= recosignAfter
+	return h.complete && c.now().Sub(h.cosignatures[c.id].at) <= recosignAfter
 }
 
 // cosignerReply is the answer of another node to our checkpoint.
@@ -247,7 +247,7 @@ type cosignerReply struct {
 // collectCosignatures asks other nodes to cosign a checkpoint. It adds the cosignatures of other
 // institutions, and this node's own.
 func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead) *signedHead {
-	head.lines, head.rounds = c.earlierRounds(head)
+	head.cosignatures, head.rounds = c.earlierCosignatures(head)
 	nodes, err := c.store.Nodes()
 	if err != nil {
 		c.log.Error("alarm", "error", fmt.Errorf("checkpoint: %w", err))
@@ -263,7 +263,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 	for _, r := range replies {
 		switch {
 		case r.line != "" && r.node.Institution != c.creds.Identity.Institution:
-			head.lines[r.node.Node] = cosignerLine{r.line, r.node.Institution, c.now()}
+			head.cosignatures[r.node.Node] = cosignerLine{r.line, r.node.Institution, c.now()}
 		case r.conflict != nil && loadError(&c.recovery.aheadOfNetworkAlarm) == nil: // a node that is ahead has its own alarm
 			c.log.Error("alarm", "error", "another node has another root at this size: one of the two has diverged or is forged",
 				"node", r.node.Name, "size", head.checkpoint.Size, "theirs", string(r.conflict), "ours", string(head.note))
@@ -273,7 +273,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 		}
 	}
 	if conflictingVoters > voters/2 {
-		c.markDiverged(fmt.Errorf("at size %d, this node's ledger has root %x, but most voters have a different root. This node is faulty: %s, and must be restarted so that it can be rebuilt from its peers", head.checkpoint.Size, head.checkpoint.Root, hasDiverged))
+		c.markDiverged(fmt.Errorf("at size %d, this node's ledger has root %x, but most voters have a different root. This node is faulty: %s, and must be restarted so that it can be rebuilt from its peers", head.checkpoint.Size, head.checkpoint.Root, divergedMarker))
 		return c.newest.Load()
 	}
 	ownCosignature, err := c.cosignature(head.checkpoint)
@@ -281,8 +281,8 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 		c.log.Error("alarm", "error", err)
 		return head
 	}
-	head.lines[c.id] = cosignerLine{ownCosignature, c.creds.Identity.Institution, c.now()}
-	head.lines = selectLines(head.lines, c.id)
+	head.cosignatures[c.id] = cosignerLine{ownCosignature, c.creds.Identity.Institution, c.now()}
+	head.cosignatures = selectSignatureLines(head.cosignatures, c.id)
 	return head
 }
 
@@ -299,10 +299,10 @@ func (c *checkpoints) cosignature(head ledger.Checkpoint) (string, error) {
 
 // earlierCosignatures returns the cosignatures already collected for this checkpoint, and the number
 // of the new round.
-func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosignerLine, round int) {
+func (c *checkpoints) earlierCosignatures(head *signedHead) (lines map[risk.ID]cosignerLine, round int) {
 	last := c.newest.Load()
 	if last != nil && last.checkpoint == head.checkpoint {
-		return maps.Clone(last.lines), last.rounds + 1
+		return maps.Clone(last.cosignatures), last.rounds + 1
 	}
 	lines = map[risk.ID]cosignerLine{}
 	if last == nil { // first round since startup
@@ -316,7 +316,7 @@ func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosigne
 
 // divergedMarker is part of the error that markDiverged saves. The next start looks for this text
 // to learn why the data is untrusted.
-const hasDiverged = "it has diverged, signs nothing more"
+const divergedMarker = "it has diverged, signs nothing more"
 
 // markDiverged stops this node from signing. Its answers to checks are stale until it restarts. It is
 // then rebuilt, unless its peers are missing some of its data.

@@ -23,13 +23,13 @@ func (n *Node) newChecks() *serving.Service {
 		Now:         n.now,
 		Checker:     n.checker,
 		Keys:        n.keys,
-		Stage:       &n.institution.stage, // whether and how the institution may use answers
+		Stage:       &n.institution.answerUsage, // whether and how the institution may use answers
 		Metrics:     n.metrics.checks,
 
 		CallerOf:   callerOf,
 		IsServed:   n.access.isServed,
 		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) }, // unhashed identifiers
-		Record:     recorder(n.features.lookback, n.rules.brake, n.features.links),
+		Record:     newAnswerRecorder(n.features.lookback, n.rules.brake, n.features.links),
 		Prefetch:   n.rules.brake.PrefetchPayer,
 		Unrecorded: n.features.lookback.CountDropped, // counts the answers that Record dropped
 		Payments:   n.features.paymentCounts,
@@ -40,7 +40,7 @@ func (n *Node) newChecks() *serving.Service {
 
 // newAnswerRecorder returns a callback that passes each answer to the components that record
 // payments. The callback reports whether the journal of past answers dropped the record.
-func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
+func newAnswerRecorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
 	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
 			payers.RecordPayer(q)

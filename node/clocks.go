@@ -24,7 +24,7 @@ type clocks struct {
 	*base
 	voters func() []knownVoter
 
-	wrong      atomic.Pointer[error] // alarm: this node's clock is wrong
+	skewAlarm  atomic.Pointer[error] // alarm: this node's clock is wrong
 	aheadNanos atomic.Int64          // how far this clock is ahead; 0 if correct or unknown
 
 	mu            sync.Mutex
@@ -86,23 +86,23 @@ func medianNearZero(list []time.Duration) time.Duration {
 }
 
 // medianTime returns the median of the voters' clocks, which the leader sends to the other nodes.
-func (c *clocks) commonTime() commonTime {
+func (c *clocks) medianTime() medianTime {
 	now := c.now()
 	median := now.Add(c.medianOffset(now))
-	return commonTime{median, c.countCompared()}
+	return medianTime{median, c.countCompared()}
 }
 
 // medianTime is the median of several clocks. It is the zero value if the leader runs an older
 // release that does not compare clocks.
-type commonTime struct {
-	at     time.Time
-	clocks int // number of compared clocks
+type medianTime struct {
+	at         time.Time
+	clockCount int // number of compared clocks
 }
 
 // compareWithLeader reports whether the local clock agrees with the time in the leader's response,
 // and raises an alarm if it does not. requestedAt and answeredAt are the local times before and
 // after the request.
-func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredAt time.Time) bool {
+func (c *clocks) compareWithLeader(leaderTime medianTime, requestedAt, answeredAt time.Time) bool {
 	offset := time.Duration(0)
 	switch {
 	case leaderTime.at.Before(requestedAt):
@@ -112,7 +112,7 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 	}
 	if offset.Abs() <= maxClockDifference {
 		c.aheadNanos.Store(0)
-		if c.wrong.Swap(nil) != nil {
+		if c.skewAlarm.Swap(nil) != nil {
 			c.log.Info("this node's clock agrees with the other nodes again")
 		}
 		return true
@@ -122,18 +122,18 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 		relation = "behind"
 	}
 	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Synchronize it with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
-	if leaderTime.clocks == 2 {
+	if leaderTime.clockCount == 2 {
 		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Synchronize both with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
 	}
 	// With only two clocks, there is no telling which one is wrong, and a new leader initially
 	// knows only two. So keep the offset found earlier with three or more clocks, unless the new
 	// measurement contradicts it.
-	if previous := time.Duration(c.aheadNanos.Load()); leaderTime.clocks > 2 {
+	if previous := time.Duration(c.aheadNanos.Load()); leaderTime.clockCount > 2 {
 		c.aheadNanos.Store(int64(offset))
 	} else if (previous - offset).Abs() > maxClockDifference {
 		c.aheadNanos.Store(0)
 	}
-	if c.wrong.Swap(&err) == nil {
+	if c.skewAlarm.Swap(&err) == nil {
 		c.log.Error("alarm", "error", err)
 	}
 	return false

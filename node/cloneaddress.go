@@ -108,7 +108,7 @@ func (r *replication) checkAddress(key claimedAddress, check *addressCheck) {
 // error unless it matches the claimed address. Older releases do not report their address, so their
 // claims are accepted.
 func (r *replication) verifyClaimedAddress(key claimedAddress) error {
-	id, _, err := splitServer(key.server)
+	id, _, err := parseServerID(key.server)
 	if err != nil {
 		return err
 	}
@@ -146,13 +146,13 @@ func (c *cloneDetector) alarms() (messages []string) {
 	for key, check := range c.addressChecks {
 		if check.isReported && !check.isAccepted && time.Since(check.lastMessageAt) < cloneAlarmDuration {
 			messages = append(messages, check.refusal.Error())
-			node, _, _ := splitServer(key.server) // cannot fail, because raft knows the server
+			node, _, _ := parseServerID(key.server) // cannot fail, because raft knows the server
 			hasAddressAlarm[node] = true
 		}
 	}
 	for node, history := range c.histories {
 		if history.isReported && !hasAddressAlarm[node] && time.Since(history.provenAt) < cloneAlarmDuration {
-			messages = append(messages, history.duplicate.Error())
+			messages = append(messages, history.duplicateAlarm.Error())
 		}
 	}
 	return messages

@@ -32,14 +32,14 @@ type processHistory struct {
 	lastAlive uint64           // latest logical time at which newest was seen
 	earlier   map[process]bool // processes seen before newest
 
-	recorded process    // the process that answers at the recorded address
-	assumed  bool       // the address did not respond, so recordedProcess is a guess
-	askedAt  time.Time  // when the recorded address was last queried
-	conns    []net.Conn // recent connections opened by the recorded process
+	recordedProcess   process    // the process that answers at the recorded address
+	isRecordedGuessed bool       // the address did not respond, so recordedProcess is a guess
+	askedAt           time.Time  // when the recorded address was last queried
+	conns             []net.Conn // recent connections opened by the recorded process
 
-	duplicate  error     // the alarm, or nil
-	provenAt   time.Time // when two processes last alternated
-	isReported bool      // the alarm was raised
+	duplicateAlarm error     // the alarm, or nil
+	provenAt       time.Time // when two processes last alternated
+	isReported     bool      // the alarm was raised
 }
 
 const (
@@ -54,7 +54,7 @@ var errDuplicate = errors.New("a different process answers at this node's record
 
 // nextLogicalTime advances a logical clock and returns its new value. Unlike wall-clock times, its
 // values order events without ties.
-func (c *cloneDetector) nextMoment() uint64 { return c.logicalClock.Add(1) }
+func (c *cloneDetector) nextLogicalTime() uint64 { return c.logicalClock.Add(1) }
 
 // recordAlive records that p was alive between the logical times began and ended. It reports
 // whether p has reappeared after a different process was seen.
@@ -136,8 +136,8 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.NodeR
 	c := &r.cloneDetector
 	c.mu.Lock()
 	history := c.historyOf(record.Node)
-	hasReappeared := history.recordAlive(callerProcess, aliveAfter, c.nextMoment())
-	isRecorded := history.recorded == callerProcess
+	hasReappeared := history.recordAlive(callerProcess, aliveAfter, c.nextLogicalTime())
+	isRecorded := history.recordedProcess == callerProcess
 	c.mu.Unlock()
 	if isRecorded {
 		return false
@@ -146,15 +146,15 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.NodeR
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil && !history.earlier[callerProcess] {
-		history.recorded, history.assumed, history.askedAt = callerProcess, true, time.Now()
+		history.recordedProcess, history.isRecordedGuessed, history.askedAt = callerProcess, true, time.Now()
 	}
-	if history.recorded == callerProcess {
+	if history.recordedProcess == callerProcess {
 		return false
 	}
 	if hasReappeared || recordedHasReappeared {
 		history.provenAt = time.Now()
 		if err == nil {
-			history.setDuplicate(runsTwiceError(record, history.recorded, callerProcess, from))
+			history.setDuplicate(runsTwiceError(record, history.recordedProcess, callerProcess, from))
 		}
 	}
 	return true
@@ -170,20 +170,20 @@ func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.Nod
 		return false, err
 	}
 	c := &r.cloneDetector
-	began := c.nextMoment()
+	began := c.nextLogicalTime()
 	resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	if err != nil {
 		return false, err
 	}
 	c.mu.Lock()
 	history, responder := c.historyOf(record.Node), parseProcess(resp.Process)
-	hasReappeared = history.recordAlive(responder, began, c.nextMoment())
+	hasReappeared = history.recordAlive(responder, began, c.nextLogicalTime())
 	delete(history.earlier, responder)
 	var oldConns []net.Conn
-	if history.recorded != responder {
+	if history.recordedProcess != responder {
 		oldConns, history.conns = history.conns, nil
 	}
-	history.recorded, history.assumed = responder, false
+	history.recordedProcess, history.isRecordedGuessed = responder, false
 	c.mu.Unlock()
 	for _, conn := range oldConns {
 		_ = conn.Close() // a live process will reconnect
@@ -192,8 +192,8 @@ func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.Nod
 }
 
 func (history *processHistory) setDuplicate(err error) {
-	if history.duplicate == nil || history.duplicate.Error() != err.Error() {
-		history.duplicate, history.isReported = err, false
+	if history.duplicateAlarm == nil || history.duplicateAlarm.Error() != err.Error() {
+		history.duplicateAlarm, history.isReported = err, false
 	}
 }
 
@@ -208,7 +208,7 @@ func runsTwiceError(record *risk.NodeRecord, recorded, second process, from net.
 
 // duplicateError returns an error if the peer is a clone whose messages must be rejected.
 func (r *replication) duplicateError(peer consensus.Peer, server string) error {
-	node, _, err := splitServer(server)
+	node, _, err := parseServerID(server)
 	if err != nil {
 		return err
 	}
@@ -228,21 +228,21 @@ func (r *replication) duplicateError(peer consensus.Peer, server string) error {
 
 // report returns the error for a suspected clone. If the clone is proven, it also raises the alarm.
 func (history *processHistory) report(log *slog.Logger) error {
-	if history.duplicate == nil {
+	if history.duplicateAlarm == nil {
 		return errDuplicate
 	}
 	if !history.isReported {
 		history.isReported = true
-		log.Error("alarm", "error", history.duplicate)
+		log.Error("alarm", "error", history.duplicateAlarm)
 	}
-	return history.duplicate
+	return history.duplicateAlarm
 }
 
 // retryRecordedProcess repeats queryRecordedProcess in the background if the recorded address has
 // not answered yet. The caller must hold cloneDetector.mu.
 func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID) {
 	c := &r.cloneDetector
-	if !history.assumed || time.Since(history.askedAt) < cloneCheckInterval || c.runningChecks >= maxAddressChecks {
+	if !history.isRecordedGuessed || time.Since(history.askedAt) < cloneCheckInterval || c.runningChecks >= maxAddressChecks {
 		return
 	}
 	record := r.findPeerRecord(func(record *risk.NodeRecord) bool { return record.Node == node })

@@ -39,7 +39,7 @@ func (c *checkpoints) saveCosigned(head *signedHead) error {
 	if head == nil || head.checkpoint == f.saved || c.now().Sub(f.savedAt) < cosignedInterval {
 		return nil
 	}
-	for _, line := range head.lines {
+	for _, line := range head.cosignatures {
 		if line.institution != c.creds.Identity.Institution {
 			f.saved, f.savedAt = head.checkpoint, c.now()
 			return env.WriteFile(c.cosignedPath(), head.text())

@@ -76,7 +76,7 @@ func hasConflict(replies []cosignerReply) bool {
 // maxServedCosigners others. It first picks the newest line of each institution, because a proof of
 // a false timestamp needs signatures from several institutions. It fills any remaining places with
 // the newest of the other lines.
-func selectLines(lines map[risk.ID]cosignerLine, self risk.ID) map[risk.ID]cosignerLine {
+func selectSignatureLines(lines map[risk.ID]cosignerLine, self risk.ID) map[risk.ID]cosignerLine {
 	newest := slices.SortedFunc(maps.Keys(lines), func(a, b risk.ID) int {
 		return cmp.Or(lines[b].at.Compare(lines[a].at), bytes.Compare(a[:], b[:]))
 	})

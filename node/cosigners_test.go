@@ -76,7 +76,7 @@ func TestCheckpointSignatureLimit(t *testing.T) {
 		if err := member.runRound(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		for id := range member.newest.Load().lines {
+		for id := range member.newest.Load().cosignatures {
 			cosigned[id] = true
 		}
 		member.verifyCheckpoint(t)
@@ -98,7 +98,7 @@ func TestSelectedCosignaturesCoverAllInstitutions(t *testing.T) {
 	for i := range 10 { // ten small institutions with older signatures
 		lines[risk.ID{3, byte(i)}] = cosignerLine{"few", fmt.Sprint("small-", i), now.Add(-time.Minute)}
 	}
-	selected := selectLines(lines, self)
+	selected := selectSignatureLines(lines, self)
 	if len(selected) != 1+maxServedCosigners || selected[self].line != "own" {
 		t.Errorf("%d lines are selected, and this node's line is %q", len(selected), selected[self].line)
 	}
@@ -242,7 +242,7 @@ func TestCheckpointWaitsForBusyCosigner(t *testing.T) {
 				if err := <-runErr; err != nil {
 					t.Error(err)
 				}
-				if head == nil || len(head.lines) != test.cosigners || duration >= checkpointTimeout {
+				if head == nil || len(head.cosignatures) != test.cosigners || duration >= checkpointTimeout {
 					t.Errorf("got unexpected checkpoint after %s: %+v", duration, head)
 				}
 			})

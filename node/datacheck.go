@@ -26,9 +26,9 @@ import (
 // untrustedError explains why a node must not use its data. The node discards the data and begins a
 // new incarnation, but only once its peers have everything that it had.
 type untrustedError struct {
-	reason             string
-	requiredLedgerSize uint64 // ledger size that the peers must have
-	knownNumber        uint64 // number of a later incarnation, if one is known
+	reason                 string
+	requiredLedgerSize     uint64 // ledger size that the peers must have
+	laterIncarnationNumber uint64 // number of a later incarnation, if one is known
 }
 
 func (e *untrustedError) Error() string { return "the data directory cannot be trusted: " + e.reason }
@@ -62,14 +62,14 @@ func decideStart(inAnchor, inData *incarnation, hasData, anchorHasNoPosition boo
 	case inData.Number < inAnchor.Number:
 		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
 	case inData.Number > inAnchor.Number:
-		return startPlan{number: inData.Number}, &untrustedError{reason: "the anchor is older than the data", knownNumber: inData.Number}
+		return startPlan{number: inData.Number}, &untrustedError{reason: "the anchor is older than the data", laterIncarnationNumber: inData.Number}
 	}
 	return startPlan{number: inData.Number}, nil
 }
 
 // openIncarnation reads the anchor and the incarnation files. It begins a new incarnation if the node
 // must start with empty data.
-func (r *recovery) openIdentity() error {
+func (r *recovery) openIncarnation() error {
 	if err := finishRejoin(&r.cfg, r.log); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (r *recovery) openIdentity() error {
 	if err != nil {
 		return err
 	}
-	plan, err := decideStart(inAnchor, inData, hasData, r.anchor.isEmpty(), func(after uint64) uint64 { return nextNumber(after, r.now()) })
+	plan, err := decideStart(inAnchor, inData, hasData, r.anchor.isEmpty(), func(after uint64) uint64 { return nextIncarnationNumber(after, r.now()) })
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (r *recovery) openIdentity() error {
 		return newIncarnation(&r.cfg, r.self)
 	}
 	if plan.reason != "" {
-		r.log.Warn("this node is rebuilt from the other nodes", "because", plan.reason, "server", r.self.server())
+		r.log.Warn("this node is rebuilt from the other nodes", "because", plan.reason, "server", r.self.raftServerID())
 		if err := r.setMayCreateNetwork(false); err != nil {
 			return err
 		}

@@ -82,13 +82,13 @@ func TestDataOlderThanTheAnchorIsUntrusted(t *testing.T) {
 func TestServerIDRoundTrip(t *testing.T) {
 	id := risk.ID{0xab}
 	for _, number := range []uint64{1, 2, 77} {
-		node, got, err := splitServer(serverID(id, number))
+		node, got, err := parseServerID(serverID(id, number))
 		if err != nil || node != id || got != number {
 			t.Errorf("incarnation %d of the node is read as %s, %d, %v", number, node, got, err)
 		}
 	}
 	for _, invalid := range []string{"", "xyz", id.String() + "+", id.String() + "+1", id.String() + "+0", id.String() + "+two", id.String() + "+-3"} {
-		if _, _, err := splitServer(invalid); err == nil {
+		if _, _, err := parseServerID(invalid); err == nil {
 			t.Errorf("%q is accepted as a server id", invalid)
 		}
 	}
@@ -120,7 +120,7 @@ func TestAnchorIsMonotonic(t *testing.T) {
 		t.Fatalf("got %v, %v; want an empty anchor", a, err)
 	}
 	for _, step := range []struct{ size, index, term uint64 }{{10, 12, 1}, {8, 11, 3}, {20, 25, 2}, {0, 0, 4}} {
-		if err := a.raise(step.size, ledger.Hash{byte(step.size)}, step.index, step.term); err != nil {
+		if err := a.advance(step.size, ledger.Hash{byte(step.size)}, step.index, step.term); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -18,11 +18,11 @@ type disk struct {
 	dir          string
 	reserve      uint64
 	free         func(dir string) (uint64, error)
-	belowReserve atomic.Uint64 // bytes free, if that is below the reserve; else 0
+	lowFreeBytes atomic.Uint64 // bytes free, if that is below the reserve; else 0
 	freeBytes    atomic.Uint64 // bytes free at the last measurement
 
-	anchor      anchorDisk
-	missingData atomic.Pointer[error] // set if the data directory has disappeared
+	anchor          anchorDisk
+	missingDirError atomic.Pointer[error] // set if the data directory has disappeared
 }
 
 // A node starts only if reserve/startReserveDivisor bytes are free, because opening the store writes
@@ -52,22 +52,22 @@ func (d *disk) measure() (uint64, error) {
 	}
 	d.freeBytes.Store(freeBytes)
 	if freeBytes < d.reserve {
-		d.belowReserve.Store(max(1, freeBytes))
+		d.lowFreeBytes.Store(max(1, freeBytes))
 	} else {
-		d.belowReserve.Store(0)
+		d.lowFreeBytes.Store(0)
 	}
 	return freeBytes, nil
 }
 
 // readOnlyReason returns why this node is read-only, or nil if it is writable.
 func (d *disk) readOnlyReason() error {
-	if problem := d.missingData.Load(); problem != nil {
+	if problem := d.missingDirError.Load(); problem != nil {
 		return *problem
 	}
 	if err := d.anchor.fullError(); err != nil {
 		return err
 	}
-	if freeBytes := d.belowReserve.Load(); freeBytes > 0 {
+	if freeBytes := d.lowFreeBytes.Load(); freeBytes > 0 {
 		return fmt.Errorf("the disk of this node is nearly full: %d bytes are free, and disk.reserve is %d. Free some space; the node then resumes automatically", freeBytes, d.reserve)
 	}
 	return nil
@@ -98,10 +98,10 @@ const diskInterval = time.Second
 // the data directory is gone, and measureAll records only that error.
 func (d *disk) measureAll(missingErr error) error {
 	if missingErr != nil {
-		d.missingData.Store(&missingErr)
+		d.missingDirError.Store(&missingErr)
 		return nil
 	}
-	d.missingData.Store(nil)
+	d.missingDirError.Store(nil)
 	_, err := d.measure()
 	return errors.Join(err, d.anchor.measure(d.free))
 }
@@ -121,11 +121,11 @@ func (n *Node) watchDisk(ctx context.Context) error {
 				n.log.Info("the disk has enough free space again")
 			}
 		}
-		if secondsMissing++; n.disk.missingData.Load() == nil {
+		if secondsMissing++; n.disk.missingDirError.Load() == nil {
 			secondsMissing = 0
 		}
 		if secondsMissing >= missingDataGraceSeconds && n.replication.isOtherNodeLeader() {
-			return fmt.Errorf("this node stops: %w", *n.disk.missingData.Load())
+			return fmt.Errorf("this node stops: %w", *n.disk.missingDirError.Load())
 		}
 		if !env.Pause(ctx, diskInterval) {
 			return nil

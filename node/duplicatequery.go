@@ -23,13 +23,13 @@ import (
 // A peer must be able to tell a clone from a process that has since exited. So each response
 // contains the peer's logical time, and the next request echoes it to prove that this process was
 // still alive after that time. peerClocks holds the last time received from each peer.
-func (r *recovery) sendDuplicateQuery(ctx context.Context, peerClocks map[nodeAddress]uint64) {
+func (r *recovery) askPeersAboutClone(ctx context.Context, peerClocks map[nodeAddress]uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var duplicateErr error
-	for _, address := range r.known.addresses() {
+	for _, address := range r.peerDirectory.addresses() {
 		mu.Lock()
 		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: peerClocks[address]}
 		mu.Unlock()
@@ -57,7 +57,7 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, peerClocks map[nodeAd
 }
 
 // answerCloneQuery handles a request from askPeersAboutClone.
-func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeStatusRequest, resp *apiv1.NodeStatusResponse) {
+func (r *replication) answerCloneQuery(ctx context.Context, req *apiv1.NodeStatusRequest, resp *apiv1.NodeStatusResponse) {
 	grpcPeer, ok := peer.FromContext(ctx)
 	nodeIdentity, callerProcess := callerOf(ctx), parseProcess(req.Process)
 	if !ok || nodeIdentity.Role != RoleNode || callerProcess == (process{}) {
@@ -73,8 +73,8 @@ func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeS
 	c := &r.cloneDetector
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if history := c.historyOf(record.Node); isDuplicate && history.duplicate != nil {
+	if history := c.historyOf(record.Node); isDuplicate && history.duplicateAlarm != nil {
 		resp.Twice = history.report(r.log).Error()
 	}
-	resp.Moment = c.nextMoment()
+	resp.Moment = c.nextLogicalTime()
 }

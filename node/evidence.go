@@ -35,7 +35,7 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 	}
 	resp := &apiv1.WitnessResponse{}
 	for _, server := range s.replication.raft.Servers() {
-		node, _, err := splitServer(server.ID)
+		node, _, err := parseServerID(server.ID)
 		if err != nil || node.String() != req.Node {
 			continue
 		}
@@ -60,7 +60,7 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 
 // witnessReply is a peer's Witness response, together with the identity from the peer's
 // certificate.
-type peerEvidence struct {
+type witnessReply struct {
 	*apiv1.WitnessResponse
 	from   Identity
 	number uint64 // our incarnation number, parsed from Server; 0 if unknown
@@ -72,17 +72,17 @@ type peerEvidence struct {
 const maxIncarnationAhead = time.Hour
 
 // validate sets e.number. It returns an error if the response is impossible and must be ignored.
-func (e *peerEvidence) validate(self incarnation, now time.Time) error {
+func (e *witnessReply) validate(self incarnation, now time.Time) error {
 	if e.Server == "" {
 		return nil
 	}
-	node, number, err := splitServer(e.Server)
+	node, number, err := parseServerID(e.Server)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: %w", e.from.Name, err)
 	case node != self.Node:
 		return fmt.Errorf("%s: server %q is not this node", e.from.Name, e.Server)
-	case number > nextNumber(self.Number, now.Add(maxIncarnationAhead)):
+	case number > nextIncarnationNumber(self.Number, now.Add(maxIncarnationAhead)):
 		return fmt.Errorf("%s: server %q: the incarnation number is a timestamp too far in the future", e.from.Name, e.Server)
 	}
 	e.number = number
@@ -90,20 +90,20 @@ func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 }
 
 // isEmpty reports whether the peer has never been part of a network.
-func (e *peerEvidence) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0 }
+func (e *witnessReply) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0 }
 
 // gatherWitnessReplies calls Witness at all addresses concurrently, and returns one response per node.
 // refused is the number of peers that rejected the call because they do not know this node.
-func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]peerEvidence, refused int) {
+func gatherWitnessReplies(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]witnessReply, refused int) {
 	ctx, cancel := context.WithTimeout(ctx, peerQueryTimeout)
 	defer cancel()
-	answers, errs := make([]*peerEvidence, len(addresses)), make([]error, len(addresses))
+	answers, errs := make([]*witnessReply, len(addresses)), make([]error, len(addresses))
 	var wg sync.WaitGroup
 	for i, address := range addresses {
 		wg.Go(func() { answers[i], errs[i] = callWitness(ctx, p, self, address) })
 	}
 	wg.Wait()
-	evidence = map[Identity]peerEvidence{}
+	evidence = map[Identity]witnessReply{}
 	for i, answer := range answers {
 		if answer != nil {
 			evidence[answer.from] = *answer
@@ -115,7 +115,7 @@ func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nod
 	return evidence, refused
 }
 
-func callWitness(ctx context.Context, p *peers, self risk.ID, target nodeAddress) (*peerEvidence, error) {
+func callWitness(ctx context.Context, p *peers, self risk.ID, target nodeAddress) (*witnessReply, error) {
 	conn, err := p.dial(target)
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func callWitness(ctx context.Context, p *peers, self risk.ID, target nodeAddress
 	if err != nil {
 		return nil, err
 	}
-	return &peerEvidence{WitnessResponse: resp, from: identityOf(&peerInfo)}, nil
+	return &witnessReply{WitnessResponse: resp, from: identityOf(&peerInfo)}, nil
 }
 
 // logPosition identifies an entry of the raft log.
@@ -148,7 +148,7 @@ func (r *recovery) logPosition() (logPosition, error) {
 func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) error {
 	size := r.store.Head().Size
 	anchored := r.anchor.load()
-	if r.isFounder() || len(r.known.addresses()) == 0 {
+	if r.isFounder() || len(r.peerDirectory.addresses()) == 0 {
 		// A new term is written first to the anchor and then to the data. After a crash between the
 		// two writes, the data has an older term. That is harmless for a node without peers,
 		// because such a node cannot have voted for another node in the lost term.
@@ -171,8 +171,8 @@ func (r *recovery) verifyFreshness(ctx context.Context, logEnd logPosition) erro
 
 // queryPeers calls Witness on all known peers. It drops impossible responses and describes them in
 // the returned error.
-func (r *recovery) queryPeers(ctx context.Context) (map[Identity]peerEvidence, error) {
-	evidence, _ := gatherEvidence(ctx, r.peers, r.id, r.known.addresses())
+func (r *recovery) queryPeers(ctx context.Context) (map[Identity]witnessReply, error) {
+	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, r.peerDirectory.addresses())
 	var errs []error
 	for from, answer := range evidence {
 		if err := answer.validate(r.self, r.now()); err != nil {
@@ -196,10 +196,10 @@ func compareWithAnchor(anchored ledger.Anchor, logEnd logPosition, size uint64) 
 
 // compareWithPeer returns an error if a peer has seen newer data of this node. Indexes are compared
 // only within the same term, because entries of an earlier term may have been overwritten.
-func compareWithPeer(answer *peerEvidence, self incarnation, logEnd logPosition, size uint64) error {
+func compareWithPeer(answer *witnessReply, self incarnation, logEnd logPosition, size uint64) error {
 	switch {
 	case answer.number > self.Number && answer.Ready:
-		return &untrustedError{knownNumber: answer.number, requiredLedgerSize: size, reason: fmt.Sprintf("%s knows this node as %s, a later incarnation", answer.from.Name, answer.Server)}
+		return &untrustedError{laterIncarnationNumber: answer.number, requiredLedgerSize: size, reason: fmt.Sprintf("%s knows this node as %s, a later incarnation", answer.from.Name, answer.Server)}
 	case answer.number == self.Number && (answer.Term > logEnd.term || answer.Term == logEnd.term && answer.Index > logEnd.index):
 		return &untrustedError{requiredLedgerSize: size, reason: fmt.Sprintf("the log ends at entry %d of term %d, but %s has seen entry %d of term %d", logEnd.index, logEnd.term, answer.from.Name, answer.Index, answer.Term)}
 	}
@@ -209,9 +209,9 @@ func compareWithPeer(answer *peerEvidence, self incarnation, logEnd logPosition,
 // rebuildSources returns the names of the ready voters whose ledger has at least the given size. It
 // also returns how many such voters are needed before this node may discard its data. That number
 // is a majority of the other known voters, so that one faulty voter cannot cause data loss.
-func (r *recovery) rebuildSources(evidence map[Identity]peerEvidence, minSize uint64) (ready []string, needed int) {
+func (r *recovery) rebuildSources(evidence map[Identity]witnessReply, minSize uint64) (ready []string, needed int) {
 	voters := 0
-	for _, p := range r.known.newest() {
+	for _, p := range r.peerDirectory.newest() {
 		if !p.Voter {
 			continue
 		}
@@ -234,7 +234,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 		return err
 	}
 	defer lock.Close()
-	if len(r.known.addresses()) == 0 {
+	if len(r.peerDirectory.addresses()) == 0 {
 		return fmt.Errorf("%w; this node has no known peers to rebuild from; restore its most recent data directory, or see `risknet cluster recover --help`", untrusted)
 	}
 	var lastWarning time.Time
@@ -276,13 +276,13 @@ func adviceForTooFewVoters(hasReadyVoter bool) string {
 }
 
 // beginRebuild begins a new incarnation, numbered higher than every earlier one.
-func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity]peerEvidence) error {
-	number := max(r.self.Number, untrusted.knownNumber)
+func (r *recovery) beginRebuild(untrusted *untrustedError, evidence map[Identity]witnessReply) error {
+	number := max(r.self.Number, untrusted.laterIncarnationNumber)
 	for _, seen := range evidence {
 		number = max(number, seen.number)
 	}
-	r.self.Number = nextNumber(number, r.now())
-	r.log.Warn("the other nodes have everything that this node had, so this node is rebuilt from the other nodes", "server", r.self.server())
+	r.self.Number = nextIncarnationNumber(number, r.now())
+	r.log.Warn("the other nodes have everything that this node had, so this node is rebuilt from the other nodes", "server", r.self.raftServerID())
 	if err := r.setMayCreateNetwork(false); err != nil {
 		return err
 	}
@@ -298,7 +298,7 @@ func (r *recovery) markUntrusted(reason error) {
 
 // untrustedIfDamaged converts a data corruption error into an untrustedError, which causes the node to
 // be rebuilt from its peers.
-func (r *recovery) convertDamage(err error) error {
+func (r *recovery) untrustedIfDamaged(err error) error {
 	if errors.Is(err, store.ErrDamaged) || errors.Is(err, consensus.ErrDamaged) {
 		return &untrustedError{reason: err.Error(), requiredLedgerSize: r.anchor.load().Size}
 	}

@@ -62,7 +62,7 @@ func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 		"the peer has never seen the node":                     {&apiv1.WitnessResponse{Term: 9, Index: 900, Ready: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seen := peerEvidence{WitnessResponse: tc.seen}
+			seen := witnessReply{WitnessResponse: tc.seen}
 			if err := seen.validate(*testIncarnation(2), time.Now()); err != nil {
 				t.Fatal(err)
 			}
@@ -88,7 +88,7 @@ func TestImpossibleAnswerIsRefused(t *testing.T) {
 		"garbage":                                    false,
 		self.Node.String() + "+x":                    false,
 	} {
-		seen := &peerEvidence{WitnessResponse: &apiv1.WitnessResponse{Server: server, Ready: true}}
+		seen := &witnessReply{WitnessResponse: &apiv1.WitnessResponse{Server: server, Ready: true}}
 		if err := seen.validate(*self, now); (err == nil) != isPossible {
 			t.Errorf("server %q: %v; want it accepted: %v", server, err, isPossible)
 		}
@@ -129,7 +129,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	// These empty services can be registered, but cannot handle calls.
 	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, paymentCounts: &usual.Keeper{},
 		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodeIDPrefixOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
-		exceptions: &exceptions.Keeper{}, identities: &exceptions.IdentityChecks{}}
+		exceptions: &exceptions.Keeper{}, identityChecks: &exceptions.IdentityChecks{}}
 	n.rules.brake = &brake.Keeper{}
 	n.features.checkService = sync.OnceValue(n.newChecks)
 	return n
@@ -211,7 +211,7 @@ func TestAnchorTermAheadOfData(t *testing.T) {
 			}
 			n.openState()
 			defer n.store.Close()
-			if err := n.recovery.anchor.raise(3, ledger.Hash{1}, 5, 2); err != nil {
+			if err := n.recovery.anchor.advance(3, ledger.Hash{1}, 5, 2); err != nil {
 				t.Fatal(err)
 			}
 			err := n.recovery.verifyFreshness(t.Context(), tc.logEnd)
@@ -223,12 +223,12 @@ func TestAnchorTermAheadOfData(t *testing.T) {
 }
 
 func TestRebuildRequiresMajority(t *testing.T) {
-	ready := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: testIncarnation(2).server()}
+	ready := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: testIncarnation(2).raftServerID()}
 	shorterLedger := &apiv1.WitnessResponse{Ready: true, Size: 39}
 	notReady := &apiv1.WitnessResponse{Size: 40}
 	impossibleNumber := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Server: serverID(testIncarnation(2).Node, math.MaxUint64)}
 	invalidServer := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: "garbage"}
-	exaggerated := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Term: math.MaxUint64, Server: testIncarnation(3).server()}
+	exaggerated := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Term: math.MaxUint64, Server: testIncarnation(3).raftServerID()}
 	for name, tc := range map[string]struct {
 		voters, nonVoters []*apiv1.WitnessResponse
 		wantRebuilt       bool
@@ -280,7 +280,7 @@ func TestVerifyFreshnessIgnoresInvalidResponses(t *testing.T) {
 		"an invalid server id":      {&apiv1.WitnessResponse{Server: "garbage", Ready: true, Term: 9}, false},
 		"the id of another node":    {&apiv1.WitnessResponse{Server: serverID(risk.ID{9}, 7), Ready: true, Term: 9}, false},
 		"an impossible incarnation": {&apiv1.WitnessResponse{Server: serverID(testIncarnation(2).Node, math.MaxUint64), Ready: true, Term: 9}, false},
-		"a later term":              {&apiv1.WitnessResponse{Server: testIncarnation(2).server(), Ready: true, Term: 9}, true},
+		"a later term":              {&apiv1.WitnessResponse{Server: testIncarnation(2).raftServerID(), Ready: true, Term: 9}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newStoppedNode(t)

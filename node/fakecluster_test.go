@@ -137,7 +137,7 @@ func (c *FakeCluster) Ledgers() http.Handler {
 	mux := http.NewServeMux()
 	for _, m := range c.Members {
 		ledger := &routes{mux: http.NewServeMux()}
-		server := &ledgerhttp.Server{Env: &env.Env{Log: m.log}, State: m.store, Checkpoint: m.freshText,
+		server := &ledgerhttp.Server{Env: &env.Env{Log: m.log}, State: m.store, Checkpoint: m.freshCheckpointText,
 			Head: func() risk.Head { return m.checker.Load().Head }}
 		server.Register(ledger)
 		mux.Handle("/"+m.Record.Name+"/", http.StripPrefix("/"+m.Record.Name, ledger.mux))

@@ -36,27 +36,27 @@ import (
 // features holds the services that a node offers to an institution's staff and programs. Each
 // service is implemented in a subpackage and is created once.
 type features struct {
-	env           *env.Env
-	checkService  func() *serving.Service // returns the same service each time, once the node is open
-	shared        *shared.Store           // nil until the state is open
-	closedDays    *closeddays.Keeper      // serves final daily payment totals through the Figures API
-	cluster       *cluster.Service
-	lookback      *lookback.Keeper // nil if this node does not record past checks
-	stopped       *lookback.StoppedPayments
-	inbox         *inbox.Keeper // nil until the state is open
-	links         *links.Keeper // nil until the state is open
-	imports       *imports.Service
-	complaints    *complaints.Service
-	answers       *answers.Service
-	trials        *trials.Service
-	drafts        *drafts.Keeper
-	permits       *permits.Service
-	registry      *registry.Service
-	exceptions    *exceptions.Keeper
-	identities    *exceptions.IdentityChecks
-	partners      *partners.Service
-	escrows       *escrows.Service
-	paymentCounts *usual.Keeper // hourly payment counts; the Counts API
+	env             *env.Env
+	checkService    func() *serving.Service // returns the same service each time, once the node is open
+	shared          *shared.Store           // nil until the state is open
+	closedDays      *closeddays.Keeper      // serves final daily payment totals through the Figures API
+	cluster         *cluster.Service
+	lookback        *lookback.Keeper // nil if this node does not record past checks
+	stoppedPayments *lookback.StoppedPayments
+	inbox           *inbox.Keeper // nil until the state is open
+	links           *links.Keeper // nil until the state is open
+	imports         *imports.Service
+	complaints      *complaints.Service
+	answers         *answers.Service
+	trials          *trials.Service
+	drafts          *drafts.Keeper
+	permits         *permits.Service
+	registry        *registry.Service
+	exceptions      *exceptions.Keeper
+	identityChecks  *exceptions.IdentityChecks
+	partners        *partners.Service
+	escrows         *escrows.Service
+	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
 }
 
 // newEnv returns the environment shared by the features. The node's certificate must be loaded. The
@@ -78,7 +78,7 @@ func (n *Node) openFeatures() (err error) {
 	f.cluster = cluster.New(f.env, n.store, func(ctx context.Context, req *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		resp := n.Status()
 		if req.Process != "" {
-			n.replication.answerDuplicateQuery(ctx, req, resp)
+			n.replication.answerCloneQuery(ctx, req, resp)
 		}
 		return resp
 	})
@@ -116,11 +116,11 @@ func (n *Node) openFeatures() (err error) {
 	if err = f.trials.OpenMemberRefusals(f.shared, f.inbox); err != nil {
 		return err
 	}
-	f.stopped = lookback.NewStoppedPayments(f.lookback, f.answers, f.trials.NewRechecker(n.keys.CoversAllListings))
+	f.stoppedPayments = lookback.NewStoppedPayments(f.lookback, f.answers, f.trials.NewRechecker(n.keys.CoversAllListings))
 	f.registry = registry.New(f.env, n.store, n.checker, n.institution.membershipError)
 	checkService := lazyCheckService(f.checkService)
 	f.permits = permits.New(f.env, n.store, n.checker, &n.keys.Permits, checkService)
-	if f.identities, err = exceptions.NewIdentityChecks(f.env, n.checker, checkService); err != nil {
+	if f.identityChecks, err = exceptions.NewIdentityChecks(f.env, n.checker, checkService); err != nil {
 		return err
 	}
 	if f.partners, err = n.openPartners(); err != nil {
@@ -163,7 +163,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 			}
 			return s.signer, nil
 		},
-		IsLive:           func() bool { return !n.institution.stage.IsAdvisoryOnly() },
+		IsLive:           func() bool { return !n.institution.answerUsage.IsAdvisoryOnly() },
 		IsClockConfirmed: func() bool { return n.ready() == nil }})
 }
 
@@ -180,7 +180,7 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterPermitsServer(server, f.permits)
 	apiv1.RegisterRegistryServer(server, f.registry)
 	apiv1.RegisterOverridesServer(server, f.exceptions)
-	apiv1.RegisterAttestationsServer(server, f.identities)
+	apiv1.RegisterAttestationsServer(server, f.identityChecks)
 	apiv1.RegisterHoldsServer(server, f.partners)
 	apiv1.RegisterEscrowsServer(server, f.escrows)
 	apiv1.RegisterWarningsServer(server, f.partners)
@@ -192,13 +192,13 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.shared.Run(ctx) })
 	group.Go(func() error { return f.closedDays.Run(ctx) })
 	group.Go(func() error { return f.lookback.Run(ctx) })
-	group.Go(func() error { return f.stopped.Run(ctx) })
+	group.Go(func() error { return f.stoppedPayments.Run(ctx) })
 	group.Go(func() error { return f.inbox.Run(ctx) })
 	group.Go(func() error { return f.links.Run(ctx) })
 	group.Go(func() error { return f.answers.Run(ctx) })
 	group.Go(func() error { return f.trials.Run(ctx) })
 	group.Go(func() error { return f.exceptions.Run(ctx) })
-	group.Go(func() error { return f.identities.Run(ctx) })
+	group.Go(func() error { return f.identityChecks.Run(ctx) })
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })

@@ -109,7 +109,7 @@ func (r *recovery) saveFounded() {
 
 // createNetworkIfFounder creates the network if this node is the founder, and adds the founding
 // commands to the ledger.
-func (r *recovery) foundNetwork(ctx context.Context, raft foundingRaft) error {
+func (r *recovery) createNetworkIfFounder(ctx context.Context, raft foundingRaft) error {
 	if err := r.bootstrap(ctx, raft); err != nil {
 		return err
 	}
@@ -169,18 +169,18 @@ func (r *recovery) bootstrap(ctx context.Context, raft foundingRaft) error {
 // setWaitReason records why an empty node is waiting, and logs the reason if it has changed.
 func (r *recovery) setWaitReason(reason error) {
 	if before := r.founding.waitReason.Swap(&reason); before == nil || (*before).Error() != reason.Error() {
-		r.log.Warn(noNetwork + reason.Error())
+		r.log.Warn(noNetworkPrefix + reason.Error())
 	}
 }
 
-const noNetwork = "this node has no network yet: "
+const noNetworkPrefix = "this node has no network yet: "
 
 // verifyNoNetworkExists returns an error unless all other nodes in the founding file confirm that
 // they are empty. A majority is not enough, because a founder without data cannot know which nodes
 // were voters.
 func (r *recovery) verifyNoNetworkExists(ctx context.Context) error {
 	others := foundingPeers(r.founding.commands, r.id)
-	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(others))
+	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, uniqueAddresses(others))
 	var unreachable []string
 	for _, p := range others {
 		seen, ok := evidence[p.identity(r.creds.Identity.Network)]

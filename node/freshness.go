@@ -42,7 +42,7 @@ func (marks pendingMarks) lag(now time.Time) time.Duration {
 
 // removeUpTo removes the marks up to index, and returns the time of the last mark removed. It returns
 // false if it removed none.
-func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
+func (marks *pendingMarks) removeUpTo(index uint64) (at time.Time, ok bool) {
 	for len(*marks) > 0 && (*marks)[0].index <= index {
 		at, ok, *marks = (*marks)[0].at, true, (*marks)[1:]
 	}
@@ -62,7 +62,7 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 		if !hasCaughtUp {
 			return
 		}
-		if err := n.recovery.initial.finish(); err != nil {
+		if err := n.recovery.initialSyncState.finish(); err != nil {
 			n.log.Warn("cannot record that this node has caught up", "error", err)
 		}
 	})
@@ -76,7 +76,7 @@ type freshnessCallback func(at time.Time, hasCaughtUp bool)
 // followLeader polls the leader for marks until ctx is done, and calls onFresh whenever the view
 // reaches a mark.
 func (r *replication) followLeader(ctx context.Context, onFresh freshnessCallback) {
-	poller := &leaderPoller{every: r.cfg.Stale.AskEvery, now: r.now, fetch: r.fetchCommitMark,
+	poller := &leaderPoller{requestInterval: r.cfg.Stale.AskEvery, now: r.now, fetch: r.fetchCommitMark,
 		viewIndex: r.viewIndex, raftIndex: r.raft.Applied, onFresh: onFresh}
 	poller.run(ctx)
 }

@@ -18,7 +18,7 @@ func TestConstantLagGivesConstantAge(t *testing.T) {
 	for poll := range 3 * maxPendingMarks {
 		now := start.Add(time.Duration(poll) * step)
 		pending.add(commitMark{now, uint64(100 + 10*poll)})
-		at, ok := pending.reach(uint64(100 + 10*(poll-5)))
+		at, ok := pending.removeUpTo(uint64(100 + 10*(poll-5)))
 		if ok != (poll >= 5) || ok && now.Sub(at) != 5*step {
 			t.Fatalf("poll %d: got reached=%t, age %v", poll, ok, now.Sub(at))
 		}
@@ -30,13 +30,13 @@ func TestFullQueueKeepsOldestAndNewestMarks(t *testing.T) {
 	for poll := range int64(2 * maxPendingMarks) {
 		pending.add(commitMark{time.Unix(poll, 0), uint64(100 + poll)})
 	}
-	if _, ok := pending.reach(99); ok || len(pending) != maxPendingMarks {
+	if _, ok := pending.removeUpTo(99); ok || len(pending) != maxPendingMarks {
 		t.Fatalf("a mark was reached too early: %t; %d marks are kept", ok, len(pending))
 	}
-	if at, _ := pending.reach(105); at.Unix() != 5 {
+	if at, _ := pending.removeUpTo(105); at.Unix() != 5 {
 		t.Errorf("index 105: got time %d, want 5", at.Unix())
 	}
-	if at, _ := pending.reach(1 << 40); at.Unix() != 2*maxPendingMarks-1 || len(pending) != 0 {
+	if at, _ := pending.removeUpTo(1 << 40); at.Unix() != 2*maxPendingMarks-1 || len(pending) != 0 {
 		t.Errorf("got a newest mark at second %d, and %d marks left", at.Unix(), len(pending))
 	}
 }

@@ -80,7 +80,7 @@ func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 
 // If the age of the data exceeds neverConfirmedAge, the node has never confirmed that its data is up to
 // date.
-const neverFresh = 100 * 365 * 24 * time.Hour
+const neverConfirmedAge = 100 * 365 * 24 * time.Hour
 
 // ready returns nil if clients should use this node, and otherwise the reason why they should not.
 // A node that is not ready may still answer payment checks, for example from stale data.
@@ -110,10 +110,10 @@ func (n *Node) ready() error {
 	if problem := n.checkpoints.diverged.Load(); problem != nil {
 		return fmt.Errorf("not ready: %w", *problem)
 	}
-	if problem := n.replication.clocks.wrong.Load(); problem != nil {
+	if problem := n.replication.clocks.skewAlarm.Load(); problem != nil {
 		return fmt.Errorf("not ready: %w", *problem)
 	}
-	if problem := n.disk.missingData.Load(); problem != nil {
+	if problem := n.disk.missingDirError.Load(); problem != nil {
 		return fmt.Errorf("not ready: %w", *problem)
 	}
 	// The next three problems only prevent updates, so they count only when the data is too old.
@@ -126,7 +126,7 @@ func (n *Node) ready() error {
 	if problem := loadError(&n.recovery.otherLeader); problem != nil && n.checker.Age() > n.cfg.Stale.MaxAge {
 		return fmt.Errorf("not ready: %w", problem)
 	}
-	if n.checker.Age() > neverFresh {
+	if n.checker.Age() > neverConfirmedAge {
 		return errors.New("not ready: the view has not yet been compared with a leader's")
 	}
 	if age := n.checker.Age(); age > n.cfg.Stale.MaxAge {

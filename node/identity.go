@@ -70,12 +70,12 @@ func LoadTLSKey(file string) (crypto.Signer, error) { return identity.LoadKey(fi
 
 // LoadCredentials loads the CAs, a certificate and its private key from PEM files.
 func LoadCredentials(caFile, certFile, keyFile string) (*Credentials, error) {
-	return identity.Load(identity.Files{CA: caFile, Certificate: certFile, Key: keyFile}, rolesAt)
+	return identity.Load(identity.Files{CA: caFile, Certificate: certFile, Key: keyFile}, rolesAllowedOnPort)
 }
 
 // loadCredentials loads the credentials from the files in a node's TLS settings.
 func loadCredentials(files TLSConfig) (*Credentials, error) {
-	return identity.Load(identity.Files{CA: files.CA, Certificate: files.Certificate, Key: files.Key, ProgramCAs: files.Programs}, rolesAt)
+	return identity.Load(identity.Files{CA: files.CA, Certificate: files.Certificate, Key: files.Key, ProgramCAs: files.Programs}, rolesAllowedOnPort)
 }
 
 // KeyPEM encodes a private key in PKCS#8 PEM format.

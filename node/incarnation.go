@@ -28,7 +28,7 @@ const incarnationFile = "incarnation"
 
 // raftServerID returns the incarnation's raft server id. A node that has lost acknowledged entries must
 // never reuse its old id, because its peers assume that this id still has those entries.
-func (i incarnation) server() string { return serverID(i.Node, i.Number) }
+func (i incarnation) raftServerID() string { return serverID(i.Node, i.Number) }
 
 func serverID(node risk.ID, number uint64) string {
 	if number <= 1 {
@@ -38,7 +38,7 @@ func serverID(node risk.ID, number uint64) string {
 }
 
 // parseServerID splits a raft server id into a node id and an incarnation number.
-func splitServer(server string) (node risk.ID, number uint64, err error) {
+func parseServerID(server string) (node risk.ID, number uint64, err error) {
 	name, suffix, hasSuffix := strings.Cut(server, "+")
 	if node, err = risk.ParseID(name); err != nil {
 		return node, 0, fmt.Errorf("server %q: %w", server, err)
@@ -105,7 +105,7 @@ func (i incarnation) write(dir string) error {
 
 // nextIncarnationNumber returns the number for a new incarnation: the Unix time in milliseconds, or last+1 if
 // that is higher. Using the time gives a new number even to a node that has lost all its files.
-func nextNumber(last uint64, now time.Time) uint64 {
+func nextIncarnationNumber(last uint64, now time.Time) uint64 {
 	return max(last+1, uint64(now.UnixMilli()))
 }
 
@@ -148,10 +148,10 @@ func (r *recovery) onMisdirected(server string) {
 // laterIncarnation returns a new incarnation numbered higher than the one in server. It returns false
 // unless server is a later incarnation of this node and its number is plausible.
 func laterIncarnation(server string, self incarnation, now time.Time) (incarnation, bool) {
-	node, number, err := splitServer(server)
-	if err != nil || node != self.Node || number <= self.Number || number > nextNumber(self.Number, now.Add(maxIncarnationAhead)) {
+	node, number, err := parseServerID(server)
+	if err != nil || node != self.Node || number <= self.Number || number > nextIncarnationNumber(self.Number, now.Add(maxIncarnationAhead)) {
 		return self, false
 	}
-	self.Number = nextNumber(number, now)
+	self.Number = nextIncarnationNumber(number, now)
 	return self, true
 }

@@ -22,7 +22,7 @@ func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 			t.Errorf("%s using server id %s: unexpected result %v", p.identity.Name, server, err)
 		}
 	}
-	initial, markerDir := &node.recovery.initial, t.TempDir()
+	initial, markerDir := &node.recovery.initialSyncState, t.TempDir()
 	if err := initial.finish(); err != nil {
 		t.Fatal(err)
 	}

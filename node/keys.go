@@ -59,7 +59,7 @@ func FormatTokenKeys(keys []TokenKey) []byte {
 
 // tokenKeyCommitments returns the epoch and the commitment (hash) of each token key of this node. The
 // commitments identify the keys without revealing them.
-func (n *Node) tokenKeysHeld() (epochs []uint32, commitments [][]byte) {
+func (n *Node) tokenKeyCommitments() (epochs []uint32, commitments [][]byte) {
 	for _, k := range n.keys.Secrets() {
 		commitment := risk.CommitEpochKey(k.Secret)
 		epochs, commitments = append(epochs, uint32(k.Epoch)), append(commitments, commitment[:])

@@ -20,19 +20,19 @@ const (
 // on a small machine. With one request at a time, the view's measured age would be twice that delay.
 // The leader would also learn too late that it should pause an import to let this node catch up.
 type leaderPoller struct {
-	every     time.Duration
-	now       func() time.Time
-	fetch     func(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool)
-	viewIndex func() uint64 // the last log entry in the view
-	raftIndex func() uint64 // also counts raft's internal entries, which never enter the view
-	onFresh   freshnessCallback
+	requestInterval time.Duration
+	now             func() time.Time
+	fetch           func(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool)
+	viewIndex       func() uint64 // the last log entry in the view
+	raftIndex       func() uint64 // also counts raft's internal entries, which never enter the view
+	onFresh         freshnessCallback
 
 	pending pendingMarks
 	sent    uint64 // number of requests so far
 	running int    // requests whose goroutine has not delivered a response
 	// unansweredSendTimes has the send times of the latest requests, oldest first. A response removes
 	// its own request and all earlier ones, because their marks would add nothing.
-	awaited []time.Time
+	unansweredSendTimes []time.Time
 	// roundTrip is the shortest time that the leader has taken to respond, or zero if unknown.
 	roundTrip time.Duration
 	sentLag   time.Duration // the lag reported in the latest request
@@ -50,7 +50,7 @@ func (p *leaderPoller) run(ctx context.Context) {
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	responses := make(chan markResponse, maxOpenRequests)
-	ticker := time.NewTicker(p.every)
+	ticker := time.NewTicker(p.requestInterval)
 	defer ticker.Stop()
 	p.startRequest(ctx, &requests, responses)
 	for polls := 0; ; polls++ {
@@ -84,7 +84,7 @@ func (p *leaderPoller) startRequest(ctx context.Context, requests *sync.WaitGrou
 	p.sentLag = lag
 	p.sent++
 	p.running++
-	p.awaited = append(p.awaited, now)
+	p.unansweredSendTimes = append(p.unansweredSendTimes, now)
 	number := p.sent
 	requests.Go(func() {
 		mark, isValid := p.fetch(ctx, lag)
@@ -97,8 +97,8 @@ func (p *leaderPoller) startRequest(ctx context.Context, requests *sync.WaitGrou
 // far away.
 func (p *leaderPoller) lag(now time.Time) time.Duration {
 	wait := p.pending.lag(now)
-	if len(p.awaited) > 0 {
-		wait = max(wait, now.Sub(p.awaited[0]))
+	if len(p.unansweredSendTimes) > 0 {
+		wait = max(wait, now.Sub(p.unansweredSendTimes[0]))
 	}
 	return max(0, wait-p.roundTrip)
 }
@@ -107,10 +107,10 @@ func (p *leaderPoller) lag(now time.Time) time.Duration {
 func (p *leaderPoller) addResponse(response markResponse) {
 	p.running--
 	laterRequests := int(p.sent - response.number)
-	if laterRequests >= len(p.awaited) {
+	if laterRequests >= len(p.unansweredSendTimes) {
 		return
 	}
-	p.awaited = p.awaited[len(p.awaited)-laterRequests:]
+	p.unansweredSendTimes = p.unansweredSendTimes[len(p.unansweredSendTimes)-laterRequests:]
 	if !response.isValid {
 		p.pending, p.roundTrip = nil, 0 // the next leader may be elsewhere
 		return
@@ -130,7 +130,7 @@ func (p *leaderPoller) reportReached(useRaftIndex bool) {
 	if useRaftIndex && index < p.pending[len(p.pending)-1].index {
 		index = max(index, p.raftIndex())
 	}
-	if at, ok := p.pending.reach(index); ok {
+	if at, ok := p.pending.removeUpTo(index); ok {
 		p.onFresh(at, len(p.pending) == 0)
 	}
 }

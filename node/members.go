@@ -16,7 +16,7 @@ const nodeStatusTimeout = 500 * time.Millisecond
 // wantedServers returns the desired raft configuration, with one server per node record. A server id
 // includes the node's incarnation number, which increases whenever the node's data is reset.
 func (r *replication) wantedServers(ctx context.Context, nodes []*risk.NodeRecord) []consensus.Server {
-	want, clashes := serversFor(nodes, r.raft.Servers(), r.askServers(ctx, nodes))
+	want, clashes := serversFor(nodes, r.raft.Servers(), r.fetchIncarnationNumbers(ctx, nodes))
 	for _, record := range clashes {
 		r.log.Error("alarm", "error", "a node record has the raft address of another node and is ignored; the hub must correct the record", "node", record.Name, "raft", record.Raft)
 	}
@@ -33,7 +33,7 @@ func (r *replication) wantedServers(ctx context.Context, nodes []*risk.NodeRecor
 func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, incarnations []uint64) (want []consensus.Server, clashes []*risk.NodeRecord) {
 	known, addressByNode, owner := map[risk.ID]uint64{}, map[risk.ID]string{}, map[string]risk.ID{}
 	for _, server := range present {
-		if node, number, err := splitServer(server.ID); err == nil {
+		if node, number, err := parseServerID(server.ID); err == nil {
 			known[node] = max(known[node], number)
 			addressByNode[node], owner[server.Address] = server.Address, node
 		}
@@ -57,7 +57,7 @@ func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, incarnatio
 }
 
 // fetchIncarnationNumbers asks each node for its incarnation. The result is 0 for a node that does not answer.
-func (r *replication) askServers(ctx context.Context, nodes []*risk.NodeRecord) []uint64 {
+func (r *replication) fetchIncarnationNumbers(ctx context.Context, nodes []*risk.NodeRecord) []uint64 {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	incarnations := make([]uint64, len(nodes))
@@ -78,7 +78,7 @@ func (r *replication) askServers(ctx context.Context, nodes []*risk.NodeRecord) 
 			if err != nil {
 				return
 			}
-			if node, number, err := splitServer(status.Server); err == nil && node == record.Node {
+			if node, number, err := parseServerID(status.Server); err == nil && node == record.Node {
 				incarnations[i] = number
 			}
 		})

@@ -88,7 +88,7 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 	m.gauge("risknet_rules_braked", "Rules that this node has reverted to their previous version, because they stopped too many good payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
 	m.gauge("risknet_unenforced", "1 while this node's answers must not be enforced, because its institution is not fully admitted, is suspended or has left.",
-		func() float64 { return boolValue(own.stage.IsAdvisoryOnly()) })
+		func() float64 { return boolValue(own.answerUsage.IsAdvisoryOnly()) })
 	m.gauge("risknet_filter_listings", "Tokens in the in-memory filter, which answers most checks.",
 		func() float64 { return float64(view.Stats().Tokens) })
 	m.gauge("risknet_filter_bytes", "Memory used by the filter and by the fingerprints that confirm its matches.",

@@ -126,15 +126,15 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.recovery = newRecovery(&n.base, n.disk, foundingCommands)
-	if err := n.recovery.openIdentity(); err != nil {
+	if err := n.recovery.openIncarnation(); err != nil {
 		return err
 	}
 	if err := n.openState(); err != nil {
-		return n.recovery.convertDamage(err)
+		return n.recovery.untrustedIfDamaged(err)
 	}
 	logEnd, err := n.recovery.logPosition()
 	if err != nil {
-		return n.recovery.convertDamage(err)
+		return n.recovery.untrustedIfDamaged(err)
 	}
 	if err := n.recovery.verifyFreshness(ctx, logEnd); err != nil {
 		return err
@@ -143,9 +143,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.checkpoints = newCheckpoints(&n.base, n.recovery, n.store, n.checker, logKey)
-	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshText, WriteError: n.disk.readOnlyReason}
+	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshCheckpointText, WriteError: n.disk.readOnlyReason}
 	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.membershipError)
-	return n.recovery.convertDamage(n.replication.startRaft(n.listeners.raft))
+	return n.recovery.untrustedIfDamaged(n.replication.startRaft(n.listeners.raft))
 }
 
 func (n *Node) openState() error {
@@ -158,7 +158,7 @@ func (n *Node) openState() error {
 	// The checker calls back to detect placeholder identifiers such as "unknown", to test for free
 	// memory, and to count payment fields with unrecognized values.
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
-		Dynamics: paymentCounters, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
+		Dynamics: paymentCounters, Members: n.listedTokenCacheSize(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(payment *check.FirstDayPayment) { n.rules.brake.CountPayment(payment) },
 		Noted:             func(field string) { n.metrics.checks.CountBadField(field) }})
@@ -209,20 +209,20 @@ func (n *Node) listen() error {
 // running calls, saves the state to disk, and closes the node.
 func (n *Node) Run(ctx context.Context) (err error) {
 	defer func() {
-		err = errors.Join(err, n.features.flush(n.abandon.Load()), n.rules.brake.Finish(n.abandon.Load()), n.close())
+		err = errors.Join(err, n.features.flush(n.simulateKill.Load()), n.rules.brake.Finish(n.simulateKill.Load()), n.close())
 	}()
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return n.serveAPI(ctx) })
 	group.Go(func() error { return n.serveHTTP(ctx) })
 	group.Go(func() error { return n.serveRedis(ctx) })
 	group.Go(func() error { return n.serveFaults(ctx) })
-	group.Go(func() error { return renewal.New(n.features.env, n.creds, n.peers.reach).Run(ctx) })
-	group.Go(func() error { return n.recovery.watchRecord(ctx, n.access.ownRecord, n.ready) })
+	group.Go(func() error { return renewal.New(n.features.env, n.creds, n.peers.netDialer).Run(ctx) })
+	group.Go(func() error { return n.recovery.watchRecordedAddresses(ctx, n.access.ownRecord, n.ready) })
 	group.Go(func() error { return n.trackFreshness(ctx) })
 	group.Go(func() error { return n.watchHealth(ctx) })
 	group.Go(func() error { return n.replication.syncMembers(ctx) })
 	group.Go(func() error { return n.replication.watchLeaders(ctx) })
-	group.Go(func() error { return n.recovery.foundNetwork(ctx, n.replication) })
+	group.Go(func() error { return n.recovery.createNetworkIfFounder(ctx, n.replication) })
 	group.Go(func() error { n.checker.Run(ctx); return nil })
 	group.Go(func() error { n.checker.Warm(ctx); return nil })
 	group.Go(func() error { return n.recovery.watchFailure(ctx, n.replication.raft) })
@@ -230,7 +230,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return n.recovery.watchDamage(ctx, n.replication.raft) })
 	group.Go(func() error { return n.watchDisk(ctx) })
 	group.Go(func() error { return n.recovery.runAnchor(ctx) })
-	group.Go(func() error { return n.recovery.watchAhead(ctx, n.checker) })
+	group.Go(func() error { return n.recovery.watchAheadOfNetwork(ctx, n.checker) })
 	group.Go(func() error { return n.checkpoints.run(ctx) })
 	group.Go(func() error { return n.replication.runResubmits(ctx) })
 	group.Go(func() error { return n.ledger.Backfill(ctx) })
@@ -246,7 +246,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 // close closes everything that is open. It stops raft first, and unlocks the data directory last.
 func (n *Node) close() error {
 	var errs []error
-	if n.abandon.Load() {
+	if n.simulateKill.Load() {
 		n.gate.Cut()
 	}
 	raftStarted := n.replication != nil && n.replication.raft != nil
@@ -271,7 +271,7 @@ func (n *Node) close() error {
 		return errors.Join(errs...) // the process must exit
 	}
 	if n.store != nil {
-		if raftStarted && !n.abandon.Load() {
+		if raftStarted && !n.simulateKill.Load() {
 			errs = append(errs, n.recovery.saveAnchor())
 		}
 		err := closeStore(n.store)
@@ -286,7 +286,7 @@ func (n *Node) close() error {
 // Abandon simulates a crash. The node sends no more messages to other nodes. When Run ends, it
 // still closes the node, but does not flush pending data or save the anchor.
 func (n *Node) Abandon() {
-	n.abandon.Store(true)
+	n.simulateKill.Store(true)
 	n.gate.Cut()
 }
 
@@ -329,4 +329,4 @@ func (n *Node) AwaitSize(ctx context.Context, size uint64) error {
 }
 
 // Server returns this node's Raft server id.
-func (n *Node) Server() string { return n.recovery.self.server() }
+func (n *Node) Server() string { return n.recovery.self.raftServerID() }

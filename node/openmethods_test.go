@@ -18,7 +18,7 @@ func TestClientMethodTableMatchesPermissions(t *testing.T) {
 		for _, role := range Roles {
 			// Extent says which callers with this role may call the method. The constant "all"
 			// means those of every institution.
-			if isOpen := row.Extent(role) == all; identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
+			if isOpen := row.Extent(role) == scopeAll; identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
 				t.Errorf("%s for role %s: the client's table should say %v; update internal/identity/openmethods.go", row.Door, role, isOpen)
 			}
 		}

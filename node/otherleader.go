@@ -101,8 +101,8 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 // findOtherLeader returns a leader other than ownLeader that some voter follows and that a majority
 // has just confirmed. It returns "" if there is none.
 func (r *replication) findOtherLeader(ctx context.Context, ownLeader string) (leader string) {
-	voters := slices.DeleteFunc(slices.Clone(r.recovery.known.newest()), func(p knownPeer) bool { return !p.Voter })
-	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(voters))
+	voters := slices.DeleteFunc(slices.Clone(r.recovery.peerDirectory.newest()), func(p knownPeer) bool { return !p.Voter })
+	evidence, _ := gatherWitnessReplies(ctx, r.peers, r.id, uniqueAddresses(voters))
 	for _, resp := range evidence {
 		if resp.Ready && resp.Leader != "" && resp.Leader != ownLeader && (leader == "" || cmp.Less(resp.Leader, leader)) {
 			leader = resp.Leader
@@ -119,12 +119,12 @@ func (r *replication) isLeftOut(leader string) bool {
 	isServer := func(id string) bool {
 		return slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == id })
 	}
-	return isServer(r.recovery.self.server()) && !isServer(leader) && loadError(&r.recovery.aheadOfNetworkAlarm) == nil
+	return isServer(r.recovery.self.raftServerID()) && !isServer(leader) && loadError(&r.recovery.aheadOfNetworkAlarm) == nil
 }
 
 // nodeName returns the node name for a raft server id, or the id itself if the node is unknown.
 func (r *replication) nodeName(server string) string {
-	id, _, err := splitServer(server)
+	id, _, err := parseServerID(server)
 	if err == nil && id == r.id {
 		return r.cfg.Name
 	}

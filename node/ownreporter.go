@@ -21,9 +21,9 @@ import (
 
 // learnedReporter holds the reporter id learned from a command.
 type learnedReporter struct {
-	mu     sync.Mutex
-	id     risk.ID
-	readAt time.Time // when a command was last inspected
+	mu              sync.Mutex
+	id              risk.ID
+	lastInspectedAt time.Time // when a command was last inspected
 }
 
 const (
@@ -49,10 +49,10 @@ func (o *ownInstitution) learnReporter(ctx context.Context, req *apiv1.SubmitReq
 	}
 	learned.mu.Lock()
 	defer learned.mu.Unlock()
-	if time.Since(learned.readAt) < learnReporterInterval {
+	if time.Since(learned.lastInspectedAt) < learnReporterInterval {
 		return
 	}
-	learned.readAt = time.Now()
+	learned.lastInspectedAt = time.Now()
 	signed, err := risk.DecodeSigned(req.Signed)
 	if err != nil {
 		return

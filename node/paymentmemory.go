@@ -24,8 +24,8 @@ const (
 // paymentMemory raises an alarm if an active rule needs the evicted payments.
 type paymentMemory struct {
 	*base
-	checker  *check.Checker
-	tooSmall atomic.Pointer[error] // the alarm; nil if the memory is large enough
+	checker       *check.Checker
+	tooSmallAlarm atomic.Pointer[error] // the alarm; nil if the memory is large enough
 }
 
 func (m *paymentMemory) run(ctx context.Context) error {
@@ -48,7 +48,7 @@ func (m *paymentMemory) run(ctx context.Context) error {
 func (m *paymentMemory) alarmIfTooSmall() {
 	shortage := m.checker.FindMemoryShortage()
 	if shortage == nil {
-		m.tooSmall.Store(nil)
+		m.tooSmallAlarm.Store(nil)
 		return
 	}
 	setting := "dynamics.subjects"
@@ -56,7 +56,7 @@ func (m *paymentMemory) alarmIfTooSmall() {
 		setting = "dynamics.habits"
 	}
 	err := fmt.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise %s in node.yaml, or give the node more memory", shortage, setting)
-	if m.tooSmall.Swap(&err) == nil {
+	if m.tooSmallAlarm.Swap(&err) == nil {
 		m.log.Error("alarm", "error", err)
 	}
 }

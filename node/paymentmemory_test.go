@@ -34,8 +34,8 @@ func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 	checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: industry.Source}}})
 	var out bytes.Buffer
 	m := &paymentMemory{base: &base{log: slog.New(slog.NewTextHandler(&out, nil))}, checker: checker}
-	if m.alarmIfTooSmall(); m.tooSmall.Load() != nil {
-		t.Errorf("before the first payment: %v", *m.tooSmall.Load())
+	if m.alarmIfTooSmall(); m.tooSmallAlarm.Load() != nil {
+		t.Errorf("before the first payment: %v", *m.tooSmallAlarm.Load())
 	}
 	pay := func(phone byte) *risk.Verdict {
 		v, phoneToken := &risk.Verdict{}, risk.TokenLookup{Kind: risk.KindPhone, Token: risk.Token{phone, 1}}

@@ -26,15 +26,15 @@ import (
 
 // peers caches one gRPC connection per peer node.
 type peers struct {
-	creds *Credentials
-	reach consensus.Dialer
+	creds     *Credentials
+	netDialer consensus.Dialer
 
 	mu    sync.Mutex
 	conns map[nodeAddress]*grpc.ClientConn
 }
 
 func newPeers(creds *Credentials, dialer consensus.Dialer) *peers {
-	return &peers{creds: creds, reach: dialer, conns: map[nodeAddress]*grpc.ClientConn{}}
+	return &peers{creds: creds, netDialer: dialer, conns: map[nodeAddress]*grpc.ClientConn{}}
 }
 
 // nodeAddress is the API address of a node, with the node's name and institution.
@@ -49,7 +49,7 @@ func (p *peers) dial(address nodeAddress) (*grpc.ClientConn, error) {
 	}
 	expected := Identity{Network: p.creds.Identity.Network, Institution: address.institution, Role: RoleNode, Name: address.name}
 	conn, err := grpc.NewClient("passthrough:///"+address.api,
-		grpc.WithContextDialer(p.reach),
+		grpc.WithContextDialer(p.netDialer),
 		grpc.WithTransportCredentials(&nodeCredentials{TransportCredentials: credentials.NewTLS(&tls.Config{}), own: p.creds, expected: expected}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.NewCodec()), grpc.MaxCallRecvMsgSize(16<<20)),
 		grpc.WithStaticStreamWindowSize(apiv1.AnswerWindow), grpc.WithStaticConnWindowSize(apiv1.ConnWindow),
@@ -101,7 +101,7 @@ func (r *replication) leader() (apiv1.PeersClient, error) {
 	if server == "" {
 		return nil, status.Error(codes.Unavailable, "no leader is known right now: an election is in progress, or no majority of the voters is reachable; send the same bytes again in a moment")
 	}
-	id, _, err := splitServer(server)
+	id, _, err := parseServerID(server)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
@@ -176,27 +176,27 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 	if req.TimeMs != 0 {
 		s.replication.clocks.record(clockOwner{caller.Institution, caller.Name}, time.UnixMilli(req.TimeMs), s.replication.now())
 	}
-	medianTime := s.replication.clocks.commonTime() // median of the voters' clocks
-	return &apiv1.ReadIndexResponse{Index: index, TimeMs: medianTime.at.UnixMilli(), Clocks: uint32(medianTime.clocks)}, nil
+	medianTime := s.replication.clocks.medianTime() // median of the voters' clocks
+	return &apiv1.ReadIndexResponse{Index: index, TimeMs: medianTime.at.UnixMilli(), Clocks: uint32(medianTime.clockCount)}, nil
 }
 
 // readIndex returns the commit index, and the time derived from the nodes' clocks. The time is zero if
 // the leader runs a release that does not compare clocks. readIndex also sends this node's lag to the
 // leader; see importPace.
-func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index uint64, medianTime commonTime, err error) {
+func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index uint64, networkTime medianTime, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	index, err = r.raft.ReadIndex(ctx)
 	if !errors.Is(err, consensus.ErrNotLeader) {
-		return index, r.clocks.commonTime(), err
+		return index, r.clocks.medianTime(), err
 	}
 	peer, err := r.leader()
 	if err != nil {
-		return 0, medianTime, err
+		return 0, networkTime, err
 	}
 	resp, err := peer.ReadIndex(ctx, &apiv1.ReadIndexRequest{TimeMs: r.now().UnixMilli(), LagMs: uint32(min(lag, time.Hour).Milliseconds())})
 	if resp.GetTimeMs() != 0 {
-		medianTime = commonTime{time.UnixMilli(resp.TimeMs), int(resp.Clocks)}
+		networkTime = medianTime{time.UnixMilli(resp.TimeMs), int(resp.Clocks)}
 	}
-	return resp.GetIndex(), medianTime, err
+	return resp.GetIndex(), networkTime, err
 }

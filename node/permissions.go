@@ -71,11 +71,11 @@ const (
 type AccessScope uint8
 
 const (
-	no       AccessScope = iota // nobody
-	own                         // callers from the institution that runs this node
-	served                      // like scopeOwn, plus institutions in the setting "serves"
-	all                         // callers from any institution
-	recorded                    // any node that is in the ledger's list of nodes
+	scopeNone     AccessScope = iota // nobody
+	scopeOwn                         // callers from the institution that runs this node
+	scopeServed                      // like scopeOwn, plus institutions in the setting "serves"
+	scopeAll                         // callers from any institution
+	scopeRecorded                    // any node that is in the ledger's list of nodes
 )
 
 func (e AccessScope) String() string {
@@ -97,185 +97,185 @@ var permissions = []Permission{
 	//                                                                hub  member   auditor  operator node
 	// Any node may connect, because package consensus verifies the sender of each Raft message itself.
 	// See raftPeer.SpeaksFor, which also accepts some nodes that have no node record yet.
-	{doorRaft, no, no, no, no, all},
-	{"/risknet.v1.Peers/Chunk", no, no, no, no, recorded},
-	{"/risknet.v1.Peers/Cosign", no, no, no, no, recorded},
+	{doorRaft, scopeNone, scopeNone, scopeNone, scopeNone, scopeAll},
+	{"/risknet.v1.Peers/Chunk", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Peers/Cosign", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 	// An institution's exceptions to the blacklist are never sent to another institution's node.
-	{"/risknet.v1.Peers/Exceptions", no, no, no, no, own},
-	{"/risknet.v1.Peers/IdentityChecks", no, no, no, no, own},
-	{"/risknet.v1.SharedRecords/CopyRecords", no, no, no, no, own},
+	{"/risknet.v1.Peers/Exceptions", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.Peers/IdentityChecks", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.SharedRecords/CopyRecords", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
 	// A hint reports that a listing may be wrong. It contains no payment data.
 	// The hub's nodes collect hints, and pass them on to the institution that made the listing.
-	{"/risknet.v1.Hints/ExchangeHints", no, no, no, no, recorded},
-	{"/risknet.v1.Peers/Forward", no, no, no, no, recorded},
-	{"/risknet.v1.Peers/ReadIndex", no, no, no, no, recorded},
-	{"/risknet.v1.Peers/Witness", no, no, no, no, recorded},
+	{"/risknet.v1.Hints/ExchangeHints", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Peers/Forward", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Peers/ReadIndex", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Peers/Witness", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
-	{"/risknet.v1.Checks/Check", all, all, all, own, no},
-	{"/risknet.v1.Checks/CheckBatch", all, all, all, own, no},
-	{"/risknet.v1.Checks/CheckStream", all, all, all, own, no},
-	{doorRaw, all, served, served, own, own},
-	{doorRedis, all, served, served, own, no},
-	{"/risknet.v1.Tokens/Keyring", all, served, all, own, no},
+	{"/risknet.v1.Checks/Check", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Checks/CheckBatch", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Checks/CheckStream", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{doorRaw, scopeAll, scopeServed, scopeServed, scopeOwn, scopeOwn},
+	{doorRedis, scopeAll, scopeServed, scopeServed, scopeOwn, scopeNone},
+	{"/risknet.v1.Tokens/Keyring", scopeAll, scopeServed, scopeAll, scopeOwn, scopeNone},
 
-	{"/risknet.v1.Commands/Submit", all, all, all, own, no},
-	{"/risknet.v1.Commands/Absent", all, all, all, own, no},
+	{"/risknet.v1.Commands/Submit", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Commands/Absent", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 
-	{"/risknet.v1.Registry/Network", all, all, all, all, all},
-	{"/risknet.v1.Registry/Listings", all, all, all, own, no},
-	{"/risknet.v1.Registry/ExportListings", all, all, all, own, no},
-	{"/risknet.v1.Registry/FindListings", all, all, all, own, no},
-	{"/risknet.v1.Registry/ListChanges", all, all, all, own, no},
-	{"/risknet.v1.Registry/CompareReports", all, all, all, own, no},
-	{"/risknet.v1.Registry/RuleSets", all, all, all, all, no},
-	{"/risknet.v1.Registry/RuleSource", all, all, all, all, no},
-	{"/risknet.v1.Registry/Institutions", all, all, all, all, no},
-	{"/risknet.v1.Registry/Policy", all, all, all, all, no},
-	{"/risknet.v1.Registry/Lives", all, all, all, all, no},
-	{"/risknet.v1.Registry/InstitutionCodes", all, all, all, all, no},
-	{"/risknet.v1.Registry/Revocations", all, all, all, all, no},
-	{"/risknet.v1.Registry/Protections", all, all, all, own, no},
+	{"/risknet.v1.Registry/Network", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"/risknet.v1.Registry/Listings", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Registry/ExportListings", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Registry/FindListings", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Registry/ListChanges", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Registry/CompareReports", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Registry/RuleSets", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/RuleSource", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/Institutions", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/Policy", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/Lives", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/InstitutionCodes", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/Revocations", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Registry/Protections", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 
 	// Complaint texts are encrypted, so anyone who has a complaint's receipt may look it up on any
 	// node.
-	{"/risknet.v1.Complaints/GetComplaint", all, all, all, own, no},
-	{"/risknet.v1.Complaints/ListComplaints", all, all, all, own, no},
-	{"/risknet.v1.Complaints/SealingKeys", all, all, all, own, no},
-	{"/risknet.v1.Complaints/PassToHub", own, served, no, no, no},
-	{"/risknet.v1.Complaints/KeepForHub", no, no, no, no, recorded},
-	{"/risknet.v1.Complaints/PassedToHub", own, no, no, no, no},
+	{"/risknet.v1.Complaints/GetComplaint", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Complaints/ListComplaints", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Complaints/SealingKeys", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Complaints/PassToHub", scopeOwn, scopeServed, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Complaints/KeepForHub", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Complaints/PassedToHub", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},
 
 	// All institutions may see which acquirer may use which payment product. CheckPermit is about a
 	// single merchant, so it has the same scopes as Check.
-	{"/risknet.v1.Permits/ListPermits", all, all, all, all, no},
-	{"/risknet.v1.Permits/CheckPermit", all, all, all, own, no},
+	{"/risknet.v1.Permits/ListPermits", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Permits/CheckPermit", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 
 	// Only the institution itself may see its inbox and the merchants that it watches.
-	{"/risknet.v1.Inbox/ListInbox", own, own, no, own, no},
-	{"/risknet.v1.Inbox/WatchInbox", own, own, no, own, no},
-	{"/risknet.v1.Inbox/HandleEntry", own, own, no, own, no},
-	{"/risknet.v1.Inbox/WatchSubjects", own, own, no, own, no},
+	{"/risknet.v1.Inbox/ListInbox", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Inbox/WatchInbox", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Inbox/HandleEntry", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Inbox/WatchSubjects", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
 
 	// A link connects a merchant to an earlier report about the same company. Only the merchant's
 	// institution may confirm a link. Its node then sends the confirmation to the hub with
 	// PassLinks. Only the hub's nodes accept that call.
-	{"/risknet.v1.Links/WatchMerchants", own, own, no, own, no},
-	{"/risknet.v1.Links/ListLinks", own, own, no, own, no},
-	{"/risknet.v1.Links/AnswerLink", own, own, no, no, no},
-	{"/risknet.v1.Links/RefuseLink", own, no, no, no, no},
-	{"/risknet.v1.LinkNodes/PassLinks", no, no, no, no, recorded},
+	{"/risknet.v1.Links/WatchMerchants", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Links/ListLinks", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Links/AnswerLink", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Links/RefuseLink", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.LinkNodes/PassLinks", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
 	// An institution's daily payment totals are encrypted. Only that institution, the hub and the
 	// auditors can read them.
-	{"/risknet.v1.Figures/KeepDays", own, own, no, no, recorded},
-	{"/risknet.v1.Figures/ListDays", own, own, all, no, recorded},
-	{"/risknet.v1.Figures/ListCommitments", all, all, all, own, no},
+	{"/risknet.v1.Figures/KeepDays", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Figures/ListDays", scopeOwn, scopeOwn, scopeAll, scopeNone, scopeRecorded},
+	{"/risknet.v1.Figures/ListCommitments", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 
 	// One institution can ask another to hold the money of an order, or warn it about an order.
 	// Operators may not place or change holds, because they only run the machines.
-	{"/risknet.v1.Holds/AskHold", own, own, no, no, no},
-	{"/risknet.v1.Holds/AskHolds", own, own, no, no, no},
-	{"/risknet.v1.Holds/ChangeHold", own, own, no, no, no},
-	{"/risknet.v1.Holds/AnswerHold", own, own, no, no, no},
-	{"/risknet.v1.Holds/AnswerHoldGroup", own, own, no, no, no},
-	{"/risknet.v1.Holds/WithdrawConcededHolds", own, own, no, no, no},
-	{"/risknet.v1.Holds/ListHolds", own, own, no, own, no},
-	{"/risknet.v1.Holds/WatchHolds", own, own, no, own, no},
-	{"/risknet.v1.Holds/GetHoldNotice", own, own, no, own, no},
-	{"/risknet.v1.Warnings/SendWarning", own, own, no, no, no},
-	{"/risknet.v1.Warnings/AnswerWarning", own, own, no, no, no},
-	{"/risknet.v1.Warnings/ListWarnings", own, own, no, own, no},
-	{"/risknet.v1.Warnings/WatchWarnings", own, own, no, own, no},
-	{"/risknet.v1.Partners/ListPartners", own, own, no, own, no},
-	{"/risknet.v1.Partners/SetAcceptance", own, own, no, no, no},
-	{"/risknet.v1.Partners/ListMessages", own, own, all, no, no},
-	{"/risknet.v1.PartnerNodes/DeliverMessages", no, no, no, no, recorded},
-	{"/risknet.v1.PartnerNodes/CopyMessages", no, no, no, no, recorded},
+	{"/risknet.v1.Holds/AskHold", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Holds/AskHolds", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Holds/ChangeHold", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Holds/AnswerHold", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Holds/AnswerHoldGroup", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Holds/WithdrawConcededHolds", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Holds/ListHolds", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Holds/WatchHolds", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Holds/GetHoldNotice", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Warnings/SendWarning", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Warnings/AnswerWarning", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Warnings/ListWarnings", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Warnings/WatchWarnings", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Partners/ListPartners", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Partners/SetAcceptance", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Partners/ListMessages", scopeOwn, scopeOwn, scopeAll, scopeNone, scopeNone},
+	{"/risknet.v1.PartnerNodes/DeliverMessages", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.PartnerNodes/CopyMessages", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
 	// In an escrow, an acquirer pays a merchant only after delivery. Escrows are private to the
 	// acquirer. Another institution's node gets only the orders of that institution's customers.
-	{"/risknet.v1.Escrows/StartEscrow", own, own, no, no, no},
-	{"/risknet.v1.Escrows/ChangeEscrow", own, own, no, no, no},
-	{"/risknet.v1.Escrows/ListEscrows", own, own, no, own, no},
-	{"/risknet.v1.Escrows/GetEscrowNotice", own, own, no, own, no},
-	{"/risknet.v1.Escrows/AddEscrowOrders", own, own, no, no, no},
-	{"/risknet.v1.Escrows/ChangeEscrowOrders", own, own, no, no, no},
-	{"/risknet.v1.Escrows/ListEscrowOrders", own, own, no, own, no},
-	{"/risknet.v1.Escrows/WatchEscrowOrders", own, own, no, own, no},
-	{"/risknet.v1.Escrows/ListCustomerOrders", own, own, no, own, no},
-	{"/risknet.v1.Escrows/ConfirmDeliveries", own, own, no, no, no},
-	{"/risknet.v1.Escrows/ListConfirmations", own, own, no, own, no},
-	{"/risknet.v1.EscrowNodes/FindCustomerOrders", no, no, no, no, recorded},
-	{"/risknet.v1.EscrowNodes/SendConfirmations", no, no, no, no, recorded},
+	{"/risknet.v1.Escrows/StartEscrow", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Escrows/ChangeEscrow", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Escrows/ListEscrows", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Escrows/GetEscrowNotice", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Escrows/AddEscrowOrders", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Escrows/ChangeEscrowOrders", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Escrows/ListEscrowOrders", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Escrows/WatchEscrowOrders", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Escrows/ListCustomerOrders", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Escrows/ConfirmDeliveries", scopeOwn, scopeOwn, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Escrows/ListConfirmations", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.EscrowNodes/FindCustomerOrders", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.EscrowNodes/SendConfirmations", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
-	{"/risknet.v1.Overrides/PutOverride", own, own, no, own, no},
-	{"/risknet.v1.Overrides/RemoveOverride", own, own, no, own, no},
-	{"/risknet.v1.Overrides/PutOverrides", own, own, no, own, no},
-	{"/risknet.v1.Overrides/RemoveOverrides", own, own, no, own, no},
-	{"/risknet.v1.Overrides/ListOverrides", own, own, own, own, no},
-	{"/risknet.v1.Overrides/ExportOverrides", own, own, own, own, no},
-	{"/risknet.v1.Overrides/CopyOverrides", own, own, own, own, no},
+	{"/risknet.v1.Overrides/PutOverride", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Overrides/RemoveOverride", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Overrides/PutOverrides", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Overrides/RemoveOverrides", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Overrides/ListOverrides", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
+	{"/risknet.v1.Overrides/ExportOverrides", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
+	{"/risknet.v1.Overrides/CopyOverrides", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
 
 	// A program that may send checks for the institution may also report that it has verified a
 	// person's identity.
-	{"/risknet.v1.Attestations/AddIdentityCheck", own, served, no, own, no},
+	{"/risknet.v1.Attestations/AddIdentityCheck", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 
 	// These methods concern the institution's own payments, so even the hub may not call them.
-	{"/risknet.v1.Alerts/WatchAlerts", no, own, no, own, no},
-	{"/risknet.v1.Imports/FindPaid", no, own, no, own, own},
-	{"/risknet.v1.Imports/JudgeImport", no, own, no, own, no},
-	{"/risknet.v1.Imports/NoteImport", no, own, no, own, no},
+	{"/risknet.v1.Alerts/WatchAlerts", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Imports/FindPaid", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Imports/JudgeImport", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Imports/NoteImport", scopeNone, scopeOwn, scopeNone, scopeOwn, scopeNone},
 	// Each institution sees only the answers to its own checks; see package answers.
-	{"/risknet.v1.Decisions/GetDecision", own, served, no, own, own},
-	{"/risknet.v1.Decisions/ListDecisions", own, served, no, own, own},
-	{"/risknet.v1.Decisions/ReportOutcomes", own, served, no, own, own},
-	{"/risknet.v1.Decisions/FindPayments", no, no, no, no, own},
-	{"/risknet.v1.Counts/CountPayments", own, served, no, own, no},
+	{"/risknet.v1.Decisions/GetDecision", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Decisions/ListDecisions", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Decisions/ReportOutcomes", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Decisions/FindPayments", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.Counts/CountPayments", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeNone},
 
-	{"/risknet.v1.Trials/TryRules", own, served, no, own, own},
-	{"/risknet.v1.Trials/CountHits", own, served, no, own, own},
-	{"/risknet.v1.Trials/CountRefusals", own, served, no, own, own},
+	{"/risknet.v1.Trials/TryRules", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Trials/CountHits", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
+	{"/risknet.v1.Trials/CountRefusals", scopeOwn, scopeServed, scopeNone, scopeOwn, scopeOwn},
 	// These requests must also be signed with a key of the hub. The replies contain only counts;
 	// see package trials.
-	{"/risknet.v1.Trials/AskMembers", own, no, no, no, no},
-	{"/risknet.v1.Trials/AnswerHub", no, no, no, no, recorded},
-	{"/risknet.v1.Trials/AnswerHubDaily", no, no, no, no, recorded},
-	{"/risknet.v1.Trials/ListQuestions", own, own, no, own, own},
+	{"/risknet.v1.Trials/AskMembers", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},
+	{"/risknet.v1.Trials/AnswerHub", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Trials/AnswerHubDaily", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
+	{"/risknet.v1.Trials/ListQuestions", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeOwn},
 
 	// The brake reverts a rule that stops too many payments. The number of stopped payments is
 	// private to the institution. The hub's nodes learn only which rules were reverted.
-	{"/risknet.v1.Brakes/GetBrake", own, own, no, own, no},
-	{"/risknet.v1.Brakes/SwitchBrake", own, own, no, own, no},
-	{"/risknet.v1.Brakes/NoteBraked", no, no, no, no, recorded},
+	{"/risknet.v1.Brakes/GetBrake", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Brakes/SwitchBrake", scopeOwn, scopeOwn, scopeNone, scopeOwn, scopeNone},
+	{"/risknet.v1.Brakes/NoteBraked", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
 	// This request must also be signed with a key of the hub; see package drafts.
-	{"/risknet.v1.Drafts/KeepDrafts", own, no, no, no, no},
+	{"/risknet.v1.Drafts/KeepDrafts", scopeOwn, scopeNone, scopeNone, scopeNone, scopeNone},
 
-	{"/risknet.v1.Cluster/Status", all, all, all, all, no},
-	{"/risknet.v1.Cluster/NodeStatus", all, all, all, all, all},
+	{"/risknet.v1.Cluster/Status", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
+	{"/risknet.v1.Cluster/NodeStatus", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
 	// Other nodes may fetch a backup, because they may need one after all voters are lost. They
 	// already have the same replicated data.
-	{"/risknet.v1.Cluster/Backup", own, own, own, own, recorded},
-	{"/risknet.v1.Cluster/ConfirmBackup", own, own, own, own, no},
+	{"/risknet.v1.Cluster/Backup", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeRecorded},
+	{"/risknet.v1.Cluster/ConfirmBackup", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
 
-	{"/grpc.health.v1.Health/Check", all, all, all, all, all},
-	{"/grpc.health.v1.Health/List", all, all, all, all, all},
-	{"/grpc.health.v1.Health/Watch", all, all, all, all, all},
+	{"/grpc.health.v1.Health/Check", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"/grpc.health.v1.Health/List", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"/grpc.health.v1.Health/Watch", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
 	// Reflection is available only with the setting "development".
-	{"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", own, own, own, own, no},
-	{"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", own, own, own, own, no},
+	{"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
+	{"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
 
-	{"GET /livez", all, all, all, all, all},
-	{"GET /readyz", all, all, all, all, all},
-	{"GET /metrics", all, served, all, own, no},
-	{"GET /openapi.json", all, all, all, all, all},
+	{"GET /livez", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"GET /readyz", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"GET /metrics", scopeAll, scopeServed, scopeAll, scopeOwn, scopeNone},
+	{"GET /openapi.json", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
 	// Each method also needs the permission in its own row; see jsonAPI.
-	{jsonMethods, all, all, all, all, all},
-	{"GET /checkpoint", all, all, all, all, all},
-	{"GET /tile/", all, all, all, all, all},
-	{"GET /bodies/{leaf}", all, served, all, own, recorded},
-	{"GET /state/records", all, no, all, own, recorded},
-	{"GET /state/verify", all, no, all, own, no},
+	{jsonMethods, scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"GET /checkpoint", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"GET /tile/", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
+	{"GET /bodies/{leaf}", scopeAll, scopeServed, scopeAll, scopeOwn, scopeRecorded},
+	{"GET /state/records", scopeAll, scopeNone, scopeAll, scopeOwn, scopeRecorded},
+	{"GET /state/verify", scopeAll, scopeNone, scopeAll, scopeOwn, scopeNone},
 }
 
 // Roles lists the roles in the order of the table's columns.
@@ -287,7 +287,7 @@ func (p *Permission) Extent(role string) AccessScope {
 	if i := slices.Index(Roles, role); i >= 0 {
 		return columns[i]
 	}
-	return no
+	return scopeNone
 }
 
 // listener returns the port that serves the door.
@@ -305,9 +305,9 @@ func (p *Permission) listener() listener {
 }
 
 // rolesAllowedOnPort returns the roles that may use at least one door of a listener.
-func rolesAt(port listener) []string {
+func rolesAllowedOnPort(port listener) []string {
 	return slices.DeleteFunc(slices.Clone(Roles), func(role string) bool {
-		return !slices.ContainsFunc(permissions, func(p Permission) bool { return p.listener() == port && p.Extent(role) != no })
+		return !slices.ContainsFunc(permissions, func(p Permission) bool { return p.listener() == port && p.Extent(role) != scopeNone })
 	})
 }
 
@@ -328,13 +328,13 @@ func (a *access) mayUse(caller Identity, door string) error {
 	}
 	var allowed bool
 	switch row.Extent(caller.Role) {
-	case own:
+	case scopeOwn:
 		allowed = a.isOwnInstitution(caller)
-	case served:
+	case scopeServed:
 		allowed = a.isServed(caller)
-	case all:
+	case scopeAll:
 		allowed = true
-	case recorded:
+	case scopeRecorded:
 		if err := a.requireRecord(caller); err != nil {
 			return fmt.Errorf("role %q of %s may not use %s: %w", caller.Role, caller.Institution, door, err)
 		}
@@ -362,13 +362,13 @@ func (p *Permission) describe() string {
 	var list []string
 	for _, role := range Roles {
 		switch p.Extent(role) {
-		case own:
+		case scopeOwn:
 			list = append(list, role+" of its own institution")
-		case served:
+		case scopeServed:
 			list = append(list, role+" of an institution served by this node")
-		case all:
+		case scopeAll:
 			list = append(list, role)
-		case recorded:
+		case scopeRecorded:
 			list = append(list, role+" with a membership record")
 		}
 	}

@@ -59,7 +59,7 @@ var everyListener = []listener{raftListener, apiListener, httpListener, redisLis
 
 func TestListenersAdmitOnlyRolesWithAPermission(t *testing.T) {
 	for at, want := range map[listener]string{raftListener: "node", apiListener: "hub member auditor operator node", httpListener: "hub member auditor operator node", redisListener: "hub member auditor operator"} {
-		if got := strings.Join(rolesAt(at), " "); got != want {
+		if got := strings.Join(rolesAllowedOnPort(at), " "); got != want {
 			t.Errorf("%s is for %s, want %s", at, got, want)
 		}
 	}
@@ -98,7 +98,7 @@ func permissionsPage() string {
 	page := &strings.Builder{}
 	page.WriteString(permissionsHead)
 	for _, at := range everyListener {
-		fmt.Fprintf(page, "\n### %s\n\nRoles that may connect: %s.\n\n| | %s |\n|---|%s\n", at, strings.Join(rolesAt(at), ", "), strings.Join(Roles, " | "), strings.Repeat("---|", len(Roles)))
+		fmt.Fprintf(page, "\n### %s\n\nRoles that may connect: %s.\n\n| | %s |\n|---|%s\n", at, strings.Join(rolesAllowedOnPort(at), ", "), strings.Join(Roles, " | "), strings.Repeat("---|", len(Roles)))
 		for _, row := range permissions {
 			if row.listener() != at {
 				continue

@@ -25,7 +25,7 @@ import (
 // The node keeps its promise even after a crash or a leader change, by resubmitting entries that raft
 // removes from its log; see resubmit.go. The promise can still be broken if no majority is available
 // in time, if the node's disk is lost, or if a snapshot replaces the node's log.
-const promiseWithin = 30 * time.Second
+const promiseTimeLimit = 30 * time.Second
 
 // promise signs a promise for a command, given the timestamp that the leader assigned. It returns nil
 // if this node cannot sign, or if that timestamp would keep the command out of the ledger. It also
@@ -33,7 +33,7 @@ const promiseWithin = 30 * time.Second
 // survive a leader change.
 func (r *replication) promise(signed *risk.Signed, stampedAt int64) []byte {
 	command, err := risk.DecodeCommand(signed.Header)
-	if err != nil || command.NotAfter < stampedAt+promiseWithin.Milliseconds() || command.Time > stampedAt+risk.MaxAheadMillis || command.Params.Kind() == risk.KindResetTime {
+	if err != nil || command.NotAfter < stampedAt+promiseTimeLimit.Milliseconds() || command.Time > stampedAt+risk.MaxAheadMillis || command.Params.Kind() == risk.KindResetTime {
 		return nil
 	}
 	net, err := r.store.Network()
@@ -44,7 +44,7 @@ func (r *replication) promise(signed *risk.Signed, stampedAt int64) []byte {
 	if err != nil {
 		return nil
 	}
-	dueAt := stampedAt + promiseWithin.Milliseconds()
+	dueAt := stampedAt + promiseTimeLimit.Milliseconds()
 	note, err := ledger.SignPromise(ledger.Promise{Origin: net.Origin, Command: ledger.Hash(signed.ID()), At: stampedAt, By: dueAt, NotAfter: command.NotAfter}, p.signer)
 	if err != nil {
 		return nil

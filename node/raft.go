@@ -19,7 +19,7 @@ import (
 // certificate.
 func (r *replication) startRaft(listener net.Listener) error {
 	cfg := consensus.Config{
-		ID:                r.recovery.self.server(),
+		ID:                r.recovery.self.raftServerID(),
 		Advertise:         r.cfg.Listen.Raft,
 		Dir:               filepath.Join(r.cfg.Data, "raft"),
 		Listener:          tls.NewListener(listener, acceptProcessIDs(r.creds.ServerTLS(raftListener))), // callers send a process id, which reveals clones
@@ -51,7 +51,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 		return fmt.Errorf("data: %w", err)
 	}
 	machine := statemachine.New(r.store, r.env.Synced, r.validateSnapshotServers)
-	machine.OnRefusal, machine.ValidateSnapshot = r.stopIfTooOld, r.recovery.verifyReplacement
+	machine.OnRefusal, machine.ValidateSnapshot = r.stopIfTooOld, r.recovery.verifySnapshotLosesNothing
 	raft, err := consensus.Start(cfg, machine)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (r *replication) bootstrap() error { return r.raft.Bootstrap() }
 // isOtherNodeLeader reports whether another node is the leader.
 func (r *replication) isOtherNodeLeader() bool {
 	leader, _ := r.raft.Leader()
-	return leader != "" && leader != r.recovery.self.server()
+	return leader != "" && leader != r.recovery.self.raftServerID()
 }
 
 // dialRaft connects to another node's raft listener, and verifies that the certificate matches the
@@ -118,7 +118,7 @@ func (r *replication) admitEntry(proposer string, payload []byte) error {
 		return err
 	}
 	if proposer != "" {
-		if id, _, err := splitServer(proposer); err != nil || id != entry.Proposer {
+		if id, _, err := parseServerID(proposer); err != nil || id != entry.Proposer {
 			return fmt.Errorf("the entry lists node %s as its proposer, but the leader is %s", entry.Proposer, proposer)
 		}
 	}

@@ -28,7 +28,7 @@ type raftPeer struct {
 // peerOf finishes the handshake and reads the certificate. Package consensus calls it at both
 // ends of each connection.
 func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
-	startMoment := r.cloneDetector.nextMoment()
+	startMoment := r.cloneDetector.nextLogicalTime()
 	for {
 		if secure, ok := conn.(*tls.Conn); ok {
 			if err := secure.HandshakeContext(ctx); err != nil {
@@ -64,7 +64,7 @@ func (p raftPeer) Key() string {
 // records. If the local node has no records yet, it accepts any id and verifies the received data by
 // other means.
 func (p raftPeer) SpeaksFor(server string) error {
-	id, _, err := splitServer(server)
+	id, _, err := parseServerID(server)
 	if err != nil {
 		return err
 	}
@@ -81,16 +81,16 @@ func (p raftPeer) SpeaksFor(server string) error {
 	}
 	// Trust announcements from peers only for ids that have no local record. Otherwise a node could
 	// take over the server id of a recorded node.
-	if !known && (p.replication.recovery.initial.isRunning.Load() || p.replication.announcedNodes.has(newcomer{id, p.identity.Institution, p.identity.Name})) {
+	if !known && (p.replication.recovery.initialSyncState.isRunning.Load() || p.replication.announcedNodes.has(announcedNode{id, p.identity.Institution, p.identity.Name})) {
 		return nil
 	}
-	p.replication.learnNewcomersSoon()
+	p.replication.refreshAnnouncedNodes()
 	return fmt.Errorf("raft: the certificate of node %s (%s) does not match server %s", p.identity.Name, p.identity.Institution, server)
 }
 
 // announcedNode is a node that peers have in their records. Its record may not have reached this node
 // yet.
-type newcomer struct {
+type announcedNode struct {
 	node              risk.ID
 	institution, name string
 }
@@ -99,12 +99,12 @@ type newcomer struct {
 // leader. This node must then accept that leader's messages in order to receive its record.
 type announcedNodes struct {
 	mu    sync.Mutex
-	nodes map[newcomer]bool
+	nodes map[announcedNode]bool
 	last  time.Time
 	busy  bool
 }
 
-func (l *announcedNodes) has(k newcomer) bool {
+func (l *announcedNodes) has(k announcedNode) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.nodes[k]
@@ -114,7 +114,7 @@ const learnInterval = 200 * time.Millisecond
 
 // refreshAnnouncedNodes asks the voters for their node lists in the background, at most once per
 // learnInterval.
-func (r *replication) learnNewcomersSoon() {
+func (r *replication) refreshAnnouncedNodes() {
 	l := &r.announcedNodes
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -123,7 +123,7 @@ func (r *replication) learnNewcomersSoon() {
 	}
 	l.busy = true
 	go func() {
-		announced := r.learnNewcomers()
+		announced := r.fetchAnnouncedNodes()
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.nodes, l.last, l.busy = announced, time.Now(), false
@@ -131,7 +131,7 @@ func (r *replication) learnNewcomersSoon() {
 }
 
 // fetchAnnouncedNodes returns the nodes announced by at least half of the known voters.
-func (r *replication) learnNewcomers() map[newcomer]bool {
+func (r *replication) fetchAnnouncedNodes() map[announcedNode]bool {
 	voters := r.knownVoters()
 	nodeLists := make([][]*apiv1.Node, len(voters))
 	r.askVoters(voters, func(ctx context.Context, i int, conn *grpc.ClientConn) error {
@@ -142,19 +142,19 @@ func (r *replication) learnNewcomers() map[newcomer]bool {
 		}
 		return err
 	})
-	count := map[newcomer]int{}
+	count := map[announcedNode]int{}
 	for _, nodes := range nodeLists {
-		uniqueNodes := map[newcomer]bool{} // each voter counts once
+		uniqueNodes := map[announcedNode]bool{} // each voter counts once
 		for _, node := range nodes {
 			if id, err := risk.ParseID(node.Id); err == nil {
-				uniqueNodes[newcomer{id, node.Institution, node.Name}] = true
+				uniqueNodes[announcedNode{id, node.Institution, node.Name}] = true
 			}
 		}
 		for k := range uniqueNodes {
 			count[k]++
 		}
 	}
-	announced := map[newcomer]bool{}
+	announced := map[announcedNode]bool{}
 	for k, votes := range count {
 		if votes >= max(1, (len(voters)+1)/2) {
 			announced[k] = true
@@ -184,7 +184,7 @@ func (r *replication) knownVoters() (others []knownVoter) {
 		return nil
 	}
 	for _, server := range r.raft.Servers() {
-		id, _, err := splitServer(server.ID)
+		id, _, err := parseServerID(server.ID)
 		if err != nil || !server.Voter || id == r.id {
 			continue
 		}
@@ -219,7 +219,7 @@ func (r *replication) confirmLeader(ctx context.Context, server string, term uin
 	case <-ctx.Done():
 		return false
 	}
-	if nodes, err := r.store.Nodes(); err != nil || len(nodes) == 0 || r.recovery.initial.isRunning.Load() {
+	if nodes, err := r.store.Nodes(); err != nil || len(nodes) == 0 || r.recovery.initialSyncState.isRunning.Load() {
 		return err == nil // no voter is known, or nothing can be lost; see initialSync
 	}
 	voters, need := r.knownVoters(), r.majority()

@@ -30,7 +30,7 @@ const (
 // its certificate covers the recorded hosts. If not, peers cannot connect, so it raises an alarm.
 // While the node is not ready, watchRecordedAddresses also asks the peers whether a second process is running
 // as this node.
-func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.NodeRecord, ready func() error) error {
+func (r *recovery) watchRecordedAddresses(ctx context.Context, ownRecord func() *risk.NodeRecord, ready func() error) error {
 	if r.cfg.Reporter == "" {
 		r.log.Error("alarm", "error", errNoReporter)
 	}
@@ -38,7 +38,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.NodeR
 	peerClocks := map[nodeAddress]uint64{} // each peer's logical clock, as last read
 	for env.Pause(ctx, addressCheckInterval) {
 		if ready() != nil {
-			r.sendDuplicateQuery(ctx, peerClocks)
+			r.askPeersAboutClone(ctx, peerClocks)
 		} else {
 			r.cloneAlarm.Store(nil)
 		}

@@ -101,7 +101,7 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 	addresses := known.addresses()
 	peers := newPeers(creds, Environment{}.withDefaults().Dial)
 	defer peers.closeAll()
-	answers, refused := gatherEvidence(ctx, peers, self.Node, addresses)
+	answers, refused := gatherWitnessReplies(ctx, peers, self.Node, addresses)
 	if ctx.Err() != nil {
 		return asked, ctx.Err() // a node that has not responded yet might be the leader
 	}
@@ -148,18 +148,18 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 		}
 	}
 	info, err := withState(&cfg, func(s *store.Store, info *RecoverInfo) error {
-		if err := errors.Join(info.inspect(ctx, &cfg, s), info.Asked.refuseRecovery()); err != nil {
+		if err := errors.Join(info.inspect(ctx, &cfg, s), info.Asked.checkRecoveryAllowed()); err != nil {
 			return err
 		}
 		if err := info.MissingDataError(); err != nil && !o.AcceptLoss {
 			return err
 		}
-		return recoverAlone(&cfg, self, s, log)
+		return recoverAsOnlyVoter(&cfg, self, s, log)
 	})
 	if err != nil {
 		return info, err
 	}
-	info.Server = self.server()
+	info.Server = self.raftServerID()
 	if err := os.Remove(filepath.Join(cfg.Data, "doubt")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return info, err
 	}
@@ -171,7 +171,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 
 // checkRecoveryAllowed returns an error if this node must not become the only voter. The prefix "yes:"
 // refers to the flag --yes.
-func (a *PeerSurvey) refuseRecovery() error {
+func (a *PeerSurvey) checkRecoveryAllowed() error {
 	if a.Live {
 		return fmt.Errorf("yes: a node with %d leaves is in contact with a majority, so the network is still running; start this node instead of recovering it. If this node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
 	}
@@ -181,7 +181,7 @@ func (a *PeerSurvey) refuseRecovery() error {
 	return nil
 }
 
-func recoverAlone(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
+func recoverAsOnlyVoter(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
 	// Write the new incarnation number to the data directory now, and to the anchor directory last.
 	// After a crash in between, the numbers differ, so the node cannot start until recovery is rerun.
 	if err := self.write(cfg.Data); err != nil {
@@ -194,7 +194,7 @@ func recoverAlone(cfg *Config, self incarnation, s *store.Store, log *slog.Logge
 	return consensus.Recover(consensus.RecoverConfig{
 		Dir:    raftDir,
 		Term:   anchoredTerm(cfg, self),
-		Server: consensus.Server{ID: self.server(), Address: cfg.Listen.Raft, Voter: true},
+		Server: consensus.Server{ID: self.raftServerID(), Address: cfg.Listen.Raft, Voter: true},
 		Logger: log,
 	}, statemachine.New(s, func() {}, nil))
 }

@@ -33,7 +33,7 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 	var source *peerledger.SignedLedger
 	_, err = withState(cfg, func(s *store.Store, _ *RecoverInfo) error {
 		responses, err := askAllNodes(ctx, cfg, creds, s)
-		if err := errors.Join(err, responses.refuseRecovery()); err != nil {
+		if err := errors.Join(err, responses.checkRecoveryAllowed()); err != nil {
 			return err
 		}
 		source, err = findSource(ctx, cfg, creds, s, name)
@@ -132,7 +132,7 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 		return err
 	}
 	defer archive.Close()
-	if err := downloadState(ctx, peerLedger.Node, creds, &reservingFile{archive, uint64(cfg.Disk.Reserve)}); err != nil {
+	if err := downloadState(ctx, peerLedger.Node, creds, &spaceCheckedFile{archive, uint64(cfg.Disk.Reserve)}); err != nil {
 		return err
 	}
 	if _, err := archive.Seek(0, io.SeekStart); err != nil {
@@ -157,12 +157,12 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 
 // spaceCheckedFile rejects writes that would leave fewer than reserve bytes free on the disk. This
 // protects against a peer that sends too much data.
-type reservingFile struct {
+type spaceCheckedFile struct {
 	*os.File
 	reserve uint64
 }
 
-func (f *reservingFile) Write(data []byte) (int, error) {
+func (f *spaceCheckedFile) Write(data []byte) (int, error) {
 	free, err := system.FreeBytes(filepath.Dir(f.Name()))
 	if err != nil {
 		return 0, err

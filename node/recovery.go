@@ -23,13 +23,13 @@ type recovery struct {
 	disk  *disk
 	store *store.Store // nil until the store is open
 
-	self     incarnation // identifies this node and the current lifetime of its data
-	anchor   *anchor
-	known    *knownPeers
-	founding founding
+	self          incarnation // identifies this node and the current lifetime of its data
+	anchor        *anchor
+	peerDirectory *knownPeers
+	founding      founding
 
 	damage              chan struct{} // signaled when a payment check suspects corruption
-	initial             initialSync
+	initialSyncState    initialSync
 	misdirectedConns    misdirectedConns      // connections that were meant for another server id
 	wrongAddress        atomic.Pointer[error] // alarm: peers have a wrong address for this node
 	aheadOfNetworkAlarm atomic.Pointer[error] // alarm: the network lacks commands; see ahead.go
@@ -41,15 +41,15 @@ type recovery struct {
 // directory.
 func newRecovery(b *base, disk *disk, founding []*risk.Signed) *recovery {
 	r := &recovery{base: b, disk: disk, damage: make(chan struct{}, 1),
-		self:  incarnation{Network: b.network, Node: b.id, Number: 1},
-		known: newKnownPeers(&b.cfg, b.id, founding)}
+		self:          incarnation{Network: b.network, Node: b.id, Number: 1},
+		peerDirectory: newKnownPeers(&b.cfg, b.id, founding)}
 	r.founding.commands = founding
 	return r
 }
 
 // useState completes the initialization once the store is open.
 func (r *recovery) useState(s *store.Store) error {
-	r.store, r.known.store = s, s
+	r.store, r.peerDirectory.store = s, s
 	network, err := s.Network()
-	return errors.Join(err, r.initial.load(r.cfg.Anchor, network == nil), r.loadAheadAlarm())
+	return errors.Join(err, r.initialSyncState.load(r.cfg.Anchor, network == nil), r.loadAheadAlarm())
 }

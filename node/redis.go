@@ -36,7 +36,7 @@ func (n *Node) newRedis() *serving.Redis {
 		},
 		Info: func() serving.Info {
 			return serving.Info{Name: n.cfg.Name, Ready: n.ready() == nil, Size: n.Head().Size,
-				Age: min(n.checker.Age(), neverFresh), Listings: n.store.Count()}
+				Age: min(n.checker.Age(), neverConfirmedAge), Listings: n.store.Count()}
 		}})
 }
 
@@ -52,7 +52,7 @@ func (n *Node) redisCaller(conn net.Conn) Identity {
 
 // listedTokenCacheSize returns how many listed tokens the checker should cache. Only the Redis
 // port needs that cache.
-func (n *Node) cachedMembers() int {
+func (n *Node) listedTokenCacheSize() int {
 	if n.cfg.Listen.Redis == "" {
 		return 0
 	}

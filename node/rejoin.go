@@ -140,7 +140,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 		return nil, err
 	}
 	if len(info.OwnCommands) > 0 {
-		if err := writeMissingCommands(filepath.Join(record.savedDir(cfg), unreportedFile), info.OwnCommands); err != nil {
+		if err := writeMissingCommands(filepath.Join(record.savedDir(cfg), missingCommandsFile), info.OwnCommands); err != nil {
 			return nil, err
 		}
 	}
@@ -165,10 +165,10 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 		return info, err
 	}
 	_, err = withState(cfg, func(s *store.Store, _ *RecoverInfo) error {
-		r := &recovery{store: s, self: self, known: newKnownPeers(cfg, self.Node, nil),
+		r := &recovery{store: s, self: self, peerDirectory: newKnownPeers(cfg, self.Node, nil),
 			base: &base{cfg: *cfg, id: self.Node, network: self.Network, creds: creds, now: time.Now, log: slog.New(slog.DiscardHandler),
 				peers: newPeers(creds, Environment{}.withDefaults().Dial)}}
-		r.known.store = s
+		r.peerDirectory.store = s
 		defer r.peers.closeAll()
 		return info.compare(ctx, r, reporter)
 	})

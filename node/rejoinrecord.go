@@ -29,9 +29,9 @@ type rejoinRecord struct {
 }
 
 const (
-	rejoinFile     = "rejoin.json"
-	keptPrefix     = "kept-" // directories with old data; kept indefinitely
-	unreportedFile = "unreported.ndjson"
+	rejoinFile          = "rejoin.json"
+	keptPrefix          = "kept-" // directories with old data; kept indefinitely
+	missingCommandsFile = "unreported.ndjson"
 )
 
 // readRejoin reads the last record, or returns nil if there is none.
@@ -65,7 +65,7 @@ func (record *rejoinRecord) savedDir(cfg *Config) string {
 }
 
 // missingCommandsPath returns the path of the file that lists the commands to submit again.
-func (record *rejoinRecord) unreportedPath(cfg *Config) string {
+func (record *rejoinRecord) missingCommandsPath(cfg *Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("unreported-%013d.ndjson", record.Number))
 }
 
@@ -120,7 +120,7 @@ func (record *rejoinRecord) steps(cfg *Config) []func() error {
 		steps = append(steps, move(filepath.Join(cfg.Data, dirName), filepath.Join(record.savedDir(cfg), dirName)))
 	}
 	return append(steps,
-		move(filepath.Join(record.savedDir(cfg), unreportedFile), record.unreportedPath(cfg)),
+		move(filepath.Join(record.savedDir(cfg), missingCommandsFile), record.missingCommandsPath(cfg)),
 		// These two files hold alarms about the old data.
 		func() error {
 			return errors.Join(removeIfExists(r.untrustedFile()), removeIfExists(r.aheadOfNetworkFile()))
@@ -140,13 +140,13 @@ func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
 	if err != nil {
 		return info, err
 	}
-	earlierFiles = slices.DeleteFunc(earlierFiles, func(path string) bool { return path == record.unreportedPath(cfg) })
-	info = RejoinInfo{EarlierFiles: earlierFiles, Commands: record.Commands, OtherInstitutions: record.Others, Server: self.server(), SavedDir: record.savedDir(cfg)}
-	info.OwnCommands, err = ReadMissingCommands(record.unreportedPath(cfg))
+	earlierFiles = slices.DeleteFunc(earlierFiles, func(path string) bool { return path == record.missingCommandsPath(cfg) })
+	info = RejoinInfo{EarlierFiles: earlierFiles, Commands: record.Commands, OtherInstitutions: record.Others, Server: self.raftServerID(), SavedDir: record.savedDir(cfg)}
+	info.OwnCommands, err = ReadMissingCommands(record.missingCommandsPath(cfg))
 	if errors.Is(err, os.ErrNotExist) {
 		return info, nil
 	}
-	info.File = record.unreportedPath(cfg)
+	info.File = record.missingCommandsPath(cfg)
 	return info, err
 }
 

@@ -105,7 +105,7 @@ func TestUncommittedRejoinIsCleanedUp(t *testing.T) {
 	if err := os.MkdirAll(staleDir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(staleDir, unreportedFile), []byte(`{"le`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(staleDir, missingCommandsFile), []byte(`{"le`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := commitRejoin(cfg, &RejoinInfo{}); err != nil {

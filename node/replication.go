@@ -24,13 +24,13 @@ import (
 //   - otherleader.go detects peers that follow a different leader.
 type replication struct {
 	*base
-	recovery    *recovery
-	disk        *disk
-	store       *store.Store
-	checker     *check.Checker
-	checkpoints *checkpoints // holds this node's signing key
-	secrets     []TokenKey
-	barredError func() error // fails if this node's institution has left the network
+	recovery             *recovery
+	disk                 *disk
+	store                *store.Store
+	checker              *check.Checker
+	checkpoints          *checkpoints // holds this node's signing key
+	secrets              []TokenKey
+	institutionLeftError func() error // fails if this node's institution has left the network
 
 	raft      *consensus.Replica
 	raftReady chan struct{} // closed when raft has started
@@ -48,7 +48,7 @@ type replication struct {
 
 // newReplication requires an open store. Call startRaft to start replicating.
 func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *check.Checker, checkpoints *checkpoints, secrets []TokenKey, membershipError func() error) *replication {
-	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, barredError: membershipError,
+	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, institutionLeftError: membershipError,
 		raftReady: make(chan struct{}), nodesChanged: make(chan struct{}, 1), dropped: make(chan struct{}, 1)}
 	r.clocks = &clocks{base: b, voters: r.knownVoters}
 	r.cloneDetector.logicalClock.Store(uint64(b.now().UnixNano())) // exceeds all values used before the restart
@@ -70,9 +70,9 @@ func (r *replication) signalNodesChanged() {
 // its institution has left the network.
 func (r *replication) unfitToLead() error {
 	if r.clocks.aheadNanos.Load() == 0 {
-		return r.barredError()
+		return r.institutionLeftError()
 	}
-	return loadError(&r.clocks.wrong)
+	return loadError(&r.clocks.skewAlarm)
 }
 
 // alarms returns the replication problems that require an operator.

@@ -57,7 +57,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
 	apiv1.RegisterHintsServer(server, n.features.paymentCounts)
 	apiv1.RegisterPeersServer(server, &peerService{replication: n.replication, checkpoints: n.checkpoints, ledger: n.ledger,
-		exceptions: n.features.exceptions, identities: n.features.identities, access: n.access, ready: n.ready})
+		exceptions: n.features.exceptions, identities: n.features.identityChecks, access: n.access, ready: n.ready})
 	healthpb.RegisterHealthServer(server, n.health)
 	if n.cfg.Development {
 		reflection.Register(server)

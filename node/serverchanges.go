@@ -52,7 +52,7 @@ func requireVoters(nodes []*risk.NodeRecord, before, after []consensus.Server) e
 // hasVote reports whether any of servers belongs to node and is a voter.
 func hasVote(servers []consensus.Server, node risk.ID) bool {
 	return slices.ContainsFunc(servers, func(s consensus.Server) bool {
-		id, _, err := splitServer(s.ID)
+		id, _, err := parseServerID(s.ID)
 		return err == nil && s.Voter && id == node
 	})
 }
@@ -69,7 +69,7 @@ func verifyAgainstRecords(nodes []*risk.NodeRecord, before, after []consensus.Se
 		if isKnown && previous == s {
 			continue
 		}
-		id, _, err := splitServer(s.ID)
+		id, _, err := parseServerID(s.ID)
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func findServer(servers []consensus.Server, id string) (consensus.Server, bool) 
 // address.
 func hasAddress(servers []consensus.Server, node risk.ID, address string) bool {
 	return slices.ContainsFunc(servers, func(s consensus.Server) bool {
-		id, _, err := splitServer(s.ID)
+		id, _, err := parseServerID(s.ID)
 		return err == nil && id == node && s.Address == address
 	})
 }
@@ -139,7 +139,7 @@ func verifyServers(nodes []*risk.NodeRecord, current, servers []consensus.Server
 		}
 	}
 	for _, s := range servers {
-		id, _, err := splitServer(s.ID)
+		id, _, err := parseServerID(s.ID)
 		if err != nil {
 			return err
 		}

@@ -18,9 +18,9 @@ type ownInstitution struct {
 	reporter risk.ID // from the configuration; zero if not configured
 	learned  learnedReporter
 
-	stage     serving.AnswerUsage
-	left      atomic.Pointer[error] // the alarm raised after the institution has left
-	leftStage atomic.Uint32         // StageSuspended or StageExited; zero if it has not left
+	answerUsage    serving.AnswerUsage
+	departureAlarm atomic.Pointer[error] // the alarm raised after the institution has left
+	leftStage      atomic.Uint32         // StageSuspended or StageExited; zero if it has not left
 }
 
 // newOwnInstitution reads the reporting id from the configuration or the data directory.
@@ -41,7 +41,7 @@ func (o *ownInstitution) load(s *store.Store) error {
 	if err != nil {
 		return err
 	}
-	o.stage.Set(inst)
+	o.answerUsage.Set(inst)
 	o.setLeft(inst)
 	return nil
 }
@@ -50,7 +50,7 @@ func (o *ownInstitution) load(s *store.Store) error {
 // its node record is removed, but it no longer acts as leader or serves listings.
 func (o *ownInstitution) setLeft(inst *risk.Institution) {
 	if inst == nil || inst.Stage != risk.StageSuspended && inst.Stage != risk.StageExited {
-		o.left.Store(nil)
+		o.departureAlarm.Store(nil)
 		o.leftStage.Store(0)
 		return
 	}
@@ -59,13 +59,13 @@ func (o *ownInstitution) setLeft(inst *risk.Institution) {
 	if inst.Stage == risk.StageSuspended {
 		err = fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub can undo the suspension within one day. After that, the hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
 	}
-	if o.left.Swap(&err) == nil {
+	if o.departureAlarm.Swap(&err) == nil {
 		o.log.Error("alarm", "error", err)
 	}
 }
 
 // membershipError returns an error if the institution has left the network.
-func (o *ownInstitution) membershipError() error { return loadError(&o.left) }
+func (o *ownInstitution) membershipError() error { return loadError(&o.departureAlarm) }
 
 // departure returns "suspended" or "exited" if the institution has left the network, and "" otherwise.
 func (o *ownInstitution) departure() string {

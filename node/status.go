@@ -12,7 +12,7 @@ import (
 func (n *Node) Status() *apiv1.NodeStatusResponse {
 	view, stats, position := n.checker.Load(), n.replication.raft.Stats(), n.store.Position()
 	digest := n.store.Digest()
-	epochs, commitments := n.tokenKeysHeld()
+	epochs, commitments := n.tokenKeyCommitments()
 	// An exception is the institution's custom advice for one identifier. The status reports how
 	// many exceptions are not yet hashed with the newest key, and whether this node has yet to fetch
 	// the exceptions from the institution's other nodes.
@@ -23,7 +23,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		Size: view.Head.Size, Root: view.Head.Root[:], Digest: digest[:],
 		Applied: position.Index, Committed: stats.Committed, AgeMs: n.checker.Age().Milliseconds(),
 		Listings: n.store.Count(), RulesVersion: view.ProgramVersion, Leader: stats.LeaderID,
-		Ready: n.ready() == nil, Server: n.recovery.self.server(), LedgerFrom: n.store.LedgerFrom(),
+		Ready: n.ready() == nil, Server: n.recovery.self.raftServerID(), LedgerFrom: n.store.LedgerFrom(),
 		TokenEpochs: epochs, Term: stats.Term, CertificateExpiresAtMs: n.creds.Expires().UnixMilli(),
 		ExceptionsLeftBehind: n.features.exceptions.CountWithoutNewestToken(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
 		ExceptionsAlone:  n.features.exceptions.OutdatedAlarm() != nil,

@@ -22,7 +22,7 @@ const (
 
 	// velocityMemoryDivisor determines the default number of habits, which is chosen so that all counters
 	// together use 1/velocityMemoryDivisor of the node's memory.
-	memoryDivisor = 8
+	velocityMemoryDivisor = 8
 )
 
 // openVelocity creates the velocity counters and opens their directory on disk. If the directory
@@ -33,7 +33,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 		return nil
 	}
 	counters := check.NewVelocityCountersWithPayments(c.Subjects, c.Payments)
-	habits := cmp.Or(c.Habits, counters.HabitCapacity(n.env.Memory()/memoryDivisor))
+	habits := cmp.Or(c.Habits, counters.HabitCapacity(n.env.Memory()/velocityMemoryDivisor))
 	counters.SetMaxHabits(habits)
 	if !c.Persist {
 		return counters

@@ -68,7 +68,7 @@ func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
 		}
 	}
 	if changes.NodesChanged {
-		if err := errors.Join(n.access.loadRecords(), n.recovery.known.save()); err != nil {
+		if err := errors.Join(n.access.loadRecords(), n.recovery.peerDirectory.save()); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 		n.replication.signalNodesChanged()
@@ -118,7 +118,7 @@ func (n *Node) resetView() error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(n.rules.brake.AdjustBaseline(&view), n.keys.Permits.Load(n.store), n.access.load(), n.institution.load(n.store), n.recovery.known.save()); err != nil {
+	if err := errors.Join(n.rules.brake.AdjustBaseline(&view), n.keys.Permits.Load(n.store), n.access.load(), n.institution.load(n.store), n.recovery.peerDirectory.save()); err != nil {
 		return err
 	}
 	if n.checker.Load().Head.Size == 0 {

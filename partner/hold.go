@@ -20,7 +20,7 @@ type HoldState struct {
 	// money.
 	Asker, Holder string
 
-	grantedTerms          terms  // restored if the extension is refused
+	termsBeforeExtension  terms  // restored if the extension is refused
 	refusedTerms          terms  // the terms of the last refused extension
 	latestEnd             int64  // latest end time that the holder may still choose
 	autoApprovedHours     uint32 // hours approved without a person's review; 0 means none
@@ -270,7 +270,7 @@ func (h *HoldState) recordExtension(m *apiv1.PartnerMessage) error {
 			"until: your request for an extension until %s is still unanswered; you can request a later date or correct the reference", formatTime(h.WantedUntilMs))
 	}
 	if h.Longer != Asked {
-		h.grantedTerms = terms{h.Reference, h.AllowedBy, h.WantedUntilMs}
+		h.termsBeforeExtension = terms{h.Reference, h.AllowedBy, h.WantedUntilMs}
 	}
 	h.Reference, h.WantedUntilMs, h.AllowedBy, h.Longer, h.AnswerWords, h.isAllowedAfterRefusal = m.Reference, m.UntilMs, "", Asked, "", false
 	return nil
@@ -318,7 +318,7 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	case !h.isHeld():
 		h.latestEnd = latest
 	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // the holder grants an earlier, shorter request
-		h.latestEnd, h.grantedTerms.until, h.AllowedBy = max(h.latestEnd, m.UntilMs), m.UntilMs, "" // the newer request is still unanswered
+		h.latestEnd, h.termsBeforeExtension.until, h.AllowedBy = max(h.latestEnd, m.UntilMs), m.UntilMs, "" // the newer request is still unanswered
 	case (h.Longer == Asked || h.Longer == Refused) && m.UntilMs > h.HeldUntilMs:
 		if h.Longer == Refused {
 			h.Reference, h.WantedUntilMs = h.refusedTerms.reference, h.refusedTerms.until
@@ -344,7 +344,7 @@ func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
 	}
 	if h.WantsLonger() { // the hold continues with its old end time
 		h.Longer, h.AnswerWords, h.refusedTerms = Refused, m.Words, terms{reference: h.Reference, until: h.WantedUntilMs}
-		h.Reference, h.AllowedBy, h.WantedUntilMs = h.grantedTerms.reference, h.grantedTerms.allowedBy, h.grantedTerms.until
+		h.Reference, h.AllowedBy, h.WantedUntilMs = h.termsBeforeExtension.reference, h.termsBeforeExtension.allowedBy, h.termsBeforeExtension.until
 		return nil
 	}
 	if h.isHeld() && h.isAllowedAfterRefusal { // the extension stays refused

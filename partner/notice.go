@@ -26,7 +26,7 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 	h, reference := state.ViewFor(holder), state.Reference
 	// Longer is the state of a request to extend the hold.
 	if state.Longer == Asked { // the extension is not accepted yet, so cite the previous police or court order
-		reference = state.grantedTerms.reference
+		reference = state.termsBeforeExtension.reference
 	}
 	switch {
 	case !h.Received:

@@ -61,7 +61,7 @@ func Validate(m *apiv1.PartnerMessage) error {
 	case Warn:
 		return validateWarning(m)
 	case AllowInAdvance:
-		return validateAcceptance(m)
+		return validateAdvanceApproval(m)
 	}
 	if !slices.Contains([]string{Withdraw, Allow, Held, Refused, Released, Returned, Seen, Confirmed, NotConfirmed}, m.What) {
 		return bilingual.Errorf("没有 %q 这种答复", "answer: %q is not known", m.What)
@@ -160,8 +160,8 @@ func validateCode(code uint32) error {
 	return nil
 }
 
-// validateAcceptance checks an AllowInAdvance message, which approves a partner's future holds in advance.
-func validateAcceptance(m *apiv1.PartnerMessage) error {
+// validateAdvanceApproval checks an AllowInAdvance message, which approves a partner's future holds in advance.
+func validateAdvanceApproval(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.Partner == "":
 		return bilingual.Errorf("请选择合作机构", "partner: is missing; specify an institution")

@@ -60,7 +60,7 @@ func (s *mistakeScenario) isChosen(perMille, value uint64) bool {
 
 // report reports a fraud. Occasionally it blames the wrong terminal, namely the one that the
 // customer used before.
-func (s *mistakeScenario) report(n *network, m *member, fraud loss) error {
+func (s *mistakeScenario) report(n *network, m *member, fraud checkedPayment) error {
 	reported, sizeBefore := reportedTerminal{m.reporter, fraud.Terminal}, n.store.Head().Size
 	previous, isKnown := s.previousTerminal[fraud.Customer]
 	var err error
@@ -198,7 +198,7 @@ func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.reportHonestly, simulation.reportFraud, simulation.watch = simulation.reportFraud, s.report, s.handlePayment
+	s.reportHonestly, simulation.reportFraud, simulation.onVerdict = simulation.reportFraud, s.report, s.handlePayment
 	if err := simulation.run(context.Background(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}); err != nil {
 		t.Fatal(err)
 	}

@@ -238,7 +238,7 @@ func (n *network) token(kind risk.Kind, number uint32) (risk.TokenLookup, error)
 
 // recordOutcome updates the payer's counters at m's node, once m knows whether the payment was a
 // fraud.
-func (n *network) recordOutcome(m *member, payment loss) error {
+func (n *network) recordOutcome(m *member, payment checkedPayment) error {
 	outcome := blame.OutcomeGood
 	if payment.Fraud {
 		outcome = blame.OutcomeFraud

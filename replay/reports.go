@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// loss is a fraud that its institution does not know of yet.
-type loss struct {
+// checkedPayment is a fraud that its institution does not know of yet.
+type checkedPayment struct {
 	*Payment
 	unusual   bool // the amount was unusual for the customer
 	stop      blame.Stop
@@ -18,24 +18,24 @@ type loss struct {
 }
 
 // reportFunc reports a fraud when its institution learns of it.
-type reportFunc func(n *network, m *member, l loss) error
+type reportFunc func(n *network, m *member, l checkedPayment) error
 
-// reportPlainly returns a reportFunc for the policies with a plain list. A report is in force for the given time, and another
+// newBaselineReportFunc returns a reportFunc for the policies with a plain list. A report is in force for the given time, and another
 // report of the same terminal extends it.
-func reportPlainly(life int64) reportFunc {
-	return func(n *network, m *member, l loss) error {
+func newBaselineReportFunc(life int64) reportFunc {
+	return func(n *network, m *member, l checkedPayment) error {
 		return n.publish(m, l.Terminal, risk.Item{Code: 99, Expiry: n.now + life, SourceDate: n.now}, risk.ListingBody{Tier: 1})
 	}
 }
 
-// reportingDesk reports like institutions that run risknet decision report every night, without other flags. It has their
+// fraudReporter reports like institutions that run risknet decision report every night, without other flags. It has their
 // answers and outcomes. One desk serves all institutions, because each customer and each key of reported belongs to
 // one of them.
-type reportingDesk struct {
+type fraudReporter struct {
 	amountRules []string // rules that stop a payment because of its amount
 	caseLife    int64
-	suspicious  map[uint32][]suspiciousPayment // by customer
-	frauds      map[reportedPlace][]loss       // confirmed ones
+	suspicious  map[uint32][]suspiciousPayment     // by customer
+	frauds      map[reportedPlace][]checkedPayment // confirmed ones
 	reported    map[reportedPlace]blame.Finding
 	stopped     map[reportedPlace][]stoppedAtTerminal
 
@@ -60,13 +60,13 @@ type reportedPlace struct {
 // listingLife is how long a report is in force without the flag --expires.
 const listingLife = 30 * day
 
-func newDesk(source []byte) (*reportingDesk, error) {
+func newFraudReporter(source []byte) (*fraudReporter, error) {
 	set, err := rules.Parse(source)
 	if err != nil {
 		return nil, err
 	}
-	d := &reportingDesk{caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
-		frauds: map[reportedPlace][]loss{}, reported: map[reportedPlace]blame.Finding{},
+	d := &fraudReporter{caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
+		frauds: map[reportedPlace][]checkedPayment{}, reported: map[reportedPlace]blame.Finding{},
 		stopped: map[reportedPlace][]stoppedAtTerminal{}}
 	for _, r := range set.Rules {
 		if blame.IsAmountRule(r.When) {
@@ -78,7 +78,7 @@ func newDesk(source []byte) (*reportingDesk, error) {
 
 // recordAnswer takes the answer to a payment, and reports whether its amount was unusual. Good is set if the institution
 // knows already that the payment is good.
-func (d *reportingDesk) recordAnswer(n *network, m *member, p *Payment, v *risk.Verdict, good bool) (unusual bool, err error) {
+func (d *fraudReporter) recordAnswer(n *network, m *member, p *Payment, v *risk.Verdict, good bool) (unusual bool, err error) {
 	habit := &m.query.Facts().ByRole[risk.RolePayer].Moves
 	unusual = blame.UnusualAmount(habit.Payments, habit.Excess) ||
 		slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool { return r.Advice > risk.Observe && slices.Contains(d.amountRules, r.Rule) })
@@ -89,7 +89,7 @@ func (d *reportingDesk) recordAnswer(n *network, m *member, p *Payment, v *risk.
 }
 
 // recordSuspicion notes that something is wrong with a customer's card. This may clear other places where the card was misused.
-func (d *reportingDesk) recordSuspicion(n *network, m *member, p *Payment) error {
+func (d *fraudReporter) recordSuspicion(n *network, m *member, p *Payment) error {
 	before := d.suspicious[p.Customer]
 	if slices.Contains(before, suspiciousPayment{p.At, p.Terminal}) {
 		return nil
@@ -107,7 +107,7 @@ func (d *reportingDesk) recordSuspicion(n *network, m *member, p *Payment) error
 }
 
 // reportFraud is a [reportFunc].
-func (d *reportingDesk) reportFraud(n *network, m *member, l loss) error {
+func (d *fraudReporter) reportFraud(n *network, m *member, l checkedPayment) error {
 	place := reportedPlace{m.reporter, l.Terminal}
 	d.frauds[place] = append(d.frauds[place], l)
 	if err := d.recordSuspicion(n, m, l.Payment); err != nil {
@@ -117,7 +117,7 @@ func (d *reportingDesk) reportFraud(n *network, m *member, l loss) error {
 }
 
 // reportTerminal reports a terminal, if the finding has changed since the last report.
-func (d *reportingDesk) reportTerminal(n *network, m *member, terminal uint32) error {
+func (d *fraudReporter) reportTerminal(n *network, m *member, terminal uint32) error {
 	place := reportedPlace{m.reporter, terminal}
 	var frauds []blame.Fraud
 	for _, l := range d.frauds[place] {

@@ -28,7 +28,7 @@ func (n *network) setRestThreshold(institutions uint16) error {
 
 // recordStopped records a payment that was stopped because its terminal is blacklisted. It ignores
 // other payments.
-func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
+func (d *fraudReporter) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
 	// PlaceCode is the risk code for a place where stolen cards are used.
 	isStoppedForTerminal := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
@@ -44,13 +44,13 @@ func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdi
 
 // reportCleanPlaces reports the blacklisted terminals that show no more fraud. It simulates
 // institutions that run `risknet decision rest` every night.
-func (d *reportingDesk) reportCleanPlaces(n *network) error {
+func (d *fraudReporter) reportCleanPlaces(n *network) error {
 	byReporter := func(a, b reportedPlace) int {
 		return cmp.Or(slices.Compare(a.by[:], b.by[:]), cmp.Compare(a.terminal, b.terminal))
 	}
 	findings := map[risk.ID][]risk.Finding{}
 	for _, place := range slices.SortedFunc(maps.Keys(d.stopped), byReporter) {
-		listings, err := n.placeListings(place.terminal)
+		listings, err := n.stolenCardListings(place.terminal)
 		if err != nil {
 			return err
 		}
@@ -89,14 +89,14 @@ func (d *reportingDesk) reportCleanPlaces(n *network) error {
 
 // reportAllClean simulates a lying institution. It replaces m's findings with the claim that every
 // reported terminal is free of fraud.
-func (d *reportingDesk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
+func (d *fraudReporter) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
 	terminals := map[uint32]bool{}
 	for place, f := range d.reported {
 		terminals[place.terminal] = terminals[place.terminal] || f.Code == blame.PlaceCode
 	}
 	findings[m.reporter] = nil
 	for _, terminal := range slices.Sorted(maps.Keys(terminals)) {
-		listings, err := n.placeListings(terminal)
+		listings, err := n.stolenCardListings(terminal)
 		if err != nil {
 			return err
 		}
@@ -109,8 +109,8 @@ func (d *reportingDesk) reportAllClean(n *network, m *member, findings map[risk.
 	return nil
 }
 
-// placeListings returns the active listings that report the use of stolen cards at a terminal.
-func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) {
+// stolenCardListings returns the active listings that report the use of stolen cards at a terminal.
+func (n *network) stolenCardListings(terminal uint32) ([]*risk.ListingDetail, error) {
 	lookup, err := n.token(risk.KindTerminal, terminal)
 	if err != nil {
 		return nil, err
@@ -128,7 +128,7 @@ func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) 
 
 // paymentsAt returns one institution's stopped payments at a terminal. A payment's Outcome is set
 // only if the institution has already learned it.
-func (d *reportingDesk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
+func (d *fraudReporter) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
 	var payments []blame.StoppedPayment
 	for _, s := range d.stopped[place] {
 		p := s.StoppedPayment

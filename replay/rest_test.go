@@ -25,7 +25,7 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		simulation.desk.liars = liars // institutions that call every terminal clean
+		simulation.fraudReporter.liars = liars // institutions that call every terminal clean
 		err = simulation.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
 		return simulation.tallies[Default], err
 	}

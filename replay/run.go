@@ -65,16 +65,16 @@ const amountRule = `
       zh: 单笔金额异常偏大。
 `
 
-// watchingRule is the first line of the rule that Options.WatchPayers turns on. In the starter rule
+// watchPayersRuleLine is the first line of the rule that Options.WatchPayers turns on. In the starter rule
 // set, that rule is in shadow mode.
-const watchingRule = "id: unusual-amount-after-sign\n"
+const watchPayersRuleLine = "id: unusual-amount-after-sign\n"
 
 // defaultRules returns the starter rule set, adjusted for the options. Unless o.NoAmountRule is
 // set, it adds a rule for amounts that are unusually large in the simulated market.
 func defaultRules(o *Options) []byte {
 	text := strings.TrimRight(string(industry.Source), "\n") + "\n"
-	if before, rule, found := strings.Cut(text, watchingRule); found && o.WatchPayers {
-		text = before + watchingRule + strings.Replace(rule, "    mode: shadow\n", "", 1)
+	if before, rule, found := strings.Cut(text, watchPayersRuleLine); found && o.WatchPayers {
+		text = before + watchPayersRuleLine + strings.Replace(rule, "    mode: shadow\n", "", 1)
 	}
 	if !o.NoAmountRule {
 		text += amountRule
@@ -99,7 +99,7 @@ func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 	for i := range allInstitutions {
 		allInstitutions[i] = uint32(i)
 	}
-	baseline := &simulation{options: &o, rules: []byte(baselineRules), reportFraud: reportPlainly(o.Life.Milliseconds()), markStopped: stopByShadowRules, policies: Policies()[:3]}
+	baseline := &simulation{options: &o, rules: []byte(baselineRules), reportFraud: newBaselineReportFunc(o.Life.Milliseconds()), markStopped: stopByShadowRules, policies: Policies()[:3]}
 	shared, err := newPolicySimulation(&o, Default)
 	if err != nil {
 		return nil, err
@@ -125,13 +125,13 @@ func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 
 // simulation is one pass of the payments through one simulated network.
 type simulation struct {
-	options     *Options
-	rules       []byte
-	reportFraud reportFunc
-	desk        *reportingDesk // decides what to report; nil for the baseline policies
-	markStopped func(v *risk.Verdict, stopped map[string]bool)
-	policies    []string                                            // the policies that this pass evaluates
-	watch       func(n *network, p *Payment, v *risk.Verdict) error // if set, called with each verdict
+	options       *Options
+	rules         []byte
+	reportFraud   reportFunc
+	fraudReporter *fraudReporter // decides what to report; nil for the baseline policies
+	markStopped   func(v *risk.Verdict, stopped map[string]bool)
+	policies      []string                                            // the policies that this pass evaluates
+	onVerdict     func(n *network, p *Payment, v *risk.Verdict) error // if set, called with each verdict
 
 	tallies map[string]*Tally
 	today   int64 // the simulated day, in days since the Unix epoch
@@ -141,11 +141,11 @@ type simulation struct {
 // are counted under the given name.
 func newPolicySimulation(o *Options, name string) (*simulation, error) {
 	text := defaultRules(o)
-	d, err := newDesk(text)
+	d, err := newFraudReporter(text)
 	if err != nil {
 		return nil, err
 	}
-	return &simulation{options: o, rules: text, reportFraud: d.reportFraud, desk: d, markStopped: stopByAdvice, policies: []string{name}}, nil
+	return &simulation{options: o, rules: text, reportFraud: d.reportFraud, fraudReporter: d, markStopped: stopByAdvice, policies: []string{name}}, nil
 }
 
 // stopByShadowRules marks the payment as stopped under each baseline policy whose rule has matched.
@@ -173,7 +173,7 @@ func (sim *simulation) run(ctx context.Context, payments []Payment, institutions
 	if err != nil {
 		return err
 	}
-	if sim.desk != nil && sim.options.RestThreshold != 0 {
+	if sim.fraudReporter != nil && sim.options.RestThreshold != 0 {
 		if err := n.setRestThreshold(sim.options.RestThreshold); err != nil {
 			return errors.Join(err, n.close())
 		}
@@ -192,7 +192,7 @@ func (sim *simulation) run(ctx context.Context, payments []Payment, institutions
 
 func (sim *simulation) replayPayments(ctx context.Context, n *network, payments []Payment, stopped map[string]bool) error {
 	delay := sim.options.Delay.Milliseconds()
-	var losses []loss // frauds that are not yet discovered, oldest first
+	var losses []checkedPayment // frauds that are not yet discovered, oldest first
 	for i := range payments {
 		if i%cancelCheckInterval == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -208,7 +208,7 @@ func (sim *simulation) replayPayments(ctx context.Context, n *network, payments 
 			}
 			losses = losses[1:]
 		}
-		if err := sim.endDay(n, p.At); err != nil {
+		if err := sim.reportCleanTerminalsDaily(n, p.At); err != nil {
 			return err
 		}
 		v, err := n.checkPayment(m, p)
@@ -219,8 +219,8 @@ func (sim *simulation) replayPayments(ctx context.Context, n *network, payments 
 			stopped[name] = false
 		}
 		sim.markStopped(v, stopped)
-		if sim.watch != nil {
-			if err := sim.watch(n, p, v); err != nil {
+		if sim.onVerdict != nil {
+			if err := sim.onVerdict(n, p, v); err != nil {
 				return err
 			}
 		}
@@ -242,20 +242,20 @@ func (sim *simulation) replayPayments(ctx context.Context, n *network, payments 
 // reportCleanTerminalsDaily makes the institutions report the listed terminals at which they have
 // found no more fraud. It does so before the first payment of each day, and only if
 // sim.fraudReporter and RestThreshold are set.
-func (sim *simulation) endDay(n *network, at int64) error {
-	if sim.desk == nil || sim.options.RestThreshold == 0 || at/day == sim.today {
+func (sim *simulation) reportCleanTerminalsDaily(n *network, at int64) error {
+	if sim.fraudReporter == nil || sim.options.RestThreshold == 0 || at/day == sim.today {
 		return nil
 	}
 	sim.today, n.now = at/day, max(n.now, at)
-	return sim.desk.reportCleanPlaces(n)
+	return sim.fraudReporter.reportCleanPlaces(n)
 }
 
 // recordOutcome passes a verdict to sim.fraudReporter, if it is set. If the institution learns at
 // once whether the payment is a fraud, known is true and any fraud is reported here. Otherwise the
 // caller must report a fraud after the delay.
-func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l loss, known bool, err error) {
+func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l checkedPayment, known bool, err error) {
 	l.Payment, l.hasPassed = p, v.Advice <= risk.Observe
-	if sim.desk == nil {
+	if sim.fraudReporter == nil {
 		return l, false, nil
 	}
 	known = v.Advice > risk.Observe && identifiesPayer(p)
@@ -263,20 +263,20 @@ func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.
 	if !known {
 		learned += sim.options.Delay.Milliseconds()
 	}
-	sim.desk.recordStopped(m, p, v, learned)
-	if l.stop = stopOf(m.checker, v); known {
+	sim.fraudReporter.recordStopped(m, p, v, learned)
+	if l.stop = stopReasons(m.checker, v); known {
 		if err := n.recordOutcome(m, l); err != nil {
 			return l, known, err
 		}
 	}
-	if l.unusual, err = sim.desk.recordAnswer(n, m, p, v, known && !p.Fraud); err == nil && known && p.Fraud {
+	if l.unusual, err = sim.fraudReporter.recordAnswer(n, m, p, v, known && !p.Fraud); err == nil && known && p.Fraud {
 		err = sim.reportFraud(n, m, l)
 	}
 	return l, known, err
 }
 
-// stopOf returns why the verdict stopped the payment.
-func stopOf(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
+// stopReasons returns why the verdict stopped the payment.
+func stopReasons(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
 	for i := range v.Reasons {
 		if r := &v.Reasons[i]; r.Advice > risk.Observe {
 			stop.ByListing = stop.ByListing || r.Rule == ""
@@ -288,10 +288,10 @@ func stopOf(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
 
 // discoverFraud advances the clock to the time at which the customer's institution learns of a
 // fraud, and then reports the fraud.
-func (sim *simulation) discoverFraud(n *network, l loss, delay int64) error {
+func (sim *simulation) discoverFraud(n *network, l checkedPayment, delay int64) error {
 	n.now = max(n.now, l.At+delay)
 	m := n.members[l.Customer%sim.options.Institutions]
-	if sim.desk != nil {
+	if sim.fraudReporter != nil {
 		if err := n.recordOutcome(m, l); err != nil {
 			return err
 		}

@@ -92,11 +92,11 @@ var nextStages = map[Stage][]Stage{
 	StageSuspended:   {StageExited},
 }
 
-// needsThreshold is the set of stages that an institution can enter only with signatures from
+// stageNeedsQuorum is the set of stages that an institution can enter only with signatures from
 // [Network.Threshold] hub keys. This protects against a single stolen key. The other admission
 // steps need only one key. A quarantine also needs only one, because it can be undone. Returning
 // from quarantine to StageLive needs the full quorum.
-var needsThreshold = map[Stage]bool{StageSigned: true, StageLive: true, StageSuspended: true, StageExited: true}
+var stageNeedsQuorum = map[Stage]bool{StageSigned: true, StageLive: true, StageSuspended: true, StageExited: true}
 
 // stageAllows maps each stage to a function that reports whether an institution in that stage may
 // send a kind of command. The institution's role must permit the command too. The table does not

@@ -29,7 +29,7 @@ func CommandPermissions() []Authorship {
 
 func thresholdStages() (stages []Stage) {
 	for stage := StageApplied; stage <= StageExited; stage++ {
-		if needsThreshold[stage] {
+		if stageNeedsQuorum[stage] {
 			stages = append(stages, stage)
 		}
 	}

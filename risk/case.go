@@ -51,8 +51,8 @@ type Case struct {
 }
 
 const (
-	caseBeside = 1 << iota
-	caseSays
+	caseIsParallel = 1 << iota
+	caseHasOverride
 	caseCause
 	caseDispute
 	caseHistory
@@ -67,10 +67,10 @@ func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, history Vers
 		c = &Case{}
 	}
 	if c.Beside {
-		flags |= caseBeside
+		flags |= caseIsParallel
 	}
 	if c.Says != (ItemID{}) {
-		flags |= caseSays
+		flags |= caseHasOverride
 	}
 	if cause != (ItemID{}) {
 		flags |= caseCause
@@ -81,7 +81,7 @@ func (c *Case) appendTo(dst []byte, cause ItemID, dispute *Dispute, history Vers
 	if history != (VersionHistory{}) {
 		flags |= caseHistory
 	}
-	if dst = append(dst, flags); flags&caseSays != 0 {
+	if dst = append(dst, flags); flags&caseHasOverride != 0 {
 		dst = c.Says.AppendTo(dst)
 	}
 	if flags&caseCause != 0 {
@@ -106,16 +106,16 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, history V
 		return nil, cause, dispute, history
 	}
 	c, flags := Case{}, r.u8()
-	c.Beside = flags&caseBeside != 0
-	if flags&caseSays != 0 {
+	c.Beside = flags&caseIsParallel != 0
+	if flags&caseHasOverride != 0 {
 		c.Says = r.listing()
 	}
 	if flags&caseCause != 0 {
 		cause = r.listing()
 	}
 	n := int(r.u8())
-	isEmpty := n == 0 && (flags == 0 || flags&caseSays != 0)
-	if flags >= firstUnknownCaseFlag || n == 1 || n > MaxCaseIdentifiers || isEmpty || flags&caseSays != 0 && c.Says == (ItemID{}) || flags&caseCause != 0 && cause == (ItemID{}) {
+	isEmpty := n == 0 && (flags == 0 || flags&caseHasOverride != 0)
+	if flags >= firstUnknownCaseFlag || n == 1 || n > MaxCaseIdentifiers || isEmpty || flags&caseHasOverride != 0 && c.Says == (ItemID{}) || flags&caseCause != 0 && cause == (ItemID{}) {
 		r.fail("the record has an invalid case (%d members, flags %d)", n, flags)
 		return nil, cause, dispute, history
 	}

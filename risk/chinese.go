@@ -35,13 +35,13 @@ func (w *Weight) Chinese() string {
 
 // The default appeal instructions, used if a listing's reporter provides none.
 var (
-	defaultExit = AppealInstructions{
+	defaultAppeal = AppealInstructions{
 		How:    "Ask for the report to be looked at again, and say what is wrong with it.",
 		Papers: "A document of identity, and what shows that the report is wrong.",
 		Whom:   "The institution that showed you this notice; it passes the request on to the one that reported.",
 		Days:   7,
 	}
-	defaultExitInChinese = AppealInstructions{
+	defaultAppealInChinese = AppealInstructions{
 		How:    "请提出复核申请，并说明报送信息中的错误。",
 		Papers: "身份证明文件，以及能够证明报送有误的材料。",
 		Whom:   "向您出示本通知的机构；由其转交报送机构处理。",
@@ -49,18 +49,18 @@ var (
 )
 
 // DefaultAppealInstructions returns the appeal instructions that apply if a reporter provides none.
-func DefaultAppealInstructions() AppealInstructions { return defaultExit }
+func DefaultAppealInstructions() AppealInstructions { return defaultAppeal }
 
 // Chinese translates the texts of [DefaultAppealInstructions]. Texts written by the reporter are left unchanged.
 func (e AppealInstructions) Chinese() AppealInstructions {
-	if e.How == defaultExit.How {
-		e.How = defaultExitInChinese.How
+	if e.How == defaultAppeal.How {
+		e.How = defaultAppealInChinese.How
 	}
-	if e.Papers == defaultExit.Papers {
-		e.Papers = defaultExitInChinese.Papers
+	if e.Papers == defaultAppeal.Papers {
+		e.Papers = defaultAppealInChinese.Papers
 	}
-	if e.Whom == defaultExit.Whom {
-		e.Whom = defaultExitInChinese.Whom
+	if e.Whom == defaultAppeal.Whom {
+		e.Whom = defaultAppealInChinese.Whom
 	}
 	return e
 }

@@ -85,8 +85,8 @@ func (l *Listing) isNewEvidence(body *ListingBody) bool {
 	return body.Reference != "" && string(referenceHash(body.Reference)) != string(c[16:20]) || fraudDay(body) > uint16(c[20])<<8|uint16(c[21])
 }
 
-// bareBody returns the body of a cleared listing, which contains only the token or the mark.
-func bareBody(token Token, epoch Epoch) Body {
+// clearedBody returns the body of a cleared listing, which contains only the token or the mark.
+func clearedBody(token Token, epoch Epoch) Body {
 	body := ListingBody{Token: token, Epoch: epoch, Part: CaseRoleSuspect, Action: Allow, Purposes: AllPurposes}
 	data, err := body.Encode()
 	if err != nil {
@@ -110,7 +110,7 @@ func (l *Listing) MatchesBody(b *Body) bool {
 	if phase == phaseOnlyToken {
 		mark = computeMark(content.Token, l.Reporter, l.Item.Origin)
 	}
-	bare := bareBody(content.Token, content.Epoch)
+	bare := clearedBody(content.Token, content.Epoch)
 	return string(mark[:]) == string(l.Item.Commitment[:16]) && string(bare.Data) == string(b.Data) && b.Salt == [16]byte{}
 }
 
@@ -161,10 +161,10 @@ func (s *stateMachine) destroyText(l *Listing, raw []byte, position int) (remain
 		return remains, err
 	}
 	if content == nil {
-		return remains, s.replaceBodyWithBare(l, raw, commitment, nil, Token{})
+		return remains, s.replaceWithClearedBody(l, raw, commitment, nil, Token{})
 	}
-	bare := bareBody(content.Token, content.Epoch)
-	return remains, s.replaceBodyWithBare(l, raw, commitment, &bare, content.Token)
+	bare := clearedBody(content.Token, content.Epoch)
+	return remains, s.replaceWithClearedBody(l, raw, commitment, &bare, content.Token)
 }
 
 // destroyToken destroys the token of a cleared listing, so that only the mark remains. It needs no
@@ -173,14 +173,14 @@ func (s *stateMachine) destroyToken(l *Listing, raw []byte) error {
 	commitment := l.Item.Commitment
 	commitment[remainsLength] = phaseOnlyMark
 	mark := Token(commitment[:16])
-	bare := bareBody(mark, 0)
-	return s.replaceBodyWithBare(l, raw, commitment, &bare, mark)
+	bare := clearedBody(mark, 0)
+	return s.replaceWithClearedBody(l, raw, commitment, &bare, mark)
 }
 
-// replaceBodyWithBare replaces the body of a listing, or removes it if body is nil. The new body is
+// replaceWithClearedBody replaces the body of a listing, or removes it if body is nil. The new body is
 // stored under an item number of at least MaxItems. Real items have lower numbers, so the body
 // cannot be mistaken for part of a signed command.
-func (s *stateMachine) replaceBodyWithBare(l *Listing, raw []byte, commitment Hash, body *Body, token Token) error {
+func (s *stateMachine) replaceWithClearedBody(l *Listing, raw []byte, commitment Hash, body *Body, token Token) error {
 	if err := s.unlink(l); err != nil {
 		return err
 	}
@@ -188,8 +188,8 @@ func (s *stateMachine) replaceBodyWithBare(l *Listing, raw []byte, commitment Ha
 		return err
 	}
 	oldPurgeAt := l.purgeAt()
-	l.Rev, l.Item.Commitment = ItemID{Leaf: s.leaf, Item: MaxItems + s.bareBodies}, commitment
-	s.bareBodies++
+	l.Rev, l.Item.Commitment = ItemID{Leaf: s.leaf, Item: MaxItems + s.clearedBodyCount}, commitment
+	s.clearedBodyCount++
 	if body != nil {
 		if err := s.KeepBody(l.Rev, *body); err != nil {
 			return err
@@ -198,7 +198,7 @@ func (s *stateMachine) replaceBodyWithBare(l *Listing, raw []byte, commitment Ha
 	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: oldPurgeAt, NewDue: l.purgeAt()}); err != nil || body == nil {
 		return err
 	}
-	return s.linkCleared(l, token)
+	return s.indexClearedListing(l, token)
 }
 
 // refuseRepeatedFalseReport refuses a report that repeats a false report by the same author, even
@@ -305,7 +305,7 @@ func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 	if err := s.reserveChanges(l); err != nil {
 		return Outcome{}, err
 	}
-	if err := s.reserveRemovals(l); err != nil {
+	if err := s.reserveCaseVersionRemovals(l); err != nil {
 		return Outcome{}, err
 	}
 	remains := ""
@@ -323,12 +323,12 @@ func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	return Outcome{Status: Erased, Target: id, Left: remains}, s.dropCause(l.Cause)
+	return Outcome{Status: Erased, Target: id, Left: remains}, s.destroyTextRecord(l.Cause)
 }
 
-// dropCause destroys a stored text and removes its [TextRecord]. The text either explains a change
+// destroyTextRecord destroys a stored text and removes its [TextRecord]. The text either explains a change
 // to a listing or belongs to a complaint.
-func (s *stateMachine) dropCause(id ItemID) error {
+func (s *stateMachine) destroyTextRecord(id ItemID) error {
 	c := &TextRecord{ID: id}
 	raw, err := s.load(c.key(), c.read)
 	if err != nil || raw == nil {
@@ -349,7 +349,7 @@ func (s *stateMachine) eraseComplaint(id ID) (Outcome, error) {
 		return Outcome{}, refuse(NotFound, "complaints", "no complaint %s", id)
 	}
 	for _, step := range c.Steps {
-		if err := s.dropCause(step.Words); err != nil { // Words is the ID of the step's text
+		if err := s.destroyTextRecord(step.Words); err != nil { // Words is the ID of the step's text
 			return Outcome{}, err
 		}
 	}

@@ -12,7 +12,7 @@ const firstProtocolKeepingIndexedListings = 8
 
 // indexClearedListing adds a listing to the index after its text was destroyed. From protocol 8 on,
 // it does nothing if that would hide another listing.
-func (s *stateMachine) linkCleared(l *Listing, token Token) error {
+func (s *stateMachine) indexClearedListing(l *Listing, token Token) error {
 	if s.net.Protocol >= firstProtocolKeepingIndexedListings {
 		if _, wouldHide, err := s.findHiddenBy(l, token); err != nil || wouldHide {
 			return err
@@ -89,9 +89,9 @@ func (s *stateMachine) findHiddenByErasure(id ListingID) (hidden ListingID, isFo
 	return s.findHiddenBy(l, computeMark(content.Token, l.Reporter, l.Item.Origin))
 }
 
-// wasHidden reports whether an erasure had dropped the listing that a report matches from the index.
+// originallyMissedListing reports whether an erasure had dropped the listing that a report matches from the index.
 // It is for ledger replays, which lack the erased token and so still find the listing. If the
 // recorded outcome is Created, the nodes did not find it originally.
-func (s *stateMachine) wasHidden() bool {
+func (s *stateMachine) originallyMissedListing() bool {
 	return s.recordedStatus == Created && s.net.Protocol >= firstProtocolWithComplaints && s.net.Protocol < firstProtocolKeepingIndexedListings
 }

@@ -114,7 +114,7 @@ func (s *stateMachine) findSameReport(first, n int) (*Listing, error) {
 }
 
 func (s *stateMachine) findSameCase(firstID ItemID, n int) (*Listing, error) {
-	identifiers, err := s.readParts(firstID, n)
+	identifiers, err := s.readReportIdentifiers(firstID, n)
 	if err == nil {
 		err = s.findCases(identifiers)
 	}

@@ -156,10 +156,10 @@ func (s *stateMachine) dropOldestVersions(l *Listing) error {
 	return nil
 }
 
-// reserveRemovals counts the earlier versions that would be destroyed if l and the other listings
+// reserveCaseVersionRemovals counts the earlier versions that would be destroyed if l and the other listings
 // of its [Case] ended. It refuses the change if the command's total would exceed
 // MaxRemovedVersions. Call it before the first write.
-func (s *stateMachine) reserveRemovals(l *Listing) error {
+func (s *stateMachine) reserveCaseVersionRemovals(l *Listing) error {
 	return s.reserveVersionRemovals(int(l.VersionHistory.Count) * len(l.members()))
 }
 

@@ -173,7 +173,7 @@ func (s *stateMachine) applyFinding(f Finding) (Outcome, error) {
 	}
 	// Any change to the listing resets its count of clean findings. So an earlier clean finding may
 	// no longer be counted.
-	wasClean := previous != nil && l.isCountedClean(record)
+	wasClean := previous != nil && l.cleanCountIncludes(record)
 	if previous != nil && record.Result == f.Result && (f.Result != FoundClean || wasClean) {
 		return Outcome{Status: Unchanged, Target: l.ID}, nil
 	}

@@ -26,8 +26,8 @@ func (s *stateMachine) authorize() error {
 	if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {
 		return refuse(NotPermitted, "author", "an institution in stage %s may not send a %s command", author.Stage, kind)
 	}
-	if want := s.hubKeysNeeded(); s.needsQuorum() && s.hubSigners() < want {
-		return refuse(NeedsCosigner, "signers", "this %s command needs %d hub keys, %d signed; add another hub key to the profile's cosigning_keys (if too many keys are lost, see risknet key rescue)", kind, want, s.hubSigners())
+	if want := s.hubKeysNeeded(); s.needsQuorum() && s.countHubSigners() < want {
+		return refuse(NeedsCosigner, "signers", "this %s command needs %d hub keys, %d signed; add another hub key to the profile's cosigning_keys (if too many keys are lost, see risknet key rescue)", kind, want, s.countHubSigners())
 	}
 	return nil
 }
@@ -44,7 +44,7 @@ func (s *stateMachine) needsQuorum() bool {
 	case *Admit: // the institution is live at once
 		return s.net.Protocol >= 2
 	case *ChangeStage:
-		return needsThreshold[p.To]
+		return stageNeedsQuorum[p.To]
 	default:
 		return p.Kind().spec().quorum
 	}
@@ -61,7 +61,7 @@ func (s *stateMachine) hubKeysNeeded() int {
 
 func (s *stateMachine) isHub() bool { return s.cmd.Author == s.net.Hub }
 
-func (s *stateMachine) hubSigners() int {
+func (s *stateMachine) countHubSigners() int {
 	n := 0
 	for _, signer := range s.cmd.Signers {
 		if signer.Reporter == s.net.Hub {
@@ -182,8 +182,8 @@ func (s *stateMachine) loadKeyOwner(reporter ID) (*Institution, []byte, error) {
 // apply requires a quorum of hub keys if the hub adds a key to another institution, because the new
 // key can sign as that institution. By contrast, one hub key is enough to retire a stolen key.
 func (p *AddKey) apply(s *stateMachine) error {
-	if p.Reporter != s.cmd.Author && s.isHub() && s.hubSigners() < int(s.net.Threshold) {
-		return refuse(NeedsCosigner, "signers", "adding a key to another institution needs %d hub keys, but only %d signed", s.net.Threshold, s.hubSigners())
+	if p.Reporter != s.cmd.Author && s.isHub() && s.countHubSigners() < int(s.net.Threshold) {
+		return refuse(NeedsCosigner, "signers", "adding a key to another institution needs %d hub keys, but only %d signed", s.net.Threshold, s.countHubSigners())
 	}
 	inst, raw, err := s.loadKeyOwner(p.Reporter)
 	if err != nil {

@@ -47,10 +47,10 @@ func (s *stateMachine) reserveCaseChanges(n int, members []CaseMember) error {
 	if err != nil {
 		return err
 	}
-	return s.reserveChangesFor(n + links)
+	return s.reserveIndirectChanges(n + links)
 }
 
-func (s *stateMachine) reserveChangesFor(n int) error {
+func (s *stateMachine) reserveIndirectChanges(n int) error {
 	if s.indirectChanges+n > MaxIndirectChanges {
 		return refuse(TooMany, "items", "the command would also change more than %d related listings; send fewer items in one command", MaxIndirectChanges)
 	}
@@ -58,9 +58,9 @@ func (s *stateMachine) reserveChangesFor(n int) error {
 	return nil
 }
 
-// updateOthers copies the shared fields of a changed listing to the other listings of its case. If
+// updateRestOfCase copies the shared fields of a changed listing to the other listings of its case. If
 // overrideID is not zero, they also take their content from the body with that ID; see [Case.Says].
-func (s *stateMachine) updateOthers(changed *Listing, overrideID ItemID) error {
+func (s *stateMachine) updateRestOfCase(changed *Listing, overrideID ItemID) error {
 	for _, m := range changed.others() {
 		l, raw, err := s.loadMember(m.Listing)
 		if err != nil {

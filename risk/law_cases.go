@@ -15,15 +15,15 @@ import "slices"
 //     because one imported file can spread a merchant over two rows.
 //   - If the report continues several cases, they are merged, with one listing per identifier.
 //   - A report with a single identifier withdraws nothing, but still changes the whole case; see
-//     [stateMachine.updateOthers].
+//     [stateMachine.updateRestOfCase].
 //
 // Reports that only partly overlap are separate cases, and a shared identifier is listed once per
 // case. So the cases of two merchants with the same owner end independently. If too many cases
 // share an identifier, such as an agency's phone, newer cases do not list it again, and the outcome
 // for that identifier is [TooManyListings].
 
-// reportPart is one identifier of a report.
-type reportPart struct {
+// reportIdentifier is one identifier of a report.
+type reportIdentifier struct {
 	id      ItemID
 	item    Item // the identifier's item, with the report's shared fields
 	body    Body
@@ -51,7 +51,7 @@ func (s *stateMachine) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 	if recorded := s.recordedOutcome(int(firstID.Item)); recorded.Status == Refused && slices.ContainsFunc(bodies, func(b Body) bool { return b.Erased() }) {
 		return slices.Repeat([]Outcome{recorded}, n), nil
 	}
-	parts, err := s.readParts(firstID, n)
+	parts, err := s.readReportIdentifiers(firstID, n)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (s *stateMachine) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 			listedParts = append(listedParts, p)
 		}
 	}
-	if index := slices.IndexFunc(listedParts, func(p reportPart) bool { return p.current != nil }); index >= 0 {
+	if index := slices.IndexFunc(listedParts, func(p reportIdentifier) bool { return p.current != nil }); index >= 0 {
 		err = s.continueCase(listedParts, &listedParts[index], s.recorded != nil)
 	} else if len(listedParts) > 0 {
 		err = s.createCase(listedParts)
@@ -81,24 +81,24 @@ func (s *stateMachine) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 	return outcomes, err
 }
 
-// readParts reads the n identifiers of a report, and does the validation that needs no stored
+// readReportIdentifiers reads the n identifiers of a report, and does the validation that needs no stored
 // listings. Kind, Scope and Commitment come from each identifier's item. All other fields come from
 // the first item.
 //
 // A case may have only one identifier of each kind. The reason is that a false case lowers its
 // reporter's reputation only once. A reporter must not escape the penalty by putting many merchants
 // into one case.
-func (s *stateMachine) readParts(firstID ItemID, n int) ([]reportPart, error) {
+func (s *stateMachine) readReportIdentifiers(firstID ItemID, n int) ([]reportIdentifier, error) {
 	if n > MaxCaseIdentifiers {
 		return nil, refuse(TooMany, "items", "the report has %d identifiers; a case can have at most %d", n, MaxCaseIdentifiers)
 	}
-	parts := make([]reportPart, n)
+	parts := make([]reportIdentifier, n)
 	for i := range parts {
 		p := &parts[i]
 		p.id = ItemID{Leaf: firstID.Leaf, Item: firstID.Item + uint16(i)}
 		p.item, p.body = s.cmd.Items[firstID.Item], s.entry.Signed.Bodies[p.id.Item]
 		item := &s.cmd.Items[p.id.Item]
-		if slices.ContainsFunc(parts[:i], func(o reportPart) bool { return o.item.Kind == item.Kind }) {
+		if slices.ContainsFunc(parts[:i], func(o reportIdentifier) bool { return o.item.Kind == item.Kind }) {
 			return nil, refuse(BadField, "items", "the report has two identifiers of kind %s; a case can have only one of each kind", item.Kind)
 		}
 		p.item.Kind, p.item.Scope, p.item.Commitment = item.Kind, item.Scope, item.Commitment
@@ -121,7 +121,7 @@ func (s *stateMachine) readParts(firstID ItemID, n int) ([]reportPart, error) {
 
 // createCase saves the listings of a new case. It increments the reporter's report count, unless
 // the report only relays information from another source.
-func (s *stateMachine) createCase(parts []reportPart) error {
+func (s *stateMachine) createCase(parts []reportIdentifier) error {
 	members := partsToMembers(parts)
 	for i := range parts {
 		l := &Listing{State: Active, ChangedAt: s.now}
@@ -136,7 +136,7 @@ func (s *stateMachine) createCase(parts []reportPart) error {
 }
 
 // partsToMembers returns the case members for the identifiers of a report.
-func partsToMembers(parts []reportPart) []CaseMember {
+func partsToMembers(parts []reportIdentifier) []CaseMember {
 	members := make([]CaseMember, len(parts))
 	for i, p := range parts {
 		if members[i] = (CaseMember{Listing: p.id, Kind: p.item.Kind}); p.current != nil {
@@ -148,7 +148,7 @@ func partsToMembers(parts []reportPart) []CaseMember {
 
 // createPart saves l as the new listing for one identifier. The caller must have set the fields
 // that all listings of the case share.
-func (s *stateMachine) createPart(p *reportPart, l *Listing, members []CaseMember) error {
+func (s *stateMachine) createPart(p *reportIdentifier, l *Listing, members []CaseMember) error {
 	l.ID, l.Reporter, l.Item, l.Rev, l.ReportedAt = p.id, s.cmd.Author, p.item, p.id, s.now
 	l.Case = &Case{Beside: p.outcome.Status == CreatedAdditional} // another case lists the same identifier
 	l.setMembers(members)
@@ -168,7 +168,7 @@ func (s *stateMachine) createPart(p *reportPart, l *Listing, members []CaseMembe
 
 // continueCase applies a report that continues current listings. base is the first part that has a
 // current listing.
-func (s *stateMachine) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
+func (s *stateMachine) continueCase(parts []reportIdentifier, base *reportIdentifier, isReplay bool) error {
 	var caseListings []CaseMember         // all listings of the cases that the report continues
 	caseCount, firstHandCaseCount := 0, 0 // a first-hand case has OriginOwn
 	for i := range parts {
@@ -234,7 +234,7 @@ func hasMember(members []CaseMember, id ListingID) bool {
 }
 
 // hasSameContent reports whether the identifier's listing already has the content of the report.
-func (s *stateMachine) hasSameContent(p *reportPart, isReplay bool) (bool, error) {
+func (s *stateMachine) hasSameContent(p *reportIdentifier, isReplay bool) (bool, error) {
 	if isReplay {
 		return p.outcome.Status == Unchanged || p.outcome.Status == Extended, nil
 	}
@@ -247,10 +247,10 @@ func (s *stateMachine) hasSameContent(p *reportPart, isReplay bool) (bool, error
 
 // renewsCase reports whether the report renews the case rather than just revising it. A renewal
 // needs a newer date and a case that is due for review.
-func (s *stateMachine) renewsCase(base *reportPart, isReplay bool) (bool, error) {
+func (s *stateMachine) renewsCase(base *reportIdentifier, isReplay bool) (bool, error) {
 	if isReplay {
 		renewed := base.outcome.Status == WasRenewed
-		if renewed && !s.renewable(base.current, &base.item) {
+		if renewed && !s.mayRenew(base.current, &base.item) {
 			return false, refuse(BadField, "outcome", "listing %s cannot be renewed by this item", base.current.ID)
 		}
 		return renewed, nil
@@ -259,12 +259,12 @@ func (s *stateMachine) renewsCase(base *reportPart, isReplay bool) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	return s.renews(base.current, &base.item, previous)
+	return s.isRenewal(base.current, &base.item, previous)
 }
 
 // applyRepeatedReport handles a report that leaves the content of a case unchanged. Such a report
 // can still extend the expiry.
-func (s *stateMachine) applyRepeatedReport(parts []reportPart, base *reportPart, isReplay bool) error {
+func (s *stateMachine) applyRepeatedReport(parts []reportIdentifier, base *reportIdentifier, isReplay bool) error {
 	status := Unchanged
 	if base.current.extendedBy(&base.item) {
 		status = Extended
@@ -283,7 +283,7 @@ func (s *stateMachine) applyRepeatedReport(parts []reportPart, base *reportPart,
 }
 
 // saveParts revises or creates the listings of all identifiers in the report.
-func (s *stateMachine) saveParts(parts []reportPart, shared *Listing, members []CaseMember, renewed bool) error {
+func (s *stateMachine) saveParts(parts []reportIdentifier, shared *Listing, members []CaseMember, renewed bool) error {
 	status := Revised
 	if renewed {
 		status = WasRenewed

@@ -10,7 +10,7 @@ func (s *stateMachine) closeListingComplaint(l *Listing, raw []byte, reason Lift
 	if !l.Disputed() {
 		return l, raw, nil
 	}
-	if err := s.reserveChangesTwice(l); err != nil {
+	if err := s.reserveTwoCaseUpdates(l); err != nil {
 		return l, raw, err
 	}
 	c := &Complaint{ID: l.Dispute.Complaint}
@@ -36,17 +36,17 @@ func (s *stateMachine) closeListingComplaint(l *Listing, raw []byte, reason Lift
 	return s.loadTarget(l.ID)
 }
 
-// reserveChangesTwice is for an operation that changes l twice. Each change also affects the rest
+// reserveTwoCaseUpdates is for an operation that changes l twice. Each change also affects the rest
 // of l's case, which is the group of listings from the same report. A command may change at most
 // MaxIndirectChanges such listings. The function checks that there is room for both changes, and
 // reserves it for the first. The second calls [stateMachine.reserveChanges] when it is made.
-func (s *stateMachine) reserveChangesTwice(l *Listing) error {
+func (s *stateMachine) reserveTwoCaseUpdates(l *Listing) error {
 	n, err := s.countLinks(l.members())
 	if err != nil {
 		return err
 	}
 	n += len(l.others())
-	if err := s.reserveChangesFor(2 * n); err != nil {
+	if err := s.reserveIndirectChanges(2 * n); err != nil {
 		return err
 	}
 	s.indirectChanges -= n

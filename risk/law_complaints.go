@@ -216,7 +216,7 @@ func (s *stateMachine) saveCase(l *Listing, raw []byte, oldPurgeAt int64) error 
 	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
-	return s.updateOthers(l, ItemID{})
+	return s.updateRestOfCase(l, ItemID{})
 }
 
 func (p *AnswerComplaints) apply(s *stateMachine) error {
@@ -247,10 +247,10 @@ func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *TextRecord) (Ou
 	if err == nil {
 		// A command may change only a limited number of listings. An answer can change the case
 		// twice: first to clear the deadlines, and then to end the listings.
-		err = s.reserveChangesTwice(l)
+		err = s.reserveTwoCaseUpdates(l)
 	}
 	if err == nil {
-		err = s.reserveRemovals(l)
+		err = s.reserveCaseVersionRemovals(l)
 	}
 	if err != nil {
 		return Outcome{}, err
@@ -424,7 +424,7 @@ func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listin
 	if err := s.saveCase(l, raw, oldPurgeAt); err != nil || !l.Dispute.Freed {
 		return out, err
 	}
-	if err := s.endDisputed(c, l.ID); err != nil || c.Ground == NoLongerApplies {
+	if err := s.endDisputedListing(c, l.ID); err != nil || c.Ground == NoLongerApplies {
 		return out, err
 	}
 	remains, err := s.destroyCaseText(l.ID)
@@ -433,14 +433,14 @@ func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listin
 
 // endDisputedListing ends the listing after a successful complaint. If the ground is not_me (mistaken
 // identity), only this identifier is wrong, so the other listings of the case stay.
-func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
+func (s *stateMachine) endDisputedListing(c *Complaint, id ListingID) error {
 	l, raw, err := s.loadTarget(id)
 	if err != nil {
 		return err
 	}
 	if others := l.others(); c.Ground == NotMe && len(others) > 0 {
 		for _, m := range others {
-			if err := s.clearFreed(m.Listing); err != nil {
+			if err := s.clearEndedByComplaint(m.Listing); err != nil {
 				return err
 			}
 		}
@@ -462,7 +462,7 @@ func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
 
 // clearEndedByComplaint resets [Dispute.Freed]. It is called for the listings that remain when a
 // complaint ends only one listing of a case.
-func (s *stateMachine) clearFreed(id ListingID) error {
+func (s *stateMachine) clearEndedByComplaint(id ListingID) error {
 	l, raw, err := s.loadMember(id)
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 // listing to update. If there is none, it sets the part's outcome to [Created],
 // [CreatedAdditional] or [TooManyListings]. The last means that the identifier already has too
 // many listings, so no new one is created.
-func (s *stateMachine) findCases(parts []reportPart) error {
+func (s *stateMachine) findCases(parts []reportIdentifier) error {
 	candidates := make([][]storedListing, len(parts)) // the current listings of each part
 	isIndexed := make([]bool, len(parts))             // the index has a listing for the part
 	refusals := make([]*Error, len(parts))            // set if the part repeats a false report
@@ -79,7 +79,7 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 	}
 	chooseCases(parts, candidates)
 	if isIndexed[0] && parts[0].current == nil {
-		if err := s.refuseRepeatInParallel(parts[0].key, &parts[0].item, parts[0].body); err != nil {
+		if err := s.refuseRepeatOfParallelListing(parts[0].key, &parts[0].item, parts[0].body); err != nil {
 			return err
 		}
 	}
@@ -125,7 +125,7 @@ func (s *stateMachine) loadParallelListings(key ListingKey) (list []storedListin
 
 // chooseCases picks, from each identifier's candidates, the listing that the report updates. It
 // reports whether it found a case with exactly the report's identifiers.
-func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool) {
+func chooseCases(parts []reportIdentifier, candidates [][]storedListing) (isExact bool) {
 	for i := range parts {
 		parts[i].current, parts[i].record = nil, nil
 	}
@@ -169,7 +169,7 @@ func indexInCase(list []storedListing, members []CaseMember) int {
 
 // assignCaseListings assigns the listings of a case to the report's identifiers. It skips identifiers
 // that are already assigned to another case.
-func assignCaseListings(parts []reportPart, candidates [][]storedListing, members []CaseMember) {
+func assignCaseListings(parts []reportIdentifier, candidates [][]storedListing, members []CaseMember) {
 	for i := range parts {
 		if index := indexInCase(candidates[i], members); index >= 0 && parts[i].current == nil {
 			parts[i].current, parts[i].record = candidates[i][index].Listing, candidates[i][index].record
@@ -180,7 +180,7 @@ func assignCaseListings(parts []reportPart, candidates [][]storedListing, member
 // readRecordedParts is used instead of findCases in a ledger replay. During a replay, the index
 // lacks the listings whose body was destroyed, so readRecordedParts takes the listings from the
 // recorded outcomes. It still verifies that they match the items.
-func (s *stateMachine) readRecordedParts(parts []reportPart) error {
+func (s *stateMachine) readRecordedParts(parts []reportIdentifier) error {
 	for i := range parts {
 		p := &parts[i]
 		p.outcome = s.recordedOutcome(int(p.id.Item))

@@ -240,6 +240,6 @@ func (s *stateMachine) eraseLink(link *Listing, raw []byte) error {
 	copy(commitment[:16], link.Item.Commitment[:])
 	commitment[remainsLength] = phaseOnlyMark // an erased listing stores its phase at this offset
 	mark := Token(commitment[:16])
-	placeholder := bareBody(mark, 0)
-	return s.replaceBodyWithBare(link, raw, commitment, &placeholder, mark)
+	placeholder := clearedBody(mark, 0)
+	return s.replaceWithClearedBody(link, raw, commitment, &placeholder, mark)
 }

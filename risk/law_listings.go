@@ -52,7 +52,7 @@ func (s *stateMachine) loadReportingState(reporter ID) (err error) {
 	if s.epochs, err = LoadEpochs(s); err != nil {
 		return err
 	}
-	if s.lives, err = LoadMaxLifetimes(s); err != nil {
+	if s.maxLifetimes, err = LoadMaxLifetimes(s); err != nil {
 		return err
 	}
 	author, err := LoadInstitution(s, reporter)
@@ -65,7 +65,7 @@ func (s *stateMachine) applyItem(id ItemID, item *Item, body Body) (Outcome, err
 	case ItemLift:
 		return s.applyWithCause(id, item, body, s.lift)
 	case ItemSuspend, ItemResume:
-		return s.applyWithCause(id, item, body, s.suspend)
+		return s.applyWithCause(id, item, body, s.suspendOrResume)
 	case ItemAddIdentifier:
 		return Outcome{}, refuse(BadField, "items", "an item that adds an identifier must follow a report; move the item directly after its report")
 	default:
@@ -131,7 +131,7 @@ func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error
 		return Outcome{}, err
 	}
 	previous, out, err := s.findListingToUpdate(key, item, body)
-	if previous != nil && s.wasHidden() {
+	if previous != nil && s.originallyMissedListing() {
 		previous, out = nil, Outcome{Status: Created}
 	}
 	if out.Status == CreatedAdditional && s.recordedStatus == Created { // a replay may find an older listing; see refuseWithoutNewEvidence
@@ -159,7 +159,7 @@ func (s *stateMachine) validatePublication(item *Item) error {
 	if err := CheckPublish(item, s.now); err != nil {
 		return err
 	}
-	if err := s.lives.Check(item, s.now); err != nil {
+	if err := s.maxLifetimes.Check(item, s.now); err != nil {
 		return err
 	}
 	if s.net.Protocol < firstProtocolWithSources && item.Origin.Kind == OriginOwn && !item.Origin.Ref.IsZero() {
@@ -168,7 +168,7 @@ func (s *stateMachine) validatePublication(item *Item) error {
 	if err := validateCode(item.Code, s.net.Protocol); err != nil {
 		return err
 	}
-	if item.Scope.Broad() && s.hubSigners() < BroadSigners {
+	if item.Scope.Broad() && s.countHubSigners() < BroadSigners {
 		return refuse(NeedsCosigner, "scope", "%s is so broad that %d hub keys must sign it", item.Scope, BroadSigners)
 	}
 	return nil
@@ -227,7 +227,7 @@ func (s *stateMachine) republish(l *Listing, raw []byte, id ItemID, item *Item, 
 		return Outcome{Status: Extended, Target: l.ID}, s.extend(l, raw, item)
 	}
 	status := Revised
-	renewed, err := s.renews(l, item, previous)
+	renewed, err := s.isRenewal(l, item, previous)
 	if renewed {
 		status = WasRenewed
 	}
@@ -240,7 +240,7 @@ func (s *stateMachine) republish(l *Listing, raw []byte, id ItemID, item *Item, 
 // recordIfSuspended adds the item's index to s.suspended if the hub has suspended l.
 func (s *stateMachine) recordIfSuspended(l *Listing, id ItemID) {
 	if l.State == Suspended {
-		s.suspended = append(s.suspended, id.Item)
+		s.suspendedItemIndexes = append(s.suspendedItemIndexes, id.Item)
 	}
 }
 
@@ -263,7 +263,7 @@ func (s *stateMachine) extend(l *Listing, raw []byte, item *Item) error {
 	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: oldPurgeAt, NewDue: l.purgeAt()}); err != nil {
 		return err
 	}
-	return s.updateOthers(l, ItemID{})
+	return s.updateRestOfCase(l, ItemID{})
 }
 
 // revise replaces the content of a listing. The expiry can always be shortened, but extending it
@@ -291,7 +291,7 @@ func (s *stateMachine) revise(l *Listing, raw []byte, id ItemID, item *Item, bod
 	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
-	return s.updateOthers(l, id)
+	return s.updateRestOfCase(l, id)
 }
 
 func (l *Listing) revise(item *Item, id ItemID, renewed bool, now int64) {
@@ -350,7 +350,7 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	isConceded := l.Disputed() && l.Reporter == s.cmd.Author
 	canUndo := l.Reporter == s.cmd.Author && item.Reason != LiftWrongReport && !isConceded
 	if !canUndo {
-		if err := s.reserveRemovals(l); err != nil {
+		if err := s.reserveCaseVersionRemovals(l); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -388,7 +388,7 @@ func (s *stateMachine) endListing(l *Listing, raw []byte, reason LiftReason) err
 	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
-	return s.updateOthers(l, ItemID{})
+	return s.updateRestOfCase(l, ItemID{})
 }
 
 // countScope adds delta to the number of listings with the given scope. saveScopes writes the

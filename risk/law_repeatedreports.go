@@ -47,7 +47,7 @@ func repeatedReportError(l *Listing) error {
 // refuseRepeatOfParallelListing calls refuseWithoutNewEvidence for each ended parallel listing
 // under key. If a reporter lists one subject several times, every listing after the first is a
 // parallel listing.
-func (s *stateMachine) refuseRepeatInParallel(key ListingKey, item *Item, body Body) error {
+func (s *stateMachine) refuseRepeatOfParallelListing(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
 		return nil

@@ -30,10 +30,10 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 	case recorded.Status == TooManyListings:
 		return s.replayTooManyListings(item, recorded)
 	case body.Erased():
-		return s.replayErased(id, item, recorded)
+		return s.replayErasedItem(id, item, recorded)
 	}
 	if recorded.Status == Unchanged || recorded.Status == Extended || hasReplacedBody(recorded.Status) {
-		applied, err := s.replayWithoutBody(id, item, body, recorded)
+		applied, err := s.replayOnUnindexedTarget(id, item, body, recorded)
 		if err != nil || applied {
 			return recorded, err
 		}
@@ -57,7 +57,7 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 // listing. That happens if the target has no body, or is a parallel listing (see [parallelFinder]).
 // It reports whether it applied the outcome. If the item supplies a new body, the listing is added
 // back to the index.
-func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {
+func (s *stateMachine) replayOnUnindexedTarget(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {
 	l, err := LoadListing(s, recorded.Target)
 	if err != nil || l == nil {
 		return false, err
@@ -80,7 +80,7 @@ func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recor
 	return true, s.restoreIndexEntry(l, key.Token)
 }
 
-func (s *stateMachine) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
+func (s *stateMachine) replayErasedItem(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
 	switch isParallel := recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources; {
 	case recorded.Status == Created || isParallel:
 		if err := s.validatePublication(item); err != nil {
@@ -110,14 +110,14 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 		return Outcome{}, err
 	case raw == nil:
 		return Outcome{}, refuse(NotFound, "target", "no listing %s", recorded.Target)
-	case !l.mayHaveSameKey(item, s.cmd.Author) || !s.sameSource(l, item) && !s.canAssignSource(l, item):
+	case !l.mayHaveSameKey(item, s.cmd.Author) || !s.sameSource(l, item) && !s.canFillMissingSource(l, item):
 		return Outcome{}, refuse(BadField, "target", "listing %s does not match the item", recorded.Target)
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(Ended, "target", "listing %s has ended", recorded.Target)
 	}
 	isContentUnchanged := slices.Equal(l.Item.appendContent(nil), item.appendContent(nil))
 	switch {
-	case recorded.Status == WasRenewed && !s.renewable(l, item):
+	case recorded.Status == WasRenewed && !s.mayRenew(l, item):
 		return Outcome{}, refuse(BadField, "outcome", "listing %s cannot be renewed by this item", recorded.Target)
 	case hasReplacedBody(recorded.Status):
 		return recorded, s.revise(l, raw, id, item, body, recorded.Status == WasRenewed)

@@ -60,11 +60,11 @@ func (p *ActivateRules) apply(s *stateMachine) error {
 	if err := s.requireApproval(set, fmt.Sprintf("create a draft for the holder of another key to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
 		return err
 	}
-	return s.putInForce(&head, set, DefaultStopLimit)
+	return s.activateRuleSet(&head, set, DefaultStopLimit)
 }
 
 // activateRuleSet replaces the active rule set with set.
-func (s *stateMachine) putInForce(head *RulesHead, set *RuleSet, stopLimit uint32) error {
+func (s *stateMachine) activateRuleSet(head *RulesHead, set *RuleSet, stopLimit uint32) error {
 	if err := s.setRuleSetState(head.Active, RulesSuperseded, 0); err != nil {
 		return err
 	}

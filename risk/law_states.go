@@ -28,14 +28,14 @@ func (s *ListingDetail) StateAt(t int64) ListingState {
 // mayRenew reports whether an item may renew a listing, without looking at their bodies. The item
 // needs a newer source date. A suspended listing cannot be renewed, because only the hub can resume
 // it.
-func (s *stateMachine) renewable(l *Listing, item *Item) bool {
+func (s *stateMachine) mayRenew(l *Listing, item *Item) bool {
 	return s.net.Protocol >= 2 && (l.State == Active || l.State == Renewed) && item.SourceDate > l.Item.SourceDate
 }
 
 // isRenewal reports whether an item with changed content renews the listing rather than just
 // revising it.
-func (s *stateMachine) renews(l *Listing, item *Item, previous Body) (bool, error) {
-	if !s.renewable(l, item) {
+func (s *stateMachine) isRenewal(l *Listing, item *Item, previous Body) (bool, error) {
+	if !s.mayRenew(l, item) {
 		return false, nil
 	}
 	body, err := DecodeListingBody(previous.Data)
@@ -46,7 +46,7 @@ func (s *stateMachine) renews(l *Listing, item *Item, previous Body) (bool, erro
 }
 
 // suspendOrResume suspends or resumes a listing. Its expiry stays the same.
-func (s *stateMachine) suspend(item *Item, body Body) (Outcome, error) {
+func (s *stateMachine) suspendOrResume(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
@@ -74,7 +74,7 @@ func (s *stateMachine) suspend(item *Item, body Body) (Outcome, error) {
 	if err := s.saveWithSamePurgeTime(l, raw); err != nil {
 		return out, err
 	}
-	return out, s.updateOthers(l, ItemID{})
+	return out, s.updateRestOfCase(l, ItemID{})
 }
 
 func validateNote(body Body) error {

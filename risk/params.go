@@ -66,17 +66,17 @@ const (
 	RoleHub InstitutionRole = 1 + iota
 	RoleMember
 	RoleAuditor
-	institutionRoles
+	institutionRoleCount
 )
 
-var institutionRoleNames = [institutionRoles]string{RoleHub: "hub", RoleMember: "member", RoleAuditor: "auditor"}
+var institutionRoleNames = [institutionRoleCount]string{RoleHub: "hub", RoleMember: "member", RoleAuditor: "auditor"}
 
 func (r InstitutionRole) String() string {
 	return nameOf(institutionRoleNames[:], uint8(r), "institution role")
 }
 
 // Valid reports whether r is a known role.
-func (r InstitutionRole) Valid() bool { return r > 0 && r < institutionRoles }
+func (r InstitutionRole) Valid() bool { return r > 0 && r < institutionRoleCount }
 
 // ParseInstitutionRole parses the name of a role, such as "member".
 func ParseInstitutionRole(name string) (InstitutionRole, error) {

@@ -209,10 +209,10 @@ const (
 	RulesActive
 	RulesSuperseded
 	RulesRolledBack
-	ruleSetStates
+	ruleSetStateCount
 )
 
-var ruleSetStateNames = [ruleSetStates]string{
+var ruleSetStateNames = [ruleSetStateCount]string{
 	RulesPublished: "published", RulesActive: "active",
 	RulesSuperseded: "superseded", RulesRolledBack: "rolled_back",
 }

@@ -65,14 +65,14 @@ func (r *Reputation) read(from *reader) {
 
 // GoodReports returns the number of reports that count as good.
 func (r *Reputation) GoodReports() uint64 {
-	return subtract(subtract(r.Reported, min(r.Errors, maxCounted)), r.UnconfirmedReports)
+	return saturatingSub(saturatingSub(r.Reported, min(r.Errors, maxReputationCount)), r.UnconfirmedReports)
 }
 
 // maxReputationCount bounds reports and errors, so that multiplying them cannot overflow.
-const maxCounted = 1 << 40
+const maxReputationCount = 1 << 40
 
 // saturatingSub returns a-b, or zero if b is larger.
-func subtract(a, b uint64) uint64 { return a - min(a, b) }
+func saturatingSub(a, b uint64) uint64 { return a - min(a, b) }
 
 // LoadReputation reads the reputation of a reporter. Without a record, all counts are zero.
 func LoadReputation(st State, reporter ID) (Reputation, error) {
@@ -140,8 +140,8 @@ func (s *stateMachine) saveReputations() error {
 	for _, reporter := range reporters {
 		r := s.reputations[reporter]
 		if reporter == s.cmd.Author {
-			r.Reported = subtract(r.Reported, s.mergedReports) // stop at zero: reports before protocol 2 were never counted
-			r.UnconfirmedReports = subtract(r.UnconfirmedReports, s.mergedReports)
+			r.Reported = saturatingSub(r.Reported, s.mergedReports) // stop at zero: reports before protocol 2 were never counted
+			r.UnconfirmedReports = saturatingSub(r.UnconfirmedReports, s.mergedReports)
 		}
 		if err := s.save(r.raw, &r.Reputation); err != nil {
 			return err

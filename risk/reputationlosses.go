@@ -31,8 +31,8 @@ const (
 	//
 	// The period is shorter than a week, to deter weekly abuse. An institution that reports a
 	// competitor every Friday and then withdraws the report is charged an error every week.
-	withdrawalPeriodMillis = 6 * dayMillis
-	minCountedWithdrawals  = 20
+	withdrawalPeriodMillis   = 6 * dayMillis
+	withdrawalErrorThreshold = 20
 
 	// The first lost complaint of a year costs at most maxErrorsForFirstLoss, so that a new
 	// institution's reports still weigh enough to affect payments. The first two lost complaints
@@ -40,9 +40,9 @@ const (
 	// reports no longer affect payments on their own.
 	maxErrorsForFirstLoss, minErrorsForTwoLosses = 2, 5
 
-	yearMillis         = 365 * dayMillis
-	importWindowMillis = dayMillis // reports at most this far from the first belong to its import
-	lossWindowMillis   = dayMillis // [WeightLoss] events this close together can be merged
+	yearMillis            = 365 * dayMillis
+	importWindowMillis    = dayMillis // reports at most this far from the first belong to its import
+	weightLossMergeMillis = dayMillis // [WeightLoss] events this close together can be merged
 )
 
 // LostComplaints counts the complaints that the reporter has lost within a year. The year begins
@@ -144,7 +144,7 @@ func (w *Withdrawals) add(now int64) (errorCount uint64) {
 	case w.Since != 0 && elapsed < UndoProbationDays*dayMillis: // the previous period was recent
 		*w = Withdrawals{Since: now, Left: 1}
 	default:
-		*w = Withdrawals{Since: now, Left: minCountedWithdrawals}
+		*w = Withdrawals{Since: now, Left: withdrawalErrorThreshold}
 	}
 	if w.Left == 0 {
 		return 0

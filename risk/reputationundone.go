@@ -4,7 +4,7 @@ package risk
 // reports. It saves the current counts in [Reputation.WeightLoss] and returns the reputation.
 func (s *stateMachine) recordLoss(reporter ID, reason LossReason) *Reputation {
 	r := s.loadReputation(reporter)
-	if r.WeightLoss.canMerge(reason) && s.now-r.WeightLoss.At < lossWindowMillis {
+	if r.WeightLoss.canMerge(reason) && s.now-r.WeightLoss.At < weightLossMergeMillis {
 		r.WeightLoss.Reason = max(r.WeightLoss.Reason, reason)
 	} else {
 		r.WeightLoss = WeightLoss{Leaf: s.leaf, At: s.now, Reason: reason, GoodReports: r.GoodReports(), Errors: r.Errors}
@@ -63,7 +63,7 @@ func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	complaints := &r.Complaints
 	if complaints.Count == 0 || now-complaints.Since >= yearMillis {
 		if complaints.Count == 1 {
-			r.Errors = subtract(r.Errors, complaints.Errors)
+			r.Errors = saturatingSub(r.Errors, complaints.Errors)
 		}
 		*complaints = LostComplaints{Since: now}
 	}
@@ -71,7 +71,7 @@ func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	case 1:
 		errorCount = min(errorCount, maxErrorsForFirstLoss)
 	case 2:
-		errorCount = max(errorCount, subtract(minErrorsForTwoLosses, complaints.Errors))
+		errorCount = max(errorCount, saturatingSub(minErrorsForTwoLosses, complaints.Errors))
 	}
 	complaints.Errors, r.Errors = complaints.Errors+errorCount, r.Errors+errorCount
 }
@@ -142,7 +142,7 @@ func (r *Reputation) countRetraction(tracker, otherTracker *TakenBackImport, l *
 		tracker.HasCountedComplaint = true
 		// Charge the complaint instead of the import. If errorCount is 0, the import's one error was
 		// charged earlier, so refund it.
-		r.Errors = subtract(r.Errors, 1-errorCount)
+		r.Errors = saturatingSub(r.Errors, 1-errorCount)
 		r.countLostComplaint(1, now)
 	} else {
 		r.Errors += errorCount
@@ -168,6 +168,6 @@ func (s *stateMachine) countAbuse(l *Listing) {
 // subtractReport removes l from the reporter's report counts.
 func (r *Reputation) subtractReport(l *Listing) {
 	if l.Item.Origin.Kind == OriginOwn {
-		r.Reported, r.UnconfirmedReports = subtract(r.Reported, 1), subtract(r.UnconfirmedReports, 1)
+		r.Reported, r.UnconfirmedReports = saturatingSub(r.Reported, 1), saturatingSub(r.UnconfirmedReports, 1)
 	}
 }

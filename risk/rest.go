@@ -94,7 +94,7 @@ func (s *stateMachine) validateCleanFinding(l *Listing) error {
 
 // cleanCountIncludes reports whether the listing's [CleanCount] includes an institution's earlier
 // finding.
-func (l *Listing) isCountedClean(earlier *FindingRecord) bool {
+func (l *Listing) cleanCountIncludes(earlier *FindingRecord) bool {
 	return earlier.Result == FoundClean && l.Clean.Since == l.ChangedAt && earlier.At >= l.ChangedAt
 }
 

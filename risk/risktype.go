@@ -42,7 +42,7 @@ type ParsedRiskType struct {
 // ParseRiskType parses the number of a risk type, its name in either language, or both, such as
 // "04", "失窃卡（受害人信息）" or "04 失窃卡（受害人信息）". A number without a name is looked up in the given table.
 func ParseRiskType(text string, table CodeTable) (ParsedRiskType, error) {
-	normalised := normaliseType(text)
+	normalised := normaliseRiskTypeName(text)
 	digitCount := len(normalised) - len(strings.TrimLeft(normalised, "0123456789"))
 	name := strings.TrimLeft(normalised[digitCount:], "-_:.,、/|)]")
 	if n, err := strconv.ParseUint(normalised[:digitCount], 10, 16); err == nil {
@@ -109,7 +109,7 @@ func unknownTypeError(text string) error {
 var codesByName = func() map[string][]uint16 {
 	names := map[string][]uint16{}
 	add := func(code uint16, name string) {
-		if name = normaliseType(name); !slices.Contains(names[name], code) {
+		if name = normaliseRiskTypeName(name); !slices.Contains(names[name], code) {
 			names[name] = append(names[name], code)
 		}
 	}
@@ -131,7 +131,7 @@ var codesByName = func() map[string][]uint16 {
 
 // normaliseRiskTypeName removes spaces, and converts letters to lower case. It also converts
 // full-width characters to ASCII.
-func normaliseType(text string) string {
+func normaliseRiskTypeName(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 0xff01 && r <= 0xff5e { // the full-width forms of ASCII
 			r -= 0xff01 - '!'

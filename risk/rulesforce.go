@@ -143,14 +143,14 @@ func (s *stateMachine) recordActivation(rolledBack, stopLimit uint32) error {
 // requireApproval refuses a rule set that was never active, unless a quorum of hub keys signed the
 // command. hint is appended to the refusal, and explains how to get another signature.
 func (s *stateMachine) requireApproval(set *RuleSet, hint string) error {
-	if s.net.Protocol < firstProtocolWithApproval || s.hubSigners() >= int(s.net.Threshold) {
+	if s.net.Protocol < firstProtocolWithApproval || s.countHubSigners() >= int(s.net.Threshold) {
 		return nil
 	}
 	isApproved, err := s.wasEverActive(set)
 	if err != nil || isApproved {
 		return err
 	}
-	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, but only %d signed; %s", set.Version, s.net.Threshold, s.hubSigners(), hint)
+	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, but only %d signed; %s", set.Version, s.net.Threshold, s.countHubSigners(), hint)
 }
 
 // wasEverActive reports whether a rule set with the same text was ever active, under any protocol.
@@ -268,13 +268,13 @@ func (s *stateMachine) switchRule(ruleOff *RuleOff, millis int64) error {
 		return nil
 	}
 	until := s.now + millis
-	if s.hubSigners() >= int(s.net.Threshold) {
+	if s.countHubSigners() >= int(s.net.Threshold) {
 		ruleOff.First = s.now
 	} else {
 		until = min(until, ruleOff.First+MaxRuleOffMillis)
 	}
 	if until <= s.now {
-		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and the 24 hours allowed with a single key have passed; this command needs %d hub keys, but only %d signed; save a draft so that another key holder can sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.hubSigners(), ruleOff.Rule)
+		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and the 24 hours allowed with a single key have passed; this command needs %d hub keys, but only %d signed; save a draft so that another key holder can sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.countHubSigners(), ruleOff.Rule)
 	}
 	ruleOff.Until = until
 	return nil

@@ -167,7 +167,7 @@ func (p *SetRulesStage) apply(s *stateMachine) error {
 		return err
 	}
 	if p.Stage == RulesEverywhere && head.Active != p.Version {
-		return s.putInForce(&head, set, p.StopLimitPPM)
+		return s.activateRuleSet(&head, set, p.StopLimitPPM)
 	}
 	previous, raw, err := s.stagedRules()
 	if err != nil {
@@ -211,10 +211,10 @@ func (p *SetRulesStage) validateSigners(s *stateMachine, set *RuleSet) error {
 	if err := s.requireApproval(set, "add --draft FILE so that another key holder can sign"); err != nil {
 		return err
 	}
-	if p.StopLimitPPM <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
+	if p.StopLimitPPM <= DefaultStopLimit || s.countHubSigners() >= int(s.net.Threshold) {
 		return nil
 	}
-	return refuse(NeedsCosigner, "may_stop", "a rule set that may stop more than 1%% of all payments needs %d hub keys, but only %d signed; add --draft FILE so that another key holder can sign", s.net.Threshold, s.hubSigners())
+	return refuse(NeedsCosigner, "may_stop", "a rule set that may stop more than 1%% of all payments needs %d hub keys, but only %d signed; add --draft FILE so that another key holder can sign", s.net.Threshold, s.countHubSigners())
 }
 
 // nextRecord returns the new [StagedRules] for a command that does not change the active rule set.

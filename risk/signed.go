@@ -65,11 +65,11 @@ func (s *Signed) size() int {
 }
 
 func (s *Signed) appendTo(dst []byte) []byte {
-	return s.appendRest(append(dst, codecVersion))
+	return s.appendWithoutVersion(append(dst, codecVersion))
 }
 
 // appendWithoutVersion appends the encoding without its version byte.
-func (s *Signed) appendRest(dst []byte) []byte {
+func (s *Signed) appendWithoutVersion(dst []byte) []byte {
 	return appendBodies(appendSignedHeader(dst, s.Header, s.Signatures), s.Bodies)
 }
 
@@ -82,11 +82,11 @@ func appendSignedHeader(dst, header []byte, signatures [][]byte) []byte {
 }
 
 // entryOverheadBytes is the number of bytes that an [Entry] adds to its signed command.
-const entryExtra = 24
+const entryOverheadBytes = 24
 
 // DecodeSigned decodes a signed command. It does not decode the header.
 func DecodeSigned(data []byte) (*Signed, error) {
-	if limit := MaxEntryBytes - entryExtra; len(data) > limit {
+	if limit := MaxEntryBytes - entryOverheadBytes; len(data) > limit {
 		return nil, refuse(Malformed, "command", "has %d bytes with its bodies; at most %d are allowed, so send fewer items", len(data), limit)
 	}
 	r := readerOf("command", data)
@@ -135,7 +135,7 @@ type Entry struct {
 func (e *Entry) Encode() []byte {
 	dst := append(make([]byte, 0, 32+e.Signed.size()), codecVersion)
 	dst = append(putI64(dst, e.At), e.Proposer[:]...)
-	return e.Signed.appendRest(dst)
+	return e.Signed.appendWithoutVersion(dst)
 }
 
 // DecodeEntry decodes an entry. It accepts only the canonical encoding.

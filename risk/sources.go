@@ -22,7 +22,7 @@ func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
 // A reporter can keep several lists of its own ([OriginOwn]). Older programs did not record the
 // list's name in [Origin.Ref]. The first report that names a list may update such a listing, unless
 // the listing is part of a [Case].
-func (s *stateMachine) canAssignSource(l *Listing, item *Item) bool {
+func (s *stateMachine) canFillMissingSource(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)
 }
@@ -51,7 +51,7 @@ func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body
 				return nil, Outcome{}, err
 			}
 		}
-		if isCurrent && s.canAssignSource(l.Listing, item) {
+		if isCurrent && s.canFillMissingSource(l.Listing, item) {
 			listingWithoutSource = &l
 		}
 		if isCurrent {
@@ -71,7 +71,7 @@ func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body
 		if s.sameSource(parallelListings[i].Listing, item) {
 			return &parallelListings[i], Outcome{}, nil
 		}
-		if listingWithoutSource == nil && s.canAssignSource(parallelListings[i].Listing, item) {
+		if listingWithoutSource == nil && s.canFillMissingSource(parallelListings[i].Listing, item) {
 			listingWithoutSource = &parallelListings[i]
 		}
 	}
@@ -79,7 +79,7 @@ func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body
 		return listingWithoutSource, Outcome{}, nil
 	}
 	if parallelCount > len(parallelListings) { // some parallel listings have ended
-		if err := s.refuseRepeatInParallel(key, item, body); err != nil {
+		if err := s.refuseRepeatOfParallelListing(key, item, body); err != nil {
 			return nil, Outcome{}, err
 		}
 	}
@@ -103,7 +103,7 @@ func (s *stateMachine) replayTooManyListings(item *Item, recorded Outcome) (Outc
 		return Outcome{}, err
 	}
 	l, isCurrent, err := s.loadCurrent(recorded.Target)
-	if err == nil && (!isCurrent || !l.mayHaveSameKey(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canAssignSource(l.Listing, item)) {
+	if err == nil && (!isCurrent || !l.mayHaveSameKey(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canFillMissingSource(l.Listing, item)) {
 		err = refuse(BadField, "target", "listing %s has ended, or does not match the report", recorded.Target)
 	}
 	return recorded, err

@@ -9,4 +9,4 @@ func (s Stage) Next() []Stage { return slices.Clone(nextStages[s]) }
 
 // NeedsThreshold reports whether moving to this stage needs signatures from [Network.Threshold]
 // keys of the network's operator.
-func (s Stage) NeedsThreshold() bool { return needsThreshold[s] }
+func (s Stage) NeedsThreshold() bool { return stageNeedsQuorum[s] }

@@ -56,14 +56,14 @@ type stateMachine struct {
 	recorded []Outcome // outcomes stored in the ledger; set only in a replay, see [Step]
 	outcomes []Outcome // one for each item, or for each other part of the command
 
-	suspended []uint16 // see [Result.Suspended]
+	suspendedItemIndexes []uint16 // see [Result.Suspended]
 
 	delayStarts []int64 // start of the settlement delay per item; nil if no report concerns prepayments
 	policy      *Policy // only set together with delayStarts
 
-	epochs Epochs          // only set for listings and protections
-	lives  MaxLifetimes    // only set for listings
-	scopes map[Scope]int64 // changes in the number of listings for each scope
+	epochs       Epochs          // only set for listings and protections
+	maxLifetimes MaxLifetimes    // only set for listings
+	scopes       map[Scope]int64 // changes in the number of listings for each scope
 
 	reputations     map[ID]*loadedReputation // working copies, saved at the end of the command
 	reputationErr   error                    // the first error in reading or changing a reputation
@@ -72,7 +72,7 @@ type stateMachine struct {
 
 	recordedRemains       string // the current item's [Outcome.Left]; set only in a replay
 	recordedStatus        Status // the current item's [Outcome.Status]; set only in a replay
-	bareBodies            uint16 // counts the bodies that stand in for erased ones, to number them
+	clearedBodyCount      uint16 // counts the bodies that stand in for erased ones, to number them
 	authorHasFalseReports *bool  // whether the author's reputation has errors; nil until known
 
 	savesEarlierVersions bool // whether changing a listing saves an [EarlierVersion]

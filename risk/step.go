@@ -63,7 +63,7 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	if err == nil {
 		err = s.cmd.Params.apply(s)
 	}
-	res.Outcomes, res.Suspended = s.outcomes, s.suspended
+	res.Outcomes, res.Suspended = s.outcomes, s.suspendedItemIndexes
 	if _, err = res.withRefusal(err); err != nil || s.isExcludedFromLedger(&res) {
 		return res, err
 	}
@@ -126,7 +126,7 @@ func (s *stateMachine) verify() (retiredKeyErr, err error) {
 	case s.net == nil && !s.cmd.Network.IsZero():
 		return nil, refuse(WrongNetwork, "network", "a founding command must not specify a network")
 	case s.net != nil && s.cmd.Network != s.net.ID && s.entry.Signed.ID() != s.net.ID:
-		return nil, refuse(WrongNetwork, "network", "the command was signed for network %s, but this network is %s; sign it again for this network", short(s.cmd.Network), short(s.net.ID))
+		return nil, refuse(WrongNetwork, "network", "the command was signed for network %s, but this network is %s; sign it again for this network", abbreviateHash(s.cmd.Network), abbreviateHash(s.net.ID))
 	}
 	signed := s.entry.Signed
 	if len(signed.Bodies) != len(s.cmd.Items) {
@@ -206,7 +206,7 @@ func (s *stateMachine) applicantKey(signer Signer) (*AuthorKey, error) {
 	return nil, nil
 }
 
-func short(h Hash) string { return h.String()[:16] }
+func abbreviateHash(h Hash) string { return h.String()[:16] }
 
 func (s *stateMachine) loadOutcome(id Hash) (*CommandOutcome, error) {
 	m := &CommandOutcome{ID: id}

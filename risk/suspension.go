@@ -66,8 +66,8 @@ func (s *stateMachine) validateReinstatement(p *ChangeStage) error {
 		return refuse(TooOld, "to", "the institution was suspended more than a day ago, so the suspension cannot be undone; the institution must apply again")
 	case p.To != suspension.From:
 		return refuse(BadField, "to", "the institution was %s before it was suspended, and can return only to that stage", suspension.From)
-	case s.hubSigners() < int(s.net.Threshold):
-		return refuse(NeedsCosigner, "signers", "undoing a suspension needs %d hub keys, but only %d signed", s.net.Threshold, s.hubSigners())
+	case s.countHubSigners() < int(s.net.Threshold):
+		return refuse(NeedsCosigner, "signers", "undoing a suspension needs %d hub keys, but only %d signed", s.net.Threshold, s.countHubSigners())
 	case !p.Proof.IsZero() || p.Size > 0 || !p.Root.IsZero() || p.Purposes != 0: // these fields are only for admissions
 		return refuse(BadField, "to", "the fields proof, size, root and purposes are not used to undo a suspension; leave them out")
 	case hasControlCharacter(p.Comment):

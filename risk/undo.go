@@ -49,8 +49,8 @@ func (p *Undo) validate(s *stateMachine) error {
 	switch {
 	case isOnBehalf && !s.isHub():
 		return refuse(NotPermitted, "reporter", "an institution can undo only its own changes; ask the hub to undo another institution's changes")
-	case isOnBehalf && s.hubSigners() < int(s.net.Threshold):
-		return refuse(NeedsCosigner, "signers", "undoing another institution's changes needs %d hub keys, but only %d signed", s.net.Threshold, s.hubSigners())
+	case isOnBehalf && s.countHubSigners() < int(s.net.Threshold):
+		return refuse(NeedsCosigner, "signers", "undoing another institution's changes needs %d hub keys, but only %d signed", s.net.Threshold, s.countHubSigners())
 	case p.IsAbuse && !isOnBehalf:
 		return refuse(BadField, "abuse", "can be set only by the hub, for another institution; leave it out")
 	case p.From >= p.To || p.To > s.leaf:
@@ -98,25 +98,25 @@ type listingUndo struct {
 	*stateMachine
 	*Undo
 	recorded     Outcome // the outcome in the ledger, if it is being replayed
-	caseListings []*undoneListing
+	caseListings []*listingWithHistory
 }
 
 // listingWithHistory is one listing of the case, with its earlier versions.
-type undoneListing struct {
+type listingWithHistory struct {
 	storedListing
-	isNew        bool              // created within the range, so the undo ends it
-	earlier      []*EarlierVersion // versions saved since From, newest first
-	previous     *Listing          // the version to restore; nil if there is none
-	changedLater bool              // the reporter changed the listing after the range
-	isLost       bool              // the version to restore has been removed
+	isNew             bool              // created within the range, so the undo ends it
+	earlier           []*EarlierVersion // versions saved since From, newest first
+	previous          *Listing          // the version to restore; nil if there is none
+	changedLater      bool              // the reporter changed the listing after the range
+	isPreviousRemoved bool              // the version to restore has been removed
 }
 
-func (u *listingUndo) readListing(id ListingID) (*undoneListing, error) {
+func (u *listingUndo) readListing(id ListingID) (*listingWithHistory, error) {
 	l, raw, err := u.loadTarget(id)
 	if err != nil {
 		return nil, err
 	}
-	member := &undoneListing{storedListing: storedListing{l, raw}, isNew: u.coversLeaf(id.Leaf)}
+	member := &listingWithHistory{storedListing: storedListing{l, raw}, isNew: u.coversLeaf(id.Leaf)}
 	isComplete := false
 	if member.earlier, isComplete, err = u.loadEarlierVersions(l, u.From); err != nil {
 		return nil, err
@@ -128,7 +128,7 @@ func (u *listingUndo) readListing(id ListingID) (*undoneListing, error) {
 			member.changedLater = true
 		}
 	}
-	member.isLost = !isComplete && !member.isNew
+	member.isPreviousRemoved = !isComplete && !member.isNew
 	if member.isNew {
 		member.previous, member.changedLater = nil, !l.State.Terminal() && max(l.Rev.Leaf, l.ContentItem().Leaf) >= u.To
 	}
@@ -152,10 +152,10 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 	if err := u.readCase(target); err != nil {
 		return Outcome{}, err
 	}
-	if !slices.ContainsFunc(u.caseListings, func(member *undoneListing) bool { return member.isNew || member.previous != nil }) {
+	if !slices.ContainsFunc(u.caseListings, func(member *listingWithHistory) bool { return member.isNew || member.previous != nil }) {
 		return u.outcomeWithoutChange(target)
 	}
-	olderListings := slices.DeleteFunc(slices.Clone(u.caseListings), func(member *undoneListing) bool { return member.isNew })
+	olderListings := slices.DeleteFunc(slices.Clone(u.caseListings), func(member *listingWithHistory) bool { return member.isNew })
 	if len(olderListings) > 0 && !restore {
 		return Outcome{}, nil
 	}
@@ -174,7 +174,7 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if len(olderListings) == 0 {
-		if err := u.countReport(target); err != nil {
+		if err := u.chargeReportAndConcede(target); err != nil {
 			return Outcome{}, err
 		}
 	}
@@ -191,28 +191,28 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 
 // hasEndedPermanently reports whether the listing was removed as a false report, ended by a
 // complaint or erased.
-func (u *undoneListing) hasEndedPermanently(now int64) bool {
+func (u *listingWithHistory) hasEndedPermanently(now int64) bool {
 	return u.StateAt(now).Terminal() && (u.State == LiftedError || u.endsByComplaint() || u.erasurePhase() != 0)
 }
 
-func (u *undoneListing) versionRemovedError() error {
+func (u *listingWithHistory) versionRemovedError() error {
 	return refuse(TooOld, "listings", "the earlier version of listing %s is gone, because versions are kept for at most %d days or %d changes; report the subject again", u.ID, EarlierVersionMillis/dayMillis, MaxEarlierVersions)
 }
 
 // outcomeWithoutChange returns the outcome for a listing that has no change to revert.
-func (u *listingUndo) outcomeWithoutChange(target *undoneListing) (Outcome, error) {
+func (u *listingUndo) outcomeWithoutChange(target *listingWithHistory) (Outcome, error) {
 	switch {
 	case target.StateAt(u.now).Terminal():
 		return Outcome{}, endedError(target.ID)
-	case target.isLost || u.coversLeaf(target.Rev.Leaf) || u.coversLeaf(target.ContentItem().Leaf):
+	case target.isPreviousRemoved || u.coversLeaf(target.Rev.Leaf) || u.coversLeaf(target.ContentItem().Leaf):
 		return Outcome{}, target.versionRemovedError()
 	}
 	return Outcome{Status: Unchanged, Target: target.ID}, nil
 }
 
 // readCase reads the listings of the case, including those that left it within the range.
-func (u *listingUndo) readCase(target *undoneListing) error {
-	u.caseListings = []*undoneListing{target}
+func (u *listingUndo) readCase(target *listingWithHistory) error {
+	u.caseListings = []*listingWithHistory{target}
 	ids := []ListingID{target.ID}
 	for i := 0; i < len(u.caseListings); i++ {
 		members := u.caseListings[i].members()
@@ -245,7 +245,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 			return refuse(AlreadyExists, "listings", "the reporter of listing %s has changed it again since; undo the later change first", member.ID)
 		case member.hasEndedPermanently(u.now), !member.isNew && member.previous == nil && member.StateAt(u.now).Terminal():
 			return endedError(member.ID)
-		case member.isLost, !member.isNew && member.previous == nil:
+		case member.isPreviousRemoved, !member.isNew && member.previous == nil:
 			return member.versionRemovedError()
 		case restore && u.quarantined:
 			return refuse(NotPermitted, "author", "a quarantined institution can end listings, but cannot restore any")
@@ -266,7 +266,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 
 // hadSameCase reports whether the case had the same listings before the changes.
 func (u *listingUndo) hadSameCase() bool {
-	return !slices.ContainsFunc(u.caseListings, func(member *undoneListing) bool {
+	return !slices.ContainsFunc(u.caseListings, func(member *listingWithHistory) bool {
 		return member.previous == nil || !slices.Equal(member.previous.members(), member.members())
 	})
 }
@@ -274,7 +274,7 @@ func (u *listingUndo) hadSameCase() bool {
 // refuseRelisted refuses to restore a listing whose subject the reporter has since listed again.
 // The subject is read from the listing's body. If the body is missing during a replay, the recorded
 // outcome is used instead.
-func (u *listingUndo) refuseRelisted(member *undoneListing) error {
+func (u *listingUndo) refuseRelisted(member *listingWithHistory) error {
 	errRelisted := refuse(AlreadyExists, "listings", "the reporter of listing %s has since reported the same subject again", member.ID)
 	if u.recorded == (Outcome{Status: Refused, Refusal: AlreadyExists}) {
 		return errRelisted
@@ -317,12 +317,12 @@ func (u *listingUndo) refuseRelisted(member *undoneListing) error {
 
 // willEnd reports whether the undo ends a listing.
 func (u *listingUndo) willEnd(id ListingID) bool {
-	return slices.ContainsFunc(u.caseListings, func(member *undoneListing) bool { return member.isNew && member.ID == id })
+	return slices.ContainsFunc(u.caseListings, func(member *listingWithHistory) bool { return member.isNew && member.ID == id })
 }
 
 // hasNewerListingFromSameSource reports whether the reporter has since listed the same subject from the same
 // source. It searches all listings under the key, except those that are part of a case.
-func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *undoneListing) (bool, error) {
+func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *listingWithHistory) (bool, error) {
 	key.Beside = ListingID{}
 	list, _, err := u.loadParallelListings(key)
 	if err != nil {
@@ -343,7 +343,7 @@ func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *undo
 
 // chargeReportAndConcede counts an undone report against its reporter, and concedes any complaint
 // about it.
-func (u *listingUndo) countReport(target *undoneListing) error {
+func (u *listingUndo) chargeReportAndConcede(target *listingWithHistory) error {
 	countedListing := *target.Listing // a copy, because closing the complaint changes the listing
 	if countedListing.Disputed() {
 		if err := u.concedeComplaint(target); err != nil {
@@ -358,7 +358,7 @@ func (u *listingUndo) countReport(target *undoneListing) error {
 
 // concedeComplaint closes the complaint about the new listings as conceded, and reads the listings
 // again.
-func (u *listingUndo) concedeComplaint(target *undoneListing) error {
+func (u *listingUndo) concedeComplaint(target *listingWithHistory) error {
 	if _, _, err := u.closeListingComplaint(target.Listing, target.record, LiftWrongReport); err != nil {
 		return err
 	}
@@ -411,7 +411,7 @@ func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err err
 
 // markAsAbuse changes the state of already undone listings to LiftedError, and counts their report
 // as false.
-func (u *listingUndo) markAsAbuse(target *undoneListing) (Outcome, error) {
+func (u *listingUndo) markAsAbuse(target *listingWithHistory) (Outcome, error) {
 	if err := u.reserveChanges(target.Listing); err != nil {
 		return Outcome{}, err
 	}

@@ -2,7 +2,7 @@ package risk
 
 // restoreOlderListings restores the previous versions of listings that existed before the undone
 // changes.
-func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error {
+func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory) error {
 	revisions := uint16(0)
 	var current *Listing // a listing of the case that has not ended
 	for _, member := range olderListings {
@@ -45,7 +45,7 @@ func (u *listingUndo) keepSuspension(next, current *Listing) {
 }
 
 // restoreListing replaces a listing by its earlier version.
-func (u *listingUndo) restoreListing(member *undoneListing, next *Listing) error {
+func (u *listingUndo) restoreListing(member *listingWithHistory, next *Listing) error {
 	body, err := u.Body(next.Rev)
 	if err != nil {
 		return err

@@ -66,11 +66,11 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 			continue
 		}
 		if s.Listing.isUnansweredAt(now) || report.Listing.isUnansweredAt(now) {
-			unansweredWeight = max(unansweredWeight, p.weigh(now, report, precision))
+			unansweredWeight = max(unansweredWeight, p.weighReport(now, report, precision))
 			continue
 		}
 		isLink := s.Listing.IsMerchantLink()
-		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weigh(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
+		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weighReport(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
 			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse}
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
@@ -87,7 +87,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 }
 
 // weighReport returns the weight of one report, per mille.
-func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
+func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16) int64 {
 	tier := s.Body.Tier
 	if s.Body.Part == CaseRoleLinked {
 		tier = 0 // the subject is only linked to a suspect, not accused
@@ -118,7 +118,7 @@ func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
 func (p *Policy) Precision(r Reputation) uint16 { return p.precision(r.GoodReports(), r.Errors) }
 
 func (p *Policy) precision(good, errors uint64) uint16 {
-	good, errors = uint64(p.Trust)+min(good, maxCounted), min(errors, maxCounted)
+	good, errors = uint64(p.Trust)+min(good, maxReputationCount), min(errors, maxReputationCount)
 	return uint16(1000 * good / (good + uint64(p.Penalty)*errors))
 }
 

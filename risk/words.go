@@ -18,16 +18,16 @@ type Vocabulary struct {
 // The vocabularies of a payment.
 var (
 	// Channels are the ways in which a payer pays.
-	Channels = newWords("qr_static", "qr_dynamic", "app", "web", "mini_program", "pos", "ecny", "transfer", "netsunion").withSynonyms(
+	Channels = newWordVocabulary("qr_static", "qr_dynamic", "app", "web", "mini_program", "pos", "ecny", "transfer", "netsunion").withSynonyms(
 		[][2]string{{"小程序", "mini_program"}, {"网页", "web"}, {"h5", "web"}, {"转账", "transfer"}, {"静态码", "qr_static"}, {"动态码", "qr_dynamic"}, {"数字人民币", "ecny"}})
 	// Scenes distinguish domestic from cross-border payments. Inbound is a foreign wallet at a
 	// domestic merchant, and outbound is the reverse.
-	Scenes = newWords("domestic", "inbound", "outbound").withSynonyms([][2]string{{"境内", "domestic"}, {"外包内用", "inbound"}, {"内包外用", "outbound"}})
+	Scenes = newWordVocabulary("domestic", "inbound", "outbound").withSynonyms([][2]string{{"境内", "domestic"}, {"外包内用", "inbound"}, {"内包外用", "outbound"}})
 	// Currencies are the codes of ISO 4217. Chinese systems also write RMB, and CNH for yuan that
 	// are held outside the mainland.
-	Currencies = newCodes(currencies+formerCurrencies, [][2]string{{"RMB", "CNY"}, {"CNH", "CNY"}})
+	Currencies = newCodeVocabulary(currencies+formerCurrencies, [][2]string{{"RMB", "CNY"}, {"CNH", "CNY"}})
 	// Countries are the codes of ISO 3166-1.
-	Countries = newCodes(countries, [][2]string{{"UK", "GB"}})
+	Countries = newCodeVocabulary(countries, [][2]string{{"UK", "GB"}})
 )
 
 // formerCurrencies lists currencies that were discontinued in 2017 or later. They remain valid,
@@ -56,7 +56,7 @@ const countries = "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE B
 	"SA SB SC SD SE SG SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD TF TG TH TJ TK TL TM TN TO " +
 	"TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS XK YE YT ZA ZM ZW"
 
-func newWords(words ...string) *Vocabulary {
+func newWordVocabulary(words ...string) *Vocabulary {
 	v := &Vocabulary{words: words}
 	for _, word := range words {
 		v.hashTable[hashIndex(word)] = word
@@ -70,7 +70,7 @@ func (v *Vocabulary) withSynonyms(synonyms [][2]string) *Vocabulary {
 	return v
 }
 
-func newCodes(list string, synonyms [][2]string) *Vocabulary {
+func newCodeVocabulary(list string, synonyms [][2]string) *Vocabulary {
 	v := &Vocabulary{words: strings.Fields(list), codes: &codeSet{}, synonyms: synonyms}
 	for _, code := range v.words {
 		n := codeNumber(code)

@@ -34,10 +34,10 @@ func amountsInYuan(reason string) map[int64]bool {
 func (c *valueReview) warnIfAmountInYuan(operands []ast.Expr) {
 	for _, operand := range operands {
 		amount, ok := c.constant(operand)
-		if !ok || !c.yuan[amount] || amount <= 0 {
+		if !ok || !c.yuanAmountsInReason[amount] || amount <= 0 {
 			continue
 		}
-		if isInFen := amount%100 == 0 && c.yuan[amount/100]; !isInFen { // no warning if amount/100 is mentioned too
+		if isInFen := amount%100 == 0 && c.yuanAmountsInReason[amount/100]; !isInFen { // no warning if amount/100 is mentioned too
 			c.report("payment.amount is in fen, but the reason says %d yuan; write %d instead of %d", amount, 100*amount, amount)
 		}
 	}

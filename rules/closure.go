@@ -25,7 +25,7 @@ type (
 // closureCompiler converts the parts of a checked expression into functions.
 type closureCompiler struct {
 	ast   *ast.AST
-	table *table
+	table *factCatalog
 	loop  string // the current loop variable
 }
 
@@ -239,7 +239,7 @@ func (c *closureCompiler) loopFlag(loop ast.ComprehensionExpr) flagFunc {
 	}
 	return func(f *Facts) bool {
 		for _, code := range codes(f) {
-			f.item = int64(code)
+			f.loopCode = int64(code)
 			if test(f) != start {
 				return !start
 			}
@@ -260,7 +260,7 @@ func (c *closureCompiler) num(e ast.Expr) numFunc {
 	switch e.Kind() {
 	case ast.IdentKind:
 		if c.loop != "" && e.AsIdent() == c.loop {
-			return func(f *Facts) int64 { return f.item }
+			return func(f *Facts) int64 { return f.loopCode }
 		}
 		if f := c.fact(e); f != nil {
 			return f.num

@@ -23,34 +23,34 @@ type Program struct {
 
 	set         *Set
 	hash        risk.Hash
-	table       *table
-	rules       []*compiled
+	table       *factCatalog
+	rules       []*compiledRule
 	index       [risk.Phases]index
-	words       [len(wordFields)]lexicon
-	wants       NeededFacts
+	words       [len(wordFields)]mentionedWords
+	neededFacts NeededFacts
 	celPrograms func() ([]cel.Program, error)
 }
 
 // compiledRule is an executable rule. It is evaluated only if the index does not exclude it. The rule
 // fires if all its guards are true and celProgram is nil or evaluates to true.
-type compiled struct {
+type compiledRule struct {
 	*Rule
-	ast           *cel.Ast
-	guard         []guard
-	celProgram    cel.Program // the whole condition in cel-go; nil if the guards suffice
-	needs         subjects    // the rule fires only if one of these is listed; 0 if no listing is needed
-	listingGroups []subjects  // for each guard that requires a listing, the subjects that it tests
-	key           key
-	velocity      subjects // subjects whose velocity counters the rule reads
-	windows       uint8    // bit set of the time windows of those counters
-	habits        bool     // the rule reads a subject's usual amounts
+	ast             *cel.Ast
+	remainingGuards []guard
+	celProgram      cel.Program // the whole condition in cel-go; nil if the guards suffice
+	needsListingOf  subjects    // the rule fires only if one of these is listed; 0 if no listing is needed
+	listingGroups   []subjects  // for each guard that requires a listing, the subjects that it tests
+	indexKey        indexKeyChoice
+	velocity        subjects // subjects whose velocity counters the rule reads
+	windows         uint8    // bit set of the time windows of those counters
+	habits          bool     // the rule reads a subject's usual amounts
 
 	products        bool // the rule reads the products of the payee's acquirer
 	stolenCardSigns bool // the rule reads signs that the payer's card is stolen
 
-	reads     wordSet // the enumerated fields that the rule reads, such as the channel
-	words     [len(wordFields)]*fieldUsage
-	allGuards []guard // all guards, including those that the index evaluates
+	wordFieldsRead wordSet // the enumerated fields that the rule reads, such as the channel
+	words          [len(wordFields)]*fieldUsage
+	allGuards      []guard // all guards, including those that the index evaluates
 }
 
 // guard is an operand of the top-level && in a rule's condition. Evaluating a guard cannot fail.
@@ -87,7 +87,7 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 		r.when = nil
 	}
 	p.buildIndexes()
-	p.celPrograms = sync.OnceValues(func() ([]cel.Program, error) { return planMetered(environment, p.rules) })
+	p.celPrograms = sync.OnceValues(func() ([]cel.Program, error) { return buildCostLimitedPrograms(environment, p.rules) })
 	return p, nil
 }
 
@@ -96,8 +96,8 @@ func (p *Program) buildIndexes() {
 	p.collectWords()
 	p.chooseKeys()
 	for _, r := range p.rules {
-		p.wants.add(r.velocity, r.windows)
-		p.wants.Products, p.wants.Habits, p.wants.StolenCardSigns = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.StolenCardSigns || r.stolenCardSigns
+		p.neededFacts.add(r.velocity, r.windows)
+		p.neededFacts.Products, p.neededFacts.Habits, p.neededFacts.StolenCardSigns = p.neededFacts.Products || r.products, p.neededFacts.Habits || r.habits, p.neededFacts.StolenCardSigns || r.stolenCardSigns
 	}
 	gates := p.extractGates()
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
@@ -132,12 +132,12 @@ func (p *Program) Closures() int {
 type compiler struct {
 	reader *yamlReader
 	env    *cel.Env
-	table  *table
+	table  *factCatalog
 }
 
 // compile compiles one rule, or reports its problems. If YAML parsing altered the condition, only
 // that problem is reported, because it causes the others.
-func (c *compiler) compile(r *Rule) *compiled {
+func (c *compiler) compile(r *Rule) *compiledRule {
 	c.reader.ruleID = r.ID
 	defer func() { c.reader.ruleID = "" }()
 	before := len(c.reader.problems)
@@ -150,7 +150,7 @@ func (c *compiler) compile(r *Rule) *compiled {
 	return rule
 }
 
-func (c *compiler) compileCondition(r *Rule) *compiled {
+func (c *compiler) compileCondition(r *Rule) *compiledRule {
 	text := r.when.Value
 	if nested := bracketDepth(text); nested > maxDepth {
 		c.errorAt(r, 0, "the expression nests %d brackets deep; at most %d are allowed", nested, maxDepth)
@@ -225,14 +225,14 @@ func (c *compiler) checkCost(r *Rule, checked *cel.Ast) bool {
 // guard. In CEL, a false operand makes && false, even if the other operand fails, and the order
 // does not matter. So one false guard is enough to know that the rule does not fire. If all guards
 // are true, the rest of the condition decides.
-func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
-	rule := &compiled{Rule: r, ast: checked}
+func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
+	rule := &compiledRule{Rule: r, ast: checked}
 	guardsSuffice := true
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
-	rule.velocity, rule.windows = closures.velocity()
-	rule.products = closures.readsFact(func(f *fact) bool { return f.products })
-	rule.habits = closures.readsFact(func(f *fact) bool { return f.velocity && f.windows == 0 })
-	rule.stolenCardSigns = closures.readsFact(func(f *fact) bool { return f.stolenCardSigns })
+	rule.velocity, rule.windows = closures.countersRead()
+	rule.products = closures.readsFact(func(f *fact) bool { return f.isAboutProducts })
+	rule.habits = closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 })
+	rule.stolenCardSigns = closures.readsFact(func(f *fact) bool { return f.isAboutStolenCard })
 	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {
 		test := closures.flag(e)
@@ -240,18 +240,18 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 			guardsSuffice = false
 			continue
 		}
-		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closures.wordFieldsIn(e)})
-		if needs := closures.needs(e, test); needs != 0 {
+		rule.remainingGuards = append(rule.remainingGuards, guard{test, textOf(e, checked), closures.wordFieldsIn(e)})
+		if needs := closures.subjectsNeedingListing(e, test); needs != 0 {
 			rule.listingGroups = append(rule.listingGroups, needs)
-			if rule.needs == 0 || hasFewerSubjects(needs, rule.needs) {
-				rule.needs = needs
+			if rule.needsListingOf == 0 || hasFewerSubjects(needs, rule.needsListingOf) {
+				rule.needsListingOf = needs
 			}
 		}
-		if k := closures.equality(e); k.fact != nil {
-			rule.key.candidates = append(rule.key.candidates, k)
+		if k := closures.parseValueTest(e); k.fact != nil {
+			rule.indexKey.candidates = append(rule.indexKey.candidates, k)
 		}
 	}
-	rule.allGuards = slices.Clone(rule.guard)
+	rule.allGuards = slices.Clone(rule.remainingGuards)
 	if guardsSuffice {
 		return rule
 	}

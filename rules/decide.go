@@ -46,10 +46,10 @@ func (d *Decision) usesStandardWords(p *Program, pay *risk.Payment) bool {
 // the words are unchanged.
 func (d *Decision) markByWords(idx *index, f *Facts, isStandard bool, marked *bitset) {
 	if isStandard && d.cachedIndex == idx {
-		copy(marked[:idx.words], d.cachedRules[:idx.words])
+		copy(marked[:idx.bitsetLen], d.cachedRules[:idx.bitsetLen])
 		return
 	}
-	copy(marked[:idx.words], idx.unindexed[:idx.words])
+	copy(marked[:idx.bitsetLen], idx.unindexed[:idx.bitsetLen])
 	idx.mark(idx.byWord, f, marked)
 	if isStandard {
 		d.cachedRules, d.cachedIndex = *marked, idx
@@ -75,13 +75,13 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 	isStandard := d.usesStandardWords(p, &f.Payment)
 	var marked bitset
 	d.markByWords(idx, f, isStandard, &marked)
-	idx.candidates(f, listed, &marked)
-	var spellings *spelling
+	idx.narrowToCandidates(f, listed, &marked)
+	var spellings *paymentSpellings
 	if !isStandard {
 		spellings, d.Unknown = p.findSpellings(&f.Payment, d.Unknown)
 		idx.markReaders(spellings.fields, &marked)
 	}
-	for w, word := range marked[:idx.words] {
+	for w, word := range marked[:idx.bitsetLen] {
 		for ; word != 0; word &= word - 1 {
 			r := idx.rules[w*64+bits.TrailingZeros64(word)]
 			if fires, err := r.fires(p.table, f, spellings); fires || err != nil {
@@ -93,7 +93,7 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 
 // adviceLimit returns the strictest advice that the listings read by the rule can justify. It is the
 // lowest cap among the rule's conditions. Zero means no cap.
-func (r *compiled) adviceLimit(f *Facts, listed subjects) risk.Advice {
+func (r *compiledRule) adviceLimit(f *Facts, listed subjects) risk.Advice {
 	lowest := risk.Advice(0)
 	for _, group := range r.listingGroups {
 		if groupCap := f.adviceCap(group & listed); groupCap != 0 && (lowest == 0 || groupCap < lowest) {
@@ -111,14 +111,14 @@ func phaseOf(phase risk.Phase) risk.Phase {
 }
 
 // fires evaluates a rule that the index has not excluded.
-func (r *compiled) fires(t *table, f *Facts, spellings *spelling) (bool, error) {
-	if spellings != nil && r.reads&spellings.fields != 0 {
+func (r *compiledRule) fires(t *factCatalog, f *Facts, spellings *paymentSpellings) (bool, error) {
+	if spellings != nil && r.wordFieldsRead&spellings.fields != 0 {
 		return r.firesWithVariants(t, f, spellings.variants(r))
 	}
-	return r.run(r.guard, t, f)
+	return r.run(r.remainingGuards, t, f)
 }
 
-func (r *compiled) run(guards []guard, t *table, f *Facts) (bool, error) {
+func (r *compiledRule) run(guards []guard, t *factCatalog, f *Facts) (bool, error) {
 	for i := range guards {
 		if !guards[i].test(f) {
 			return false, nil

@@ -34,7 +34,7 @@ const maxNesting = 1
 const costModel = 1
 
 // newEnvironment declares all facts and constants. Using any other name in a rule is an error.
-func newEnvironment(t *table) (*cel.Env, error) {
+func newEnvironment(t *factCatalog) (*cel.Env, error) {
 	library := &env.LibrarySubset{IncludeMacros: macros}
 	for _, name := range functions {
 		library.IncludeFunctions = append(library.IncludeFunctions, env.NewFunction(name))
@@ -60,7 +60,7 @@ func newEnvironment(t *table) (*cel.Env, error) {
 func constantName(a risk.Advice) string { return strings.ToUpper(a.String()) }
 
 // sizeEstimator provides the maximum length of each fact for the cost estimate.
-type sizeEstimator struct{ table *table }
+type sizeEstimator struct{ table *factCatalog }
 
 func (s sizeEstimator) EstimateSize(node cost.AstNode) *cost.SizeEstimate {
 	path := node.Path()
@@ -80,7 +80,7 @@ func (sizeEstimator) EstimateCallCost(string, string, *cost.AstNode, []cost.AstN
 
 // activation provides the facts of a payment to cel-go.
 type activation struct {
-	table *table
+	table *factCatalog
 	facts *Facts
 }
 

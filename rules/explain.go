@@ -51,7 +51,7 @@ func (p *Program) Explain(f *Facts) ([]Trace, error) {
 }
 
 // buildCostLimitedPrograms returns a cel-go program for each rule.
-func planMetered(environment *cel.Env, rules []*compiled) ([]cel.Program, error) {
+func buildCostLimitedPrograms(environment *cel.Env, rules []*compiledRule) ([]cel.Program, error) {
 	programs := make([]cel.Program, len(rules))
 	for i, r := range rules {
 		program, err := environment.Program(r.ast, cel.CostLimit(risk.MaxRuleCost))

@@ -24,7 +24,7 @@ type FactGroup struct {
 
 // FactGroups returns the facts and constants of [FactDocs], with the facts grouped across subjects.
 func FactGroups() []FactGroup {
-	generic := &table{byName: map[string]*fact{}}
+	generic := &factCatalog{byName: map[string]*fact{}}
 	generic.addSubjectFacts("", "the subject", "", 0, nil)
 	generic.addVelocityFacts("", "the subject", "", 0, nil)
 	generic.addStolenCardFacts("")

@@ -25,7 +25,7 @@ type Facts struct {
 	ByRole  [risk.Roles]SubjectFacts // the payer, the payee, others
 	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
 
-	item int64 // current risk code in a CEL exists() or all() loop
+	loopCode int64 // current risk code in a CEL exists() or all() loop
 }
 
 // SubjectFacts holds the combined facts about a group of subjects in a check, such as all subjects
@@ -115,9 +115,9 @@ func (a *SubjectFacts) reset() {
 type subjects uint32
 
 const (
-	subjectAny   subjects = 1
-	subjectRoles          = 1
-	subjectKinds          = subjectRoles + int(risk.Roles)
+	subjectAny    subjects = 1
+	roleBitOffset          = 1
+	kindBitOffset          = roleBitOffset + int(risk.Roles)
 )
 
 // adviceCap returns the strictest advice that the policy allows for the listings of the given
@@ -143,8 +143,8 @@ func (f *Facts) adviceCap(set subjects) risk.Advice {
 	return strictest
 }
 
-func roleBit(r risk.Role) subjects { return 1 << (subjectRoles + int(r)) }
-func kindBit(k risk.Kind) subjects { return 1 << (subjectKinds + int(k)) }
+func roleBit(r risk.Role) subjects { return 1 << (roleBitOffset + int(r)) }
+func kindBit(k risk.Kind) subjects { return 1 << (kindBitOffset + int(k)) }
 
 // listed returns the subjects that are listed.
 func (f *Facts) listed() subjects {

@@ -49,7 +49,7 @@ func (reader *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, me
 }
 
 // codeLinePattern matches a line that looks like code rather than prose.
-var conditionPart = regexp.MustCompile(`^(?:[?:+*/%.<>=-]|in\b.*\[)|&&|\|\||[<>=!]=| [<>] |\b[a-z]+\.[a-z_0-9]*[a-z0-9]\b`)
+var codeLinePattern = regexp.MustCompile(`^(?:[?:+*/%.<>=-]|in\b.*\[)|&&|\|\||[<>=!]=| [<>] |\b[a-z]+\.[a-z_0-9]*[a-z0-9]\b`)
 
 // findHidingComment finds a comment that hides the following lines of the condition.
 func (reader *yamlReader) findHidingComment(n *yaml.Node) (offset int, found bool) {
@@ -66,7 +66,7 @@ func (reader *yamlReader) findHidingComment(n *yaml.Node) (offset int, found boo
 				to++
 			}
 			text := strings.TrimSpace(string(value[from:to]))
-			if from > comment.from && !strings.HasPrefix(text, "//") && conditionPart.MatchString(text) {
+			if from > comment.from && !strings.HasPrefix(text, "//") && codeLinePattern.MatchString(text) {
 				return comment.from, true
 			}
 			from = to

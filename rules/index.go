@@ -26,15 +26,15 @@ func (b *bitset) add(i int) { b[i/64] |= 1 << (i % 64) }
 //   - the rule requires a listed subject, and no such subject is listed
 //   - a condition shared with other rules is false
 type index struct {
-	rules          []*compiled
-	words          int
-	unindexed      bitset       // rules that are not indexed by any value
-	needsNoListing bitset       // rules that can fire even if nothing is listed
-	byWord         []valueIndex // by the values of wordFields, which often repeat between payments
-	keys           []valueIndex // by the values of all other facts
-	needs          []needIndex
-	gates          []gateIndex
-	reads          [len(wordFields)]bitset // for each of wordFields, the rules that read it
+	rules               []*compiledRule
+	bitsetLen           int
+	unindexed           bitset       // rules that are not indexed by any value
+	needsNoListing      bitset       // rules that can fire even if nothing is listed
+	byWord              []valueIndex // by the values of wordFields, which often repeat between payments
+	byOtherFact         []valueIndex // by the values of all other facts
+	listingRequirements []listingRequirement
+	gates               []gateIndex
+	reads               [len(wordFields)]bitset // for each of wordFields, the rules that read it
 }
 
 // valueIndex finds rules by the value of one fact, which is a string or a number.
@@ -45,9 +45,9 @@ type valueIndex struct {
 }
 
 // listingRequirement holds the rules that fire only if one of these subjects is listed.
-type needIndex struct {
-	needs subjects
-	rules bitset
+type listingRequirement struct {
+	anyOfSubjects subjects
+	rules         bitset
 }
 
 // gateIndex holds the rules that share a condition.
@@ -66,7 +66,7 @@ type valueTest struct {
 
 // indexKeyChoice holds the comparisons under which a rule could be indexed. chosen is the
 // candidate that the index uses, or nil.
-type key struct {
+type indexKeyChoice struct {
 	candidates []valueTest
 	chosen     *valueTest
 }
@@ -92,18 +92,18 @@ func (p *Program) chooseKeys() {
 		}
 	}
 	for _, r := range p.rules {
-		for i := range r.key.candidates {
-			usesByFact[r.key.candidates[i].fact.name]++
-			each(&r.key.candidates[i], func(v pair) { usesByValue[v]++ })
+		for i := range r.indexKey.candidates {
+			usesByFact[r.indexKey.candidates[i].fact.name]++
+			each(&r.indexKey.candidates[i], func(v pair) { usesByValue[v]++ })
 		}
 	}
 	for _, r := range p.rules {
 		fewest := len(p.rules) + 1
-		for i := range r.key.candidates {
-			k, maxUses := &r.key.candidates[i], 0
+		for i := range r.indexKey.candidates {
+			k, maxUses := &r.indexKey.candidates[i], 0
 			each(k, func(v pair) { maxUses = max(maxUses, usesByValue[v]) })
 			if maxUses < fewest && usesByFact[k.fact.name] >= minRulesPerKey {
-				fewest, r.key.chosen = maxUses, k
+				fewest, r.indexKey.chosen = maxUses, k
 			}
 		}
 	}
@@ -118,19 +118,19 @@ const minRulesPerGate = 4
 func (p *Program) extractGates() map[string]*gate {
 	gates := map[string]*gate{}
 	for _, r := range p.rules {
-		for i := range r.guard {
-			g := &r.guard[i]
+		for i := range r.remainingGuards {
+			g := &r.remainingGuards[i]
 			if g.text == "" {
 				continue
 			}
 			if gates[g.text] == nil {
-				gates[g.text] = &gate{test: g.test, first: len(gates), gatedRules: map[*compiled]bool{}}
+				gates[g.text] = &gate{test: g.test, appearanceOrder: len(gates), gatedRules: map[*compiledRule]bool{}}
 			}
 			gates[g.text].gatedRules[r] = true
 		}
 	}
 	for _, r := range p.rules {
-		r.guard = slices.DeleteFunc(r.guard, func(g guard) bool {
+		r.remainingGuards = slices.DeleteFunc(r.remainingGuards, func(g guard) bool {
 			shared := gates[g.text]
 			return shared != nil && len(shared.gatedRules) >= minRulesPerGate
 		})
@@ -145,12 +145,12 @@ func (p *Program) extractGates() map[string]*gate {
 
 // gate is a condition that several rules share.
 type gate struct {
-	test       flagFunc
-	first      int // order of first appearance, for deterministic sorting
-	gatedRules map[*compiled]bool
+	test            flagFunc
+	appearanceOrder int // order of first appearance, for deterministic sorting
+	gatedRules      map[*compiledRule]bool
 }
 
-func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index {
+func newIndex(rules []*compiledRule, phase risk.Phase, gates map[string]*gate) index {
 	var x index
 	for _, r := range rules {
 		if !r.In(phase) {
@@ -159,29 +159,29 @@ func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index
 		i := len(x.rules)
 		x.rules = append(x.rules, r)
 		for field := range x.reads {
-			if r.reads&(1<<field) != 0 {
+			if r.wordFieldsRead&(1<<field) != 0 {
 				x.reads[field].add(i)
 			}
 		}
-		if r.needs == 0 {
+		if r.needsListingOf == 0 {
 			x.needsNoListing.add(i)
 		} else {
-			x.need(r.needs).add(i)
+			x.rulesNeedingListing(r.needsListingOf).add(i)
 		}
-		if r.key.chosen == nil {
+		if r.indexKey.chosen == nil {
 			x.unindexed.add(i)
 			continue
 		}
-		values := x.valuesOf(r.key.chosen.fact)
-		for _, v := range r.key.chosen.texts {
+		values := x.valuesOf(r.indexKey.chosen.fact)
+		for _, v := range r.indexKey.chosen.texts {
 			bitsetFor(values.texts, v).add(i)
 		}
-		for _, v := range r.key.chosen.nums {
+		for _, v := range r.indexKey.chosen.nums {
 			bitsetFor(values.nums, v).add(i)
 		}
 	}
-	x.words = (len(x.rules) + 63) / 64
-	order := func(a, b *gate) int { return a.first - b.first }
+	x.bitsetLen = (len(x.rules) + 63) / 64
+	order := func(a, b *gate) int { return a.appearanceOrder - b.appearanceOrder }
 	var sorted []*gate
 	for _, g := range gates {
 		sorted = append(sorted, g)
@@ -207,17 +207,17 @@ func bitsetFor[T comparable](sets map[T]*bitset, value T) *bitset {
 	return sets[value]
 }
 
-func (x *index) need(needs subjects) *bitset {
-	at := slices.IndexFunc(x.needs, func(n needIndex) bool { return n.needs == needs })
+func (x *index) rulesNeedingListing(needs subjects) *bitset {
+	at := slices.IndexFunc(x.listingRequirements, func(n listingRequirement) bool { return n.anyOfSubjects == needs })
 	if at < 0 {
-		at = len(x.needs)
-		x.needs = append(x.needs, needIndex{needs: needs})
+		at = len(x.listingRequirements)
+		x.listingRequirements = append(x.listingRequirements, listingRequirement{anyOfSubjects: needs})
 	}
-	return &x.needs[at].rules
+	return &x.listingRequirements[at].rules
 }
 
 func (x *index) valuesOf(f *fact) *valueIndex {
-	keys := &x.keys
+	keys := &x.byOtherFact
 	if slices.ContainsFunc(wordFields[:], func(w wordField) bool { return w.name == f.name }) {
 		keys = &x.byWord
 	}
@@ -241,7 +241,7 @@ func (k *valueIndex) lookup(f *Facts) *bitset {
 func (x *index) mark(keys []valueIndex, f *Facts, marked *bitset) {
 	for i := range keys {
 		if matching := keys[i].lookup(f); matching != nil {
-			for w := range x.words {
+			for w := range x.bitsetLen {
 				marked[w] |= matching[w]
 			}
 		}
@@ -250,16 +250,16 @@ func (x *index) mark(keys []valueIndex, f *Facts, marked *bitset) {
 
 // narrowToCandidates updates marked to hold only the rules that might fire. On entry, marked must hold the
 // rules that the payment's words do not exclude.
-func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
-	n := x.words
-	x.mark(x.keys, f, marked)
+func (x *index) narrowToCandidates(f *Facts, listed subjects, marked *bitset) {
+	n := x.bitsetLen
+	x.mark(x.byOtherFact, f, marked)
 	if listed == 0 {
 		for w := range n {
 			marked[w] &= x.needsNoListing[w]
 		}
 	} else {
-		for i := range x.needs {
-			if need := &x.needs[i]; need.needs&listed == 0 {
+		for i := range x.listingRequirements {
+			if need := &x.listingRequirements[i]; need.anyOfSubjects&listed == 0 {
 				marked.drop(&need.rules, n)
 			}
 		}
@@ -275,7 +275,7 @@ func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 // the index matches the payment's words only in their exact spelling.
 func (x *index) markReaders(fields wordSet, marked *bitset) {
 	for i := range x.reads {
-		for w := 0; fields&(1<<i) != 0 && w < x.words; w++ {
+		for w := 0; fields&(1<<i) != 0 && w < x.bitsetLen; w++ {
 			marked[w] |= x.reads[i][w]
 		}
 	}
@@ -310,7 +310,7 @@ func conjuncts(e ast.Expr, list []ast.Expr) []ast.Expr {
 // subjectsNeedingListing returns a set of subjects such that e can be true only if one of them is
 // listed. It returns zero if it cannot prove this: either e reads a fact that does not depend on
 // listings, or e is true when nothing is listed.
-func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
+func (c *closureCompiler) subjectsNeedingListing(e ast.Expr, guard flagFunc) subjects {
 	var about subjects
 	isProvable := true
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
@@ -331,14 +331,14 @@ func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 
 // parseValueTest recognizes `fact == value`, `fact in [value, …]`, and `||` chains of such tests on
 // the same fact. For any other expression, it returns the zero value.
-func (c *closureCompiler) equality(e ast.Expr) (k valueTest) {
+func (c *closureCompiler) parseValueTest(e ast.Expr) (k valueTest) {
 	if e.Kind() != ast.CallKind {
 		return valueTest{}
 	}
 	args := e.AsCall().Args()
 	switch e.AsCall().FunctionName() {
 	case operators.LogicalOr:
-		a, b := c.equality(args[0]), c.equality(args[1])
+		a, b := c.parseValueTest(args[0]), c.parseValueTest(args[1])
 		if a.fact == nil || a.fact != b.fact {
 			return valueTest{}
 		}

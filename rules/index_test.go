@@ -63,7 +63,7 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 		}
 		var marked bitset
 		(&Decision{}).markByWords(&p.index[risk.PhaseIn], f, true, &marked)
-		p.index[risk.PhaseIn].candidates(f, f.listed(), &marked)
+		p.index[risk.PhaseIn].narrowToCandidates(f, f.listed(), &marked)
 		got := 0
 		for _, word := range marked {
 			got += bits.OnesCount64(word)
@@ -72,7 +72,7 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 			t.Errorf("%s: %d rules are visited, want %d", test.name, got, test.visited)
 		}
 	}
-	if needs := p.rules[4].needs; needs != roleBit(risk.RolePayer)|kindBit(risk.KindIP) {
+	if needs := p.rules[4].needsListingOf; needs != roleBit(risk.RolePayer)|kindBit(risk.KindIP) {
 		t.Errorf("payer.listed || ip.black needs %b", needs)
 	}
 }
@@ -84,7 +84,7 @@ func TestSharedConditionIsEvaluatedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range p.rules {
-		for _, g := range r.guard {
+		for _, g := range r.remainingGuards {
 			if g.text == `payment.country != "CN"` {
 				t.Errorf("%s asks it again", r.ID)
 			}

@@ -32,7 +32,7 @@ func (c *compiler) explainTypeError(parsed *cel.Ast, id int64) (text string) {
 // suggestValue returns advice on how to write value so that it matches the fact's type, or "" if
 // there is no advice.
 func (c *compiler) suggestValue(factExpr, value ast.Expr) string {
-	name, _, _ := dotted(factExpr)
+	name, _, _ := dottedName(factExpr)
 	f := c.table.byName[name]
 	if f == nil || value.Kind() != ast.LiteralKind {
 		return ""

@@ -24,7 +24,7 @@ type nameChecker struct {
 }
 
 func (n *nameChecker) walk(e ast.Expr) {
-	if name, root, ok := dotted(e); ok {
+	if name, root, ok := dottedName(e); ok {
 		n.check(name, root)
 		return
 	}
@@ -108,13 +108,13 @@ func (n *nameChecker) report(e ast.Expr, format string, args ...any) {
 }
 
 // dottedName returns the expression a.b.c as one name, and its first part.
-func dotted(e ast.Expr) (name string, root ast.Expr, ok bool) {
+func dottedName(e ast.Expr) (name string, root ast.Expr, ok bool) {
 	switch e.Kind() {
 	case ast.IdentKind:
 		return e.AsIdent(), e, true
 	case ast.SelectKind:
 		s := e.AsSelect()
-		name, root, ok = dotted(s.Operand())
+		name, root, ok = dottedName(s.Operand())
 		return name + "." + s.FieldName(), root, ok
 	}
 	return "", nil, false

@@ -311,7 +311,7 @@ func TestLintAcceptsAllRiskTypes(t *testing.T) {
 			t.Errorf("code %d is a valid risk type, but rules lint warns about it", riskType.Code)
 		}
 	}
-	if len(types) != len(riskCodes()) {
-		t.Errorf("package risk has %d risk types, but rules lint has %d", len(types), len(riskCodes()))
+	if len(types) != len(merchantRiskCodes()) {
+		t.Errorf("package risk has %d risk types, but rules lint has %d", len(types), len(merchantRiskCodes()))
 	}
 }

@@ -18,7 +18,7 @@ type Grounds struct {
 	velocity subjects // subjects whose velocity the rule reads
 }
 
-func (r *compiled) grounds(listed subjects) Grounds {
+func (r *compiledRule) grounds(listed subjects) Grounds {
 	g := Grounds{velocity: r.velocity}
 	for _, group := range r.listingGroups {
 		g.listed |= group & listed

@@ -81,7 +81,7 @@ func (ps Problems) asError() error {
 func Suggest(name string, known []string) string {
 	best, nearest := "", max(2, len(name)/4)+1
 	for _, candidate := range known {
-		if d := distance(name, candidate); d < nearest {
+		if d := editDistance(name, candidate); d < nearest {
 			best, nearest = candidate, d
 		}
 	}
@@ -92,7 +92,7 @@ func Suggest(name string, known []string) string {
 }
 
 // editDistance returns the Levenshtein distance in bytes.
-func distance(a, b string) int {
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

@@ -19,7 +19,7 @@ type condition struct {
 	texts   map[int64]string // cache of partText, by expression id
 }
 
-func newCondition(checked *cel.Ast, t *table) *condition {
+func newCondition(checked *cel.Ast, t *factCatalog) *condition {
 	native := checked.NativeRep()
 	return &condition{closureCompiler: closureCompiler{ast: native, table: t}, root: native.Expr(), checked: checked, texts: map[int64]string{}}
 }

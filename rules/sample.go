@@ -23,7 +23,7 @@ const (
 	minSamplePayments = 400
 	// Two kinds of trial are slow: running a rule in the cel-go interpreter, and repeating a payment
 	// with each optional field blank. They use only one in every slowTrialInterval payments.
-	slowCaseRatio = 8
+	slowTrialInterval = 8
 )
 
 // tally counts the payments on which a rule was tried, and on which it fired or failed.
@@ -59,11 +59,11 @@ func (v *review) trySample() {
 	for i := range n {
 		f := generator.next()
 		for _, r := range v.rules {
-			if r.test != nil || i%slowCaseRatio == 0 {
+			if r.test != nil || i%slowTrialInterval == 0 {
 				r.count(&r.ordinary, v.program.table, f)
 			}
 		}
-		if i%slowCaseRatio != 0 {
+		if i%slowTrialInterval != 0 {
 			continue
 		}
 		for fieldIndex := range blankFields {
@@ -84,7 +84,7 @@ func (r *reviewedRule) readsAny(names []string) bool {
 }
 
 // count tries the rule on one payment, and counts the result in t.
-func (r *reviewedRule) count(t *tally, factTable *table, f *Facts) {
+func (r *reviewedRule) count(t *tally, factTable *factCatalog, f *Facts) {
 	t.tried++
 	if r.test != nil {
 		if r.test(f) {
@@ -119,12 +119,12 @@ func (v *review) reportStopRate(r *reviewedRule) {
 	}
 	if share := r.ordinary.percent(r.ordinary.fired); share >= limit {
 		r.stopsMany = true
-		v.warn(r, "would %s %d%% of ordinary payments in which no party is listed; %s", adviceVerbs[r.Advice], share, r.suggest())
+		v.warn(r, "would %s %d%% of ordinary payments in which no party is listed; %s", adviceVerbs[r.Advice], share, r.suggestFix())
 		return
 	}
 	if share := r.ordinary.percent(r.ordinary.failed); share >= warnPercent {
 		phase, _ := risk.ParsePhase(r.PhaseNames()[0])
-		v.warn(r, "fails to evaluate for %d%% of ordinary payments in which no party is listed, so on_error advises %s; %s", share, v.program.OnError(phase), r.suggest())
+		v.warn(r, "fails to evaluate for %d%% of ordinary payments in which no party is listed, so on_error advises %s; %s", share, v.program.OnError(phase), r.suggestFix())
 		return
 	}
 	for fieldIndex := range r.blank {
@@ -143,7 +143,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 
 // suggestFix returns a hint on correcting the rule. If the rule reads a listing fact, such as
 // payee.level, the hint includes the fact's value for an unlisted subject.
-func (r *reviewedRule) suggest() string {
+func (r *reviewedRule) suggestFix() string {
 	for _, f := range r.reads {
 		subject, attribute, _ := strings.Cut(f.name, ".")
 		// Skip facts of the payment itself, and facts that do not depend on a listing.

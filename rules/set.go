@@ -57,7 +57,7 @@ type Set struct {
 // defaultOffset is the time zone of Beijing.
 const defaultOffset = 8 * time.Hour
 
-var ruleID = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+var ruleIDPattern = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 const maxRuleID = 64
 
@@ -177,7 +177,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 	fields := reader.fields(n, "the rule", "id", "phase", "when", "advice", "code", "reason", "mode")
 	if v := reader.requiredField(fields, n, "id", "add a unique id for the rule"); v != nil {
 		r.ID = v.Value
-		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleID.MatchString(r.ID) {
+		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleIDPattern.MatchString(r.ID) {
 			reader.errorAt(v, "id must be lower-case words joined by hyphens, such as night-large, and have at most %d characters", maxRuleID)
 		}
 	}

@@ -15,7 +15,7 @@ type UnknownWord struct {
 
 // paymentSpellings holds the words of one payment that rules may spell differently, such as APP for
 // app.
-type spelling struct {
+type paymentSpellings struct {
 	fields        wordSet // the fields that contain such a word
 	givenWords    [len(wordFields)]string
 	standardWords [len(wordFields)]string // documented spelling, or else the given word
@@ -36,14 +36,14 @@ func (p *Program) hasStandardWords(pay *risk.Payment) bool {
 		p.words[3].isStandardWord(risk.Countries, pay.Country) && p.words[4].isStandardWord(risk.Countries, pay.PayerCountry)
 }
 
-func (l *lexicon) isStandardWord(vocabulary *risk.Vocabulary, word string) bool {
+func (l *mentionedWords) isStandardWord(vocabulary *risk.Vocabulary, word string) bool {
 	return word == "" || vocabulary.Has(word) && (len(l.respelledWords) == 0 || !l.respelledWords[word])
 }
 
 // findSpellings returns the payment's words that need respelling, and appends unrecognised words to
 // unknown.
-func (p *Program) findSpellings(pay *risk.Payment, unknown []UnknownWord) (*spelling, []UnknownWord) {
-	s := &spelling{}
+func (p *Program) findSpellings(pay *risk.Payment, unknown []UnknownWord) (*paymentSpellings, []UnknownWord) {
+	s := &paymentSpellings{}
 	for i := range wordFields {
 		field, ruleWords := &wordFields[i], &p.words[i]
 		word := *field.value(pay)
@@ -70,7 +70,7 @@ func (p *Program) findSpellings(pay *risk.Payment, unknown []UnknownWord) (*spel
 // wordsFor returns the values to try for field i when evaluating the rule. These are the rule's own
 // spellings of the payment's word, or else the documented spelling. The word as given is included
 // if the rule depends on its exact text, for example by testing its length.
-func (s *spelling) wordsFor(rule *compiled, i int) []string {
+func (s *paymentSpellings) wordsFor(rule *compiledRule, i int) []string {
 	use, givenWord, standardWord := rule.words[i], s.givenWords[i], s.standardWords[i]
 	key := risk.FoldWord(givenWord)
 	words := slices.Clone(use.spellings[key])
@@ -90,9 +90,9 @@ func (s *spelling) wordsFor(rule *compiled, i int) []string {
 // field unchanged.
 type variants [len(wordFields)][]string
 
-func (s *spelling) variants(rule *compiled) (v variants) {
+func (s *paymentSpellings) variants(rule *compiledRule) (v variants) {
 	for i := range v {
-		if s.fields&rule.reads&(1<<i) != 0 {
+		if s.fields&rule.wordFieldsRead&(1<<i) != 0 {
 			v[i] = s.wordsFor(rule, i)
 		}
 	}
@@ -124,7 +124,7 @@ func (v *variants) forEachFrom(i int, pay *risk.Payment, try func() bool) bool {
 }
 
 // firesWithVariants evaluates a rule with each spelling of the payment's words until it fires.
-func (r *compiled) firesWithVariants(t *table, f *Facts, v variants) (fires bool, err error) {
+func (r *compiledRule) firesWithVariants(t *factCatalog, f *Facts, v variants) (fires bool, err error) {
 	v.forEach(&f.Payment, func() bool {
 		var runErr error
 		if fires, runErr = r.run(r.allGuards, t, f); runErr != nil {
@@ -158,13 +158,13 @@ func (p *Program) RuleAffectedByUnknownWords(f *Facts, d *Decision) *Rule {
 	}
 	spellings, _ := p.findSpellings(&f.Payment, nil)
 	for _, rule := range p.index[phaseOf(f.Payment.Phase)].rules {
-		if rule.reads&unknown == 0 || rule.Mode == Shadow || slices.Contains(d.Fired, rule.Rule) || slices.Contains(d.Failed, rule.Rule) ||
+		if rule.wordFieldsRead&unknown == 0 || rule.Mode == Shadow || slices.Contains(d.Fired, rule.Rule) || slices.Contains(d.Failed, rule.Rule) ||
 			!rule.otherConditionsHold(unknown|spellings.fields, f) {
 			continue
 		}
 		v := spellings.variants(rule)
 		for i := range v {
-			if rule.reads&unknown&(1<<i) != 0 {
+			if rule.wordFieldsRead&unknown&(1<<i) != 0 {
 				v[i] = append([]string{*wordFields[i].value(&f.Payment)}, rule.words[i].candidates...)
 			}
 		}
@@ -182,6 +182,6 @@ func (p *Program) RuleAffectedByUnknownWords(f *Facts, d *Decision) *Rule {
 
 // otherConditionsHold reports whether all conditions that do not read the given fields are true. If
 // not, changing those fields cannot make the rule fire.
-func (r *compiled) otherConditionsHold(fields wordSet, f *Facts) bool {
+func (r *compiledRule) otherConditionsHold(fields wordSet, f *Facts) bool {
 	return !slices.ContainsFunc(r.allGuards, func(g guard) bool { return g.reads&fields == 0 && !g.test(f) })
 }

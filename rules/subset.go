@@ -32,7 +32,7 @@ func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 		clone := *r
 		// The index removes the guards that it evaluates itself, and records its choice in
 		// indexKey.chosen. Reset both, because buildIndexes builds a new index.
-		clone.guard, clone.key.chosen = slices.Clone(r.allGuards), nil
+		clone.remainingGuards, clone.indexKey.chosen = slices.Clone(r.allGuards), nil
 		subset.rules = append(subset.rules, &clone)
 	}
 	subset.celPrograms = func() ([]cel.Program, error) {

@@ -23,9 +23,9 @@ type fact struct {
 	codes func(*Facts) []uint16
 
 	subjectSet        subjects // subjects that it describes; 0 for a payment fact
-	velocity          bool     // it is a payment counter maintained by this node
-	products          bool     // it is about the products of the payee's acquirer
-	stolenCardSigns   bool     // it is about signs that the payer's card is stolen
+	isPaymentCounter  bool     // it is a payment counter maintained by this node
+	isAboutProducts   bool     // it is about the products of the payee's acquirer
+	isAboutStolenCard bool     // it is about signs that the payer's card is stolen
 	windows           uint8    // bit for its time window; 0 if it has none
 	isKnownIfUnlisted bool     // it is known even if the subject is not listed
 	size              uint64   // maximum number of characters or codes, for cost estimates
@@ -33,7 +33,7 @@ type fact struct {
 }
 
 // factCatalog holds all facts in documentation order, and indexes them by name.
-type table struct {
+type factCatalog struct {
 	facts  []*fact
 	byName map[string]*fact
 	names  []string // facts and constants, sorted
@@ -60,8 +60,8 @@ func FactDocs() []FactDoc {
 }
 
 // newTable returns the facts for rule sets with this offset from UTC.
-func newTable(offset time.Duration) *table {
-	t := &table{byName: map[string]*fact{}}
+func newTable(offset time.Duration) *factCatalog {
+	t := &factCatalog{byName: map[string]*fact{}}
 	t.addPayment(offset)
 	t.addSubjectFacts("any", "any subject", "任一主体", subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
 	for r := risk.Role(1); r < risk.Roles; r++ {
@@ -94,13 +94,13 @@ func RoleInChinese(r risk.Role) string { return roleZH[min(r, risk.Roles-1)] }
 // KindInChinese returns the Chinese name of a kind of identifier.
 func KindInChinese(k risk.Kind) string { return k.Chinese() }
 
-func (t *table) add(f *fact) {
+func (t *factCatalog) add(f *fact) {
 	t.facts = append(t.facts, f)
 	t.names = append(t.names, f.name)
 	t.byName[f.name] = f
 }
 
-func (t *table) addPayment(offset time.Duration) {
+func (t *factCatalog) addPayment(offset time.Duration) {
 	text := func(name, doc, zh string, size uint64, get func(*Facts) string) {
 		t.add(&fact{name: "payment." + name, doc: doc, zh: zh, text: get, size: size})
 	}
@@ -123,16 +123,16 @@ func (t *table) addPayment(offset time.Duration) {
 // addProducts adds the facts about the products of the payee's acquirer. No product id is a
 // substring of another, so a rule can safely test for a product with contains(). Products are
 // granted by the hub, the institution that operates the network.
-func (t *table) addProducts() {
-	t.add(&fact{name: "payment.products", products: true, size: risk.MaxProducts * (risk.MaxProductIDBytes + 1),
+func (t *factCatalog) addProducts() {
+	t.add(&fact{name: "payment.products", isAboutProducts: true, size: risk.MaxProducts * (risk.MaxProductIDBytes + 1),
 		doc: "ids of the products that the payee's acquirer may use, separated by spaces. Test for one with payment.products.contains(\"app\"). Empty if the acquirer is unknown",
 		zh:  "收款商户的收单机构可使用的产品", text: func(f *Facts) string { return f.Payment.Products }})
-	t.add(&fact{name: "payment.products_in_use", products: true,
+	t.add(&fact{name: "payment.products_in_use", isAboutProducts: true,
 		doc: "true once the hub has allowed any acquirer to use a product, such as App payment. Until then, payment.products is always empty",
 		zh:  "清算机构已向收单机构开放产品", flag: func(f *Facts) bool { return f.Payment.ProductsInUse }})
 }
 
-func (t *table) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
+func (t *factCatalog) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	flag := func(name, doc, zhDoc string, get func(*SubjectFacts) bool) {
 		t.add(&fact{name: prefix + "." + name, doc: who + " " + doc, zh: zh + zhDoc, subjectSet: bit,
 			flag: func(f *Facts) bool { return get(at(f)) }})

@@ -15,7 +15,7 @@ func (p *Program) RulesWithUncollectedFacts(collected *NeededFacts) (list []*Rul
 	return list
 }
 
-func (r *compiled) readsUncollectedFacts(collected *NeededFacts) bool {
+func (r *compiledRule) readsUncollectedFacts(collected *NeededFacts) bool {
 	return r.velocity != 0 && !collected.includes(r.velocity, r.windows) || r.products && !collected.Products || r.stolenCardSigns && !collected.StolenCardSigns
 }
 

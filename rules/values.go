@@ -19,7 +19,7 @@ func (v *review) reportImpossibleValues(r *reviewedRule) {
 	if r.Code != 0 && !isRiskCode(int64(r.Code)) {
 		v.warn(r, "code %d is not a PCAC merchant risk type; the nearest is %d", r.Code, NearestRiskCode(int64(r.Code)))
 	}
-	c := &valueReview{condition: r.condition, loops: map[string]string{}, yuan: amountsInYuan(r.ReasonEN + "\n" + r.ReasonZH)}
+	c := &valueReview{condition: r.condition, loops: map[string]string{}, yuanAmountsInReason: amountsInYuan(r.ReasonEN + "\n" + r.ReasonZH)}
 	ast.PreOrderVisit(c.root, ast.NewExprVisitor(c.visit))
 	for _, text := range c.warnings {
 		v.warn(r, "%s", text)
@@ -29,9 +29,9 @@ func (v *review) reportImpossibleValues(r *reviewedRule) {
 // valueReview checks the values in one expression.
 type valueReview struct {
 	*condition
-	loops    map[string]string // maps a loop variable to its list, such as payee.codes
-	yuan     map[int64]bool    // yuan amounts mentioned in the rule's reason text
-	warnings []string
+	loops               map[string]string // maps a loop variable to its list, such as payee.codes
+	yuanAmountsInReason map[int64]bool    // yuan amounts mentioned in the rule's reason text
+	warnings            []string
 }
 
 func (c *valueReview) report(format string, args ...any) {
@@ -108,7 +108,7 @@ func (c *valueReview) reviewNumbers(e, operand ast.Expr, spans []span) {
 		for _, v := range comparedValues(e, spans) {
 			c.reviewCode(codes, v)
 		}
-		if !slices.ContainsFunc(slices.Concat(riskCodes(), personCodes()), func(code int64) bool { return containsNumber(spans, code) }) {
+		if !slices.ContainsFunc(slices.Concat(merchantRiskCodes(), personCodes()), func(code int64) bool { return containsNumber(spans, code) }) {
 			c.report("%s matches no PCAC merchant risk type (1 to 47 and 99); correct the number", c.partText(e))
 		}
 		return
@@ -187,8 +187,8 @@ func (c *valueReview) reviewCode(codes string, code int64) {
 // (PCAC).
 func NearestRiskCode(code int64) int64 {
 	bestCode, minDifference := int64(0), int64(math.MaxInt64)
-	for _, validCode := range riskCodes() {
-		difference := 1_000*int64(distance(fmt.Sprint(code), fmt.Sprint(validCode))) + min(999, max(code-validCode, validCode-code))
+	for _, validCode := range merchantRiskCodes() {
+		difference := 1_000*int64(editDistance(fmt.Sprint(code), fmt.Sprint(validCode))) + min(999, max(code-validCode, validCode-code))
 		if difference < minDifference {
 			bestCode, minDifference = validCode, difference
 		}

@@ -34,10 +34,10 @@ type Velocity struct {
 }
 
 // addVelocityFacts adds the velocity facts of one subject.
-func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
+func (t *factCatalog) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
 	windows := uint8(0) // window of the facts that are added next
 	num := func(name, doc, zhDoc string, get func(*Velocity) int64) {
-		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, subjectSet: bit, isKnownIfUnlisted: true, velocity: true, windows: windows,
+		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, subjectSet: bit, isKnownIfUnlisted: true, isPaymentCounter: true, windows: windows,
 			num: func(f *Facts) int64 { return get(&at(f).Moves) }})
 	}
 	for w, window := range WindowNames {
@@ -61,8 +61,8 @@ func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*
 const stolenCardSignsProtocol = 8
 
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
-func (t *table) addStolenCardFacts(prefix string) {
-	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: stolenCardSignsProtocol,
+func (t *factCatalog) addStolenCardFacts(prefix string) {
+	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, isPaymentCounter: true, isAboutStolenCard: true, protocol: stolenCardSignsProtocol,
 		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and has not proved genuine, or if it is a confirmed fraud that no listing stopped",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
 }
@@ -107,13 +107,13 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 }
 
 // NeededFacts returns the facts that the node has to count or look up for this program.
-func (p *Program) NeededFacts() *NeededFacts { return &p.wants }
+func (p *Program) NeededFacts() *NeededFacts { return &p.neededFacts }
 
 // countersRead returns the subjects and time windows of the payment counters that the expression
 // reads.
-func (c *closureCompiler) velocity() (set subjects, windows uint8) {
+func (c *closureCompiler) countersRead() (set subjects, windows uint8) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		if f := c.fact(e); f != nil && f.velocity {
+		if f := c.fact(e); f != nil && f.isPaymentCounter {
 			set |= f.subjectSet
 			windows |= f.windows
 		}

@@ -51,7 +51,7 @@ var countries = vocabulary{name: "valid ISO 3166 country code", description: `tw
 	words: risk.Countries.Words()}
 
 // merchantRiskCodes are the risk types of the Payment & Clearing Association of China.
-var riskCodes = sync.OnceValue(func() []int64 {
+var merchantRiskCodes = sync.OnceValue(func() []int64 {
 	codes := []int64{99}
 	for code := int64(1); code <= 47; code++ {
 		if code != 16 {
@@ -70,7 +70,7 @@ var personCodes = sync.OnceValue(func() (codes []int64) {
 })
 
 func isRiskCode(code int64) bool {
-	return slices.Contains(riskCodes(), code) || slices.Contains(personCodes(), code)
+	return slices.Contains(merchantRiskCodes(), code) || slices.Contains(personCodes(), code)
 }
 
 // knows reports whether word is valid. An empty word is valid, because the fields are optional.
@@ -81,14 +81,14 @@ func (v *vocabulary) knows(word string) bool {
 // suggest returns the end of a message: either the word that was probably meant, or a description
 // of valid words.
 func (v *vocabulary) suggest(word string) string {
-	folded := foldWord(word)
+	folded := fuzzyMatchKey(word)
 	correction := v.corrections[folded]
 	limit := 1 // maximum edit distance; low, because short codes resemble each other
 	if v.description == "" {
 		limit = max(2, len(folded)/4)
 	}
 	for _, validWord := range v.words {
-		edits := distance(folded, foldWord(validWord))
+		edits := editDistance(folded, fuzzyMatchKey(validWord))
 		if edits == 0 {
 			correction = validWord
 			break
@@ -108,7 +108,7 @@ func (v *vocabulary) suggest(word string) string {
 
 // fuzzyMatchKey removes the differences between spellings of one word: letter case, separators and
 // the order of its parts.
-func foldWord(word string) string {
+func fuzzyMatchKey(word string) string {
 	parts := strings.FieldsFunc(strings.ToLower(word), func(r rune) bool { return r == '_' || r == '-' || r == ' ' })
 	slices.Sort(parts)
 	return strings.Join(parts, " ")

@@ -49,15 +49,15 @@ func (p *Program) Warnings() []Warning {
 
 // review holds the state of one call of Warnings.
 type review struct {
-	program  *Program
-	rules    []*reviewedRule
-	warnings []Warning
-	steps    int // remaining budget for proofs; see maxPairSteps
+	program        *Program
+	rules          []*reviewedRule
+	warnings       []Warning
+	proofStepsLeft int // remaining budget for proofs; see maxPairSteps
 }
 
 // reviewedRule is one rule in a review.
 type reviewedRule struct {
-	*compiled
+	*compiledRule
 	condition   *condition
 	test        flagFunc               // nil if the rule needs the cel-go interpreter
 	celProgram  cel.Program            // the interpreted rule, if test is nil
@@ -70,11 +70,11 @@ type reviewedRule struct {
 }
 
 func newReview(p *Program) *review {
-	v := &review{program: p, steps: maxPairSteps}
+	v := &review{program: p, proofStepsLeft: maxPairSteps}
 	programs, err := p.celPrograms()
 	for i, r := range p.rules {
 		c := newCondition(r.ast, p.table)
-		rule := &reviewedRule{compiled: r, condition: c, test: c.flag(c.root)}
+		rule := &reviewedRule{compiledRule: r, condition: c, test: c.flag(c.root)}
 		if rule.test == nil && err == nil {
 			rule.celProgram = programs[i]
 		}
@@ -105,7 +105,7 @@ func (v *review) reportVelocity(r *reviewedRule) {
 	if r.velocity == 0 || r.In(risk.PhasePre) || r.In(risk.PhaseIn) {
 		return
 	}
-	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.velocity })
+	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.isPaymentCounter })
 	v.warn(r, "%s counts only payments that are checked in phase pre or in, so it stays 0 if payments are checked only in phase %s; add pre and in to the rule's phases",
 		r.reads[i].name, strings.Join(r.PhaseNames(), " or "))
 }
@@ -176,19 +176,19 @@ func (v *review) implies(r, other *reviewedRule) bool {
 			return false
 		}
 	}
-	if v.steps <= 0 || r.key.allowsMore(&other.key) {
+	if v.proofStepsLeft <= 0 || r.indexKey.acceptsValueRejectedBy(&other.indexKey) {
 		return false
 	}
-	p := prover{steps: min(maxProofSteps, v.steps)}
+	p := prover{steps: min(maxProofSteps, v.proofStepsLeft)}
 	stepsBefore := p.steps
 	holds := !p.isPossible([]goal{{r.condition, r.condition.root, true}, {other.condition, other.condition.root, false}}, newPossibleValues())
-	v.steps -= stepsBefore - p.steps
+	v.proofStepsLeft -= stepsBefore - p.steps
 	return holds
 }
 
 // acceptsValueRejectedBy reports whether, for some fact, k accepts a value that o rejects. If so,
 // k's rule does not imply o's rule. This shortcut avoids a proof for most pairs in a large set.
-func (k *key) allowsMore(o *key) bool {
+func (k *indexKeyChoice) acceptsValueRejectedBy(o *indexKeyChoice) bool {
 	for i := range k.candidates {
 		candidate := &k.candidates[i]
 		for j := range o.candidates {

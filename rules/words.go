@@ -37,7 +37,7 @@ var wordFields = [...]wordField{
 type wordSet uint8
 
 // mentionedWords holds the words that a program's rules mention for one field.
-type lexicon struct {
+type mentionedWords struct {
 	exactWords     map[string]bool // the words as the rules spell them
 	foldedWords    map[string]bool // the same words, normalised with [risk.FoldWord]
 	substringTests []substringTest
@@ -221,13 +221,13 @@ func (u *fieldUsage) prepareSpellings(field *wordField) {
 func (p *Program) collectWords() {
 	for i, field := range wordFields {
 		l := &p.words[i]
-		*l = lexicon{exactWords: map[string]bool{}, foldedWords: map[string]bool{}, respelledWords: map[string]bool{}}
+		*l = mentionedWords{exactWords: map[string]bool{}, foldedWords: map[string]bool{}, respelledWords: map[string]bool{}}
 		for _, r := range p.rules {
 			u := r.words[i]
 			if u == nil {
 				continue
 			}
-			r.reads |= 1 << i
+			r.wordFieldsRead |= 1 << i
 			l.substringTests = append(l.substringTests, u.substringTests...)
 			for _, word := range u.words {
 				l.exactWords[word], l.foldedWords[risk.FoldWord(word)] = true, true
@@ -244,6 +244,6 @@ func (p *Program) collectWords() {
 }
 
 // knows reports whether some rule mentions or matches word in exactly this spelling.
-func (l *lexicon) knows(word string) bool {
+func (l *mentionedWords) knows(word string) bool {
 	return l.exactWords[word] || slices.ContainsFunc(l.substringTests, func(p substringTest) bool { return p.text != "" && p.matches(word) })
 }

@@ -103,9 +103,9 @@ func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) ma
 		switch {
 		case strings.ContainsAny(key.Value, curlyQuotes):
 			reader.errorAt(key, "%s contains curly quotes, which YAML does not recognize: write \" in place of “ and ”", label)
-		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !contains(known, key.Value):
+		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !containsString(known, key.Value):
 			reader.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
-		case key.Kind != yaml.ScalarNode || !contains(known, key.Value):
+		case key.Kind != yaml.ScalarNode || !containsString(known, key.Value):
 			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, Suggest(key.Value, known))
 		case values[key.Value] != nil:
 			reader.errorAt(key, "field %q is given twice in %s", key.Value, label)
@@ -116,7 +116,7 @@ func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) ma
 	return values
 }
 
-func contains(list []string, name string) bool {
+func containsString(list []string, name string) bool {
 	for _, known := range list {
 		if known == name {
 			return true

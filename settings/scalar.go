@@ -85,7 +85,7 @@ func setNumber(v reflect.Value, text string) error {
 	if len(unsigned) > 1 && unsigned[0] == '0' && unsigned[1] >= '0' && unsigned[1] <= '9' {
 		return fmt.Errorf("%s begins with 0, so it could be an octal number; remove the leading 0", quoteShort(text))
 	}
-	digits = strings.TrimPrefix(expandExponent(digits), "+")
+	digits = strings.TrimPrefix(floatToIntegerText(digits), "+")
 	var err error
 	if bits := v.Type().Bits(); v.CanInt() {
 		var i int64
@@ -109,7 +109,7 @@ func setNumber(v reflect.Value, text string) error {
 
 // floatToIntegerText rewrites numbers such as 2e9 and 256.0, which template engines produce, as
 // plain integers. It leaves 1.000 unchanged, because that may mean a thousand.
-func expandExponent(text string) string {
+func floatToIntegerText(text string) string {
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || f != math.Trunc(f) || math.Abs(f) >= 1<<53 || !strings.ContainsAny(text, "eE") && !strings.HasSuffix(text, ".0") {
 		return text

@@ -11,13 +11,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// act records that this transaction has changed an act on a listing.
-func (c *stateTxn) act(ch *risk.Change) {
+// trackMeasureChange records that this transaction has changed an act on a listing.
+func (c *stateTxn) trackMeasureChange(ch *risk.Change) {
 	of, by := risk.ParseMeasureRecordKey(ch.Key)
-	if c.acts[of] == nil {
-		c.acts[of] = map[risk.ID]bool{}
+	if c.measureChanges[of] == nil {
+		c.measureChanges[of] = map[risk.ID]bool{}
 	}
-	c.acts[of][by] = ch.New != nil
+	c.measureChanges[of][by] = ch.New != nil
 }
 
 // Takers returns the institutions that have acted on a listing, from the data on disk and from the
@@ -26,7 +26,7 @@ func (c *stateTxn) act(ch *risk.Change) {
 func (c *stateTxn) Takers(listing risk.ListingID, n int) ([]risk.ID, error) {
 	txn := c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 	defer txn.Discard()
-	mine := c.acts[listing]
+	mine := c.measureChanges[listing]
 	var list []risk.ID
 	for by := range maps.Keys(mine) {
 		if mine[by] {
@@ -44,7 +44,7 @@ func (c *stateTxn) Takers(listing risk.ListingID, n int) ([]risk.ID, error) {
 	}
 	slices.SortFunc(list, func(a, b risk.ID) int { return bytes.Compare(a[:], b[:]) })
 	if len(list) < n {
-		return nil, damage("%d acts on listing %s can be read, and it counts %d", len(list), listing, n)
+		return nil, damageErrorf("%d acts on listing %s can be read, and it counts %d", len(list), listing, n)
 	}
 	for _, by := range list[:n] {
 		c.requiredRecords[string(listing.AppendTo([]byte{risk.TableActs}))+string(by[:])] = 0
@@ -65,7 +65,7 @@ func (s *Store) MaxLifetimes() (risk.MaxLifetimes, error) { return risk.LoadMaxL
 // which they began. It also returns the version of this state. There are few protections, so nodes
 // that answer checks keep them in memory. They read them again when a [TransactionChanges] reports a change.
 func (s *Store) Protections() (list []*risk.ProtectionDetail, version uint64, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		list, version = nil, m.version()
 		records := m.smallTables[risk.TableProtections]
 		for _, key := range slices.Sorted(maps.Keys(records)) {
@@ -74,7 +74,7 @@ func (s *Store) Protections() (list []*risk.ProtectionDetail, version uint64, er
 				continue // its body with the token was destroyed
 			}
 			if err != nil {
-				return damage("protection %x: %w", key, err)
+				return damageErrorf("protection %x: %w", key, err)
 			}
 			list = append(list, one)
 		}

@@ -120,15 +120,15 @@ func (s *Store) applyBatch(entries []Entry, results []Applied) (done int, err er
 // maxBytesPerCommand and maxWritesPerCommand are upper bounds on the bytes and keys that one command
 // writes. maxBytesPerCommand excludes the size of the command itself.
 const (
-	roomBytes  = 3 << 19
-	roomWrites = 14_336
+	maxBytesPerCommand  = 3 << 19
+	maxWritesPerCommand = 14_336
 )
 
 // hasRoom reports whether a command of the given size in bytes still fits into the transaction. It
 // allows only 80% of badger's maximum transaction size.
 func (c *stateTxn) hasRoom(command int) bool {
 	db := c.meta.gen.db
-	return c.bytes+roomBytes+int64(command) < db.MaxBatchSize()*8/10 && c.writes+roomWrites < db.MaxBatchCount()*8/10
+	return c.bytes+maxBytesPerCommand+int64(command) < db.MaxBatchSize()*8/10 && c.writes+maxWritesPerCommand < db.MaxBatchCount()*8/10
 }
 
 func (c *stateTxn) apply(e *Entry, out *Applied) error {
@@ -159,7 +159,7 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 	}
 	clear(c.requiredRecords)
 	out.At = entry.At
-	c.meta.lastAt = max(c.meta.lastAt, entry.At)
+	c.meta.latestTimestamp = max(c.meta.latestTimestamp, entry.At)
 	leaf := c.meta.edge.Size()
 	if out.Result, err = risk.Step(c, entry, leaf, nil); err != nil {
 		return err
@@ -170,8 +170,8 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 	if first := out.Result.First; first != nil {
 		out.Leaf = first.Leaf
 	}
-	if reset, ok := resetOf(&out.Result); ok {
-		c.meta.lastAt = reset // the time stamps before the reset were wrong
+	if reset, ok := timeAfterReset(&out.Result); ok {
+		c.meta.latestTimestamp = reset // the time stamps before the reset were wrong
 	}
 	if !out.Result.Leaf {
 		return nil
@@ -185,7 +185,7 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 }
 
 // timeAfterReset returns the new network time if the command was a successful ResetTime.
-func resetOf(res *risk.Result) (int64, bool) {
+func timeAfterReset(res *risk.Result) (int64, bool) {
 	if !res.Leaf || res.Refusal != nil {
 		return 0, false
 	}
@@ -197,7 +197,7 @@ func resetOf(res *risk.Result) (int64, bool) {
 }
 
 // encodeAppliedLeaf returns the leaf of the command that was just applied.
-func (c *stateTxn) lastLeaf(entry *risk.Entry, res *risk.Result) []byte {
+func (c *stateTxn) encodeAppliedLeaf(entry *risk.Entry, res *risk.Result) []byte {
 	l := risk.Leaf{Header: entry.Signed.Header, Signatures: entry.Signed.Signatures, At: entry.At,
 		Proposer: entry.Proposer, Outcomes: res.Outcomes, State: c.meta.lanes.Digest()}
 	if res.Refusal != nil {
@@ -209,11 +209,11 @@ func (c *stateTxn) lastLeaf(entry *risk.Entry, res *risk.Result) []byte {
 // appendLeaf appends the leaf of a command to the ledger.
 func (c *stateTxn) appendLeaf(entry *risk.Entry, res *risk.Result) error {
 	size := c.meta.edge.Size()
-	encoded := c.lastLeaf(entry, res)
+	encoded := c.encodeAppliedLeaf(entry, res)
 	if c.store.opts.StateOnly {
 		c.meta.edge.Append(nil, ledger.LeafHash(encoded))
 		c.meta.setHead()
-		c.meta.from = c.meta.head.Size
+		c.meta.initialFirstLeaf = c.meta.head.Size
 		return nil
 	}
 	if err := c.set(numberedKey(prefixLeaf, size), encoded); err != nil {
@@ -253,7 +253,7 @@ func (c *stateTxn) commit() error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(c.writeCreated(), c.writeDueGroups(), c.packLeaves(), c.writeMeta(encoded)); err != nil {
+	if err := errors.Join(c.flushPendingListing(), c.writeDueGroups(), c.packLeaves(), c.writeMeta(encoded)); err != nil {
 		return err
 	}
 	// If we crash here, nothing was changed, and raft delivers the entries again.
@@ -264,9 +264,9 @@ func (c *stateTxn) commit() error {
 	// If we crash here, raft delivers the entries again, and Apply skips them. If the machine has
 	// lost data that was not synced, they are applied again.
 	fault.Point("store: after commit")
-	s.soonest, s.inForceChanges = c.soonest, c.forceChanges
-	s.publish(m, c.forceChanges)
-	m.gen.keep(m.version(), c.writes)
+	s.earliestDueTimes, s.inForceChanges = c.earliestDueTimes, c.pendingInForceChanges
+	s.publish(m, c.pendingInForceChanges)
+	m.gen.recordVersion(m.version(), c.writes)
 	linked, unlinked := c.changedTokens()
 	s.opts.OnCut(TransactionChanges{
 		Version: m.version(), Head: m.head, Time: clock.Time, Protocol: protocol, Linked: linked, Unlinked: unlinked,
@@ -295,7 +295,7 @@ func (c *stateTxn) writeMeta(encoded []byte) error {
 // Verify verifies a command before a node proposes it, so that an invalid command is refused early;
 // see [risk.Verify].
 func (s *Store) Verify(signed *risk.Signed, at int64) (command *risk.Command, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		command, err = risk.Verify(&reader{meta: m, txn: txn}, signed, at)
 		return err
 	})
@@ -305,7 +305,7 @@ func (s *Store) Verify(signed *risk.Signed, at int64) (command *risk.Command, er
 // LookupOutcome returns a command's recorded outcome and the current ledger head; see
 // [risk.LookupOutcome].
 func (s *Store) LookupOutcome(id risk.Hash, notAfter int64) (found *risk.CommandOutcome, head risk.Head, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		head = m.head
 		found, err = risk.LookupOutcome(&reader{meta: m, txn: txn}, id, notAfter)
 		return err

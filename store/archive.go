@@ -44,9 +44,9 @@ type ArchiveInfo struct {
 	Bytes      int64  // size of the archive
 }
 
-func infoOf(m *meta) (ArchiveInfo, error) {
+func archiveInfoOf(m *meta) (ArchiveInfo, error) {
 	info := ArchiveInfo{Size: m.head.Size, Root: m.head.Root, Index: m.position.Index, Term: m.position.Term,
-		LedgerFrom: m.gen.from.Load(), Listings: m.listings}
+		LedgerFrom: m.gen.firstStoredLeaf.Load(), Listings: m.listings}
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	if net != nil {
 		info.Network, info.Name = net.ID, net.Name
@@ -65,7 +65,7 @@ func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, err
 	if m.version() == 0 {
 		return ArchiveInfo{}, errors.New("this state is empty; there is nothing to archive")
 	}
-	info, err := infoOf(m)
+	info, err := archiveInfoOf(m)
 	if err != nil {
 		return ArchiveInfo{}, err
 	}
@@ -73,7 +73,7 @@ func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, err
 	defer out.close()
 	out.write([]byte(archiveMagic), binary.BigEndian.AppendUint64(nil, uint64(image.Size())))
 	out.copy(ctx, image)
-	if info.LedgerFrom, err = out.chunks(ctx, s, m); err != nil {
+	if info.LedgerFrom, err = out.writeChunks(ctx, s, m); err != nil {
 		return ArchiveInfo{}, fmt.Errorf("write an archive: %w", err)
 	}
 	out.write(out.sum())
@@ -103,9 +103,9 @@ var errReplaced = errors.New("the state was replaced by a snapshot while the arc
 
 // writeChunks writes the leaves that precede the image's last leaf, followed by the end marker. It
 // returns the number of the oldest leaf in the archive.
-func (w *imageWriter) chunks(ctx context.Context, s *Store, state *meta) (from uint64, err error) {
+func (w *imageWriter) writeChunks(ctx context.Context, s *Store, state *meta) (from uint64, err error) {
 	n := uint32(0)
-	for from = max(state.head.Size, 1) - 1; from > state.gen.from.Load() && w.err == nil; n++ {
+	for from = max(state.head.Size, 1) - 1; from > state.gen.firstStoredLeaf.Load() && w.err == nil; n++ {
 		if err := ctx.Err(); err != nil {
 			return from, err
 		}
@@ -149,7 +149,7 @@ func ReadArchive(dir string, r io.Reader, o Options) (info ArchiveInfo, err erro
 // unpack restores the archived state into dir, syncs it to disk and closes it.
 func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 	r := &archiveReader{in: bufio.NewReaderSize(in, 1<<20), hash: sha256.New()}
-	size, err := r.begin()
+	size, err := r.readHeader()
 	if err != nil {
 		return info, err
 	}
@@ -158,18 +158,18 @@ func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 	if err != nil {
 		return info, err
 	}
-	m, err := s.openReceived(dir, head.early)
+	m, err := s.openReceived(dir, head.completedScan)
 	if err != nil {
 		return info, err
 	}
 	defer func() { err = errors.Join(err, m.gen.close()) }()
-	if err := r.chunks(m); err != nil {
+	if err := r.readChunks(m); err != nil {
 		return info, err
 	}
 	if err := m.gen.sync(m.position); err != nil {
 		return info, err
 	}
-	info, err = infoOf(m)
+	info, err = archiveInfoOf(m)
 	info.Bytes = r.bytes
 	return info, err
 }
@@ -208,7 +208,7 @@ func (r *archiveReader) take(n int) ([]byte, error) {
 }
 
 // readHeader reads everything before the image, and returns the size of the image.
-func (r *archiveReader) begin() (int64, error) {
+func (r *archiveReader) readHeader() (int64, error) {
 	head, err := r.take(len(archiveMagic) + 8)
 	if err != nil {
 		return 0, err
@@ -234,14 +234,14 @@ func (h *hashedReader) Read(p []byte) (int, error) {
 }
 
 // readChunks adds the ledger to the state, and verifies the end marker.
-func (r *archiveReader) chunks(m *meta) error {
+func (r *archiveReader) readChunks(m *meta) error {
 	for n := uint32(0); ; n++ {
 		kind, err := r.take(1)
 		if err != nil {
 			return err
 		}
 		if kind[0] == 0 {
-			return r.end(n)
+			return r.verifyTrailer(n)
 		}
 		length, err := r.take(4)
 		if err != nil {
@@ -257,7 +257,7 @@ func (r *archiveReader) chunks(m *meta) error {
 		}
 		c, err := DecodeChunk(data)
 		if err == nil {
-			err = m.gen.addChunk(m.gen.from.Load(), c)
+			err = m.gen.addChunk(m.gen.firstStoredLeaf.Load(), c)
 		}
 		if err != nil {
 			return badArchive(err)
@@ -265,7 +265,7 @@ func (r *archiveReader) chunks(m *meta) error {
 	}
 }
 
-func (r *archiveReader) end(chunks uint32) error {
+func (r *archiveReader) verifyTrailer(chunks uint32) error {
 	count, err := r.take(4)
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ func appendRecord(dst, record []byte) []byte {
 // splitListing returns the record, and the body if it is stored with the record.
 func splitListing(raw []byte) (record, body []byte, err error) {
 	if len(raw) < 2 || len(raw)-2 < int(binary.BigEndian.Uint16(raw)) {
-		return nil, nil, damage("a stored listing is cut short: it has only %d bytes", len(raw))
+		return nil, nil, damageErrorf("a stored listing is cut short: it has only %d bytes", len(raw))
 	}
 	n := 2 + int(binary.BigEndian.Uint16(raw))
 	if len(raw) > n {
@@ -41,7 +41,7 @@ func splitListing(raw []byte) (record, body []byte, err error) {
 }
 
 // stripInlineBody returns the record without a body. The digest of the state covers only this part.
-func recordIn(key, raw []byte) ([]byte, error) {
+func stripInlineBody(key, raw []byte) ([]byte, error) {
 	if key[0] != risk.TableListings {
 		return raw, nil
 	}
@@ -50,9 +50,9 @@ func recordIn(key, raw []byte) ([]byte, error) {
 }
 
 // visitItemRecord calls visit with the record of an item, without a body.
-func eachRecord(item *badger.Item, visit func(key, record []byte) error) error {
+func visitItemRecord(item *badger.Item, visit func(key, record []byte) error) error {
 	return item.Value(func(raw []byte) error {
-		record, err := recordIn(item.Key(), raw)
+		record, err := stripInlineBody(item.Key(), raw)
 		if err != nil {
 			return err
 		}
@@ -61,12 +61,12 @@ func eachRecord(item *badger.Item, visit func(key, record []byte) error) error {
 }
 
 // getRecord returns the record stored under key, without a body, or nil if the key is not found.
-func record(txn *badger.Txn, key []byte) ([]byte, error) {
+func getRecord(txn *badger.Txn, key []byte) ([]byte, error) {
 	raw, err := get(txn, key)
 	if err != nil || raw == nil {
 		return nil, err
 	}
-	return recordIn(key, raw)
+	return stripInlineBody(key, raw)
 }
 
 // readBody reads a body, whether it is stored with its listing's record or under its own key.
@@ -129,7 +129,7 @@ type pendingListing struct{ key, record []byte }
 // body. An existing listing keeps its inline body.
 func (c *stateTxn) putListing(ch *risk.Change) error {
 	if ch.Old == nil {
-		c.created = pendingListing{ch.Key, ch.New}
+		c.unwrittenListing = pendingListing{ch.Key, ch.New}
 		return nil
 	}
 	_, body, err := c.listing(ch.Key)
@@ -144,7 +144,7 @@ func (c *stateTxn) putListing(ch *risk.Change) error {
 		}
 		body = nil
 	}
-	joined := appendRecord(c.slab.room(2+len(ch.New)+len(body)), ch.New)
+	joined := appendRecord(c.slab.allocate(2+len(ch.New)+len(body)), ch.New)
 	return c.set(ch.Key, append(joined, body...))
 }
 
@@ -160,30 +160,30 @@ func (c *stateTxn) listing(key []byte) (record, body []byte, err error) {
 
 // flushPendingListing writes the pending listing, if any, without a body. It must be called before
 // anything that may read the listing.
-func (c *stateTxn) writeCreated() error {
-	pending := c.created
+func (c *stateTxn) flushPendingListing() error {
+	pending := c.unwrittenListing
 	if pending.key == nil {
 		return nil
 	}
-	c.created = pendingListing{}
+	c.unwrittenListing = pendingListing{}
 	return c.set(pending.key, joinListing(pending.record, nil))
 }
 
 // KeepBody stores a body outside of the ledger.
 func (c *stateTxn) KeepBody(id risk.ItemID, b risk.Body) error {
-	pending, size := c.created, len(b.Salt)+len(b.Data)
+	pending, size := c.unwrittenListing, len(b.Salt)+len(b.Data)
 	if len(b.Data) > maxInlineBodyBytes || pending.key == nil || risk.ParseListingRecordKey(pending.key) != id {
 		return c.set(bodyKey(id), b.AppendTo(make([]byte, 0, size)))
 	}
-	c.created = pendingListing{}
-	return c.set(pending.key, b.AppendTo(appendRecord(c.slab.room(2+len(pending.record)+size), pending.record)))
+	c.unwrittenListing = pendingListing{}
+	return c.set(pending.key, b.AppendTo(appendRecord(c.slab.allocate(2+len(pending.record)+size), pending.record)))
 }
 
 // DropBody destroys a body. If the body is stored with a record, the record is written again
 // without it. That leaves a stale record version in the listing's index entry. The caller in
 // package risk updates the record next, which also refreshes the entry.
 func (c *stateTxn) DropBody(id risk.ItemID) error {
-	if err := c.writeCreated(); err != nil {
+	if err := c.flushPendingListing(); err != nil {
 		return err
 	}
 	key := risk.ListingRecordKey(id)
@@ -201,12 +201,12 @@ func (c *stateTxn) DropBody(id risk.ItemID) error {
 // and these bodies still exist. A missing body therefore indicates damage, except during a replay,
 // when bodies may be absent.
 func (c *stateTxn) Body(id risk.ItemID) (risk.Body, error) {
-	if err := c.writeCreated(); err != nil {
+	if err := c.flushPendingListing(); err != nil {
 		return risk.Body{}, err
 	}
 	body, err := c.body(id)
 	if err == nil && body.Erased() && !c.replaying {
-		err = damage("body %s is missing", id)
+		err = damageErrorf("body %s is missing", id)
 	}
 	return body, err
 }

@@ -15,7 +15,7 @@ import (
 // records of their own.
 func countBodies(t *testing.T, s *Store) (beside, apart int) {
 	t.Helper()
-	err := s.newest(func(_ *meta, txn *badger.Txn) error {
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		err := walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			return item.Value(func(raw []byte) error {
 				_, body, err := splitListing(raw)
@@ -40,7 +40,7 @@ func countBodies(t *testing.T, s *Store) (beside, apart int) {
 func readImageParts(t *testing.T, image []byte) string {
 	t.Helper()
 	r := newImageReader(bytes.NewReader(image))
-	if _, err := r.head(); err != nil {
+	if _, err := r.readHeader(); err != nil {
 		t.Fatal(err)
 	}
 	var parts strings.Builder

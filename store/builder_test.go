@@ -29,7 +29,7 @@ func TestTheBufferOfATableStaysAt60MiB(t *testing.T) {
 	}
 	list := skl.NewSkiplist(2 * o.MemTableBytes)
 	for round := uint64(1); list.MemSize() < o.MemTableBytes; round++ {
-		err := s.newest(func(_ *meta, txn *badger.Txn) error {
+		err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 			return walk(txn, nil, func(item *badger.Item) error {
 				value, err := item.ValueCopy(nil)
 				if list.MemSize() < o.MemTableBytes {

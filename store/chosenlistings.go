@@ -74,7 +74,7 @@ func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.L
 	if err != nil {
 		return nil, err
 	}
-	clock, err := risk.LoadClock(&direct{reader{txn: txn}})
+	clock, err := risk.LoadClock(&uncachedReader{reader{txn: txn}})
 	if err != nil {
 		return nil, err
 	}

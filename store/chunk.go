@@ -103,9 +103,9 @@ func short(b []byte) (part, rest []byte, ok bool) {
 	return b[2:n:n], b[n:], true
 }
 
-// grow verifies that the leaves lead to the trusted edge. It returns the data to store: the edge at
+// verifyAgainstEdge verifies that the leaves lead to the trusted edge. It returns the data to store: the edge at
 // From, and the hashes that the leaves complete.
-func (c *Chunk) grow(trusted *ledger.Edge) (first ledger.Edge, hashes []ledger.Hash, err error) {
+func (c *Chunk) verifyAgainstEdge(trusted *ledger.Edge) (first ledger.Edge, hashes []ledger.Hash, err error) {
 	before, count := trusted.Size(), uint64(len(c.Leaves))
 	if count == 0 || count > ledger.TileWidth || c.From >= before || before-c.From != count {
 		return first, nil, badChunk("it has %d leaves from %d on; wanted were those before %d", count, c.From, before)

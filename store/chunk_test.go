@@ -315,7 +315,7 @@ func FuzzChunk(f *testing.F) {
 		if again := c.Encode(); !bytes.Equal(again, raw) {
 			t.Errorf("%x is read and written as %x", raw, again)
 		}
-		if _, _, err := c.grow(&trusted); err == nil {
+		if _, _, err := c.verifyAgainstEdge(&trusted); err == nil {
 			t.Errorf("%x was taken", raw)
 		}
 	})

@@ -11,7 +11,7 @@ import (
 // Complaint returns a complaint from the newest state, along with the encrypted text of each step.
 // A text that has been deleted is empty. If no complaint has this id, c is nil.
 func (s *Store) Complaint(id risk.ID) (c *risk.Complaint, texts [][]byte, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		c, err = risk.LoadComplaint(&reader{meta: m, txn: txn}, id)
 		if err != nil || c == nil {
 			return err
@@ -36,7 +36,7 @@ func (s *Store) Complaints(ctx context.Context, visit func(*risk.Complaint)) err
 			return item.Value(func(raw []byte) error {
 				c, err := risk.ReadComplaint(item.Key(), raw)
 				if err != nil {
-					return damage("read a complaint: %w", err)
+					return damageErrorf("read a complaint: %w", err)
 				}
 				visit(c)
 				return ctx.Err()
@@ -48,7 +48,7 @@ func (s *Store) Complaints(ctx context.Context, visit func(*risk.Complaint)) err
 // MayComplain returns nil if author's complaint about the listing would be accepted now. Otherwise
 // it returns the reason for the refusal. See [risk.MayComplain].
 func (s *Store) MayComplain(author risk.ID, listing risk.ListingID, now int64) error {
-	return s.newest(func(m *meta, txn *badger.Txn) error {
+	return s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		return risk.MayComplain(&reader{meta: m, txn: txn}, author, listing, now)
 	})
 }
@@ -56,7 +56,7 @@ func (s *Store) MayComplain(author risk.ID, listing risk.ListingID, now int64) e
 // ReporterOf returns the id of the institution that reported a listing, or "" if the listing does
 // not exist.
 func (s *Store) ReporterOf(id risk.ListingID) (reporter string, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		l, err := risk.LoadListing(&reader{meta: m, txn: txn}, id)
 		if l != nil {
 			reporter = l.Reporter.String()
@@ -72,7 +72,7 @@ func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 	for key, raw := range m.smallTables[risk.TableSealingKeys] {
 		sealingKey, err := risk.ReadSealingKey([]byte(key), raw)
 		if err != nil {
-			return nil, damage("read a sealing key: %w", err)
+			return nil, damageErrorf("read a sealing key: %w", err)
 		}
 		keys = append(keys, sealingKey)
 	}

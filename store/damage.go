@@ -99,7 +99,7 @@ func readManifest(dir string, options badger.Options) (badger.Manifest, error) {
 // checkTables verifies the tables in the manifest. It ignores errors in a table that has since left
 // the manifest, because badger truncates the file of a merged table before removing it.
 func checkTables(dir string, manifest badger.Manifest, inManifest func(id uint64) bool) error {
-	return inParallel(refsOf(dir, manifest), func(t *sst.Checker, ref tableRef) error {
+	return inParallel(manifestTables(dir, manifest), func(t *sst.Checker, ref tableRef) error {
 		if err := t.CheckAll(ref.path, ref.compression); err != nil && inManifest(ref.id) {
 			return ref.damaged(err)
 		}
@@ -110,7 +110,7 @@ func checkTables(dir string, manifest badger.Manifest, inManifest func(id uint64
 // checkNoDatabaseFiles verifies that a directory without a manifest contains no database files.
 // Badger creates the manifest first, so such files mean that it was lost. Opening the directory
 // would then delete all tables.
-func checkNew(dir string) error {
+func checkNoDatabaseFiles(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem", "KEYREGISTRY"} {
 		if matches, _ := filepath.Glob(filepath.Join(dir, pattern)); len(matches) > 0 {
 			return fmt.Errorf("%w: %s contains state data but no %s file; %s", ErrDamaged, dir, badger.ManifestFilename, damageRemedy)

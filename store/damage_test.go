@@ -97,7 +97,7 @@ func TestOnlyPanicsOfBadgerBecomeErrors(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	gen := s.committed.Load().gen
-	err := s.newest(func(*meta, *badger.Txn) error { return gen.db.Update(nil) }) // not in managed mode
+	err := s.queryNewest(func(*meta, *badger.Txn) error { return gen.db.Update(nil) }) // not in managed mode
 	if !errors.Is(err, ErrDamaged) {
 		t.Errorf("badger's: %v", err)
 	}
@@ -106,7 +106,7 @@ func TestOnlyPanicsOfBadgerBecomeErrors(t *testing.T) {
 			t.Errorf("recovered %v", p)
 		}
 	}()
-	_ = s.newest(func(*meta, *badger.Txn) error { panic("ours") })
+	_ = s.queryNewest(func(*meta, *badger.Txn) error { panic("ours") })
 }
 
 // forgeImage changes the content of an image, and computes its checksum again.
@@ -209,7 +209,7 @@ func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	mustApply(t, source, log.entries)
 	key := append([]byte{risk.TableNodes}, node.Node[:]...)
 	moved := forgeImage(imageOf(t, source), func(image []byte) []byte {
-		lanes := image[len(imageMagic)+len(risk.Hash{})+4+metaFixed-lthash.Size:][:lthash.Size]
+		lanes := image[len(imageMagic)+len(risk.Hash{})+4+metaFixedBytes-lthash.Size:][:lthash.Size]
 		_, to := findPart(t, image, key)
 		at := bytes.LastIndex(image[:to], []byte("n:1"))
 		from := bytes.LastIndex(image[:at], key) + len(key) + 4

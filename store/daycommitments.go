@@ -19,7 +19,7 @@ func (s *Store) DayCommitments(visit func(*risk.ClosedDay)) error {
 			return item.Value(func(raw []byte) error {
 				d, err := risk.ReadClosedDay(item.Key(), raw)
 				if err != nil {
-					return damage("read a closed day: %w", err)
+					return damageErrorf("read a closed day: %w", err)
 				}
 				visit(d)
 				return nil

@@ -27,16 +27,16 @@ type dueEntry struct {
 // dueKey returns the index key for a record other than a listing. Within a table, the keys sort by
 // due time, then by record key. Listings follow the same order, but use dueGroupKey.
 func dueKey(due int64, key []byte) []byte {
-	dst := append(make([]byte, 0, dueHead+len(key)), prefixDue, key[0])
+	dst := append(make([]byte, 0, dueKeyPrefixBytes+len(key)), prefixDueTime, key[0])
 	dst = binary.BigEndian.AppendUint64(dst, uint64(due))
 	return append(dst, key...)
 }
 
 const (
-	dueHead       = 1 + 1 + 8 // length of the part before the record's key
-	dueGroupItems = 64
-	dueGroupBytes = dueHead + 1 + 8 + 1
-	itemOffset    = 1 + 8 // offset of the item number in a listing's key
+	dueKeyPrefixBytes = 1 + 1 + 8 // length of the part before the record's key
+	dueGroupItems     = 64
+	dueGroupBytes     = dueKeyPrefixBytes + 1 + 8 + 1
+	itemOffset        = 1 + 8 // offset of the item number in a listing's key
 )
 
 // dueGroupID is the key of a group of listings in the index.
@@ -47,9 +47,9 @@ type dueGroupID [dueGroupBytes]byte
 // 64.
 func dueGroupKey(due int64, listing []byte) (key dueGroupID, bit uint64) {
 	item := binary.BigEndian.Uint16(listing[itemOffset:])
-	key[0], key[1] = prefixDue, listing[0]
+	key[0], key[1] = prefixDueTime, listing[0]
 	binary.BigEndian.PutUint64(key[2:], uint64(due))
-	copy(key[dueHead:], listing[:itemOffset])
+	copy(key[dueKeyPrefixBytes:], listing[:itemOffset])
 	key[dueGroupBytes-1] = byte(item / dueGroupItems)
 	return key, 1 << (item % dueGroupItems)
 }
@@ -57,17 +57,17 @@ func dueGroupKey(due int64, listing []byte) (key dueGroupID, bit uint64) {
 // eachDue visits the entries that are stored under one key, in order. The key passed to visit is
 // valid only until the next call.
 func eachDue(key, value []byte, visit func(due int64, key []byte) error) error {
-	if len(key) <= dueHead {
-		return damage("entry %x of the index of due times names no record", key)
+	if len(key) <= dueKeyPrefixBytes {
+		return damageErrorf("entry %x of the index of due times names no record", key)
 	}
 	due := int64(binary.BigEndian.Uint64(key[2:]))
 	if key[1] != risk.TableListings {
-		return visit(due, key[dueHead:])
+		return visit(due, key[dueKeyPrefixBytes:])
 	}
 	if len(key) != dueGroupBytes || len(value) != 8 {
-		return damage("entry %x of the index of due times names no record", key)
+		return damageErrorf("entry %x of the index of due times names no record", key)
 	}
-	record := append(make([]byte, 0, itemOffset+2), key[dueHead:dueHead+itemOffset]...)
+	record := append(make([]byte, 0, itemOffset+2), key[dueKeyPrefixBytes:dueKeyPrefixBytes+itemOffset]...)
 	first := uint16(key[dueGroupBytes-1]) * dueGroupItems
 	for remaining := binary.BigEndian.Uint64(value); remaining != 0; remaining &= remaining - 1 {
 		item := first + uint16(bits.TrailingZeros64(remaining))
@@ -80,7 +80,7 @@ func eachDue(key, value []byte, visit func(due int64, key []byte) error) error {
 
 // walkDue visits the whole index, in no particular order.
 func walkDue(txn *badger.Txn, visit func(due int64, key []byte) error) error {
-	return walk(txn, []byte{prefixDue}, func(item *badger.Item) error {
+	return walk(txn, []byte{prefixDueTime}, func(item *badger.Item) error {
 		return item.Value(func(value []byte) error { return eachDue(item.Key(), value, visit) })
 	})
 }
@@ -124,11 +124,11 @@ func (c *stateTxn) dueGroup(due int64, listing []byte) (g *dueGroup, bit uint64,
 
 func (c *stateTxn) writeDueGroups() error {
 	for at, g := range c.dueGroups {
-		err, key := error(nil), append(c.slab.room(len(at)), at[:]...)
+		err, key := error(nil), append(c.slab.allocate(len(at)), at[:]...)
 		if g.bits == 0 {
 			err = c.txn.Delete(key)
 		} else {
-			err = c.txn.Set(key, binary.BigEndian.AppendUint64(c.slab.room(8), g.bits))
+			err = c.txn.Set(key, binary.BigEndian.AppendUint64(c.slab.allocate(8), g.bits))
 		}
 		if err != nil {
 			return err
@@ -150,14 +150,14 @@ func (c *stateTxn) reschedule(ch *risk.Change) error {
 		return nil
 	}
 	slot := dueSlot(ch.Key[0])
-	c.added[slot] = append(c.added[slot], dueEntry{ch.NewDue, ch.Key})
-	c.soonest[slot] = min(c.soonest[slot], ch.NewDue)
+	c.addedDueTimes[slot] = append(c.addedDueTimes[slot], dueEntry{ch.NewDue, ch.Key})
+	c.earliestDueTimes[slot] = min(c.earliestDueTimes[slot], ch.NewDue)
 	return c.setDue(ch.NewDue, ch.Key)
 }
 
 func (c *stateTxn) setDue(due int64, key []byte) error {
 	if key[0] != risk.TableListings {
-		delete(c.removed, string(dueKey(due, key)))
+		delete(c.removedDueTimes, string(dueKey(due, key)))
 		return c.set(dueKey(due, key), nil)
 	}
 	g, bit, err := c.dueGroup(due, key)
@@ -169,7 +169,7 @@ func (c *stateTxn) setDue(due int64, key []byte) error {
 
 func (c *stateTxn) dropDue(due int64, key []byte) error {
 	if key[0] != risk.TableListings {
-		c.removed[string(dueKey(due, key))] = true
+		c.removedDueTimes[string(dueKey(due, key))] = true
 		return c.delete(dueKey(due, key))
 	}
 	g, bit, err := c.dueGroup(due, key)
@@ -177,7 +177,7 @@ func (c *stateTxn) dropDue(due int64, key []byte) error {
 		return err
 	}
 	if g.bits&bit == 0 { // writing back an incomplete group would lose its other listings
-		return damage("record %x is due at %d but is missing from the index of due times", key, due)
+		return damageErrorf("record %x is due at %d but is missing from the index of due times", key, due)
 	}
 	g.bits &^= bit
 	return nil
@@ -186,7 +186,7 @@ func (c *stateTxn) dropDue(due int64, key []byte) error {
 // isDropped reports whether this transaction has removed an entry from the index.
 func (c *stateTxn) isDropped(due int64, key []byte) bool {
 	if key[0] != risk.TableListings {
-		return c.removed[string(dueKey(due, key))]
+		return c.removedDueTimes[string(dueKey(due, key))]
 	}
 	at, bit := dueGroupKey(due, key)
 	g := c.dueGroups[at]
@@ -201,14 +201,14 @@ func (c *stateTxn) isDropped(due int64, key []byte) bool {
 // not delete all of the returned records.
 func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 	slot := dueSlot(table)
-	if now < c.soonest[slot] {
+	if now < c.earliestDueTimes[slot] {
 		return nil, nil
 	}
 	found, err := c.committedDue(table, now, limit+1)
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range c.added[slot] {
+	for _, e := range c.addedDueTimes[slot] {
 		if !c.isDropped(e.due, e.key) {
 			found = append(found, e)
 		}
@@ -217,11 +217,11 @@ func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 		return cmp.Or(cmp.Compare(a.due, b.due), bytes.Compare(a.key, b.key))
 	})
 	found = slices.CompactFunc(found, func(a, b dueEntry) bool { return a.due == b.due && bytes.Equal(a.key, b.key) })
-	c.soonest[slot] = math.MaxInt64
+	c.earliestDueTimes[slot] = math.MaxInt64
 	var keys [][]byte
 	for i, e := range found {
 		if i == 0 {
-			c.soonest[slot] = e.due
+			c.earliestDueTimes[slot] = e.due
 		}
 		if e.due > now || len(keys) == limit {
 			break
@@ -238,7 +238,7 @@ func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 func (c *stateTxn) committedDue(table byte, now int64, limit int) (found []dueEntry, err error) {
 	txn := c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 	defer txn.Discard()
-	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixDue, table}})
+	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixDueTime, table}})
 	defer it.Close()
 	enough := false
 	collect := func(due int64, key []byte) error {
@@ -248,7 +248,7 @@ func (c *stateTxn) committedDue(table byte, now int64, limit int) (found []dueEn
 		}
 		return nil
 	}
-	for it.Seek(dueKey(c.soonest[dueSlot(table)], []byte{table})); it.Valid() && !enough && err == nil; it.Next() {
+	for it.Seek(dueKey(c.earliestDueTimes[dueSlot(table)], []byte{table})); it.Valid() && !enough && err == nil; it.Next() {
 		key := it.Item().Key()
 		err = it.Item().Value(func(value []byte) error { return eachDue(key, value, collect) })
 	}

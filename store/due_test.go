@@ -34,7 +34,7 @@ func TestDueRecordsAreReturnedInOrder(t *testing.T) {
 				t.Fatal(a.Err)
 			}
 		}
-		s.soonest = [dueSlots]int64{}
+		s.earliestDueTimes = [dueSlots]int64{}
 		size := s.Head().Size // leaves below are of the past, this one of the last cut
 		in := map[string]int64{}
 		for cuts := rapid.IntRange(1, 4).Draw(t, "cuts"); cuts > 0; cuts-- {
@@ -62,7 +62,7 @@ func TestDueRecordsAreReturnedInOrder(t *testing.T) {
 				t.Fatalf("due at %d, at most %d: %x, want %x", now, limit, got, want)
 			}
 			commitDue(t, c)
-			s.soonest = c.soonest
+			s.earliestDueTimes = c.earliestDueTimes
 			compareDue(t, s, in)
 		}
 	})
@@ -94,7 +94,7 @@ func commitDue(t *rapid.T, c *stateTxn) {
 
 // compareDue compares the index on disk with the expected due times.
 func compareDue(t *rapid.T, s *Store, in map[string]int64) {
-	err := s.newest(func(_ *meta, txn *badger.Txn) error {
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		n := 0
 		err := walkDue(txn, func(due int64, key []byte) error {
 			if key[0] != risk.TableListings {

@@ -26,7 +26,7 @@ type earlyScan struct {
 const postponedDivisor = 8
 
 func newEarlyScan(state *meta) *earlyScan {
-	return &earlyScan{scan: listingScan{keyed: lthash.NewKeyedHasher()}, state: state}
+	return &earlyScan{scan: listingScan{keyedHasher: lthash.NewKeyedHasher()}, state: state}
 }
 
 // addLink records a link.
@@ -36,7 +36,7 @@ func (e *earlyScan) addLink(key, value []byte) {
 		return
 	}
 	target := risk.ReadItemID(value)
-	e.scan.linked = append(e.scan.linked, place(target))
+	e.scan.linked = append(e.scan.linked, packListingID(target))
 	e.scan.add(&e.scan.links, key, target, e.state.version())
 }
 
@@ -45,7 +45,7 @@ func (e *earlyScan) endLinks() { slices.Sort(e.scan.linked) }
 
 // fork returns a scan for one batch of listings, which another goroutine may use. See join.
 func (e *earlyScan) fork() *earlyScan {
-	return &earlyScan{scan: listingScan{keyed: e.scan.keyed.Clone(), linked: e.scan.linked}, state: e.state}
+	return &earlyScan{scan: listingScan{keyedHasher: e.scan.keyedHasher.Clone(), linked: e.scan.linked}, state: e.state}
 }
 
 // addListing verifies a listing, or postpones it. It must be called in increasing order of id.
@@ -53,9 +53,9 @@ func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
 	if id.Leaf >= e.state.edge.Size() {
 		return // no ledger entry has this number; isComplete will return false
 	}
-	index, isLinked := 0, len(e.scan.linked) > 0 && e.scan.linked[0] == place(id)
+	index, isLinked := 0, len(e.scan.linked) > 0 && e.scan.linked[0] == packListingID(id)
 	if !isLinked {
-		index, isLinked = slices.BinarySearch(e.scan.linked, place(id))
+		index, isLinked = slices.BinarySearch(e.scan.linked, packListingID(id))
 	}
 	if e.scan.linked = e.scan.linked[index:]; isLinked {
 		e.scan.linked = e.scan.linked[1:]
@@ -64,7 +64,7 @@ func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
 			return
 		}
 	}
-	e.postponed = append(e.postponed, place(id))
+	e.postponed = append(e.postponed, packListingID(id))
 }
 
 // selfContainedKey returns the key of a listing if rawBody is valid and is the only body that the
@@ -111,7 +111,7 @@ func (e *earlyScan) finish(m *meta, txn *badger.Txn) error {
 	defer e.scan.close()
 	slices.Sort(e.postponed)
 	for _, position := range e.postponed {
-		id := idAtPlace(position)
+		id := unpackListingID(position)
 		raw, err := get(txn, risk.ListingRecordKey(id))
 		if err == nil {
 			err = e.scan.verifyNext(id, m.version(), raw)

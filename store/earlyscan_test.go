@@ -18,7 +18,7 @@ func openWithManyListings(t *testing.T) (source *Store, log *testLog, entry uint
 	t.Helper()
 	log = newTestLog()
 	subjects := make([]int, risk.MaxItems)
-	for first := 1; first < 2*loadedBatch; first += len(subjects) {
+	for first := 1; first < 2*maxLoadBatchRecords; first += len(subjects) {
 		for i := range subjects {
 			subjects[i] = first + i
 		}
@@ -37,7 +37,7 @@ func TestEarlyScanPostponesOnlyUnusualListings(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, s)
 	head, err := s.receive(t.TempDir(), bytes.NewReader(imageOf(t, source)))
-	if err != nil || head.early == nil || len(head.early.postponed) != 2 {
+	if err != nil || head.completedScan == nil || len(head.completedScan.postponed) != 2 {
 		t.Fatalf("got %+v and %v, want an early scan with 2 postponed listings", head, err)
 	}
 	if err := install(s, sentImageOf(t, source), source.Position()); err != nil {

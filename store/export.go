@@ -30,7 +30,7 @@ func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, v
 		if err != nil || network == nil {
 			return err
 		}
-		e := &exporter{ctx: ctx, txn: txn, isWanted: isWanted, visit: visit, now: m.lastAt, unlinked: m.listings - m.links}
+		e := &exporter{ctx: ctx, txn: txn, isWanted: isWanted, visit: visit, now: m.latestTimestamp, unlinked: m.listings - m.links}
 		if network.Resets > 0 || s.replayed.Load() {
 			return walkLinks(txn, e.exportLinked)
 		}
@@ -71,7 +71,7 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	}
 	l, err := risk.ReadListing(id, record)
 	if err != nil {
-		return damage("listing %s: %w", id, err)
+		return damageErrorf("listing %s: %w", id, err)
 	}
 	isWanted, isLinked := e.isWanted(l), e.unlinked == 0 || !l.StateAt(e.now).Terminal()
 	if isLinked && !isWanted {
@@ -112,7 +112,7 @@ func (e *exporter) compareLinks() error {
 		return e.ctx.Err()
 	})
 	if err == nil && sum != e.linkedSum {
-		err = damage("the index links do not match the readable listings")
+		err = damageErrorf("the index links do not match the readable listings")
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 			if err != nil {
 				t.Fatalf("export: %v", err)
 			}
-			err = s.newest(func(_ *meta, txn *badger.Txn) error {
+			err = s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 				return walkLinks(txn, func(item *badger.Item) error {
 					detail, err := readListingOfLinkItem(txn, item)
 					if err == nil && isWanted(&detail.Listing) {
@@ -77,7 +77,7 @@ func TestExportDetectsDamagedState(t *testing.T) {
 		"a listing is missing": deleteNewest,
 		"a listing and its link have different versions": func(t *testing.T, s *Store, key []byte) {
 			stateTx := s.begin()
-			raw, _, err := stateTx.search(key)
+			raw, _, err := stateTx.readUncached(key)
 			if err := errors.Join(err, stateTx.set(key, raw), stateTx.txn.CommitAt(s.Version(), nil)); err != nil {
 				t.Fatal(err)
 			}

@@ -33,7 +33,7 @@ func (r *Reader) ListingsAfter(version uint64, after risk.ListingKey, kind risk.
 	err = r.gen.scan(version, func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 		defer it.Close()
-		c := &ListingCursor{gen: r.gen, txn: txn, state: cachedState{direct{reader{txn: txn}}, map[string][]byte{}}}
+		c := &ListingCursor{gen: r.gen, txn: txn, state: cachedState{uncachedReader{reader{txn: txn}}, map[string][]byte{}}}
 		defer c.close()
 		for it.Seek(start); it.Valid(); it.Next() {
 			c.item = it.Item()
@@ -116,7 +116,7 @@ func (c *ListingCursor) SubjectListings(detail *risk.ListingDetail, now int64) (
 
 // cachedState reads one version of the state and caches the records.
 type cachedState struct {
-	direct
+	uncachedReader
 	records map[string][]byte
 }
 
@@ -124,7 +124,7 @@ func (c *cachedState) Record(key []byte) ([]byte, error) {
 	if raw, isCached := c.records[string(key)]; isCached {
 		return raw, nil
 	}
-	raw, err := c.direct.Record(key)
+	raw, err := c.uncachedReader.Record(key)
 	if err == nil {
 		c.records[string(key)] = raw
 	}

@@ -14,7 +14,7 @@ func (r *Reader) FindingsOf(version uint64, id risk.ListingID) (counts map[risk.
 			return item.Value(func(raw []byte) error {
 				f, err := risk.ReadFinding(item.Key(), raw)
 				if err != nil {
-					return damage("read a finding about listing %s: %w", id, err)
+					return damageErrorf("read a finding about listing %s: %w", id, err)
 				}
 				// A record without a reporter is not a finding. It only marks the listing as confirmed.
 				if f.Reporter.IsZero() {

@@ -17,7 +17,7 @@ var errPreviewTooLarge = errors.New("this node's state is too far behind the log
 // transaction can search the index for all listings with a given [risk.ListingKey]. It also
 // prefetches listings, which speeds up reading them in storage order.
 func (s *Store) preview(use func(*stateTxn, *meta) error) error {
-	return s.newest(func(m *meta, _ *badger.Txn) error {
+	return s.queryNewest(func(m *meta, _ *badger.Txn) error {
 		scratch := &Store{opts: s.opts, hasher: lthash.NewHasher()} // shares no mutable state with Apply
 		scratch.committed.Store(m)
 		txn := scratch.begin()

@@ -53,7 +53,7 @@ func TestFormatChangesWithProtocol8(t *testing.T) {
 // verifyFormat checks the format version of the stored state and of a snapshot.
 func verifyFormat(t *testing.T, s *Store, want byte) {
 	t.Helper()
-	err := s.newest(func(_ *meta, txn *badger.Txn) error {
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		raw, err := get(txn, []byte(keyMeta))
 		if err == nil && raw[0] != want {
 			t.Errorf("the state is stored in format %d, want %d", raw[0], want)

@@ -28,13 +28,13 @@ type generation struct {
 
 	// openMu is read-locked during a query, so that the database stays open. A query that arrives
 	// while the database is closing fails immediately.
-	use    sync.RWMutex
+	openMu sync.RWMutex
 	closed bool
 	log    *slog.Logger
 
-	base    uint64        // the state's version when it was opened
-	chunkMu sync.Mutex    // held while a chunk is added
-	from    atomic.Uint64 // the first leaf that this replica has
+	versionAtOpen   uint64        // the state's version when it was opened
+	chunkMu         sync.Mutex    // held while a chunk is added
+	firstStoredLeaf atomic.Uint64 // the first leaf that this replica has
 
 	syncedMu sync.Mutex // held while syncedFile is written
 	synced   Position   // the position saved in syncedFile
@@ -42,7 +42,7 @@ type generation struct {
 	versions versions
 
 	packing  packing
-	unpacked atomic.Pointer[unpacked] // the group of ledger leaves that was decompressed last
+	unpacked atomic.Pointer[unpackedTile] // the group of ledger leaves that was decompressed last
 
 	verification *verification
 	choices      choiceCache
@@ -144,10 +144,10 @@ func emptyFiles(dir string) []string {
 // view runs a query at a version.
 func (g *generation) view(version uint64, answer func(txn *badger.Txn) error) (err error) {
 	defer g.recoverBadgerPanic(&err)
-	if !g.use.TryRLock() {
+	if !g.openMu.TryRLock() {
 		return ErrVersionGone
 	}
-	defer g.use.RUnlock()
+	defer g.openMu.RUnlock()
 	if g.closed || version < g.versions.oldest.Load() {
 		return ErrVersionGone
 	}
@@ -172,7 +172,7 @@ func (g *generation) scan(version uint64, answer func(txn *badger.Txn) error) er
 
 // recordVersion records a new version with its number of writes, and lets badger delete data that
 // only older versions need.
-func (g *generation) keep(version uint64, writes int64) {
+func (g *generation) recordVersion(version uint64, writes int64) {
 	if oldest := g.versions.keep(version, writes); oldest > 0 {
 		g.db.SetDiscardTs(oldest - 1)
 	}
@@ -181,10 +181,10 @@ func (g *generation) keep(version uint64, writes int64) {
 // sync flushes all committed data to disk, and saves the position. Badger syncs only its active
 // memtable, so older memtables are synced separately.
 func (g *generation) sync(at Position) (err error) {
-	if !g.use.TryRLock() {
+	if !g.openMu.TryRLock() {
 		return ErrVersionGone
 	}
-	defer g.use.RUnlock()
+	defer g.openMu.RUnlock()
 	if g.closed {
 		return ErrVersionGone
 	}
@@ -203,8 +203,8 @@ func (g *generation) sync(at Position) (err error) {
 // to disk.
 func (g *generation) close() (err error) {
 	g.verification.end()
-	g.use.Lock()
-	defer g.use.Unlock()
+	g.openMu.Lock()
+	defer g.openMu.Unlock()
 	if g.closed {
 		return nil
 	}

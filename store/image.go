@@ -80,7 +80,7 @@ func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image
 	err = s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		image.position, imageMeta = m.position, m
 		requireSpace := func(bytes uint64) error { return cmp.Or(abortErr(), s.opts.Room(bytes)) }
-		write := func(w io.Writer) error { return writeImage(&roomy{to: w, room: requireSpace}, m, txn) }
+		write := func(w io.Writer) error { return writeImage(&spaceCheckingWriter{to: w, room: requireSpace}, m, txn) }
 		if mayCompress && m.format >= metaFormatProtocol8 {
 			return writeCompressed(f, write)
 		}
@@ -143,7 +143,7 @@ func writeImage(f io.Writer, m *meta, txn *badger.Txn) error {
 		return err
 	}
 	writePair := func(key, value []byte) error { w.writePart(key, value); return w.err }
-	writeRecords := func(item *badger.Item) error { return eachRecord(item, writePair) }
+	writeRecords := func(item *badger.Item) error { return visitItemRecord(item, writePair) }
 	writeAsStored := func(item *badger.Item) error {
 		return item.Value(func(value []byte) error { return writePair(item.Key(), value) })
 	}

@@ -32,12 +32,12 @@ func decompressIfNeeded(snapshot io.Reader, reserveSpace func(bytes uint64) erro
 	if magic, _ := buffered.Peek(len(compressedMagic)); string(magic) != compressedMagic {
 		return buffered // if Peek has failed, the next Read fails too
 	}
-	return &decompressor{s2.NewReader(buffered, s2.ReaderMaxBlockSize(imageChunkBytes)), roomy{to: io.Discard, room: reserveSpace}}
+	return &decompressor{s2.NewReader(buffered, s2.ReaderMaxBlockSize(imageChunkBytes)), spaceCheckingWriter{to: io.Discard, room: reserveSpace}}
 }
 
 type decompressor struct {
 	stream *s2.Reader
-	space  roomy
+	space  spaceCheckingWriter
 }
 
 func (d *decompressor) Read(p []byte) (int, error) {

@@ -22,23 +22,23 @@ func badImage(format string, args ...any) error {
 
 // imageHead is the header of an image. It precedes the parts (key-value pairs).
 type imageHead struct {
-	network risk.Hash
-	meta    *meta
-	leaf    []byte
-	before  ledger.Edge
+	network            risk.Hash
+	meta               *meta
+	leaf               []byte
+	edgeBeforeLastLeaf ledger.Edge
 
-	early *earlyScan // non-nil if most listings were verified while the image was received
+	completedScan *earlyScan // non-nil if most listings were verified while the image was received
 }
 
 // imageReader reads and verifies an image. The slices that it returns point into its read buffers
 // (chunks), which are never reused.
 type imageReader struct {
-	in     io.Reader
-	hash   hash.Hash
-	chunk  []byte
-	at     int    // number of bytes of the chunk that were returned
-	summed int    // number of bytes of the chunk that were hashed
-	last   []byte // the previous key
+	in            io.Reader
+	hash          hash.Hash
+	chunk         []byte
+	consumedBytes int    // number of bytes of the chunk that were returned
+	hashedBytes   int    // number of bytes of the chunk that were hashed
+	previousKey   []byte // the previous key
 }
 
 // imageChunkBytes is the number of bytes that are read and hashed at once.
@@ -50,33 +50,33 @@ func newImageReader(in io.Reader) *imageReader {
 
 // take returns the next n bytes.
 func (r *imageReader) take(n int) ([]byte, error) {
-	if len(r.chunk)-r.at < n {
+	if len(r.chunk)-r.consumedBytes < n {
 		if err := r.fill(n); err != nil {
 			return nil, err
 		}
 	}
-	r.at += n
-	return r.chunk[r.at-n : r.at : r.at], nil
+	r.consumedBytes += n
+	return r.chunk[r.consumedBytes-n : r.consumedBytes : r.consumedBytes], nil
 }
 
 // fill reads until at least n unconsumed bytes are buffered.
 func (r *imageReader) fill(n int) error {
-	if cap(r.chunk)-r.at < n {
+	if cap(r.chunk)-r.consumedBytes < n {
 		r.hashConsumed()
-		next := make([]byte, len(r.chunk)-r.at, max(imageChunkBytes, n))
-		copy(next, r.chunk[r.at:])
-		r.chunk, r.at, r.summed = next, 0, 0
+		next := make([]byte, len(r.chunk)-r.consumedBytes, max(imageChunkBytes, n))
+		copy(next, r.chunk[r.consumedBytes:])
+		r.chunk, r.consumedBytes, r.hashedBytes = next, 0, 0
 	}
 	have := len(r.chunk)
-	got, err := io.ReadAtLeast(r.in, r.chunk[have:cap(r.chunk)], n-(have-r.at))
+	got, err := io.ReadAtLeast(r.in, r.chunk[have:cap(r.chunk)], n-(have-r.consumedBytes))
 	r.chunk = r.chunk[:have+got]
 	return eofAsDamage(err)
 }
 
 // hashConsumed adds the bytes consumed so far to the hash.
 func (r *imageReader) hashConsumed() {
-	r.hash.Write(r.chunk[r.summed:r.at])
-	r.summed = r.at
+	r.hash.Write(r.chunk[r.hashedBytes:r.consumedBytes])
+	r.hashedBytes = r.consumedBytes
 }
 
 // eofAsDamage converts an end-of-file error into ErrDamagedImage. It returns other errors
@@ -107,7 +107,7 @@ const (
 	maxImageValue = risk.MaxRuleSetBytes + 64<<10
 )
 
-func (r *imageReader) head() (*imageHead, error) {
+func (r *imageReader) readHeader() (*imageHead, error) {
 	magic, err := r.take(len(imageMagic))
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func (r *imageReader) head() (*imageHead, error) {
 	if err != nil {
 		return nil, err
 	}
-	if h.before, err = ledger.ParseEdge(edge); err != nil {
+	if h.edgeBeforeLastLeaf, err = ledger.ParseEdge(edge); err != nil {
 		return nil, badImage("invalid Merkle tree edge: %v", err)
 	}
 	return h, h.check()
@@ -154,7 +154,7 @@ func (h *imageHead) check() error {
 	if err != nil {
 		return badImage("invalid last leaf: %v", err)
 	}
-	edge := h.before
+	edge := h.edgeBeforeLastLeaf
 	edge.Append(nil, ledger.LeafHash(h.leaf))
 	if edge != h.meta.edge {
 		return badImage("its last leaf does not match its Merkle root")
@@ -173,7 +173,7 @@ func (r *imageReader) next() (key, value []byte, err error) {
 	}
 	kind := head[0]
 	if kind == 0 {
-		return nil, nil, r.end()
+		return nil, nil, r.verifyTrailer()
 	}
 	if key, err = r.readWithLength(maxImageKey); err != nil {
 		return nil, nil, err
@@ -181,17 +181,17 @@ func (r *imageReader) next() (key, value []byte, err error) {
 	if value, err = r.readWithLength(maxImageValue); err != nil {
 		return nil, nil, err
 	}
-	if len(key) == 0 || key[0] != kind || !wellFormed(key) {
+	if len(key) == 0 || key[0] != kind || !isWellFormedKey(key) {
 		return nil, nil, badImage("it contains an unknown or malformed key")
 	}
-	if bytes.Compare(key, r.last) <= 0 {
+	if bytes.Compare(key, r.previousKey) <= 0 {
 		return nil, nil, badImage("its keys are not in order")
 	}
-	r.last = key
+	r.previousKey = key
 	return key, value, nil
 }
 
-func (r *imageReader) end() error {
+func (r *imageReader) verifyTrailer() error {
 	r.hashConsumed()
 	want := r.hash.Sum(nil)
 	sum, err := r.take(len(want))
@@ -201,7 +201,7 @@ func (r *imageReader) end() error {
 	if !bytes.Equal(sum, want) {
 		return badImage("its checksum is wrong")
 	}
-	if r.at == len(r.chunk) {
+	if r.consumedBytes == len(r.chunk) {
 		n, err := io.ReadFull(r.in, make([]byte, 1))
 		if n == 0 && errors.Is(err, io.EOF) {
 			return nil
@@ -214,7 +214,7 @@ func (r *imageReader) end() error {
 }
 
 // isWellFormedKey reports whether a key has a known prefix and a length that is safe to parse.
-func wellFormed(key []byte) bool {
+func isWellFormedKey(key []byte) bool {
 	switch key[0] {
 	case prefixLink:
 		return len(key) == linkKeyBytes || len(key) == linkKeyBytes+risk.ItemIDBytes

@@ -13,7 +13,7 @@ import (
 // the count, but listings also expire as time passes. Finding expired listings requires a full
 // scan, which takes about a second per million listings. So a recount runs only on demand, and for
 // no more than about 1% of the time.
-type inForce struct {
+type inForceCounter struct {
 	mu           sync.Mutex
 	lastCount    inForceCount  // lastCount.at is 0 until a count completes
 	runningCount *inForceCount // the recount in progress, or nil
@@ -58,7 +58,7 @@ func (s *Store) publish(m *meta, changes []inForceChange) {
 }
 
 // reset discards the counts. It is called when the state is replaced.
-func (f *inForce) reset() {
+func (f *inForceCounter) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.lastCount, f.runningCount = inForceCount{}, nil
@@ -92,9 +92,9 @@ func (s *Store) recount(at int64) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m := s.committed.Load()
-	at = max(at, m.lastAt, 1)
+	at = max(at, m.latestTimestamp, 1)
 	select {
-	case <-s.ending:
+	case <-s.closingSignal:
 		return closedChannel
 	default:
 	}
@@ -127,12 +127,12 @@ func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
 	err = m.gen.scan(m.version(), func(txn *badger.Txn) error {
 		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			select {
-			case <-s.ending:
+			case <-s.closingSignal:
 				return context.Canceled
 			default:
 			}
 			numRead++
-			return eachRecord(item, func(_, record []byte) error {
+			return visitItemRecord(item, func(_, record []byte) error {
 				if risk.InForceUntil(record) > at {
 					n++
 				}
@@ -141,7 +141,7 @@ func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
 		})
 	})
 	if err == nil && numRead != m.listings {
-		err = damage("only %d of %d listings can be read", numRead, m.listings)
+		err = damageErrorf("only %d of %d listings can be read", numRead, m.listings)
 	}
 	return n, err
 }

@@ -28,14 +28,14 @@ import (
 // crash loses only the notes that were not yet written. Alerts are synced before they become
 // visible, because an alert's number must never be reused.
 type Journal struct {
-	gen  *generation
-	opts JournalOptions
+	journalDB *generation
+	opts      JournalOptions
 
-	mu      sync.Mutex // held during a write
-	counts  atomic.Pointer[journalCounts]
-	version atomic.Uint64
-	shown   atomic.Uint64 // alerts with lower numbers are on disk
-	oldest  int64         // time of the oldest note; 0 if it is not known
+	mu               sync.Mutex // held during a write
+	counts           atomic.Pointer[journalCounts]
+	version          atomic.Uint64
+	visibleAlertsEnd atomic.Uint64 // alerts with lower numbers are on disk
+	oldest           int64         // time of the oldest note; 0 if it is not known
 
 	changedMu sync.Mutex
 	changed   chan struct{} // closed when there are new alerts
@@ -95,8 +95,8 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 	if err != nil {
 		return nil, err
 	}
-	j = &Journal{gen: gen, opts: o, changed: make(chan struct{})}
-	if err = gen.waitVerified(context.Background()); err == nil || errors.Is(err, errMerged) {
+	j = &Journal{journalDB: gen, opts: o, changed: make(chan struct{})}
+	if err = gen.waitVerified(context.Background()); err == nil || errors.Is(err, errMergedUnverified) {
 		err = j.load() // an unverified merge may have dropped data; missing alerts count as lost
 	}
 	if err == nil {
@@ -109,11 +109,11 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 }
 
 func (j *Journal) load() (err error) {
-	defer j.gen.recoverBadgerPanic(&err)
-	j.version.Store(j.gen.db.MaxVersion())
+	defer j.journalDB.recoverBadgerPanic(&err)
+	j.version.Store(j.journalDB.db.MaxVersion())
 	first := max(1, j.opts.First)
 	counts := &journalCounts{FirstAlert: first, NextAlert: first, InitialAlert: first}
-	txn := j.gen.db.NewTransactionAt(j.version.Load(), false)
+	txn := j.journalDB.db.NewTransactionAt(j.version.Load(), false)
 	defer txn.Discard()
 	raw, err := get(txn, []byte(keyMeta))
 	if err != nil {
@@ -128,14 +128,16 @@ func (j *Journal) load() (err error) {
 	if err := j.sync(); err != nil {
 		return err
 	}
-	j.shown.Store(counts.NextAlert)
+	j.visibleAlertsEnd.Store(counts.NextAlert)
 	return nil
 }
 
 // Close closes the journal. It must not be used afterwards.
-func (j *Journal) Close() error { return j.gen.close() }
+func (j *Journal) Close() error { return j.journalDB.close() }
 
-func (j *Journal) sync() error { return errors.Join(syncTables(j.gen.dir), j.gen.db.Sync()) }
+func (j *Journal) sync() error {
+	return errors.Join(syncTables(j.journalDB.dir), j.journalDB.db.Sync())
+}
 
 // JournalStats describe the content of a journal.
 type JournalStats struct {
@@ -179,7 +181,7 @@ func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 		}
 		err := j.update(func(t *journalTxn) error {
 			for len(notes) > 0 && t.writes < maxWrites {
-				if err := t.put(notes[0]); err != nil {
+				if err := t.addNote(notes[0]); err != nil {
 					return err
 				}
 				notes = notes[1:]
@@ -219,9 +221,9 @@ type journalTxn struct {
 func (j *Journal) update(change func(*journalTxn) error) (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	defer j.gen.recoverBadgerPanic(&err)
+	defer j.journalDB.recoverBadgerPanic(&err)
 	version := j.version.Load()
-	t := &journalTxn{journal: j, txn: j.gen.db.NewTransactionAt(version, true), counts: *j.counts.Load(), oldest: j.oldest}
+	t := &journalTxn{journal: j, txn: j.journalDB.db.NewTransactionAt(version, true), counts: *j.counts.Load(), oldest: j.oldest}
 	defer t.txn.Discard()
 	if err := change(t); err != nil {
 		return err
@@ -237,7 +239,7 @@ func (j *Journal) update(change func(*journalTxn) error) (err error) {
 		return err
 	}
 	j.version.Store(version + 1)
-	j.gen.db.SetDiscardTs(version)
+	j.journalDB.db.SetDiscardTs(version)
 	j.counts.Store(&t.counts)
 	j.oldest = t.oldest
 	return nil
@@ -253,7 +255,7 @@ func (t *journalTxn) remove(key []byte) error {
 	return t.txn.Delete(key)
 }
 
-func (t *journalTxn) put(n *PaymentNote) error {
+func (t *journalTxn) addNote(n *PaymentNote) error {
 	payment := n.paymentKey()
 	firstCheck, err := t.joinOlderNote(n, payment)
 	if err != nil {
@@ -271,7 +273,7 @@ func (t *journalTxn) put(n *PaymentNote) error {
 			return err
 		}
 	}
-	if err := t.setPaymentNote(payment, paymentNote{n.ID, firstCheck}); err != nil {
+	if err := t.setPaymentEntry(payment, paymentIndexEntry{n.ID, firstCheck}); err != nil {
 		return err
 	}
 	return t.set(numberedKey(prefixNote, n.ID), n.encode())

@@ -249,7 +249,7 @@ func TestAlertIsReturnedAgainAfterAFailedSync(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{First: 100})
 	defer j.Close()
 	j.mustWrite(t, startTime, newPaymentNote(1, 2, startTime))
-	bad := filepath.Join(j.gen.dir, "x.mem")
+	bad := filepath.Join(j.journalDB.dir, "x.mem")
 	if err := os.Mkdir(bad, 0o700); err != nil {
 		t.Fatal(err)
 	}

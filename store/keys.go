@@ -34,7 +34,7 @@ import (
 const (
 	prefixLink    = 'f'
 	prefixBody    = 'b'
-	prefixDue     = 'x'
+	prefixDueTime = 'x'
 	prefixLeaf    = 'a'
 	prefixHash    = 'm'
 	prefixPack    = 'P'
@@ -48,7 +48,7 @@ var tables = []byte("ABCDEFGKLMQRSTWcdehijklnoprstuvwy")
 
 // isCachedTable reports whether a table is also kept in memory. Every command reads these tables, and
 // they do not grow with the number of listings.
-func isSmall(table byte) bool {
+func isCachedTable(table byte) bool {
 	switch table {
 	case risk.TableListings, risk.TableCommandOutcomes, risk.TableActs, risk.TableTextRecords, risk.TableComplaints, risk.TableFindings, risk.TableDaysClosed, risk.TableEarlierVersions:
 		return false

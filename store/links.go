@@ -80,7 +80,7 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 	if k.Beside != (risk.ListingID{}) {
 		plain := k
 		plain.Beside = risk.ListingID{}
-		c.beside[plain] = append(c.beside[plain], pooledLink)
+		c.additionalLinks[plain] = append(c.additionalLinks[plain], pooledLink)
 	}
 	return pooledLink, nil
 }
@@ -90,23 +90,23 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {
 	version := c.store.committed.Load().version()
 	if isNewToken := c.store.opts.Lacks(version, Key{k.Kind, k.Token}); !isNewToken {
-		if err := c.readBeside(version, k); err != nil {
+		if err := c.readAdditionalLinks(version, k); err != nil {
 			return nil, err
 		}
 	}
 	var ids []risk.ListingID
-	for _, l := range c.beside[k] {
+	for _, l := range c.additionalLinks[k] {
 		if l.exists {
-			c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committed()
+			c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committedVersion()
 			ids = append(ids, l.to)
 		}
 	}
-	slices.SortFunc(ids, func(a, b risk.ListingID) int { return cmp.Compare(place(a), place(b)) })
+	slices.SortFunc(ids, func(a, b risk.ListingID) int { return cmp.Compare(packListingID(a), packListingID(b)) })
 	return ids, nil
 }
 
 // readAdditionalLinks reads the additional links of a key that were committed before this transaction.
-func (c *stateTxn) readBeside(version uint64, k risk.ListingKey) error {
+func (c *stateTxn) readAdditionalLinks(version uint64, k risk.ListingKey) error {
 	txn := c.meta.gen.db.NewTransactionAt(version, false)
 	defer txn.Discard()
 	var keys []risk.ListingKey
@@ -140,12 +140,12 @@ func (c *stateTxn) Find(k risk.ListingKey) (risk.ListingID, bool, error) {
 	if err != nil || !l.exists {
 		return risk.ListingID{}, false, err
 	}
-	c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committed()
+	c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committedVersion()
 	return l.to, true, nil
 }
 
 // committedVersion returns the version on disk, or 0 if this transaction has changed the link.
-func (l *link) committed() uint64 {
+func (l *link) committedVersion() uint64 {
 	if l.isModified {
 		return 0
 	}
@@ -163,7 +163,7 @@ func (c *stateTxn) Link(k risk.ListingKey, id risk.ListingID) error {
 	}
 	l.to, l.exists = id, true
 	c.markModified(l)
-	return c.set(appendLinkKey(c.slab.room(linkKeyBytes), &k), id.AppendTo(c.slab.room(risk.ItemIDBytes)))
+	return c.set(appendLinkKey(c.slab.allocate(linkKeyBytes), &k), id.AppendTo(c.slab.allocate(risk.ItemIDBytes)))
 }
 
 // Unlink removes the link to a listing, unless it already points to another listing.
@@ -181,8 +181,8 @@ func (c *stateTxn) Unlink(k risk.ListingKey, id risk.ListingID) error {
 // relink rewrites a listing's link after its record has changed. During a replay, the body may be
 // missing. In that case the key is unknown, and there is no link to rewrite.
 func (c *stateTxn) relink(ch *risk.Change) error {
-	if id := risk.ParseListingRecordKey(ch.Key); c.recent.id == id && c.recent.isCurrentAt(c.meta.lastAt) {
-		return c.linkAgain(c.recent.key, id)
+	if id := risk.ParseListingRecordKey(ch.Key); c.recent.id == id && c.recent.isCurrentAt(c.meta.latestTimestamp) {
+		return c.rewriteLinkIfTarget(c.recent.key, id)
 	}
 	listing, err := risk.ReadListing(risk.ParseListingRecordKey(ch.Key), ch.New)
 	if err != nil {
@@ -196,11 +196,11 @@ func (c *stateTxn) relink(ch *risk.Change) error {
 	if err != nil {
 		return err
 	}
-	return c.linkAgain((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), listing.ID)
+	return c.rewriteLinkIfTarget((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), listing.ID)
 }
 
 // rewriteLinkIfTarget rewrites a link if it points to the given listing.
-func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
+func (c *stateTxn) rewriteLinkIfTarget(k risk.ListingKey, id risk.ListingID) error {
 	if l, err := c.link(k); err != nil || !l.exists || l.to != id {
 		return err
 	}

@@ -25,7 +25,7 @@ func addSource(txn *badger.Txn, detail *risk.ListingDetail) error {
 	source, err := decodeListingDetail(txn, id, raw)
 	if errors.Is(err, errNoBody) {
 		var listing *risk.Listing
-		if listing, err = risk.LoadListing(&direct{reader{txn: txn}}, id); err == nil {
+		if listing, err = risk.LoadListing(&uncachedReader{reader{txn: txn}}, id); err == nil {
 			source = &risk.ListingDetail{Listing: *listing, Body: detail.Body}
 		}
 	}

@@ -25,7 +25,7 @@ type listingScan struct {
 	inlineBodies uint64 // number of bodies that are stored with their records
 
 	linked        []uint64 // packed ids of the linked listings not yet scanned
-	keyed         *lthash.KeyedHasher
+	keyedHasher   *lthash.KeyedHasher
 	element       []byte          // reused buffer
 	links         lthash.Multiset // sum over the links: key, listing, version of its record
 	expectedLinks lthash.Multiset // the same sum, computed from the linked listings
@@ -33,7 +33,7 @@ type listingScan struct {
 
 // scanListings begins a scan. It reads the links.
 func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, error) {
-	s := &listingScan{keyed: lthash.NewKeyedHasher()}
+	s := &listingScan{keyedHasher: lthash.NewKeyedHasher()}
 	if err := s.attach(m, txn); err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, 
 		if err != nil {
 			return err
 		}
-		s.linked = append(s.linked, place(l.to))
+		s.linked = append(s.linked, packListingID(l.to))
 		s.add(&s.links, item.Key(), l.to, l.version)
 		return ctx.Err()
 	})
@@ -58,11 +58,11 @@ func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, 
 func (s *listingScan) attach(m *meta, txn *badger.Txn) error {
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	if err != nil {
-		return damage("invalid network record: %w", err)
+		return damageErrorf("invalid network record: %w", err)
 	}
 	// After a reset of the network's time, a newer listing and its link may be deleted before an
 	// older listing with the same key.
-	s.txn, s.strict, s.now = txn, net == nil || net.Resets == 0, m.lastAt
+	s.txn, s.strict, s.now = txn, net == nil || net.Resets == 0, m.latestTimestamp
 	return nil
 }
 
@@ -71,16 +71,16 @@ func (s *listingScan) close() { s.bodies.close() }
 // packListingID packs a listing id into a number that sorts like the listing's record key. The numbers are
 // unique, because there are fewer than 2^48 leaves. A damaged link with a higher leaf number is
 // detected when the sums are compared.
-func place(id risk.ListingID) uint64 { return id.Leaf<<16 | uint64(id.Item) }
+func packListingID(id risk.ListingID) uint64 { return id.Leaf<<16 | uint64(id.Item) }
 
 // unpackListingID is the inverse of packListingID.
-func idAtPlace(packedID uint64) risk.ListingID {
+func unpackListingID(packedID uint64) risk.ListingID {
 	return risk.ListingID{Leaf: packedID >> 16, Item: uint16(packedID)}
 }
 
 func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, version uint64) {
 	s.element = binary.BigEndian.AppendUint64(to.AppendTo(append(s.element[:0], key...)), version)
-	m.Add(s.keyed, s.element)
+	m.Add(s.keyedHasher, s.element)
 }
 
 // verifyNext verifies the next listing.
@@ -142,10 +142,10 @@ func (s *listingScan) body(l *risk.Listing, inlineBody []byte) (body risk.Body, 
 
 // isLinked reports whether a link points to the listing. Calls must be in ascending order of id.
 func (s *listingScan) isLinked(id risk.ListingID) bool {
-	for len(s.linked) > 0 && s.linked[0] < place(id) {
+	for len(s.linked) > 0 && s.linked[0] < packListingID(id) {
 		s.linked = s.linked[1:]
 	}
-	return len(s.linked) > 0 && s.linked[0] == place(id)
+	return len(s.linked) > 0 && s.linked[0] == packListingID(id)
 }
 
 // verifyReplaced verifies a listing that no link points to. The link for its key must point to a
@@ -161,7 +161,7 @@ func (s *listingScan) verifyReplaced(l *risk.Listing, key risk.ListingKey) error
 		return err
 	}
 	isRetracted := l.State == risk.Undone || l.State == risk.LiftedError
-	if !link.exists && !l.StateAt(s.now).Terminal() || link.exists && place(link.to) <= place(l.ID) && !isRetracted {
+	if !link.exists && !l.StateAt(s.now).Terminal() || link.exists && packListingID(link.to) <= packListingID(l.ID) && !isRetracted {
 		return fmt.Errorf("no link points to listing %s", l.ID)
 	}
 	return nil

@@ -23,12 +23,12 @@ import (
 // due times (when records may be deleted), the last leaf, the hashes of the tree's edge, and the
 // position. Meanwhile, one worker per processor recomputes the state's hash (lanes) and counts.
 type loader struct {
-	to     *sst.Writer
-	joined []byte // reused buffer for a listing
+	tableWriter   *sst.Writer
+	listingBuffer []byte // reused buffer for a listing
 
 	early *earlyScan // verifies listings as they arrive; nil unless meta.imageHasStoredListings
 
-	extra []pair // derived data that is not written yet, in key order
+	pendingDerived []pair // derived data that is not written yet, in key order
 
 	ctx     context.Context
 	group   *errgroup.Group
@@ -37,9 +37,9 @@ type loader struct {
 	batch   loadBatch
 	bytes   int // size of batch
 
-	lanes  Lanes
-	counts [256]uint64 // number of parts, by first key byte
-	kept   uint64      // number of bodies of earlier listing versions
+	lanes            Lanes
+	counts           [256]uint64 // number of parts, by first key byte
+	earlierBodyCount uint64      // number of bodies of earlier listing versions
 }
 
 type pair struct{ key, value []byte }
@@ -53,37 +53,37 @@ type loadBatch struct {
 
 // A batch is limited in both count and size, because some records are long.
 const (
-	loadedBatch      = 1024
-	loadedBatchBytes = 1 << 20
+	maxLoadBatchRecords = 1024
+	maxLoadBatchBytes   = 1 << 20
 )
 
 // load writes the parts of an image and the derived data into a directory that badger can open.
 // After an error, the directory is useless.
 func load(dir string, o badger.Options, r *imageReader, head *imageHead) error {
-	l := &loader{to: sst.NewWriter(dir, o, head.meta.version())}
+	l := &loader{tableWriter: sst.NewWriter(dir, o, head.meta.version())}
 	if head.meta.imageHasStoredListings() {
 		l.early = newEarlyScan(head.meta)
 	}
-	if err := l.all(r, head); err != nil {
-		return errors.Join(err, l.to.Close())
+	if err := l.loadImage(r, head); err != nil {
+		return errors.Join(err, l.tableWriter.Close())
 	}
 	if l.early != nil && l.early.isComplete() {
-		head.early = l.early
+		head.completedScan = l.early
 	}
-	return l.to.Finish()
+	return l.tableWriter.Finish()
 }
 
-func (l *loader) all(r *imageReader, head *imageHead) (err error) {
-	if l.extra, err = derivedPairs(head); err != nil {
+func (l *loader) loadImage(r *imageReader, head *imageHead) (err error) {
+	if l.pendingDerived, err = derivedPairs(head); err != nil {
 		return err
 	}
-	l.begin()
+	l.startWorkers()
 	err = l.readParts(r)
 	if workerErr := l.finishWorkers(); err == nil || workerErr != nil && l.ctx.Err() == nil {
 		err = workerErr
 	}
 	if err == nil {
-		err = l.check(head.meta)
+		err = l.checkAgainstHeader(head.meta)
 	}
 	if err == nil {
 		err = l.writeDerivedBefore(nil)
@@ -92,12 +92,12 @@ func (l *loader) all(r *imageReader, head *imageHead) (err error) {
 }
 
 // startWorkers starts the workers; finishWorkers waits for them.
-func (l *loader) begin() {
+func (l *loader) startWorkers() {
 	l.workers, l.work = make([]workerResult, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
 	l.group, l.ctx = errgroup.WithContext(context.Background())
 	work := l.work
 	for i := range l.workers {
-		l.group.Go(func() error { return l.workers[i].all(work) })
+		l.group.Go(func() error { return l.workers[i].processBatches(work) })
 	}
 }
 
@@ -108,18 +108,18 @@ func (l *loader) readParts(r *imageReader) error {
 		if err != nil || key == nil {
 			return err
 		}
-		if key[0] > prefixDue && l.work != nil {
+		if key[0] > prefixDueTime && l.work != nil {
 			if err := l.finishWorkers(); err != nil { // the due times are written before this part
 				return err
 			}
 		}
-		if err := l.part(key, value); err != nil {
+		if err := l.loadPart(key, value); err != nil {
 			return err
 		}
 	}
 }
 
-func (l *loader) part(key, value []byte) error {
+func (l *loader) loadPart(key, value []byte) error {
 	l.counts[key[0]]++
 	record := value
 	if key[0] == risk.TableListings {
@@ -135,7 +135,7 @@ func (l *loader) part(key, value []byte) error {
 		l.batch.records = append(l.batch.records, pair{key, record})
 		l.bytes += len(key) + len(value)
 	}
-	if len(l.batch.records) == loadedBatch || l.bytes >= loadedBatchBytes {
+	if len(l.batch.records) == maxLoadBatchRecords || l.bytes >= maxLoadBatchBytes {
 		if err := l.sendBatch(); err != nil {
 			return err
 		}
@@ -143,15 +143,15 @@ func (l *loader) part(key, value []byte) error {
 	if err := l.writeDerivedBefore(key); err != nil {
 		return err
 	}
-	return l.to.Add(key, value)
+	return l.tableWriter.Add(key, value)
 }
 
 // readListing returns the record contained in a listing's part, and the value to store. The value
 // is valid until the next call. If the part includes the body, readListing counts the body.
 func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 	if l.early == nil { // the part is a record without its body
-		l.joined = appendRecord(l.joined[:0], part)
-		return part, l.joined, nil
+		l.listingBuffer = appendRecord(l.listingBuffer[:0], part)
+		return part, l.listingBuffer, nil
 	}
 	record, body, err := splitListing(part)
 	if err != nil || len(body) > len(risk.Body{}.Salt)+maxInlineBodyBytes {
@@ -176,9 +176,9 @@ func (l *loader) sendBatch() error {
 	l.batch, l.bytes = loadBatch{records: make([]pair, 0, len(batch.records))}, 0
 	if l.work == nil { // the few records after the due times
 		var w workerResult
-		err := w.batch(batch, lthash.NewHasher())
+		err := w.processBatch(batch, lthash.NewHasher())
 		l.lanes.Join(&w.lanes)
-		l.kept += w.kept
+		l.earlierBodyCount += w.earlierBodyCount
 		return err
 	}
 	select {
@@ -210,12 +210,12 @@ func (l *loader) finishWorkers() error {
 
 // writeDueIndex writes the index of due times in the order of its keys.
 func (l *loader) writeDueIndex() error {
-	var listings mergedDues
+	var listings dueTimeMerger
 	var others [][]byte
 	for i := range l.workers {
 		w := &l.workers[i]
 		l.lanes.Join(&w.lanes)
-		l.kept += w.kept
+		l.earlierBodyCount += w.earlierBodyCount
 		if l.early != nil {
 			l.early.join(&w.early)
 		}
@@ -223,7 +223,7 @@ func (l *loader) writeDueIndex() error {
 		*w = workerResult{}
 	}
 	slices.SortFunc(others, bytes.Compare)
-	if err := l.writeDerivedBefore([]byte{prefixDue}); err != nil {
+	if err := l.writeDerivedBefore([]byte{prefixDueTime}); err != nil {
 		return err
 	}
 	for due := listings.next(); due != nil; {
@@ -233,16 +233,16 @@ func (l *loader) writeDueIndex() error {
 			group |= 1 << (due.item % dueGroupItems)
 		}
 		for ; len(others) > 0 && bytes.Compare(others[0], key) < 0; others = others[1:] {
-			if err := l.to.Add(others[0], nil); err != nil {
+			if err := l.tableWriter.Add(others[0], nil); err != nil {
 				return err
 			}
 		}
-		if err := l.to.Add(key, binary.BigEndian.AppendUint64(nil, group)); err != nil {
+		if err := l.tableWriter.Add(key, binary.BigEndian.AppendUint64(nil, group)); err != nil {
 			return err
 		}
 	}
 	for _, key := range others {
-		if err := l.to.Add(key, nil); err != nil {
+		if err := l.tableWriter.Add(key, nil); err != nil {
 			return err
 		}
 	}
@@ -252,47 +252,47 @@ func (l *loader) writeDueIndex() error {
 // writeDerivedBefore writes the derived data that sorts before key. If key is nil, it writes all
 // that remains.
 func (l *loader) writeDerivedBefore(key []byte) error {
-	for len(l.extra) > 0 && (key == nil || bytes.Compare(l.extra[0].key, key) < 0) {
-		if err := l.to.Add(l.extra[0].key, l.extra[0].value); err != nil {
+	for len(l.pendingDerived) > 0 && (key == nil || bytes.Compare(l.pendingDerived[0].key, key) < 0) {
+		if err := l.tableWriter.Add(l.pendingDerived[0].key, l.pendingDerived[0].value); err != nil {
 			return err
 		}
-		l.extra = l.extra[1:]
+		l.pendingDerived = l.pendingDerived[1:]
 	}
 	return nil
 }
 
 // workerResult holds the results of one worker: the lanes of its records, and their due times.
 type workerResult struct {
-	lanes    Lanes
-	kept     uint64    // see loader
-	early    earlyScan // the joined results of the batches
-	listings []shortDue
-	others   [][]byte // index keys of due times, except for listings
+	lanes            Lanes
+	earlierBodyCount uint64    // see loader
+	early            earlyScan // the joined results of the batches
+	listings         []listingDueTime
+	others           [][]byte // index keys of due times, except for listings
 }
 
 // listingDueTime is the due time of a listing. It is compact, because the due times of a whole image are
 // sorted in memory.
-type shortDue struct {
+type listingDueTime struct {
 	due  int64
 	leaf uint64
 	item uint16
 }
 
-func (d shortDue) compare(e shortDue) int {
+func (d listingDueTime) compare(e listingDueTime) int {
 	return cmp.Or(cmp.Compare(uint64(d.due), uint64(e.due)), cmp.Compare(d.leaf, e.leaf), cmp.Compare(d.item, e.item))
 }
 
 // sharesKeyWith reports whether two listings are stored under the same key of the index.
-func (d shortDue) sharesKeyWith(e shortDue) bool {
+func (d listingDueTime) sharesKeyWith(e listingDueTime) bool {
 	return d.due == e.due && d.leaf == e.leaf && d.item/dueGroupItems == e.item/dueGroupItems
 }
 
 // dueTimeMerger is a set of sorted lists. They are merged lazily to avoid a copy, because they account
 // for most of the memory needed to load an image.
-type mergedDues [][]shortDue
+type dueTimeMerger [][]listingDueTime
 
 // next removes and returns the smallest element, or nil if all lists are empty.
-func (m mergedDues) next() (first *shortDue) {
+func (m dueTimeMerger) next() (first *listingDueTime) {
 	from := 0
 	for i, list := range m {
 		if len(list) > 0 && (first == nil || list[0].compare(*first) < 0) {
@@ -306,23 +306,23 @@ func (m mergedDues) next() (first *shortDue) {
 }
 
 // group returns the index key of the listing's group, and the listing's bit in that group.
-func (d shortDue) group() (key []byte, bit uint64) {
+func (d listingDueTime) group() (key []byte, bit uint64) {
 	at, bit := dueGroupKey(d.due, risk.ListingRecordKey(risk.ListingID{Leaf: d.leaf, Item: d.item}))
 	return at[:], bit
 }
 
-func (w *workerResult) all(work <-chan loadBatch) error {
+func (w *workerResult) processBatches(work <-chan loadBatch) error {
 	hasher := lthash.NewHasher()
 	for batch := range work {
-		if err := w.batch(batch, hasher); err != nil {
+		if err := w.processBatch(batch, hasher); err != nil {
 			return err
 		}
 	}
-	slices.SortFunc(w.listings, shortDue.compare)
+	slices.SortFunc(w.listings, listingDueTime.compare)
 	return nil
 }
 
-func (w *workerResult) batch(batch loadBatch, hasher *lthash.Hasher) error {
+func (w *workerResult) processBatch(batch loadBatch, hasher *lthash.Hasher) error {
 	if batch.early != nil {
 		defer w.early.join(batch.early)
 	}
@@ -333,7 +333,7 @@ func (w *workerResult) batch(batch loadBatch, hasher *lthash.Hasher) error {
 			batch.bodies = batch.bodies[1:]
 		}
 		if p.key[0] == risk.TableEarlierVersions && risk.EarlierVersionHasWords(p.value) {
-			w.kept++
+			w.earlierBodyCount++
 		}
 		due, err := risk.DueOf(p.key, p.value)
 		switch {
@@ -345,7 +345,7 @@ func (w *workerResult) batch(batch loadBatch, hasher *lthash.Hasher) error {
 			if id.Item >= risk.MaxItems { // the index could not store it
 				return badImage("listing %s has an item number that is out of range", id)
 			}
-			w.listings = append(w.listings, shortDue{due, id.Leaf, id.Item})
+			w.listings = append(w.listings, listingDueTime{due, id.Leaf, id.Item})
 		default:
 			w.others = append(w.others, dueKey(due, p.key))
 		}
@@ -355,19 +355,19 @@ func (w *workerResult) batch(batch loadBatch, hasher *lthash.Hasher) error {
 
 // checkAgainstHeader compares the parts with the image's header. The contents of links and bodies are checked
 // later, by verify.
-func (l *loader) check(m *meta) error {
+func (l *loader) checkAgainstHeader(m *meta) error {
 	smallTableRecords := uint64(0)
 	for _, table := range tables {
-		if isSmall(table) {
+		if isCachedTable(table) {
 			smallTableRecords += l.counts[table]
 		}
 	}
 	switch n := &l.counts; {
 	case l.lanes != m.lanes || n[risk.TableListings] != m.listings || smallTableRecords != m.smallTableRecords:
 		return badImage("its records do not match the state digest or record counts in its header")
-	case n[prefixBody] != m.listings+n[risk.TableRuleSets]+n[risk.TableProtections]+n[risk.TableTextRecords]+l.kept:
+	case n[prefixBody] != m.listings+n[risk.TableRuleSets]+n[risk.TableProtections]+n[risk.TableTextRecords]+l.earlierBodyCount:
 		return badImage("it has %d bodies for %d listings, %d earlier versions, %d rule sets, %d protections and %d text records",
-			n[prefixBody], m.listings, l.kept, n[risk.TableRuleSets], n[risk.TableProtections], n[risk.TableTextRecords])
+			n[prefixBody], m.listings, l.earlierBodyCount, n[risk.TableRuleSets], n[risk.TableProtections], n[risk.TableTextRecords])
 	}
 	return nil
 }
@@ -377,9 +377,9 @@ func (l *loader) check(m *meta) error {
 func derivedPairs(head *imageHead) ([]pair, error) {
 	m, list := *head.meta, []pair(nil)
 	if size := m.edge.Size(); size > 0 {
-		m.from = size - 1
+		m.initialFirstLeaf = size - 1
 		list = append(list, pair{numberedKey(prefixLeaf, size-1), head.leaf})
-		before := head.before
+		before := head.edgeBeforeLastLeaf
 		for _, t := range before.Subtrees() {
 			list = append(list, pair{numberedKey(prefixHash, ledger.StoredIndex(t.Level, t.N)), append([]byte(nil), t.Hash[:]...)})
 		}

@@ -23,8 +23,8 @@ func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 	mustApply(t, s, log.entries)
 	key := risk.ListingRecordKey(risk.ListingID{Leaf: s.Head().Size - 1})
 	var value []byte
-	err := s.newest(func(_ *meta, txn *badger.Txn) (err error) {
-		value, err = record(txn, key)
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) (err error) {
+		value, err = getRecord(txn, key)
 		return err
 	})
 	if err != nil {
@@ -33,7 +33,7 @@ func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 	for item, want := range map[uint16]error{0: nil, risk.MaxItems - 1: nil, risk.MaxItems: ErrDamagedImage, 1 << 14: ErrDamagedImage} {
 		var c workerResult
 		forged := pair{risk.ListingRecordKey(risk.ListingID{Leaf: 7, Item: item}), value}
-		if err := c.batch(loadBatch{records: []pair{forged}}, lthash.NewHasher()); !errors.Is(err, want) {
+		if err := c.processBatch(loadBatch{records: []pair{forged}}, lthash.NewHasher()); !errors.Is(err, want) {
 			t.Errorf("item %d: %v", item, err)
 		}
 	}

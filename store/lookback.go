@@ -132,7 +132,7 @@ func (j *Journal) searchInBatches(ctx context.Context, prefix, from []byte, exam
 }
 
 func (j *Journal) idsFrom(prefix, from []byte) (ids []uint64, err error) {
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
+	err = j.journalDB.view(j.version.Load(), func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 		defer it.Close()
 		for it.Seek(from); it.Valid() && len(ids) < searchBatchSize; it.Next() {
@@ -163,7 +163,7 @@ func (j *Journal) SearchNotes(ids []uint64, examine Examine) error {
 			return fmt.Errorf("search the journal: %w", err)
 		}
 	}
-	if j.counts.Load().NextAlert == j.shown.Load() {
+	if j.counts.Load().NextAlert == j.visibleAlertsEnd.Load() {
 		return nil
 	}
 	return j.publishAlerts() // includes alerts that an earlier search did not sync
@@ -179,14 +179,14 @@ func (t *journalTxn) examine(id uint64, examine Examine) error {
 		return nil
 	}
 	for i := range alerts {
-		if err := t.alert(&alerts[i]); err != nil {
+		if err := t.addAlert(&alerts[i]); err != nil {
 			return err
 		}
 	}
 	return t.set(numberedKey(prefixNote, id), n.encode())
 }
 
-func (t *journalTxn) alert(a *Alert) error {
+func (t *journalTxn) addAlert(a *Alert) error {
 	a.Cursor = t.counts.NextAlert
 	t.counts.NextAlert++
 	encoded, err := json.Marshal(a)
@@ -244,7 +244,7 @@ func (j *Journal) publishAlerts() error {
 	}
 	j.changedMu.Lock()
 	defer j.changedMu.Unlock()
-	j.shown.Store(max(next, j.shown.Load()))
+	j.visibleAlertsEnd.Store(max(next, j.visibleAlertsEnd.Load()))
 	close(j.changed)
 	j.changed = make(chan struct{})
 	return nil
@@ -260,12 +260,12 @@ func (j *Journal) Changed() <-chan struct{} {
 // Alerts returns up to limit alerts that follow the cursor, in order. lost counts the alerts that
 // were skipped because they had been removed or could not be read.
 func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, err error) {
-	c, end := j.counts.Load(), j.shown.Load()
+	c, end := j.counts.Load(), j.visibleAlertsEnd.Load()
 	from := max(after+1, c.InitialAlert)
 	if from < c.FirstAlert {
 		lost, from = c.FirstAlert-from, c.FirstAlert
 	}
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
+	err = j.journalDB.view(j.version.Load(), func(txn *badger.Txn) error {
 		for cursor := from; cursor < end && len(list) < limit; cursor++ {
 			a, err := j.readAlert(txn, cursor)
 			if err != nil {

@@ -17,7 +17,7 @@ func (r *Reader) LatestAction(version uint64, id risk.ListingID, reporter risk.I
 		}
 		record, err := risk.ReadMeasureRecord(key, raw)
 		if err != nil {
-			return damage("invalid action record for listing %s: %w", id, err)
+			return damageErrorf("invalid action record for listing %s: %w", id, err)
 		}
 		action = record.Action
 		return nil

@@ -131,7 +131,7 @@ func TestKeyOfAWrongLengthIsRefused(t *testing.T) {
 	for _, first := range append(slices.Clone(tables), prefixLink, prefixBody) {
 		for n := range 80 {
 			key := append([]byte{first}, make([]byte, n)...)
-			if !wellFormed(key) {
+			if !isWellFormedKey(key) {
 				continue
 			}
 			_, _ = risk.DueOf(key, nil) // their values are not what this is about

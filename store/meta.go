@@ -23,8 +23,8 @@ type Position struct {
 // changes once readers can see it, because the next transaction works on a copy.
 type meta struct {
 	position          Position
-	lastAt            int64       // latest time stamp of an entry, in Unix milliseconds
-	from              uint64      // first leaf on disk before any older leaves were fetched; see past.go
+	latestTimestamp   int64       // latest time stamp of an entry, in Unix milliseconds
+	initialFirstLeaf  uint64      // first leaf on disk before any older leaves were fetched; see past.go
 	listings          uint64      // number of listings
 	links             uint64      // number of entries in the index of listings
 	smallTableRecords uint64      // number of records in the tables cached in memory
@@ -63,10 +63,10 @@ func (m *meta) cloneForTxn() *meta {
 //     refuse it. A store switches to it in the transaction that raises the protocol to 8. Until
 //     then, an operator can go back to an older program.
 const (
-	metaFormat          = 5                               // up to protocol 7
-	metaFormatProtocol8 = 6                               // from protocol 8 on
-	metaNumbers         = 8                               // number of u64 fields in an encoded meta
-	metaFixed           = 1 + metaNumbers*8 + lthash.Size // bytes before the variable-length fields
+	metaFormat          = 5                                   // up to protocol 7
+	metaFormatProtocol8 = 6                                   // from protocol 8 on
+	metaUint64Count     = 8                                   // number of u64 fields in an encoded meta
+	metaFixedBytes      = 1 + metaUint64Count*8 + lthash.Size // bytes before the variable-length fields
 )
 
 // formatOf returns the storage format for a version of the network protocol.
@@ -92,9 +92,9 @@ func (m *meta) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	dst := append(make([]byte, 0, metaFixed+8+len(edge)+len(m.position.Configuration)), cmp.Or(m.format, metaFormat))
-	for _, n := range [metaNumbers]uint64{m.position.Index, m.position.Term, m.position.ConfigurationIndex,
-		uint64(m.lastAt), m.from, m.listings, m.links, m.smallTableRecords} {
+	dst := append(make([]byte, 0, metaFixedBytes+8+len(edge)+len(m.position.Configuration)), cmp.Or(m.format, metaFormat))
+	for _, n := range [metaUint64Count]uint64{m.position.Index, m.position.Term, m.position.ConfigurationIndex,
+		uint64(m.latestTimestamp), m.initialFirstLeaf, m.listings, m.links, m.smallTableRecords} {
 		dst = binary.BigEndian.AppendUint64(dst, n)
 	}
 	dst = append(dst, m.lanes.Bytes()...)
@@ -105,20 +105,20 @@ func (m *meta) encode() ([]byte, error) {
 var errMeta = fmt.Errorf("%w: its metadata cannot be decoded", ErrDamaged)
 
 func decodeMeta(b []byte) (*meta, error) {
-	if len(b) < metaFixed {
+	if len(b) < metaFixedBytes {
 		return nil, errMeta
 	}
 	if b[0] != metaFormat && b[0] != metaFormatProtocol8 {
 		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d and %d; start the program that wrote it, or remove the state and raft directories from the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol8)
 	}
-	var numbers [metaNumbers]uint64
+	var numbers [metaUint64Count]uint64
 	for i := range numbers {
 		numbers[i] = binary.BigEndian.Uint64(b[1+8*i:])
 	}
 	m := &meta{format: b[0], position: Position{Index: numbers[0], Term: numbers[1], ConfigurationIndex: numbers[2]},
-		lastAt: int64(numbers[3]), from: numbers[4], listings: numbers[5], links: numbers[6], smallTableRecords: numbers[7]}
-	m.lanes = lthash.Parse(b[metaFixed-lthash.Size : metaFixed])
-	edge, rest, hasEdge := splitLengthPrefixed(b[metaFixed:])
+		latestTimestamp: int64(numbers[3]), initialFirstLeaf: numbers[4], listings: numbers[5], links: numbers[6], smallTableRecords: numbers[7]}
+	m.lanes = lthash.Parse(b[metaFixedBytes-lthash.Size : metaFixedBytes])
+	edge, rest, hasEdge := splitLengthPrefixed(b[metaFixedBytes:])
 	configuration, rest, hasConfiguration := splitLengthPrefixed(rest)
 	if !hasEdge || !hasConfiguration || len(rest) > 0 {
 		return nil, errMeta

@@ -85,8 +85,8 @@ const noteVersion = 1
 func (n *PaymentNote) encode() []byte {
 	dst := append(make([]byte, 0, 64+len(n.Transaction)+24*len(n.Asked)+32*len(n.Told)), noteVersion)
 	dst = binary.AppendVarint(dst, n.At)
-	dst = appendShort(dst, n.Transaction)
-	dst = appendShort(binary.AppendVarint(dst, n.Amount), n.Currency)
+	dst = appendUvarintString(dst, n.Transaction)
+	dst = appendUvarintString(binary.AppendVarint(dst, n.Amount), n.Currency)
 	dst = append(dst, uint8(n.Phase), uint8(n.Purpose), uint8(n.Advice))
 	dst = binary.AppendUvarint(dst, uint64(len(n.Subjects)))
 	for _, s := range n.Subjects {
@@ -107,7 +107,7 @@ func (n *PaymentNote) encode() []byte {
 	return binary.AppendUvarint(dst, n.Size)
 }
 
-func appendShort(dst []byte, text string) []byte {
+func appendUvarintString(dst []byte, text string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
@@ -118,7 +118,7 @@ func decodeNote(raw []byte) (*PaymentNote, error) {
 	if r.byte() != noteVersion {
 		return nil, errNote
 	}
-	n := &PaymentNote{At: r.signed(), Transaction: r.text(), Amount: r.signed(), Currency: r.text(),
+	n := &PaymentNote{At: r.readVarint(), Transaction: r.text(), Amount: r.readVarint(), Currency: r.text(),
 		Phase: risk.Phase(r.byte()), Purpose: risk.Purpose(r.byte()), Advice: risk.Advice(r.byte())}
 	n.Subjects = make([]NoteSubject, r.count(risk.MaxSubjects))
 	total := 0
@@ -129,16 +129,16 @@ func decodeNote(raw []byte) (*PaymentNote, error) {
 	n.Asked = make([]risk.TokenLookup, r.count(risk.MaxTokenLookups))
 	for i := range n.Asked {
 		n.Asked[i] = risk.TokenLookup{Kind: risk.Kind(r.byte()), Scope: risk.Scope{Family: risk.Family(r.byte()), Length: r.byte()},
-			Epoch: risk.Epoch(r.number()), Token: risk.Token(r.take(16))}
+			Epoch: risk.Epoch(r.readUvarint()), Token: risk.Token(r.take(16))}
 	}
 	n.Told = make([]NotifiedListing, r.count(len(r.rest)))
 	for i := range n.Told {
-		n.Told[i] = NotifiedListing{Listing: risk.ListingID{Leaf: r.number(), Item: uint16(r.number())}, Subject: r.byte(),
+		n.Told[i] = NotifiedListing{Listing: risk.ListingID{Leaf: r.readUvarint(), Item: uint16(r.readUvarint())}, Subject: r.byte(),
 			Advice: risk.Advice(r.byte()), Level: risk.Level(r.byte()), List: risk.List(r.byte()),
-			Code: uint16(r.number()), Expires: r.signed()}
+			Code: uint16(r.readUvarint()), Expires: r.readVarint()}
 	}
-	n.Size = r.number()
-	if r.bad || len(r.rest) > 0 || total != len(n.Asked) {
+	n.Size = r.readUvarint()
+	if r.hasFailed || len(r.rest) > 0 || total != len(n.Asked) {
 		return nil, errNote
 	}
 	return n, nil
@@ -146,13 +146,13 @@ func decodeNote(raw []byte) (*PaymentNote, error) {
 
 // noteReader decodes a note. After the first error, it returns only zeros.
 type noteReader struct {
-	rest []byte
-	bad  bool
+	rest      []byte
+	hasFailed bool
 }
 
 func (r *noteReader) take(n int) []byte {
 	if n > len(r.rest) {
-		r.bad, r.rest = true, nil
+		r.hasFailed, r.rest = true, nil
 		return make([]byte, min(n, 16))
 	}
 	taken := r.rest[:n]
@@ -163,13 +163,13 @@ func (r *noteReader) take(n int) []byte {
 func (r *noteReader) byte() uint8  { return r.take(1)[0] }
 func (r *noteReader) text() string { return string(r.take(r.count(len(r.rest)))) }
 
-func (r *noteReader) number() uint64 {
+func (r *noteReader) readUvarint() uint64 {
 	v, n := binary.Uvarint(r.rest)
 	r.take(r.length(n))
 	return v
 }
 
-func (r *noteReader) signed() int64 {
+func (r *noteReader) readVarint() int64 {
 	v, n := binary.Varint(r.rest)
 	r.take(r.length(n))
 	return v
@@ -178,16 +178,16 @@ func (r *noteReader) signed() int64 {
 // length returns n, the length of a varint. If n <= 0, it records an error and returns 0.
 func (r *noteReader) length(n int) int {
 	if n <= 0 {
-		r.bad, r.rest = true, nil
+		r.hasFailed, r.rest = true, nil
 		return 0
 	}
 	return n
 }
 
 func (r *noteReader) count(limit int) int {
-	n := r.number()
+	n := r.readUvarint()
 	if n > uint64(limit) {
-		r.bad, r.rest = true, nil
+		r.hasFailed, r.rest = true, nil
 		return 0
 	}
 	return int(n)

@@ -39,7 +39,7 @@ const (
 
 	// deletedHashesPerTile is the number of hashes below the root of a tile. They are deleted when the tile
 	// is packed.
-	packedHashes = 2*ledger.TileWidth - 2
+	deletedHashesPerTile = 2*ledger.TileWidth - 2
 
 	// tileLevel is the level of a tile's root in the tree.
 	tileLevel = 8
@@ -71,7 +71,7 @@ var zstdCodec = sync.OnceValue(func() (p struct {
 func (c *stateTxn) packLeaves() error {
 	// gen.from is the first leaf on disk. It is above 0 while older leaves are still being fetched.
 	gen, current := c.meta.gen, c.store.committed.Load()
-	if c.store.opts.StateOnly || gen.from.Load() > 0 || !gen.packing.isDue(current.head.Size) {
+	if c.store.opts.StateOnly || gen.firstStoredLeaf.Load() > 0 || !gen.packing.isDue(current.head.Size) {
 		return nil
 	}
 	if network, err := risk.LoadNetwork(&reader{meta: current}); err != nil || network == nil || network.Protocol < firstProtocolWithPacks {
@@ -140,7 +140,7 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 	}
 	pack := zstdCodec().EncodeAll(bundle, nil)
 	db := c.meta.gen.db
-	writes := int64(1 + len(leaves) + packedHashes)
+	writes := int64(1 + len(leaves) + deletedHashesPerTile)
 	if c.bytes+int64(len(pack))+writes*(9+entryOverhead) > db.MaxBatchSize()*9/10 || c.writes+writes > db.MaxBatchCount()*9/10 {
 		return false, nil
 	}
@@ -153,7 +153,7 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 			return false, err
 		}
 	}
-	for i := range uint64(packedHashes) {
+	for i := range uint64(deletedHashesPerTile) {
 		if err := c.delete(numberedKey(prefixHash, ledger.StoredCount(first)+i)); err != nil {
 			return false, err
 		}
@@ -162,25 +162,25 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 }
 
 // unpackedTile is a decoded pack.
-type unpacked struct {
+type unpackedTile struct {
 	tile   uint64
 	leaves [][]byte
 	hashes []ledger.Hash // the deleted hashes in index order, then the root
 }
 
 // unpack reads and decodes the pack of a tile. It returns nil if the tile is not packed.
-func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
+func unpack(txn *badger.Txn, tile uint64) (*unpackedTile, error) {
 	pack, err := get(txn, numberedKey(prefixPack, tile))
 	if err != nil || pack == nil {
 		return nil, err
 	}
-	decoded := &unpacked{tile: tile}
+	decoded := &unpackedTile{tile: tile}
 	bundle, err := zstdCodec().DecodeAll(pack, nil)
 	if err == nil {
 		decoded.leaves, err = ledger.DecodeEntries(bundle, ledger.TileWidth)
 	}
 	if err != nil {
-		return nil, damage("cannot decode the pack that starts at leaf %d: %w", tile*ledger.TileWidth, err)
+		return nil, damageErrorf("cannot decode the pack that starts at leaf %d: %w", tile*ledger.TileWidth, err)
 	}
 	var edge ledger.Edge // hash the tile as a separate tree
 	for _, leaf := range decoded.leaves {
@@ -191,7 +191,7 @@ func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 
 // unpack is like the function unpack, but caches the last tile, because callers often read
 // consecutive leaves.
-func (g *generation) unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
+func (g *generation) unpack(txn *badger.Txn, tile uint64) (*unpackedTile, error) {
 	if cached := g.unpacked.Load(); cached != nil && cached.tile == tile {
 		return cached, nil
 	}
@@ -249,7 +249,7 @@ func (g *generation) packedHash(txn *badger.Txn, index uint64) ([]byte, error) {
 		tile++
 	}
 	offset := index - ledger.StoredCount(tile*ledger.TileWidth)
-	if offset >= packedHashes {
+	if offset >= deletedHashesPerTile {
 		return nil, nil
 	}
 	decoded, err := g.unpack(txn, tile)

@@ -32,7 +32,7 @@ func disablePacking(s *Store) {
 // countKeysUnder counts the stored keys that start with prefix.
 func countKeysUnder(t *testing.T, s *Store, prefix byte) (n int) {
 	t.Helper()
-	err := s.newest(func(_ *meta, txn *badger.Txn) error {
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		return walk(txn, []byte{prefix}, func(*badger.Item) error { n++; return nil })
 	})
 	if err != nil {

@@ -25,7 +25,7 @@ func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes [
 		order[i] = uint32(i)
 	}
 	slices.SortFunc(order, func(a, b uint32) int { return bytes.Compare(tokens[a][:], tokens[b][:]) })
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
+	err = j.journalDB.view(j.version.Load(), func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixToken, byte(kind)}})
 		defer it.Close()
 		for _, i := range order {
@@ -76,7 +76,7 @@ func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 	if statsOldest := j.Stats().Oldest; statsOldest != 0 {
 		return statsOldest, nil
 	}
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error { // Stats().Oldest is unset just after the journal is opened
+	err = j.journalDB.view(j.version.Load(), func(txn *badger.Txn) error { // Stats().Oldest is unset just after the journal is opened
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixNote}})
 		defer it.Close()
 		for it.Rewind(); it.Valid(); it.Next() {

@@ -20,7 +20,7 @@ var ErrNotHeld = errors.New("this node does not have the requested ledger leaves
 // safe for concurrent use.
 func (s *Store) ReadChunk(before uint64) (*Chunk, error) {
 	var c *Chunk
-	err := s.newest(func(m *meta, txn *badger.Txn) (err error) {
+	err := s.queryNewest(func(m *meta, txn *badger.Txn) (err error) {
 		c, err = readChunk(m, txn, before)
 		return err
 	})
@@ -28,7 +28,7 @@ func (s *Store) ReadChunk(before uint64) (*Chunk, error) {
 }
 
 func readChunk(m *meta, txn *badger.Txn, before uint64) (*Chunk, error) {
-	firstStoredLeaf := m.gen.from.Load()
+	firstStoredLeaf := m.gen.firstStoredLeaf.Load()
 	if before <= firstStoredLeaf || before > m.head.Size {
 		return nil, fmt.Errorf("%w: leaves before %d were requested, but the available range is [%d, %d)", ErrNotHeld, before, firstStoredLeaf, m.head.Size)
 	}
@@ -75,22 +75,22 @@ func (s *Store) AddChunk(before uint64, c *Chunk) error {
 func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 	g.chunkMu.Lock()
 	defer g.chunkMu.Unlock()
-	g.use.RLock()
-	defer g.use.RUnlock()
+	g.openMu.RLock()
+	defer g.openMu.RUnlock()
 	if g.closed {
 		return ErrVersionGone
 	}
 	defer g.recoverBadgerPanic(&err)
-	if from := g.from.Load(); before != from {
+	if from := g.firstStoredLeaf.Load(); before != from {
 		return fmt.Errorf("%w: the local ledger begins at %d, but the chunk ends at %d", ErrNotHeld, from, before)
 	}
-	txn := g.db.NewTransactionAt(g.base, true)
+	txn := g.db.NewTransactionAt(g.versionAtOpen, true)
 	defer txn.Discard()
 	trustedEdge, err := ledger.EdgeAt(before, g.hashes(txn))
 	if err != nil {
 		return err
 	}
-	startEdge, hashes, err := c.grow(&trustedEdge)
+	startEdge, hashes, err := c.verifyAgainstEdge(&trustedEdge)
 	if err != nil {
 		return err
 	}
@@ -99,13 +99,13 @@ func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 	}
 	// If we crash here, the chunk is not stored, and is fetched again.
 	fault.Point("store: chunk before commit")
-	if err := txn.CommitAt(g.base, nil); err != nil {
+	if err := txn.CommitAt(g.versionAtOpen, nil); err != nil {
 		return fmt.Errorf("commit a chunk: %w", err)
 	}
 	// If we crash here, the chunk is stored. If the machine has lost unsynced data,
 	// this chunk and the older ones are fetched again.
 	fault.Point("store: chunk after commit")
-	g.from.Store(c.From)
+	g.firstStoredLeaf.Store(c.From)
 	return nil
 }
 
@@ -132,8 +132,8 @@ func putChunk(txn *badger.Txn, before uint64, c *Chunk, startEdge *ledger.Edge, 
 // findFirstStoredLeaf returns the index of the first leaf on disk. It starts at the installed image's leaf
 // and follows the chunks backward, using the start index that each one records. If a chunk was
 // lost, the search ends there, and the older chunks are fetched again.
-func ledgerFrom(m *meta, txn *badger.Txn) (uint64, error) {
-	for from := m.from; ; {
+func findFirstStoredLeaf(m *meta, txn *badger.Txn) (uint64, error) {
+	for from := m.initialFirstLeaf; ; {
 		raw, err := get(txn, numberedKey(prefixChunk, from))
 		if err != nil || raw == nil {
 			return from, err

@@ -27,7 +27,7 @@ func (n *PaymentNote) paymentKey() []byte {
 	}
 	currency, _ := risk.Currencies.Canonical(n.Currency)
 	payee := n.payee()
-	data := appendShort(binary.AppendVarint(make([]byte, 0, 64+len(n.Transaction)), n.Amount), cmp.Or(currency, n.Currency))
+	data := appendUvarintString(binary.AppendVarint(make([]byte, 0, 64+len(n.Transaction)), n.Amount), cmp.Or(currency, n.Currency))
 	data = append(append(data, uint8(n.Purpose), uint8(payee.Kind)), payee.Token[:]...)
 	hash := sha256.Sum256(append(data, n.Transaction...))
 	return append([]byte{prefixPayment}, hash[:16]...)
@@ -50,20 +50,20 @@ func (n *PaymentNote) payee() Key {
 }
 
 // paymentIndexEntry is the value stored under a payment's key. The zero value means not found.
-type paymentNote struct {
+type paymentIndexEntry struct {
 	id         uint64 // id of the payment's newest note
 	firstCheck int64  // time of the first check
 }
 
-func (t *journalTxn) paymentNote(key []byte) (p paymentNote, err error) {
+func (t *journalTxn) readPaymentEntry(key []byte) (p paymentIndexEntry, err error) {
 	raw, err := get(t.txn, key)
 	if err == nil && len(raw) == 16 {
-		p = paymentNote{binary.BigEndian.Uint64(raw), int64(binary.BigEndian.Uint64(raw[8:]))}
+		p = paymentIndexEntry{binary.BigEndian.Uint64(raw), int64(binary.BigEndian.Uint64(raw[8:]))}
 	}
 	return p, err
 }
 
-func (t *journalTxn) setPaymentNote(key []byte, p paymentNote) error {
+func (t *journalTxn) setPaymentEntry(key []byte, p paymentIndexEntry) error {
 	if key == nil {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (t *journalTxn) removePaymentKey(id uint64, n *PaymentNote) error {
 	if key == nil {
 		return nil
 	}
-	p, err := t.paymentNote(key)
+	p, err := t.readPaymentEntry(key)
 	if err != nil || p.firstCheck == 0 || p.id != id {
 		return err
 	}
@@ -92,7 +92,7 @@ func (t *journalTxn) joinOlderNote(n *PaymentNote, key []byte) (firstCheck int64
 	if key == nil {
 		return n.At, nil
 	}
-	p, err := t.paymentNote(key)
+	p, err := t.readPaymentEntry(key)
 	if err != nil || p.firstCheck == 0 || n.At-p.firstCheck >= maxPaymentAge {
 		return n.At, err
 	}

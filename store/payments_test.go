@@ -19,7 +19,7 @@ func (n *PaymentNote) withSubject(kind risk.Kind, role risk.Role, token int) *Pa
 // countKeys counts the keys in the journal, excluding the metadata record.
 func (j *Journal) countKeys(t fataler) (n int) {
 	t.Helper()
-	err := j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
+	err := j.journalDB.view(j.version.Load(), func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{})
 		defer it.Close()
 		for it.Rewind(); it.Valid(); it.Next() {

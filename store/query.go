@@ -80,7 +80,7 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 
 // addReporterInfo sets each listing's Reputation and ByHub fields.
 func addReporterInfo(txn *badger.Txn, list []risk.ListingDetail) error {
-	return addReputations(&direct{reader{txn: txn}}, list)
+	return addReputations(&uncachedReader{reader{txn: txn}}, list)
 }
 
 func addReputations(state risk.State, list []risk.ListingDetail) error {
@@ -103,9 +103,9 @@ func addReputations(state risk.State, list []risk.ListingDetail) error {
 }
 
 // uncachedReader reads the state of one version from disk, including the small tables.
-type direct struct{ reader }
+type uncachedReader struct{ reader }
 
-func (d *direct) Record(key []byte) ([]byte, error) { return record(d.txn, key) }
+func (d *uncachedReader) Record(key []byte) ([]byte, error) { return getRecord(d.txn, key) }
 
 // walkLinks visits every link. It fails if a link cannot be read, because a filter built from
 // incomplete links would miss listed subjects.
@@ -120,7 +120,7 @@ func walkLinks(txn *badger.Txn, visit func(item *badger.Item) error) error {
 		return visit(item)
 	})
 	if err == nil && n != want {
-		err = missingLinks(n, want)
+		err = missingLinksError(n, want)
 	}
 	return err
 }
@@ -138,7 +138,7 @@ func storedLinkCount(txn *badger.Txn) (uint64, error) {
 	return m.links, nil
 }
 
-func missingLinks(n, want uint64) error {
+func missingLinksError(n, want uint64) error {
 	return fmt.Errorf("%w: %d of %d links can be read", ErrDamaged, n, want)
 }
 
@@ -330,7 +330,7 @@ func (s *Store) Revocations() ([]*risk.Revocation, error) {
 
 // Institution returns an institution, or nil if there is none with this id.
 func (s *Store) Institution(reporter risk.ID) (inst *risk.Institution, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		inst, err = risk.LoadInstitution(&reader{meta: m, txn: txn}, reporter)
 		return err
 	})
@@ -371,7 +371,7 @@ func collect[T any](s *Store, table byte, read func(key, value []byte) (T, error
 func (s *Store) RuleSource(version uint32) ([]byte, *risk.RuleSet, error) {
 	var set *risk.RuleSet
 	var body risk.Body
-	err := s.newest(func(m *meta, txn *badger.Txn) (err error) {
+	err := s.queryNewest(func(m *meta, txn *badger.Txn) (err error) {
 		if set, err = risk.LoadRuleSet(&reader{meta: m}, version); err == nil && set != nil {
 			body, err = readBody(txn, risk.ItemID{Leaf: set.Leaf})
 		}
@@ -389,8 +389,8 @@ func (s *Store) RuleSource(version uint32) ([]byte, *risk.RuleSet, error) {
 // Leaf returns a leaf of the ledger, or nil if this replica does not have it.
 func (s *Store) Leaf(index uint64) ([]byte, error) {
 	var leaf []byte
-	err := s.newest(func(m *meta, txn *badger.Txn) (err error) {
-		held := index >= m.gen.from.Load() && index < m.head.Size
+	err := s.queryNewest(func(m *meta, txn *badger.Txn) (err error) {
+		held := index >= m.gen.firstStoredLeaf.Load() && index < m.head.Size
 		if leaf, err = m.gen.leaf(txn, index); err == nil && held && leaf == nil {
 			err = fmt.Errorf("%w: leaf %d is missing", ErrDamaged, index)
 		}
@@ -401,7 +401,7 @@ func (s *Store) Leaf(index uint64) ([]byte, error) {
 
 // Hashes reads hashes of the tree, for proofs and tiles.
 func (s *Store) Hashes(indexes []uint64, into []ledger.Hash) error {
-	return s.newest(func(m *meta, txn *badger.Txn) error {
+	return s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		for i, index := range indexes {
 			raw, err := m.gen.hash(txn, index)
 			if err != nil {
@@ -424,7 +424,7 @@ func (s *Store) Rescan() (risk.Hash, error) {
 	err := s.scanNewest(func(_ *meta, txn *badger.Txn) error {
 		for _, table := range tables {
 			err := walk(txn, []byte{table}, func(item *badger.Item) error {
-				return eachRecord(item, func(key, record []byte) error {
+				return visitItemRecord(item, func(key, record []byte) error {
 					lanes.Add(e, key, record)
 					return nil
 				})

@@ -29,7 +29,7 @@ type readAheadState struct {
 const maxSkipped = 8
 
 // updateRunAfterLookup updates the run after a listing had to be looked up.
-func (a *readAheadState) recordSearch(id risk.ListingID) {
+func (a *readAheadState) updateRunAfterLookup(id risk.ListingID) {
 	isNear := id.Leaf == a.lastListing.Leaf && id.Item > a.lastListing.Item && id.Item-a.lastListing.Item <= maxSkipped
 	if !isNear && a.isInRun && a.skipped < maxSkipped {
 		a.skipped++
@@ -70,7 +70,7 @@ func (c *stateTxn) readAhead() bool {
 		return false
 	}
 	item := a.it.Item()
-	raw, err := item.ValueCopy(c.slab.room(int(item.ValueSize())))
+	raw, err := item.ValueCopy(c.slab.allocate(int(item.ValueSize())))
 	a.nextListing = cachedListing{id: risk.ParseListingRecordKey(item.Key()), raw: raw, version: item.Version()}
 	return err == nil && len(raw) > 0
 }
@@ -107,7 +107,7 @@ func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
 // k's token (the hashed subject) has no other link, because the checksum of all its links equals the
 // checksum of this link alone; see linkSum.
 func (c *stateTxn) linkTo(r *cachedListing, k risk.ListingKey) (link, bool) {
-	if !r.isCurrentAt(c.meta.lastAt) || r.key != k {
+	if !r.isCurrentAt(c.meta.latestTimestamp) || r.key != k {
 		return link{}, false
 	}
 	var buffer [risk.ListingKeyBytes]byte

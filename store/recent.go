@@ -27,7 +27,7 @@ type cachedListing struct {
 // the key does not exist.
 func (c *stateTxn) read(key []byte) (raw []byte, version uint64, err error) {
 	if key[0] != risk.TableListings {
-		return c.search(key)
+		return c.readUncached(key)
 	}
 	id := risk.ParseListingRecordKey(key)
 	if c.recent.raw != nil && c.recent.id == id {
@@ -38,15 +38,15 @@ func (c *stateTxn) read(key []byte) (raw []byte, version uint64, err error) {
 		c.useNext()
 		return c.recent.raw, c.recent.version, nil
 	}
-	if raw, version, err = c.search(key); err == nil && raw != nil {
+	if raw, version, err = c.readUncached(key); err == nil && raw != nil {
 		c.recent = cachedListing{id: id, raw: raw, version: version, isWritten: c.ahead.changed[id]}
-		c.ahead.recordSearch(id)
+		c.ahead.updateRunAfterLookup(id)
 	}
 	return raw, version, err
 }
 
 // readUncached reads a key from badger's tables.
-func (c *stateTxn) search(key []byte) (raw []byte, version uint64, err error) {
+func (c *stateTxn) readUncached(key []byte) (raw []byte, version uint64, err error) {
 	item, err := c.txn.Get(key)
 	if errors.Is(err, badger.ErrKeyNotFound) {
 		return nil, 0, nil

@@ -26,7 +26,7 @@ func (s *Store) Records(ctx context.Context, begin func(risk.Head) error, visit 
 				switch {
 				case table == risk.TableListings:
 					listings++
-				case isSmall(table):
+				case isCachedTable(table):
 					smallTableRecords++
 				}
 				return visit(key, value)
@@ -36,7 +36,7 @@ func (s *Store) Records(ctx context.Context, begin func(risk.Head) error, visit 
 			}
 		}
 		if listings != m.listings || smallTableRecords != m.smallTableRecords {
-			return damage("%d of %d listings and %d of %d records of the small tables can be read", listings, m.listings, smallTableRecords, m.smallTableRecords)
+			return damageErrorf("%d of %d listings and %d of %d records of the small tables can be read", listings, m.listings, smallTableRecords, m.smallTableRecords)
 		}
 		return nil
 	})
@@ -53,14 +53,14 @@ func (s *Store) Bodies(leaf uint64) ([]risk.Body, error) {
 	}
 	decoded, err := risk.DecodeLeaf(encoded)
 	if err != nil {
-		return nil, damage("leaf %d: %w", leaf, err)
+		return nil, damageErrorf("leaf %d: %w", leaf, err)
 	}
 	command, err := risk.DecodeCommand(decoded.Header)
 	if err != nil {
-		return nil, damage("leaf %d: %w", leaf, err)
+		return nil, damageErrorf("leaf %d: %w", leaf, err)
 	}
 	bodies := make([]risk.Body, len(command.Items))
-	err = s.newest(func(_ *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		for i := range bodies {
 			var err error
 			if bodies[i], err = readBody(txn, risk.ItemID{Leaf: leaf, Item: uint16(i)}); err != nil {

@@ -15,15 +15,15 @@ import (
 // complete new state.
 func ReplaceState(dir, source string) error {
 	s, sourceStore := &Store{dir: dir}, &Store{dir: source}
-	oldName, err := s.current()
+	oldName, err := s.currentStateName()
 	if err != nil {
 		return err
 	}
-	sourceName, err := sourceStore.current()
+	sourceName, err := sourceStore.currentStateName()
 	if err != nil {
 		return err
 	}
-	newName, err := nameAfter(oldName)
+	newName, err := stateNameAfter(oldName)
 	if err != nil {
 		return err
 	}

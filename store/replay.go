@@ -66,7 +66,7 @@ func (s *Store) replayBatch(leaves []Replayed) (done int, err error) {
 		return done, err
 	}
 	if s.opts.StateOnly {
-		c.meta.gen.from.Store(c.meta.from)
+		c.meta.gen.firstStoredLeaf.Store(c.meta.initialFirstLeaf)
 	}
 	return done, nil
 }
@@ -90,7 +90,7 @@ func (c *stateTxn) replay(r Replayed) error {
 		entry.Signed.Bodies = make([]risk.Body, len(command.Items))
 	}
 	c.meta.position.Index, c.meta.position.Term = index+1, 1
-	c.meta.lastAt = max(c.meta.lastAt, leaf.At)
+	c.meta.latestTimestamp = max(c.meta.latestTimestamp, leaf.At)
 	clear(c.requiredRecords)
 	res, err := risk.Step(c, entry, index, leaf.Outcomes)
 	switch {
@@ -104,7 +104,7 @@ func (c *stateTxn) replay(r Replayed) error {
 	if difference := leafMismatch(leaf, &res, c.meta.lanes.Digest()); difference != "" {
 		return leafErrorf("%s", difference)
 	}
-	if !bytes.Equal(c.lastLeaf(entry, &res), r.Leaf) {
+	if !bytes.Equal(c.encodeAppliedLeaf(entry, &res), r.Leaf) {
 		return leafErrorf("its encoding is not canonical")
 	}
 	return c.appendLeaf(entry, &res)
@@ -125,7 +125,7 @@ func leafMismatch(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 	}
 	for i, o := range res.Outcomes {
 		if o != leaf.Outcomes[i] {
-			return fmt.Sprintf("outcome of item %d is %s, but replaying it gives %s", i, describe(leaf.Outcomes[i]), describe(o))
+			return fmt.Sprintf("outcome of item %d is %s, but replaying it gives %s", i, describeItemOutcome(leaf.Outcomes[i]), describeItemOutcome(o))
 		}
 	}
 	if digest != leaf.State {
@@ -134,7 +134,7 @@ func leafMismatch(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 	return ""
 }
 
-func describe(o risk.Outcome) string {
+func describeItemOutcome(o risk.Outcome) string {
 	switch o.Status {
 	case risk.Refused:
 		return o.Status.String() + " (" + o.Refusal.String() + ")"

@@ -20,7 +20,7 @@ import (
 )
 
 // checkNodeRecords calls accept with the node records of a state.
-func (m *meta) acceptable(accept func(nodes []*risk.NodeRecord) error) error {
+func (m *meta) checkNodeRecords(accept func(nodes []*risk.NodeRecord) error) error {
 	nodes, err := m.nodes()
 	if err != nil {
 		return err
@@ -41,15 +41,15 @@ func (s *Store) removeOldState(old *generation) {
 
 // prepareNextStateName returns the directory name for the next state, and removes any existing
 // directory with that name.
-func (s *Store) nextName() (string, error) {
-	name, err := nameAfter(filepath.Base(s.committed.Load().gen.dir))
+func (s *Store) prepareNextStateName() (string, error) {
+	name, err := stateNameAfter(filepath.Base(s.committed.Load().gen.dir))
 	if err != nil {
 		return "", err
 	}
 	return name, os.RemoveAll(filepath.Join(s.dir, name))
 }
 
-func nameAfter(name string) (string, error) {
+func stateNameAfter(name string) (string, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(name, "state-"))
 	if err != nil {
 		return "", fmt.Errorf("%s: %q is not of the form state-N", currentFile, name)
@@ -60,7 +60,7 @@ func nameAfter(name string) (string, error) {
 // receive builds a state from an image, in a new directory. openReceived verifies it.
 func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 	r := newImageReader(image)
-	head, err := r.head()
+	head, err := r.readHeader()
 	if err == nil {
 		err = head.checkPosition(nil)
 	}
@@ -138,13 +138,13 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 		return err
 	}
 	defer scan.close()
-	parts := make([]listingPart, runtime.GOMAXPROCS(0))
+	parts := make([]listingRangeVerifier, runtime.GOMAXPROCS(0))
 	var group errgroup.Group
 	for i := range parts {
 		p := &parts[i]
 		p.from, p.to = m.head.Size*uint64(i)/uint64(len(parts)), m.head.Size*uint64(i+1)/uint64(len(parts))
 		p.scan = *scan
-		p.scan.keyed, p.scan.element = scan.keyed.Clone(), nil
+		p.scan.keyedHasher, p.scan.element = scan.keyedHasher.Clone(), nil
 		group.Go(func() error { return p.verifyRange(m) })
 	}
 	if err := group.Wait(); err != nil {
@@ -156,19 +156,19 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 		scan.expectedLinks.Join(&parts[i].scan.expectedLinks)
 	}
 	if n != m.listings {
-		return damage("%d of %d listings can be read", n, m.listings)
+		return damageErrorf("%d of %d listings can be read", n, m.listings)
 	}
 	return scan.compareSums()
 }
 
 // listingRangeVerifier verifies the listings in a range of leaves.
-type listingPart struct {
+type listingRangeVerifier struct {
 	from, to uint64 // leaves
 	scan     listingScan
 	count    uint64
 }
 
-func (p *listingPart) verifyRange(m *meta) (err error) {
+func (p *listingRangeVerifier) verifyRange(m *meta) (err error) {
 	defer m.gen.recoverBadgerPanic(&err)
 	txn := m.gen.db.NewTransactionAt(m.version(), false)
 	defer txn.Discard()

@@ -302,7 +302,7 @@ func FuzzImage(f *testing.F) {
 	mustClose(f, source)
 	f.Fuzz(func(t *testing.T, image []byte) {
 		r := newImageReader(bytes.NewReader(image))
-		if _, err := r.head(); err != nil {
+		if _, err := r.readHeader(); err != nil {
 			return
 		}
 		for {

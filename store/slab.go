@@ -7,8 +7,8 @@ type slab struct{ free []byte }
 
 const slabBytes = 64 << 10
 
-// room returns an empty slice with a capacity of n bytes, which is used by nothing else.
-func (s *slab) room(n int) []byte {
+// allocate returns an empty slice with a capacity of n bytes, which is used by nothing else.
+func (s *slab) allocate(n int) []byte {
 	if len(s.free) < n {
 		s.free = make([]byte, max(n, slabBytes))
 	}

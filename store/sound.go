@@ -81,8 +81,8 @@ type tableRef struct {
 
 var (
 	// errMergedUnverified means that badger has merged a table before it was verified.
-	errMerged = errors.New("a table was merged into others before its checksums were verified")
-	errEnded  = errors.New("the state was closed before it was fully verified")
+	errMergedUnverified = errors.New("a table was merged into others before its checksums were verified")
+	errStateClosed      = errors.New("the state was closed before it was fully verified")
 )
 
 // inParallel calls do for each table, on several processors.
@@ -104,7 +104,7 @@ func inParallel(tables []tableRef, do func(t *sst.Checker, ref tableRef) error) 
 	return group.Wait()
 }
 
-func refsOf(dir string, manifest badger.Manifest) []tableRef {
+func manifestTables(dir string, manifest badger.Manifest) []tableRef {
 	refs := make([]tableRef, 0, len(manifest.Tables))
 	for id, one := range manifest.Tables {
 		refs = append(refs, tableRef{id, table.NewFilename(id, dir), one.Compression})
@@ -122,13 +122,13 @@ func (r *tableRef) damaged(err error) error {
 func verifyBeforeOpen(dir string, options badger.Options, endsOnly bool) (rest []tableRef, err error) {
 	manifest, err := readManifest(dir, options)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, checkNew(dir)
+		return nil, checkNoDatabaseFiles(dir)
 	}
 	if err != nil {
 		return nil, err
 	}
 	var mu sync.Mutex
-	err = inParallel(refsOf(dir, manifest), func(t *sst.Checker, ref tableRef) error {
+	err = inParallel(manifestTables(dir, manifest), func(t *sst.Checker, ref tableRef) error {
 		first, last, err := t.CheckEnds(ref.path, ref.compression)
 		later := endsOnly || isBulk(first, last)
 		if err == nil && !later {
@@ -156,7 +156,7 @@ func (g *generation) startVerification(rest []tableRef, markerExisted bool) {
 	g.verification = s
 	if len(rest) == 0 {
 		if markerExisted {
-			s.err = errMerged
+			s.err = errMergedUnverified
 		}
 		close(s.done)
 		return
@@ -172,9 +172,9 @@ func (g *generation) startVerification(rest []tableRef, markerExisted bool) {
 		s.err = inParallel(rest, func(t *sst.Checker, ref tableRef) error {
 			switch {
 			case s.ctx.Err() != nil:
-				return errEnded
+				return errStateClosed
 			case !exists[ref.id]:
-				return errMerged
+				return errMergedUnverified
 			}
 			if err := t.CheckAll(ref.path, ref.compression); err != nil {
 				return ref.damaged(err)
@@ -183,7 +183,7 @@ func (g *generation) startVerification(rest []tableRef, markerExisted bool) {
 		})
 		switch {
 		case s.err == nil && markerExisted:
-			s.err = errMerged
+			s.err = errMergedUnverified
 		case s.err == nil:
 			g.markVerified()
 		}
@@ -222,10 +222,10 @@ func (s *Store) WaitForChecksums(ctx context.Context) error {
 	for {
 		gen := s.committed.Load().gen
 		err := gen.waitVerified(ctx)
-		if errors.Is(err, errMerged) {
+		if errors.Is(err, errMergedUnverified) {
 			err = s.verifyByDigest(gen)
 		}
-		if !errors.Is(err, errEnded) || s.committed.Load().gen == gen {
+		if !errors.Is(err, errStateClosed) || s.committed.Load().gen == gen {
 			return err
 		}
 	}
@@ -242,7 +242,7 @@ func (s *Store) verifyByDigest(gen *generation) error {
 		case v.digestErr == nil:
 			gen.markVerified()
 		case v.ctx.Err() != nil && !errors.Is(v.digestErr, ErrDamaged):
-			v.digestErr = errEnded
+			v.digestErr = errStateClosed
 		}
 	})
 	return v.digestErr
@@ -251,7 +251,7 @@ func (s *Store) verifyByDigest(gen *generation) error {
 // bulk holds the key prefixes of listings, bodies, due times, leaves and hashes, which make up
 // nearly all of a large state. Payment checks either do not read this data, or can tell from a link
 // or the ledger's size that it is missing.
-var bulk = map[byte]bool{risk.TableListings: true, prefixBody: true, prefixDue: true, prefixLeaf: true, prefixHash: true, prefixPack: true}
+var bulk = map[byte]bool{risk.TableListings: true, prefixBody: true, prefixDueTime: true, prefixLeaf: true, prefixHash: true, prefixPack: true}
 
 // isBulk reports whether all keys between two keys have a prefix in bulk.
 func isBulk(smallest, biggest []byte) bool {

@@ -48,7 +48,7 @@ func manyTables(t testing.TB, dir string) (log *testLog, bulky, other []tableRef
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, ref := range refsOf(gen.dir, manifest) {
+	for _, ref := range manifestTables(gen.dir, manifest) {
 		if !later[ref.id] {
 			other = append(other, ref)
 		}
@@ -182,7 +182,7 @@ func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 		}
 		mergeTables(t, gen.db)
 		gen.startVerification([]tableRef{{id: 1 << 40}}, false)
-		if err := gen.waitVerified(ctx); !errors.Is(err, errMerged) {
+		if err := gen.waitVerified(ctx); !errors.Is(err, errMergedUnverified) {
 			t.Errorf("a table that is gone: %v", err)
 		}
 		if err := s.WaitForChecksums(ctx); errors.Is(err, ErrDamaged) != damaged {
@@ -230,7 +230,7 @@ func deleteDueKey(t *testing.T, gen *generation) {
 	version := gen.db.MaxVersion()
 	txn := gen.db.NewTransactionAt(version, true)
 	defer txn.Discard()
-	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixDue}})
+	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixDueTime}})
 	it.Rewind()
 	key := it.Item().KeyCopy(nil)
 	it.Close()
@@ -277,14 +277,14 @@ func TestReplacedStateIsNotVerifiedToTheEnd(t *testing.T) {
 	s := openStore(t, dir, Options{})
 	defer mustClose(t, s)
 	old := s.committed.Load().gen
-	if err := old.waitVerified(ctx); !errors.Is(err, errMerged) {
+	if err := old.waitVerified(ctx); !errors.Is(err, errMergedUnverified) {
 		t.Fatalf("there is nothing to prove: %v", err)
 	}
 	if err := install(s, image, at); err != nil {
 		t.Fatal(err)
 	}
 	old.verification.end() // as leave does, some time
-	if err := s.verifyByDigest(old); !errors.Is(err, errEnded) {
+	if err := s.verifyByDigest(old); !errors.Is(err, errStateClosed) {
 		t.Errorf("of the old state: %v", err)
 	}
 	if err := s.WaitForChecksums(ctx); err != nil {

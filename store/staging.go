@@ -17,11 +17,11 @@ const stagingDir = "staging"
 // Staging receives an image (a Raft snapshot) while the old state is in use. It builds a new state
 // as the image arrives, and does not store the image itself.
 type Staging struct {
-	store *Store
-	dir   string // directory of the new state
-	in    *intake
-	into  roomy // checks for free disk space, then writes to the pipe
-	end   sync.Once
+	store         *Store
+	dir           string // directory of the new state
+	incomingPipe  *imagePipe
+	checkedWriter spaceCheckingWriter // checks for free disk space, then writes to the pipe
+	end           sync.Once
 
 	head *imageHead // valid after in.done is closed
 	err  error
@@ -37,8 +37,8 @@ func (s *Store) Stage() (*Staging, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &intake{full: make(chan []byte, intakeChunks), broken: make(chan struct{}), ending: s.ending, done: make(chan struct{})}
-	st := &Staging{store: s, dir: dir, in: in, into: roomy{to: in, room: s.opts.Room}}
+	in := &imagePipe{filledChunks: make(chan []byte, pipeChunkCount), transferAborted: make(chan struct{}), storeClosing: s.closingSignal, done: make(chan struct{})}
+	st := &Staging{store: s, dir: dir, incomingPipe: in, checkedWriter: spaceCheckingWriter{to: in, room: s.opts.Room}}
 	s.backgroundTasks.Go(func() {
 		defer close(in.done)
 		st.head, st.err = s.receive(dir, decompressIfNeeded(in, s.opts.Room))
@@ -48,12 +48,12 @@ func (s *Store) Stage() (*Staging, error) {
 
 // Write consumes the next bytes of the image. It fails if there is no disk space. If the image is
 // invalid, [Staging.Install] reports that.
-func (st *Staging) Write(p []byte) (int, error) { return st.into.Write(p) }
+func (st *Staging) Write(p []byte) (int, error) { return st.checkedWriter.Write(p) }
 
 // Discard removes the received data. It does not affect a state that was installed.
 func (st *Staging) Discard() error {
-	st.end.Do(func() { close(st.in.broken) })
-	<-st.in.done
+	st.end.Do(func() { close(st.incomingPipe.transferAborted) })
+	<-st.incomingPipe.done
 	return os.RemoveAll(st.dir)
 }
 
@@ -65,8 +65,8 @@ func (st *Staging) Head() risk.Head { return st.head.meta.head }
 // the new state is on disk and in use. After an error, either the old state is still in use or the
 // store has stopped; see [Store.Err].
 func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) error) error {
-	st.end.Do(st.in.close)
-	<-st.in.done
+	st.end.Do(st.incomingPipe.close)
+	<-st.incomingPipe.done
 	s := st.store
 	// If we crash here, the next start removes the received data, and the image is sent again.
 	fault.Point("store: stage written")
@@ -77,7 +77,7 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) 
 	if err != nil {
 		return fmt.Errorf("install an image: %w", err)
 	}
-	name, err := s.nextName()
+	name, err := s.prepareNextStateName()
 	if err != nil {
 		return err
 	}
@@ -85,9 +85,9 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) 
 	if err := os.Rename(st.dir, dir); err != nil {
 		return fmt.Errorf("install an image: %w", err)
 	}
-	m, err := s.openReceived(dir, st.head.early)
+	m, err := s.openReceived(dir, st.head.completedScan)
 	if err == nil {
-		if err = m.acceptable(accept); err != nil {
+		if err = m.checkNodeRecords(accept); err != nil {
 			err = errors.Join(err, m.gen.close())
 		}
 	}
@@ -102,7 +102,7 @@ func (s *Store) switchTo(name string, m *meta) error {
 	// If we crash here, the next start removes the new directory.
 	fault.Point("store: restore before CURRENT")
 	if err := s.setCurrent(name); err != nil {
-		if now, readErr := s.current(); readErr != nil || now == name {
+		if now, readErr := s.currentStateName(); readErr != nil || now == name {
 			// CURRENT may point to either state, so keep both for the next start.
 			return s.fail(errors.Join(fmt.Errorf("switch to the restored state: %w", err), m.gen.close()))
 		}
@@ -120,26 +120,26 @@ func (s *Store) switchTo(name string, m *meta) error {
 }
 
 const (
-	intakeBytes  = 1 << 20
-	intakeChunks = 4
+	pipeChunkBytes = 1 << 20
+	pipeChunkCount = 4
 )
 
 // imagePipe is a pipe that transfers an image in large pieces, so that the receiver and the goroutine
 // that builds the state rarely wait for each other.
-type intake struct {
-	chunk  []byte        // the piece that is being filled
-	full   chan []byte   // closed after the last piece
-	broken chan struct{} // closed if the rest of the image will not come
-	ending chan struct{} // closed when the store closes
-	done   chan struct{} // closed when the reader has ended
-	rest   []byte        // rest of the piece that is being read
+type imagePipe struct {
+	chunk           []byte        // the piece that is being filled
+	filledChunks    chan []byte   // closed after the last piece
+	transferAborted chan struct{} // closed if the rest of the image will not come
+	storeClosing    chan struct{} // closed when the store closes
+	done            chan struct{} // closed when the reader has ended
+	rest            []byte        // rest of the piece that is being read
 }
 
 // Write always accepts everything. If the reader has failed, it has already recorded the error.
-func (q *intake) Write(p []byte) (int, error) {
+func (q *imagePipe) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		if q.chunk == nil {
-			q.chunk = make([]byte, 0, intakeBytes)
+			q.chunk = make([]byte, 0, pipeChunkBytes)
 		}
 		n := min(len(rest), cap(q.chunk)-len(q.chunk))
 		q.chunk, rest = append(q.chunk, rest[:n]...), rest[n:]
@@ -150,34 +150,34 @@ func (q *intake) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (q *intake) flush() {
+func (q *imagePipe) flush() {
 	select {
-	case q.full <- q.chunk:
+	case q.filledChunks <- q.chunk:
 	case <-q.done:
 	}
 	q.chunk = nil
 }
 
 // close marks the end of the image.
-func (q *intake) close() {
+func (q *imagePipe) close() {
 	q.flush()
-	close(q.full)
+	close(q.filledChunks)
 }
 
 var errTransferInterrupted = errors.New("the image transfer was interrupted")
 
-func (q *intake) Read(p []byte) (int, error) {
+func (q *imagePipe) Read(p []byte) (int, error) {
 	for len(q.rest) == 0 {
 		select {
-		case chunk, more := <-q.full:
+		case chunk, more := <-q.filledChunks:
 			if !more {
 				return 0, io.EOF
 			}
 			q.rest = chunk
-		case <-q.broken:
+		case <-q.transferAborted:
 			return 0, errTransferInterrupted
-		case <-q.ending:
-			return 0, errEnded
+		case <-q.storeClosing:
+			return 0, errStateClosed
 		}
 	}
 	n := copy(p, q.rest)

@@ -24,10 +24,10 @@ func (n *PaymentNote) PaymentKey() (key PaymentKey, hasKey bool) {
 // omitted.
 func (j *Journal) FindPayments(keys []PaymentKey) (notes map[PaymentKey]uint64, err error) {
 	notes = map[PaymentKey]uint64{}
-	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
+	err = j.journalDB.view(j.version.Load(), func(txn *badger.Txn) error {
 		t := &journalTxn{journal: j, txn: txn}
 		for _, key := range keys {
-			note, err := t.paymentNote(append([]byte{prefixPayment}, key[:]...))
+			note, err := t.readPaymentEntry(append([]byte{prefixPayment}, key[:]...))
 			if err != nil {
 				return err
 			}

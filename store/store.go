@@ -70,15 +70,15 @@ type Store struct {
 	replayed atomic.Bool // built by a replay, so bodies may be missing
 
 	backgroundTasks sync.WaitGroup // background goroutines, for which Close waits
-	ending          chan struct{}  // closed when the store closes
+	closingSignal   chan struct{}  // closed when the store closes
 	closing         sync.Once
 
-	hasher         *lthash.Hasher            // only for the goroutine that applies entries
-	links          map[risk.ListingKey]*link // of the current transaction; the map is reused
-	soonest        [dueSlots]int64           // lower bounds of the next due times; see dueSlot
-	inForceChanges []inForceChange           // of the current transaction; the memory is reused
+	hasher           *lthash.Hasher            // only for the goroutine that applies entries
+	links            map[risk.ListingKey]*link // of the current transaction; the map is reused
+	earliestDueTimes [dueSlots]int64           // lower bounds of the next due times; see dueSlot
+	inForceChanges   []inForceChange           // of the current transaction; the memory is reused
 
-	inForce inForce
+	inForce inForceCounter
 }
 
 const currentFile = "CURRENT"
@@ -91,8 +91,8 @@ func Open(dir string, o Options) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	s := &Store{dir: dir, opts: o, hasher: lthash.NewHasher(), ending: make(chan struct{})}
-	name, err := s.current()
+	s := &Store{dir: dir, opts: o, hasher: lthash.NewHasher(), closingSignal: make(chan struct{})}
+	name, err := s.currentStateName()
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ const memTableFloor = 18 << 20
 
 // currentStateName returns the name of the directory that contains the state. It creates the first
 // such directory if there is none.
-func (s *Store) current() (string, error) {
+func (s *Store) currentStateName() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.dir, currentFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return s.createFirstState()
@@ -212,7 +212,7 @@ func (s *Store) setCurrent(name string) error {
 func Sweep(dir string) error {
 	s := &Store{dir: dir}
 	if _, err := os.Stat(filepath.Join(dir, currentFile)); err == nil {
-		if name, err := s.current(); err == nil {
+		if name, err := s.currentStateName(); err == nil {
 			return s.removeAllStatesExcept(name)
 		}
 	}
@@ -252,12 +252,12 @@ func loadMeta(gen *generation) (*meta, error) {
 	}
 	m.setHead()
 	m.gen = gen
-	from, err := ledgerFrom(m, txn)
+	from, err := findFirstStoredLeaf(m, txn)
 	if err != nil {
 		return nil, err
 	}
-	gen.from.Store(from)
-	gen.base = m.version()
+	gen.firstStoredLeaf.Store(from)
+	gen.versionAtOpen = m.version()
 	return m, errors.Join(checkNoLostTxn(m, txn), m.loadSmall(txn))
 }
 
@@ -266,7 +266,7 @@ func (m *meta) loadSmall(txn *badger.Txn) error {
 	m.smallTables = map[byte]map[string][]byte{}
 	n := uint64(0)
 	for _, table := range tables {
-		if !isSmall(table) {
+		if !isCachedTable(table) {
 			continue
 		}
 		records := map[string][]byte{}
@@ -304,15 +304,15 @@ func (s *Store) checkNetwork(m *meta) error {
 // setState makes m the current state.
 func (s *Store) setState(m *meta) {
 	m.gen.versions.begin(m.version())
-	s.soonest = [dueSlots]int64{}
+	s.earliestDueTimes = [dueSlots]int64{}
 	s.committed.Store(m)
 	s.inForce.reset()
 }
 
 // queryNewest runs a query at the newest version. If an image replaces the state meanwhile, it runs
 // the query again.
-func (s *Store) newest(query func(m *meta, txn *badger.Txn) error) error {
-	return s.onNewest(func(m *meta) error {
+func (s *Store) queryNewest(query func(m *meta, txn *badger.Txn) error) error {
+	return s.retryOnNewest(func(m *meta) error {
 		return m.gen.view(m.version(), func(txn *badger.Txn) error { return query(m, txn) })
 	})
 }
@@ -320,12 +320,12 @@ func (s *Store) newest(query func(m *meta, txn *badger.Txn) error) error {
 // scanNewest is like queryNewest, but for a long query. The version is kept until the query ends,
 // so the query never runs twice.
 func (s *Store) scanNewest(query func(m *meta, txn *badger.Txn) error) error {
-	return s.onNewest(func(m *meta) error {
+	return s.retryOnNewest(func(m *meta) error {
 		return m.gen.scan(m.version(), func(txn *badger.Txn) error { return query(m, txn) })
 	})
 }
 
-func (s *Store) onNewest(query func(m *meta) error) error {
+func (s *Store) retryOnNewest(query func(m *meta) error) error {
 	for {
 		m := s.committed.Load()
 		if err := query(m); !errors.Is(err, ErrVersionGone) || s.committed.Load() == m {
@@ -349,7 +349,7 @@ func (s *Store) fail(err error) error {
 
 // Sync flushes all applied entries to disk.
 func (s *Store) Sync() error {
-	return s.onNewest(func(m *meta) error { return m.gen.sync(m.position) })
+	return s.retryOnNewest(func(m *meta) error { return m.gen.sync(m.position) })
 }
 
 // Close closes the state. Nothing may be applied afterwards.
@@ -357,7 +357,7 @@ func (s *Store) Close() error {
 	s.closing.Do(func() {
 		s.inForce.mu.Lock() // so that CountInForce starts no scan afterwards
 		defer s.inForce.mu.Unlock()
-		close(s.ending)
+		close(s.closingSignal)
 	})
 	m := s.committed.Load()
 	err := m.gen.closeAt(m.position)
@@ -369,7 +369,7 @@ func (s *Store) Close() error {
 func (s *Store) Position() Position { return s.committed.Load().position }
 
 // LastAt returns the latest time stamp of a command since the network's time was last reset.
-func (s *Store) LastAt() int64 { return s.committed.Load().lastAt }
+func (s *Store) LastAt() int64 { return s.committed.Load().latestTimestamp }
 
 // Version returns the newest version of the state, for a [Reader].
 func (s *Store) Version() uint64 { return s.committed.Load().version() }
@@ -379,7 +379,7 @@ func (s *Store) Head() risk.Head { return s.committed.Load().head }
 
 // LedgerFrom returns the first leaf that this replica has. An image has only the last leaf, and
 // [Store.AddChunk] adds earlier ones.
-func (s *Store) LedgerFrom() uint64 { return s.committed.Load().gen.from.Load() }
+func (s *Store) LedgerFrom() uint64 { return s.committed.Load().gen.firstStoredLeaf.Load() }
 
 // Digest returns the digest of the state. The next leaf has the same digest if its command changes
 // nothing.

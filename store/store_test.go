@@ -109,7 +109,7 @@ func TestVersionKeepsItsAnswersUntilItIsDeleted(t *testing.T) {
 		}
 	}
 	from := len(log.entries)
-	for range keptVersions + 1 {
+	for range maxKeptVersions + 1 {
 		log.addEntry(Other, nil)
 	}
 	for i := from; i < len(log.entries); i++ { // a cut each

@@ -51,7 +51,7 @@ func (r *Reader) Tokens(version uint64, yield func(risk.Kind, risk.Token, uint16
 		case stopped != nil:
 			return stopped
 		case err == nil && read.Load() != want:
-			return missingLinks(read.Load(), want)
+			return missingLinksError(read.Load(), want)
 		}
 		return err
 	})

@@ -19,10 +19,10 @@ type reader struct {
 var errReadOnly = errors.New("a read-only transaction cannot change the state")
 
 func (r *reader) Record(key []byte) ([]byte, error) {
-	if isSmall(key[0]) {
+	if isCachedTable(key[0]) {
 		return r.meta.smallTables[key[0]][string(key)], nil
 	}
-	return record(r.txn, key)
+	return getRecord(r.txn, key)
 }
 
 func (r *reader) Put(risk.Change) error                        { return errReadOnly }
@@ -40,32 +40,32 @@ func (r *reader) Find(k risk.ListingKey) (risk.ItemID, bool, error) {
 // stateTxn is one transaction, which applies one or more whole commands. Package risk reads and
 // changes the state through it.
 type stateTxn struct {
-	store        *Store
-	meta         *meta // a copy for this transaction
-	txn          *badger.Txn
-	bytes        int64
-	writes       int64
-	changed      map[byte]bool   // small tables that were changed
-	forceChanges []inForceChange // listing changes, for the count of listings in force
+	store                 *Store
+	meta                  *meta // a copy for this transaction
+	txn                   *badger.Txn
+	bytes                 int64
+	writes                int64
+	changed               map[byte]bool   // small tables that were changed
+	pendingInForceChanges []inForceChange // listing changes, for the count of listings in force
 
 	replaying bool // set during a replay, when bodies may be missing
 
-	soonest [dueSlots]int64
-	added   [dueSlots][]dueEntry // due times that this transaction has added
-	removed map[string]bool      // removed due times, except for listings; see isDropped
+	earliestDueTimes [dueSlots]int64
+	addedDueTimes    [dueSlots][]dueEntry // due times that this transaction has added
+	removedDueTimes  map[string]bool      // removed due times, except for listings; see isDropped
 
-	recent    cachedListing            // the listing that was read or written last
-	ahead     readAheadState           // the listing that may be read next
-	canGuess  bool                     // links need not always be read; see guessLink
-	created   pendingListing           // a new listing whose body has not been stored yet
-	dueGroups map[dueGroupID]*dueGroup // groups of due times that were read or changed
+	recent           cachedListing            // the listing that was read or written last
+	ahead            readAheadState           // the listing that may be read next
+	canGuess         bool                     // links need not always be read; see guessLink
+	unwrittenListing pendingListing           // a new listing whose body has not been stored yet
+	dueGroups        map[dueGroupID]*dueGroup // groups of due times that were read or changed
 
 	slab            slab                                // memory for keys and values
 	links           map[risk.ListingKey]*link           // links that were read or changed
 	linkPool        []link                              // memory for more links
 	modifiedLinks   []*link                             // links that this transaction has written or removed
-	beside          map[risk.ListingKey][]*link         // links of additional listings, by shared key
-	acts            map[risk.ListingID]map[risk.ID]bool // measures per listing: true if added, false if removed
+	additionalLinks map[risk.ListingKey][]*link         // links of additional listings, by shared key
+	measureChanges  map[risk.ListingID]map[risk.ID]bool // measures per listing: true if added, false if removed
 	requiredRecords map[string]uint64                   // records that must exist, with their version or 0
 }
 
@@ -100,7 +100,7 @@ func (s *Store) begin() *stateTxn {
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	return &stateTxn{canGuess: s.opts.Sum != nil && err == nil && net != nil && net.Resets == 0, ahead: readAheadState{changed: map[risk.ListingID]bool{}},
 		store: s, meta: m.cloneForTxn(), txn: m.gen.db.NewTransactionAt(m.version(), true),
-		changed: map[byte]bool{}, forceChanges: s.inForceChanges[:0], soonest: s.soonest, removed: map[string]bool{}, links: s.links, beside: map[risk.ListingKey][]*link{}, acts: map[risk.ListingID]map[risk.ID]bool{}, requiredRecords: map[string]uint64{}, dueGroups: map[dueGroupID]*dueGroup{}}
+		changed: map[byte]bool{}, pendingInForceChanges: s.inForceChanges[:0], earliestDueTimes: s.earliestDueTimes, removedDueTimes: map[string]bool{}, links: s.links, additionalLinks: map[risk.ListingKey][]*link{}, measureChanges: map[risk.ListingID]map[risk.ID]bool{}, requiredRecords: map[string]uint64{}, dueGroups: map[dueGroupID]*dueGroup{}}
 }
 
 // end discards the changes if they were not committed.
@@ -129,10 +129,10 @@ func (c *stateTxn) delete(key []byte) error {
 // Record returns the value of a record, or nil if there is none. If a block is damaged, badger
 // reports that the record does not exist. That is an error if an index says that it must exist.
 func (c *stateTxn) Record(key []byte) ([]byte, error) {
-	if isSmall(key[0]) {
+	if isCachedTable(key[0]) {
 		return c.meta.smallTables[key[0]][string(key)], nil
 	}
-	if err := c.writeCreated(); err != nil {
+	if err := c.flushPendingListing(); err != nil {
 		return nil, err
 	}
 	want, mustExist := c.requiredRecords[string(key)]
@@ -147,7 +147,7 @@ func (c *stateTxn) Record(key []byte) ([]byte, error) {
 	case mustExist && want != 0 && version != want:
 		return nil, fmt.Errorf("%w: record %x has version %d, but its link has version %d", ErrDamaged, key, version, want)
 	}
-	return recordIn(key, raw)
+	return stripInlineBody(key, raw)
 }
 
 // Put writes or deletes a record, and updates the digest and the due time.
@@ -161,17 +161,17 @@ func (c *stateTxn) Put(ch risk.Change) error {
 	if ch.New != nil {
 		c.meta.lanes.Add(c.store.hasher, ch.Key, ch.New)
 	}
-	if isSmall(ch.Key[0]) {
+	if isCachedTable(ch.Key[0]) {
 		c.putSmall(&ch)
 	}
 	switch ch.Key[0] {
 	case risk.TableListings:
-		recount(&c.meta.listings, &ch)
-		c.forceChanges = append(c.forceChanges, newInForceChange(&ch))
+		adjustRecordCount(&c.meta.listings, &ch)
+		c.pendingInForceChanges = append(c.pendingInForceChanges, newInForceChange(&ch))
 	case risk.TableActs:
-		c.act(&ch)
+		c.trackMeasureChange(&ch)
 	}
-	if err := errors.Join(c.writeCreated(), c.reschedule(&ch)); err != nil {
+	if err := errors.Join(c.flushPendingListing(), c.reschedule(&ch)); err != nil {
 		return err
 	}
 	if ch.New == nil {
@@ -207,10 +207,10 @@ func (c *stateTxn) putSmall(ch *risk.Change) {
 	} else {
 		records[string(ch.Key)] = ch.New
 	}
-	recount(&c.meta.smallTableRecords, ch)
+	adjustRecordCount(&c.meta.smallTableRecords, ch)
 }
 
-func recount(n *uint64, ch *risk.Change) {
+func adjustRecordCount(n *uint64, ch *risk.Change) {
 	if ch.Old == nil {
 		*n++
 	}

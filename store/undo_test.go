@@ -134,7 +134,7 @@ func TestLargestUndoOrLiftFitsInSmallestMemTable(t *testing.T) {
 		results := mustApply(t, s, log.entries)
 		for i, outcome := range results[len(results)-1].Result.Outcomes {
 			if outcome.Status != want {
-				t.Fatalf("listing %d: %s, want %s", i, describe(outcome), want)
+				t.Fatalf("listing %d: %s, want %s", i, describeItemOutcome(outcome), want)
 			}
 		}
 		verifyAll(t, s)

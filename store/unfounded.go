@@ -20,7 +20,7 @@ import (
 // IgnoredAllCommands reports whether the state is empty even though commands were read from the log.
 func (s *Store) IgnoredAllCommands() bool {
 	m := s.committed.Load()
-	return m.head.Size == 0 && m.lastAt > 0
+	return m.head.Size == 0 && m.latestTimestamp > 0
 }
 
 // CloseAndDiscardEmpty closes an unfounded state and discards it. After the next Open, the log is
@@ -30,7 +30,7 @@ func (s *Store) CloseAndDiscardEmpty() error {
 	if !s.IgnoredAllCommands() {
 		return errors.Join(fmt.Errorf("the state in %s was not discarded, because it has a ledger or has not read any commands", s.dir), s.Close())
 	}
-	name, err := s.nextName()
+	name, err := s.prepareNextStateName()
 	if err = errors.Join(err, s.Close()); err != nil {
 		return err
 	}

@@ -32,8 +32,8 @@ type Verified struct {
 func (s *Store) VerifyAll(ctx context.Context) (Verified, error) {
 	var seen Verified
 	err := s.scanNewest(func(m *meta, txn *badger.Txn) error {
-		v := verifier{ctx: ctx, meta: m, txn: txn, hasher: lthash.NewHasher(), keyed: lthash.NewKeyedHasher()}
-		err := v.all()
+		v := verifier{ctx: ctx, meta: m, txn: txn, hasher: lthash.NewHasher(), keyedHasher: lthash.NewKeyedHasher()}
+		err := v.runAllChecks()
 		seen = v.seen
 		return err
 	})
@@ -48,24 +48,24 @@ type verifier struct {
 	hasher            *lthash.Hasher
 	lanes             Lanes
 	smallTableRecords uint64
-	keyed             *lthash.KeyedHasher
+	keyedHasher       *lthash.KeyedHasher
 	due               lthash.Multiset // sum over the due times of the records
 	scan              *listingScan
 	seen              Verified
 }
 
-func damage(format string, args ...any) error {
+func damageErrorf(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrDamaged, fmt.Errorf(format, args...))
 }
 
-func (v *verifier) all() error {
-	v.seen = Verified{Head: v.meta.head, Index: v.meta.version(), LedgerFrom: v.meta.gen.from.Load()}
+func (v *verifier) runAllChecks() error {
+	v.seen = Verified{Head: v.meta.head, Index: v.meta.version(), LedgerFrom: v.meta.gen.firstStoredLeaf.Load()}
 	defer func() {
 		if v.scan != nil {
 			v.scan.close()
 		}
 	}()
-	for _, part := range []func() error{v.tables, v.position, v.begin, v.records, v.checkTotals, v.links, v.checkDueIndex, v.leaves, v.lastLeaf} {
+	for _, part := range []func() error{v.checkTableFiles, v.checkStoredPosition, v.startListingScan, v.checkAllRecords, v.checkTotals, v.checkLinkSums, v.checkDueIndex, v.checkLedgerLeaves, v.checkLastLeafDigest} {
 		if err := part(); err != nil {
 			return err
 		}
@@ -74,13 +74,13 @@ func (v *verifier) all() error {
 }
 
 // checkTableFiles verifies the tables on disk, bypassing badger's caches.
-func (v *verifier) tables() error {
+func (v *verifier) checkTableFiles() error {
 	g := v.meta.gen
 	return checkFiles(g.dir, g.db.Opts())
 }
 
 // checkStoredPosition verifies that the position on disk is the same as in memory.
-func (v *verifier) position() error {
+func (v *verifier) checkStoredPosition() error {
 	raw, err := get(v.txn, []byte(keyMeta))
 	if err != nil {
 		return err
@@ -90,19 +90,19 @@ func (v *verifier) position() error {
 		return err
 	}
 	if v.meta.version() > 0 && string(raw) != string(want) {
-		return damage("the position on disk differs from the position in memory")
+		return damageErrorf("the position on disk differs from the position in memory")
 	}
 	return checkNoLostTxn(v.meta, v.txn)
 }
 
 // startListingScan reads the links. The listings that they point to are verified with the other
 // records.
-func (v *verifier) begin() (err error) {
+func (v *verifier) startListingScan() (err error) {
 	v.scan, err = scanListings(v.ctx, v.meta, v.txn)
 	return err
 }
 
-func (v *verifier) records() error {
+func (v *verifier) checkAllRecords() error {
 	for _, table := range tables {
 		err := walk(v.txn, []byte{table}, func(item *badger.Item) error {
 			if err := v.ctx.Err(); err != nil {
@@ -124,10 +124,10 @@ func (v *verifier) walk(prefix []byte, visit func(key, value []byte) error) erro
 		}
 		raw, err := item.ValueCopy(nil)
 		if err == nil {
-			raw, err = recordIn(item.Key(), raw)
+			raw, err = stripInlineBody(item.Key(), raw)
 		}
 		if err != nil {
-			return damage("%x: %w", item.Key(), err)
+			return damageErrorf("%x: %w", item.Key(), err)
 		}
 		return visit(item.KeyCopy(nil), raw)
 	})
@@ -135,28 +135,28 @@ func (v *verifier) walk(prefix []byte, visit func(key, value []byte) error) erro
 
 func (v *verifier) record(item *badger.Item, raw []byte) error {
 	key := item.Key()
-	value, err := recordIn(key, raw)
+	value, err := stripInlineBody(key, raw)
 	if err != nil {
-		return damage("record %x: %w", key, err)
+		return damageErrorf("record %x: %w", key, err)
 	}
 	v.lanes.Add(v.hasher, key, value)
 	v.seen.Records++
 	table := key[0]
-	if isSmall(table) {
+	if isCachedTable(table) {
 		v.smallTableRecords++
 		if string(v.meta.smallTables[table][string(key)]) != string(value) {
-			return damage("record %x differs from its copy in memory", key)
+			return damageErrorf("record %x differs from its copy in memory", key)
 		}
 	}
 	due, err := risk.DueOf(key, value)
 	if err != nil {
-		return damage("record %x: %w", key, err)
+		return damageErrorf("record %x: %w", key, err)
 	}
 	if due != 0 {
-		v.due.Add(v.keyed, dueKey(due, key))
+		v.due.Add(v.keyedHasher, dueKey(due, key))
 	}
 	if err := v.checkBody(item, raw); err != nil {
-		return damage("record %x: %w", key, err)
+		return damageErrorf("record %x: %w", key, err)
 	}
 	return nil
 }
@@ -204,22 +204,22 @@ func (v *verifier) checkTotals() error {
 	m := v.meta
 	switch {
 	case v.seen.Listings != m.listings:
-		return damage("%d of %d listings can be read", v.seen.Listings, m.listings)
+		return damageErrorf("%d of %d listings can be read", v.seen.Listings, m.listings)
 	case v.smallTableRecords != m.smallTableRecords:
-		return damage("%d of %d records of the small tables can be read", v.smallTableRecords, m.smallTableRecords)
+		return damageErrorf("%d of %d records of the small tables can be read", v.smallTableRecords, m.smallTableRecords)
 	case v.lanes != m.lanes:
-		return damage("its %d records do not match the digest %s", v.seen.Records, m.lanes.Digest())
+		return damageErrorf("its %d records do not match the digest %s", v.seen.Records, m.lanes.Digest())
 	}
 	if bodies := v.scan.bodies.count() + v.scan.inlineBodies; bodies != v.seen.Bodies {
-		return damage("there are %d bodies for %d records that need a body", bodies, v.seen.Bodies)
+		return damageErrorf("there are %d bodies for %d records that need a body", bodies, v.seen.Bodies)
 	}
 	return v.ctx.Err()
 }
 
-func (v *verifier) links() error {
+func (v *verifier) checkLinkSums() error {
 	v.seen.Links = v.scan.links.Count
 	if err := v.scan.compareSums(); err != nil {
-		return damage("%w", err)
+		return damageErrorf("%w", err)
 	}
 	return nil
 }
@@ -229,7 +229,7 @@ func (v *verifier) links() error {
 func (v *verifier) checkDueIndex() error {
 	var index lthash.Multiset
 	err := walkDue(v.txn, func(due int64, key []byte) error {
-		index.Add(v.keyed, dueKey(due, key))
+		index.Add(v.keyedHasher, dueKey(due, key))
 		return v.ctx.Err()
 	})
 	if err != nil || index == v.due {
@@ -243,7 +243,7 @@ func (v *verifier) checkDueIndex() error {
 	if err := walkDue(v.txn, v.checkDueEntry); err != nil {
 		return err
 	}
-	return damage("the index of due times has %d entries for %d records", index.Count, v.due.Count)
+	return damageErrorf("the index of due times has %d entries for %d records", index.Count, v.due.Count)
 }
 
 // checkIndexed verifies that the index contains the due time of a record.
@@ -253,30 +253,30 @@ func (v *verifier) checkIndexed(key, value []byte) error {
 		return err
 	}
 	if found, err := isDueAt(v.txn, due, key); err != nil || !found {
-		return damage("record %x is due at %d but is missing from the index of due times; %v", key, due, err)
+		return damageErrorf("record %x is due at %d but is missing from the index of due times; %v", key, due, err)
 	}
 	return nil
 }
 
 // checkDueEntry verifies that an index entry matches its record's due time.
 func (v *verifier) checkDueEntry(at int64, key []byte) error {
-	if !wellFormed(key) {
-		return damage("entry %x of the index of due times names no record", dueKey(at, key))
+	if !isWellFormedKey(key) {
+		return damageErrorf("entry %x of the index of due times names no record", dueKey(at, key))
 	}
-	value, err := record(v.txn, key)
+	value, err := getRecord(v.txn, key)
 	due := int64(0)
 	if err == nil && value != nil {
 		due, err = risk.DueOf(key, value)
 	}
 	if err != nil || due == 0 || due != at {
-		return damage("entry %x of the index of due times does not match its record; %v", dueKey(at, key), err)
+		return damageErrorf("entry %x of the index of due times does not match its record; %v", dueKey(at, key), err)
 	}
 	return nil
 }
 
 // checkLedgerLeaves verifies this replica's leaves by rebuilding the tree from them. It compares
 // each computed hash with the stored one, and finally compares the root.
-func (v *verifier) leaves() error {
+func (v *verifier) checkLedgerLeaves() error {
 	edge, err := ledger.EdgeAt(v.seen.LedgerFrom, v.meta.gen.hashes(v.txn))
 	if err != nil {
 		return err
@@ -286,7 +286,7 @@ func (v *verifier) leaves() error {
 	hashes := cursorAt(v.txn, numberedKey(prefixHash, ledger.StoredCount(edge.Size())))
 	defer hashes.close()
 	var newHashes []ledger.Hash
-	var pack *unpacked
+	var pack *unpackedTile
 	for i := edge.Size(); i < v.meta.head.Size; i++ {
 		leaf, err := leaves.get(numberedKey(prefixLeaf, i))
 		packed := err == nil && leaf == nil
@@ -301,7 +301,7 @@ func (v *verifier) leaves() error {
 			}
 		}
 		if err != nil || leaf == nil {
-			return damage("leaf %d is missing: %v", i, err)
+			return damageErrorf("leaf %d is missing: %v", i, err)
 		}
 		newHashes = edge.Append(newHashes[:0], ledger.LeafHash(leaf))
 		for j, hash := range newHashes {
@@ -311,9 +311,9 @@ func (v *verifier) leaves() error {
 			index := ledger.StoredCount(i) + uint64(j)
 			switch stored, err := hashes.get(numberedKey(prefixHash, index)); {
 			case err != nil:
-				return damage("hash %d of the tree: %w", index, err)
+				return damageErrorf("hash %d of the tree: %w", index, err)
 			case !bytes.Equal(stored, hash[:]):
-				return damage("leaf %d does not match hash %d of the tree", i, index)
+				return damageErrorf("leaf %d does not match hash %d of the tree", i, index)
 			}
 		}
 		v.seen.Leaves++
@@ -322,12 +322,12 @@ func (v *verifier) leaves() error {
 		}
 	}
 	if edge != v.meta.edge {
-		return damage("the leaves starting at %d do not match the root at ledger size %d", v.seen.LedgerFrom, v.meta.head.Size)
+		return damageErrorf("the leaves starting at %d do not match the root at ledger size %d", v.seen.LedgerFrom, v.meta.head.Size)
 	}
 	return nil
 }
 
-func (v *verifier) lastLeaf() error {
+func (v *verifier) checkLastLeafDigest() error {
 	if v.meta.head.Size == 0 {
 		return nil
 	}
@@ -337,10 +337,10 @@ func (v *verifier) lastLeaf() error {
 	}
 	leaf, err := risk.DecodeLeaf(raw)
 	if err != nil {
-		return damage("invalid last leaf: %w", err)
+		return damageErrorf("invalid last leaf: %w", err)
 	}
 	if leaf.State != v.lanes.Digest() {
-		return damage("the state digest in the last leaf does not match the records")
+		return damageErrorf("the state digest in the last leaf does not match the records")
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 		"what is due has another of its leaf":  {put: due, value: []byte{0, 0, 0, 0, 0, 0, 0, 2}, names: "30002 is due"},
 		"what is due has one too many":         {put: due, value: []byte{0, 0, 0, 0, 0, 0, 1, 4}, names: "30008 of the index of due times"},
 		"what is due is cut short":             {put: due, value: []byte{0, 0, 5}, names: "names no record"},
-		"what is due names no record":          {put: []byte{prefixDue, risk.TableListings}, value: []byte{}, names: "names no record"},
+		"what is due names no record":          {put: []byte{prefixDueTime, risk.TableListings}, value: []byte{}, names: "names no record"},
 		"what is due names what is never due":  {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, names: "index of due times"},
 		"a hash of the tree has a longer tail": {put: numberedKey(prefixHash, 3), value: make([]byte, 33), names: "hash 3"},
 	} {
@@ -138,8 +138,8 @@ func recordAlone(t *testing.T, log *testLog, id risk.ListingID) (alone []byte) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	mustApply(t, s, log.entries)
-	err := s.newest(func(_ *meta, txn *badger.Txn) (err error) {
-		alone, err = record(txn, risk.ListingRecordKey(id))
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) (err error) {
+		alone, err = getRecord(txn, risk.ListingRecordKey(id))
 		return err
 	})
 	if err != nil || alone == nil {
@@ -161,7 +161,7 @@ func findDueKey(t *testing.T, log *testLog, id risk.ListingID) []byte {
 	defer s.Close()
 	mustApply(t, s, log.entries)
 	var found []byte
-	err := s.newest(func(_ *meta, txn *badger.Txn) error {
+	err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		return walkDue(txn, func(due int64, key []byte) error {
 			if bytes.Equal(key, risk.ListingRecordKey(id)) {
 				found = dueIndexKey(due, id)

@@ -11,9 +11,9 @@ import (
 // need them. The limit is ample: an import commits a few dozen transactions per second, and a check
 // takes microseconds.
 const (
-	keptVersions  = 1024
-	leastVersions = 64
-	keptWrites    = 1 << 16 // limit on total writes; minKeptVersions versions are always kept
+	maxKeptVersions = 1024
+	minKeptVersions = 64
+	maxKeptWrites   = 1 << 16 // limit on total writes; minKeptVersions versions are always kept
 )
 
 // keptVersion is a version that readers may still use.
@@ -49,7 +49,7 @@ func (v *versions) keep(version uint64, writes int64) uint64 {
 	v.kept = append(v.kept, keptVersion{version, writes})
 	v.writes += writes
 	gone := 0
-	for left := len(v.kept); left > keptVersions || left > leastVersions && v.writes > keptWrites; left-- {
+	for left := len(v.kept); left > maxKeptVersions || left > minKeptVersions && v.writes > maxKeptWrites; left-- {
 		v.writes -= v.kept[gone].writes
 		gone++
 	}

@@ -36,7 +36,7 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 		}
 		log.publish(log.bank, "", 4)
 		mustApply(t, s, log.entries[len(log.entries)-1:])
-		for _, e := range log.addOtherEntries(keptVersions + 1) {
+		for _, e := range log.addOtherEntries(maxKeptVersions + 1) {
 			mustApply(t, s, []Entry{e})
 		}
 		if list, _, err := s.Reader().Standing(version, risk.KindIP, tokenOf(1)); err != nil || len(list) != 1 {
@@ -162,7 +162,7 @@ func TestReadIsRepeatedAfterARestore(t *testing.T) {
 	defer s.Close()
 	mustApply(t, s, log.entries[:1])
 	var sizes []uint64
-	err := s.onNewest(func(m *meta) error {
+	err := s.retryOnNewest(func(m *meta) error {
 		if sizes = append(sizes, m.head.Size); len(sizes) == 1 {
 			if err := install(s, image, source.Position()); err != nil {
 				return err
@@ -213,14 +213,14 @@ func (log *testLog) publishedBy(a author) *risk.Signed {
 }
 
 func FuzzMeta(f *testing.F) {
-	m := &meta{position: Position{Index: 7, Term: 2, Configuration: []byte("c"), ConfigurationIndex: 3}, lastAt: 5, listings: 1, links: 1, smallTableRecords: 9}
+	m := &meta{position: Position{Index: 7, Term: 2, Configuration: []byte("c"), ConfigurationIndex: 3}, latestTimestamp: 5, listings: 1, links: 1, smallTableRecords: 9}
 	m.edge.Append(nil, [32]byte{1})
 	raw, err := m.encode()
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(raw)
-	f.Add(raw[:metaFixed])
+	f.Add(raw[:metaFixedBytes])
 	f.Add([]byte{1})
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		m, err := decodeMeta(raw)
@@ -240,12 +240,12 @@ func TestFewerVersionsAreKeptOfLargeTransactions(t *testing.T) {
 		writes int64
 		want   uint64
 	}{
-		"small cuts":        {writes: 10, want: keptVersions},
-		"cuts of an import": {writes: 2_000, want: leastVersions},
-		"cuts in between":   {writes: keptWrites / 200, want: 200},
+		"small cuts":        {writes: 10, want: maxKeptVersions},
+		"cuts of an import": {writes: 2_000, want: minKeptVersions},
+		"cuts in between":   {writes: maxKeptWrites / 200, want: 200},
 	} {
 		t.Run(what, func(t *testing.T) {
-			const last = 3 * keptVersions
+			const last = 3 * maxKeptVersions
 			var v versions
 			v.begin(0)
 			for version := uint64(1); version <= last; version++ {

@@ -26,13 +26,13 @@ func (s *Store) VisitListingsWithoutBody(ctx context.Context, now int64, visit f
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			return eachRecord(item, func(key, record []byte) error {
+			return visitItemRecord(item, func(key, record []byte) error {
 				if risk.InForceUntil(record) <= now {
 					return nil
 				}
 				l, err := risk.ReadListing(risk.ParseListingRecordKey(key), record)
 				if err != nil {
-					return damage("listing %x: %w", key, err)
+					return damageErrorf("listing %x: %w", key, err)
 				}
 				bodyWithSubject, err := readBody(txn, l.Rev)
 				if err != nil {
@@ -65,7 +65,7 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 		return item.Value(func(raw []byte) error {
 			e, err := risk.ReadEarlierVersion(item.Key(), raw)
 			if err != nil {
-				return damage("earlier version of listing %s: %w", id, err)
+				return damageErrorf("earlier version of listing %s: %w", id, err)
 			}
 			if body.Erased() {
 				body, err = readBody(txn, e.Listing.Rev)
@@ -81,13 +81,13 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 // protection's body identifies that subject. Such bodies are missing only after a replay of the
 // ledger.
 func (s *Store) ProtectionsWithoutBody(now int64) (list []*risk.Protection, err error) {
-	err = s.newest(func(m *meta, txn *badger.Txn) error {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
 		list = nil
 		records := m.smallTables[risk.TableProtections]
 		for _, key := range slices.Sorted(maps.Keys(records)) {
 			p, err := risk.ReadProtection([]byte(key), records[key])
 			if err != nil {
-				return damage("protection %x: %w", key, err)
+				return damageErrorf("protection %x: %w", key, err)
 			}
 			if !p.ActiveAt(now) {
 				continue

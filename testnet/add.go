@@ -292,7 +292,7 @@ func addReporterToConfig(config, profile string) error {
 	if err != nil {
 		return err
 	}
-	return write(config, fmt.Appendf(text, "reporter: %s\n", p.Reporter))
+	return writePrivateFile(config, fmt.Appendf(text, "reporter: %s\n", p.Reporter))
 }
 
 // admitInstitution admits the node's institution to the network, writes its profile, and returns
@@ -310,7 +310,7 @@ func (a *nodeAdder) admitInstitution(ctx context.Context, home PlannedNode, logK
 	}
 	oneNodePlan := &Plan{Dir: a.plan.Dir, Network: a.plan.Network, ID: a.author.Network, Nodes: []PlannedNode{home}, Profiles: a.plan.Profiles}
 	w := &planWriter{plan: oneNodePlan, ca: ca, now: time.Now(), logKeys: map[string]ed25519.PrivateKey{home.Name: logKey}}
-	err = errors.Join(w.writeProfile(p), w.addOpening(p))
+	err = errors.Join(w.writeProfile(p), w.appendToOpeningsFile(p))
 	return oneNodePlan.Profiles[p.name], err
 }
 
@@ -328,5 +328,5 @@ func setProfileNode(file string, to PlannedNode, verifier string) error {
 	if text, err = settings.Encode(profile, client.Profile{}); err != nil {
 		return err
 	}
-	return write(file, text)
+	return writePrivateFile(file, text)
 }

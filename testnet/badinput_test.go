@@ -290,7 +290,7 @@ func (n *network) fault(name, command string) {
 		n.t.Fatal(err)
 	}
 	p := &Processes{Nodes: []ProcessNode{{Name: name, Config: planned.Config}}}
-	if err := p.fault(name, command); err != nil {
+	if err := p.injectFault(name, command); err != nil {
 		n.t.Fatal(err)
 	}
 }

@@ -40,7 +40,7 @@ type Demo struct {
 	title         explain.Text // of the current step
 	begin         time.Time
 	lastMessageAt time.Time     // time of the latest output
-	startDuration time.Duration // time until the first node was configured; shows the machine's speed
+	setupDuration time.Duration // time until the first node was configured; shows the machine's speed
 	listedDomains []string
 	eventTimes    eventTimes // intervals of the simulated events; zero means defaultEventTimes
 	pastResults
@@ -161,7 +161,7 @@ func (d *Demo) awaitReady(ctx context.Context, name string) error {
 // awaitLeader returns the name of the leader. On a busy machine there may be none for a moment.
 func (d *Demo) awaitLeader(ctx context.Context) (leader string, err error) {
 	err = d.await(ctx, explain.Textf("a leader to be elected", "选出主节点"), func(ctx context.Context) error {
-		return d.net.until(ctx, func() bool { leader = d.net.Leader(); return leader != "" })
+		return d.net.pollUntil(ctx, func() bool { leader = d.net.Leader(); return leader != "" })
 	})
 	return leader, err
 }
@@ -432,7 +432,7 @@ func (d *Demo) compareRoots(ctx context.Context) error {
 	d.printStep("all nodes have the same ledger, as their matching root hashes show", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
 	var heads []risk.Head
 	err := d.await(ctx, explain.Textf("all ledgers to reach the same size", "所有节点的账本条数一致"), func(ctx context.Context) error {
-		return d.net.until(ctx, func() bool {
+		return d.net.pollUntil(ctx, func() bool {
 			heads = d.net.heads()
 			return !slices.ContainsFunc(heads, func(h risk.Head) bool { return h.Size != heads[0].Size })
 		})

@@ -59,7 +59,7 @@ func (sim *simulation) assignHold(ctx context.Context) error {
 		return nil
 	}
 	id, c := "", sim.clients[sim.acquirer]
-	if err := sim.net.until(ctx, func() bool {
+	if err := sim.net.pollUntil(ctx, func() bool {
 		_ = c.Inbox(ctx, 0, []string{"new"}, func(e *apiv1.InboxEntry) error { // errors are retried
 			if e.What == "hold_asked" {
 				id = e.Id
@@ -106,7 +106,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 			return err
 		}
 	}
-	return (&planWriter{plan: sim.net.Plan}).addOpening(applicant)
+	return (&planWriter{plan: sim.net.Plan}).appendToOpeningsFile(applicant)
 }
 
 func (sim *simulation) connectHub(ctx context.Context) (*client.Client, *client.Author, error) {

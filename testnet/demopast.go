@@ -61,7 +61,7 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 // pastResults holds the results of the simulated history that later steps need.
 type pastResults struct {
 	clockDelay             atomic.Int64 // how far the nodes' clocks lag, in nanoseconds
-	orders                 int
+	ordersCreated          int
 	refusedOrder           order          // the last refused payment of the night
 	refusedMerchantListing risk.ListingID // the first listing of that payment's merchant
 	receipt                string         // receipt of the last complaint
@@ -82,7 +82,7 @@ func (d *Demo) moveClocks(ctx context.Context, delay time.Duration) error {
 		return err
 	}
 	defer c.Close()
-	return d.net.until(ctx, func() bool {
+	return d.net.pollUntil(ctx, func() bool {
 		rows, err := c.Status(ctx)
 		return err == nil && !slices.ContainsFunc(rows, func(n *apiv1.StatusRow) bool { return n.Role == "down" || n.AgeMs > maxFreshAge.Milliseconds() })
 	})
@@ -152,7 +152,7 @@ func (d *Demo) addPastPayments(context.Context) error {
 	}
 	random := rand.New(rand.NewPCG(demoSeed, 4))
 	now := time.Now()
-	acquirer, wallet := d.partners()
+	acquirer, wallet := d.acquirerAndWallet()
 	for _, institution := range []string{acquirer, wallet} {
 		var paymentHours []*apiv1.PaymentHour
 		for hour := now.Add(-14 * 24 * time.Hour).Truncate(time.Hour); hour.Before(now); hour = hour.Add(time.Hour) {
@@ -188,7 +188,7 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 		return err
 	}
 	p := &pastSimulation{Demo: d, reporters: map[string]*reporter{}, random: rand.New(rand.NewPCG(demoSeed, 3)), newest: map[string]risk.ListingID{}, complaints: map[string]risk.ID{}}
-	p.acquirer, p.wallet = d.partners()
+	p.acquirer, p.wallet = d.acquirerAndWallet()
 	for _, name := range []string{hubName, p.acquirer, p.wallet} {
 		c, err := d.net.Client(name, "")
 		if err != nil {

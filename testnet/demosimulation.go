@@ -92,8 +92,8 @@ type order struct {
 	channel, category string // chosen at random if empty
 }
 
-// partners returns the names of the acquirer and the wallet provider.
-func (d *Demo) partners() (acquirer, wallet string) {
+// acquirerAndWallet returns the names of the acquirer and the wallet provider.
+func (d *Demo) acquirerAndWallet() (acquirer, wallet string) {
 	if acquirer, wallet = d.member(1), d.member(2); wallet == acquirer {
 		wallet = hubName
 	}
@@ -103,7 +103,7 @@ func (d *Demo) partners() (acquirer, wallet string) {
 // newSimulation connects both institutions to their nodes. The caller must call close.
 func (d *Demo) newSimulation() (*simulation, error) {
 	sim := &simulation{Demo: d, clients: map[string]*client.Client{}, random: rand.New(rand.NewPCG(demoSeed, 2))}
-	sim.acquirer, sim.wallet = d.partners()
+	sim.acquirer, sim.wallet = d.acquirerAndWallet()
 	for _, name := range []string{sim.acquirer, sim.wallet} {
 		c, err := d.net.Client(name, "")
 		if err != nil {
@@ -174,8 +174,8 @@ func (sim *simulation) watchMerchants(ctx context.Context) error {
 
 // newOrder returns an order with a random merchant and amount.
 func (sim *simulation) newOrder() order {
-	sim.orders++
-	return order{number: fmt.Sprintf("D%09d", sim.orders), merchant: demoMerchant(sim.random.IntN(demoMerchants)), amount: 100 + int64(sim.random.ExpFloat64()*9000)}
+	sim.ordersCreated++
+	return order{number: fmt.Sprintf("D%09d", sim.ordersCreated), merchant: demoMerchant(sim.random.IntN(demoMerchants)), amount: 100 + int64(sim.random.ExpFloat64()*9000)}
 }
 
 // makePayment makes a payment from a random customer to a random merchant.

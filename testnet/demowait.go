@@ -15,10 +15,10 @@ import (
 // The demo's waits have no deadline, because the machine may be arbitrarily slow. They continue as
 // long as the network makes progress.
 const (
-	checkInterval = time.Second
+	progressPollInterval = time.Second
 	// maxPollsWithoutProgress is the number of polls without progress after which a wait fails. Unlike
 	// a timeout, a number of polls is unaffected by suspending the process.
-	maxChecksWithoutChange = 300
+	maxPollsWithoutProgress = 300
 	// firstMessageAfter is the delay before a wait prints its first message. The delay doubles with
 	// each message, up to maxMessageInterval.
 	firstMessageAfter  = 10 * time.Second
@@ -33,10 +33,10 @@ const (
 // elections. It estimates the machine's speed from the time that the demo has taken so far. On an idle
 // machine, the demo gets here within 0.1 s.
 func (d *Demo) setTimeouts(cfg *node.Config) {
-	if d.startDuration == 0 { // all nodes get the same timeouts
-		d.startDuration = time.Since(d.begin)
+	if d.setupDuration == 0 { // all nodes get the same timeouts
+		d.setupDuration = time.Since(d.begin)
 	}
-	if timeout := min(5*d.startDuration, maxElectionTimeout); timeout > cfg.Raft.Heartbeat {
+	if timeout := min(5*d.setupDuration, maxElectionTimeout); timeout > cfg.Raft.Heartbeat {
 		setElectionTimeout(cfg, timeout)
 	}
 }
@@ -102,7 +102,7 @@ func (d *Demo) runWithProgress(ctx context.Context, description explain.Text, pr
 // watchProgress periodically prints what the demo is waiting for. It returns nil when ctx is done,
 // and an error if the network fails or stalls.
 func (d *Demo) watchProgress(ctx context.Context, description explain.Text, progress progressCheck) error {
-	ticker := time.NewTicker(checkInterval)
+	ticker := time.NewTicker(progressPollInterval)
 	defer ticker.Stop()
 	lastState, unchangedChecks, messageInterval := "", 0, firstMessageAfter
 	for {
@@ -123,10 +123,10 @@ func (d *Demo) watchProgress(ctx context.Context, description explain.Text, prog
 			}
 			statusText = explain.Textf(", %s", "，%s", status)
 		}
-		if unchangedChecks == maxChecksWithoutChange {
+		if unchangedChecks == maxPollsWithoutProgress {
 			return bilingual.Errorf("放弃等待“%s”：%s 内没有任何变化%s；请关闭占用本机的程序，用 --nodes 减少节点，或加 --verbose 查看节点日志",
 				"gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see the nodes' logs",
-				description, maxChecksWithoutChange*checkInterval, statusText)
+				description, maxPollsWithoutProgress*progressPollInterval, statusText)
 		}
 		if time.Since(d.lastMessageAt) >= messageInterval {
 			d.printLine("still waiting for %s%s (%.1fs)", "仍在等待“%s”%s（%.1f 秒）", description, statusText, time.Since(d.begin).Seconds())

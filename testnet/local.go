@@ -213,7 +213,7 @@ func (l *Local) AwaitReady(ctx context.Context, name string) error {
 }
 
 // pollUntil polls a condition until it is true or ctx is done.
-func (l *Local) until(ctx context.Context, condition func() bool) error {
+func (l *Local) pollUntil(ctx context.Context, condition func() bool) error {
 	for !condition() {
 		select {
 		case <-ctx.Done():
@@ -226,7 +226,7 @@ func (l *Local) until(ctx context.Context, condition func() bool) error {
 
 // awaitSize waits until the ledger of every running node has at least size entries.
 func (l *Local) awaitSize(ctx context.Context, size uint64) error {
-	return l.until(ctx, func() bool {
+	return l.pollUntil(ctx, func() bool {
 		return !slices.ContainsFunc(l.heads(), func(h risk.Head) bool { return h.Size < size })
 	})
 }

@@ -137,7 +137,7 @@ func (p *Processes) save() error {
 		return err
 	}
 	temp := filepath.Join(p.Dir, stateFile+".new")
-	if err := write(temp, append(text, '\n')); err != nil {
+	if err := writePrivateFile(temp, append(text, '\n')); err != nil {
 		return err
 	}
 	return os.Rename(temp, filepath.Join(p.Dir, stateFile))
@@ -361,7 +361,7 @@ func (p *Processes) signal(name string, s syscall.Signal) (*ProcessNode, error) 
 		return nil, err
 	}
 	if !n.isRunning() {
-		return n, p.notRunning(name)
+		return n, p.notRunningError(name)
 	}
 	return n, kill(n.PID, s)
 }
@@ -393,7 +393,7 @@ func (p *Processes) Runs(name string) bool {
 	return err == nil && n.isRunning()
 }
 
-func (p *Processes) notRunning(name string) error {
+func (p *Processes) notRunningError(name string) error {
 	return fmt.Errorf("%s is not running; start it with `risknet testnet restart --dir %s --node %s`", name, p.Dir, name)
 }
 
@@ -421,25 +421,25 @@ func (p *Processes) RestartAll(ctx context.Context) error {
 }
 
 // Cut disconnects a node from the other nodes. Clients can still reach it.
-func (p *Processes) Cut(name string) error { return p.fault(name, "cut") }
+func (p *Processes) Cut(name string) error { return p.injectFault(name, "cut") }
 
 // Heal reconnects a node after Cut.
-func (p *Processes) Heal(name string) error { return p.fault(name, "heal") }
+func (p *Processes) Heal(name string) error { return p.injectFault(name, "heal") }
 
 // CrashAt makes a node kill itself when it reaches the named crash point for the n-th time from
 // now. Only builds with the "faults" tag have crash points.
 func (p *Processes) CrashAt(name, point string, n int) error {
-	return p.fault(name, fmt.Sprintf("crash %s %d", point, n))
+	return p.injectFault(name, fmt.Sprintf("crash %s %d", point, n))
 }
 
 // injectFault sends a command to the node's fault control socket, and expects the reply "ok".
-func (p *Processes) fault(name, command string) error {
+func (p *Processes) injectFault(name, command string) error {
 	n, err := p.Node(name)
 	if err != nil {
 		return err
 	}
 	if err = n.sendFault(command); err != nil && !n.isRunning() { // a killed process may keep its socket for a moment
-		return p.notRunning(name)
+		return p.notRunningError(name)
 	}
 	return err
 }

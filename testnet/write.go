@@ -37,10 +37,10 @@ func (w *planWriter) writeAuthority() error {
 	if err != nil {
 		return err
 	}
-	if err := write(filepath.Join(w.plan.Dir, "ca.key"), key); err != nil {
+	if err := writePrivateFile(filepath.Join(w.plan.Dir, "ca.key"), key); err != nil {
 		return err
 	}
-	return write(w.caFile(), w.ca.CertificatePEM())
+	return writePrivateFile(w.caFile(), w.ca.CertificatePEM())
 }
 
 func (w *planWriter) caFile() string { return filepath.Join(w.plan.Dir, "ca.pem") }
@@ -70,7 +70,7 @@ func (w *planWriter) writeProfiles() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(write(filepath.Join(w.plan.Dir, "profiles", hubName, "spare.key"), spare), w.writeOpenings())
+	return errors.Join(writePrivateFile(filepath.Join(w.plan.Dir, "profiles", hubName, "spare.key"), spare), w.writeOpenings())
 }
 
 func (w *planWriter) addInstitution(inst *institution) {
@@ -98,17 +98,17 @@ func (w *planWriter) writeOpenings() error {
 		inst := w.institutions[name]
 		fmt.Fprintf(&text, "%s %x %s\n", inst.reporter, inst.salt, inst.name)
 	}
-	return write(filepath.Join(w.plan.Dir, "profiles", "openings.txt"), text.Bytes())
+	return writePrivateFile(filepath.Join(w.plan.Dir, "profiles", "openings.txt"), text.Bytes())
 }
 
 // appendToOpeningsFile appends an institution's line to openings.txt.
-func (w *planWriter) addOpening(inst *institution) error {
+func (w *planWriter) appendToOpeningsFile(inst *institution) error {
 	file := filepath.Join(w.plan.Dir, "profiles", "openings.txt")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	return write(file, fmt.Appendf(text, "%s %x %s\n", inst.reporter, inst.salt, inst.name))
+	return writePrivateFile(file, fmt.Appendf(text, "%s %x %s\n", inst.reporter, inst.salt, inst.name))
 }
 
 func (w *planWriter) writeProfile(inst *institution) error {
@@ -124,15 +124,15 @@ func (w *planWriter) writeProfile(inst *institution) error {
 			return err
 		}
 		file := fmt.Sprintf("%s/signing-%d.key", inst.name, i+1)
-		if err := write(filepath.Join(w.plan.Dir, "profiles", file), text); err != nil {
+		if err := writePrivateFile(filepath.Join(w.plan.Dir, "profiles", file), text); err != nil {
 			return err
 		}
 		keyFiles = append(keyFiles, file)
 	}
-	if err := write(filepath.Join(dir, "tls.pem"), cert); err != nil {
+	if err := writePrivateFile(filepath.Join(dir, "tls.pem"), cert); err != nil {
 		return err
 	}
-	if err := write(filepath.Join(dir, "tls.key"), key); err != nil {
+	if err := writePrivateFile(filepath.Join(dir, "tls.key"), key); err != nil {
 		return err
 	}
 	home := w.homeNode(inst.name)
@@ -169,7 +169,7 @@ func (w *planWriter) writeNodeKeys(n *PlannedNode) error {
 		"token.keys": node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: w.tokenKey}}),
 	}
 	for name, text := range files {
-		if err := write(filepath.Join(n.Dir, name), text); err != nil {
+		if err := writePrivateFile(filepath.Join(n.Dir, name), text); err != nil {
 			return err
 		}
 	}
@@ -202,7 +202,7 @@ func (w *planWriter) writeNodeConfig(i int, tune func(*node.Config)) error {
 	if err != nil {
 		return err
 	}
-	return write(n.Config, text)
+	return writePrivateFile(n.Config, text)
 }
 
 // writeFounding signs the commands that create the network and add its nodes, institutions and
@@ -219,7 +219,7 @@ func (w *planWriter) writeFounding(o Options) error {
 	}
 	w.plan.ID = founding.ID()
 	commands := []*risk.Signed{founding}
-	for _, params := range w.firstCommands(o.Rules) {
+	for _, params := range w.setupCommands(o.Rules) {
 		var document []byte
 		if params.Kind() == risk.KindPublishRules {
 			document = o.Rules
@@ -234,11 +234,11 @@ func (w *planWriter) writeFounding(o Options) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(write(filepath.Join(w.plan.Dir, "profiles", hub.name, "outbox.ndjson"), outbox),
-		write(filepath.Join(w.plan.Nodes[0].Dir, "founding.bin"), node.FormatFounding(commands)))
+	return errors.Join(writePrivateFile(filepath.Join(w.plan.Dir, "profiles", hub.name, "outbox.ndjson"), outbox),
+		writePrivateFile(filepath.Join(w.plan.Nodes[0].Dir, "founding.bin"), node.FormatFounding(commands)))
 }
 
-func (w *planWriter) firstCommands(rules []byte) []risk.Params {
+func (w *planWriter) setupCommands(rules []byte) []risk.Params {
 	var list []risk.Params
 	for i := range w.plan.Nodes {
 		n := &w.plan.Nodes[i]
@@ -275,7 +275,7 @@ func (w *planWriter) sign(params risk.Params, document []byte) (*risk.Signed, er
 	return risk.Sign(c, bodies, hub.keys...)
 }
 
-func write(path string, data []byte) error {
+func writePrivateFile(path string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -287,11 +287,11 @@ func writeYAML(path string, fields map[string]any) error {
 	if err != nil {
 		return err
 	}
-	return write(path, text)
+	return writePrivateFile(path, text)
 }
 
 // profileNames returns the profile names, sorted.
-func (p *Plan) names() []string {
+func (p *Plan) profileNames() []string {
 	var names []string
 	for name := range p.Profiles {
 		names = append(names, name)

@@ -9,18 +9,18 @@ import (
 )
 
 var (
-	errCardChar  = &fault{"contains a character that is not a digit", "use only digits, spaces and dashes", "含有非数字字符，请仅填写数字、空格和连字符"}
-	errCardLen   = &fault{"is not 12 to 19 digits long", "enter the full card number", "长度不是 12 至 19 位，请填写完整卡号"}
-	errCardCheck = &fault{"fails its check digit (Luhn)", "check the digits", "校验位不正确，请核对卡号"}
-	errIBANCheck = &fault{"fails its check digits (IBAN, mod 97)", "check the characters", "IBAN 校验位不正确，请核对"}
-	errIBANForm  = &fault{"is not an IBAN and has no bank code", "enter an IBAN or use the format bank code/number", "既不是 IBAN，也没有银行代码，请填写 IBAN 或 银行代码/账号"}
-	errAccount   = &fault{"does not have two parts", "use the format bank code/number", "应为“机构代码/编号”两部分"}
+	errCardChar    = &identifierError{"contains a character that is not a digit", "use only digits, spaces and dashes", "含有非数字字符，请仅填写数字、空格和连字符"}
+	errCardLen     = &identifierError{"is not 12 to 19 digits long", "enter the full card number", "长度不是 12 至 19 位，请填写完整卡号"}
+	errCardCheck   = &identifierError{"fails its check digit (Luhn)", "check the digits", "校验位不正确，请核对卡号"}
+	errIBANCheck   = &identifierError{"fails its check digits (IBAN, mod 97)", "check the characters", "IBAN 校验位不正确，请核对"}
+	errIBANForm    = &identifierError{"is not an IBAN and has no bank code", "enter an IBAN or use the format bank code/number", "既不是 IBAN，也没有银行代码，请填写 IBAN 或 银行代码/账号"}
+	errAccountForm = &identifierError{"does not have two parts", "use the format bank code/number", "应为“机构代码/编号”两部分"}
 )
 
 // removeGroupSeparators removes the characters that people write between the groups of a number.
 func removeGroupSeparators(number string) string {
 	return strings.Map(func(r rune) rune {
-		if isGap(r) {
+		if isSpaceOrDash(r) {
 			return -1
 		}
 		return r
@@ -28,13 +28,13 @@ func removeGroupSeparators(number string) string {
 }
 
 // isSpaceOrDash reports whether a character is a space or a dash of any width.
-func isGap(r rune) bool {
+func isSpaceOrDash(r rune) bool {
 	return r == ' ' || r == '-' || r >= utf8.RuneSelf && unicode.In(r, unicode.Zs, unicode.Pd)
 }
 
 // normaliseCard returns the digits of a card number (ISO/IEC 7812-1), and verifies the Luhn digit
 // at the end.
-func card(raw string) (string, error) {
+func normaliseCard(raw string) (string, error) {
 	number := removeGroupSeparators(norm.NFKC.String(raw))
 	if !isDigits(number) {
 		return "", errCardChar
@@ -58,19 +58,19 @@ func card(raw string) (string, error) {
 
 // normaliseAccount returns an IBAN (ISO 13616) without spaces, or "bank code/number", in upper
 // case.
-func account(raw string) (string, error) {
-	raw = capitals(raw)
+func normaliseAccount(raw string) (string, error) {
+	raw = toUpperNFKC(raw)
 	if slash := strings.IndexByte(raw, '/'); slash >= 0 {
 		if isPair(raw) && !strings.ContainsAny(raw[slash:], " -") {
 			return raw, nil
 		}
 		parts, ok := splitAtSlashes(raw, 2)
 		if !ok {
-			return "", errAccount
+			return "", errAccountForm
 		}
-		number := capitals(removeGroupSeparators(parts[1]))
+		number := toUpperNFKC(removeGroupSeparators(parts[1]))
 		if number == "" {
-			return "", errAccount
+			return "", errAccountForm
 		}
 		return parts[0] + "/" + number, nil
 	}

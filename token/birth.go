@@ -8,7 +8,7 @@ import (
 
 // validateBirthDate refuses a Chinese identity number with a date of birth in the future. It
 // accepts tomorrow's date in UTC, because tomorrow has already begun in some time zones.
-func validateBirth(value string) error {
+func validateBirthDate(value string) error {
 	number, ok := strings.CutPrefix(value, chineseIDPrefix)
 	if !ok || len(number) < 14 {
 		return nil

@@ -22,7 +22,7 @@ var chainAliases = map[string]string{
 // chains is the set of the short names of all supported chains.
 var chains = func() map[string]bool {
 	set := newSet("near", "eos", "sui", "flow", "neo", "waves", "iota", "nano", "sei", "kava", "theta", "stx", "ckb", "ar", "dcr", "rvn", "beam", "grin", "xem", "lsk", "steem", "hive", "icx", "ont", "qtum", "sc")
-	for _, names := range []map[string]string{chainOf, chainAliases} {
+	for _, names := range []map[string]string{firstReleaseChains, chainAliases} {
 		for _, chain := range names {
 			set[chain] = true
 		}
@@ -46,7 +46,7 @@ var aliasesByChain = func() map[string][]string {
 // findChain returns the short name of the chain for a lower-case name. For an asset that exists on
 // several chains, it returns "" and true.
 func findChain(name string) (chain string, known bool) {
-	if chain, known = chainOf[name]; known {
+	if chain, known = firstReleaseChains[name]; known {
 		return chain, true
 	}
 	if chain, known = chainAliases[name]; known || chains[name] {
@@ -72,7 +72,7 @@ func findChainInWords(words []string) (chain string, known bool) {
 		case "mainnet", "network", "chain", "token", "coin":
 			continue
 		}
-		wordChain, ok := chainOf[word]
+		wordChain, ok := firstReleaseChains[word]
 		if !ok {
 			wordChain, ok = chainAliases[word]
 		}
@@ -93,7 +93,7 @@ func findChainInWords(words []string) (chain string, known bool) {
 // findChainInCompound is findChain for an asset and a chain that are written as one word, such as
 // usdttrc20.
 func findChainInCompound(word string) (chain string, known bool) {
-	for asset, assetChain := range chainOf {
+	for asset, assetChain := range firstReleaseChains {
 		if assetChain != "" {
 			continue
 		}
@@ -103,7 +103,7 @@ func findChainInCompound(word string) (chain string, known bool) {
 				continue
 			}
 		}
-		if chain = chainOf[rest]; chain != "" {
+		if chain = firstReleaseChains[rest]; chain != "" {
 			return chain, true
 		}
 	}

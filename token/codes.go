@@ -246,14 +246,14 @@ func accountAsCard(account string) (number string, isCard bool) {
 	if len(number) == len(account) || len(number) < 12 || len(number) > 19 || !isDigits(number) {
 		return "", false
 	}
-	_, err := card(number)
+	_, err := normaliseCard(number)
 	return number, err == nil
 }
 
 var (
-	errCodeSlash  = &fault{"has a slash", "enter only the institution's code, which is the part of an identifier before the slash", "含有斜杠，请仅填写机构代码"}
-	errCodeLong   = &fault{"is longer than 64 bytes", "enter the institution's code or short name", "过长，请核对是否为单个标识"}
-	errCodeShared = &fault{"stands for many banks (such as all city commercial banks)", "use the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
+	errCodeSlash  = &identifierError{"has a slash", "enter only the institution's code, which is the part of an identifier before the slash", "含有斜杠，请仅填写机构代码"}
+	errCodeLong   = &identifierError{"is longer than 64 bytes", "enter the institution's code or short name", "过长，请核对是否为单个标识"}
+	errCodeShared = &identifierError{"stands for many banks (such as all city commercial banks)", "use the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
 )
 
 // sharedClearingNumbers are the CNAPS prefixes that belong to a group of banks rather than to one
@@ -266,14 +266,14 @@ var sharedClearingNumbers = newSet("313", "314", "317", "320", "323", "401", "40
 func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 	name, err := trimAndValidate(raw, limits{raw: MaxRawBytes, errRaw: errCodeLong})
 	if err == nil {
-		name = strings.Join(strings.Fields(capitals(name)), " ")
+		name = strings.Join(strings.Fields(toUpperNFKC(name)), " ")
 		if shortBIC := strings.TrimSuffix(name, headOfficeBranch); isBIC(shortBIC) {
 			name = shortBIC
 		}
 		switch {
 		case strings.Contains(name, "/"):
 			err = errCodeSlash
-		case strings.ContainsFunc(name, invisible):
+		case strings.ContainsFunc(name, isInvisible):
 			err = errInvisible
 		case len(name) > risk.MaxInstitutionNameBytes:
 			err = errCodeLong

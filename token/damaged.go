@@ -10,7 +10,7 @@ const (
 	// A value counts as masked if it has at least minAsterisks consecutive "*" or minMaskingXs
 	// consecutive "x". With a digit on both sides, as in 12xxx34, minMaskingXs-1 is enough.
 	minAsterisks = 2
-	minX         = 4
+	minMaskingXs = 4
 )
 
 // isMasked reports whether some digits were replaced with "*" or "x", as in 6222****1234.
@@ -28,7 +28,7 @@ func isMasked(value string) bool {
 		}
 		starCount = 0
 	}
-	return hasDoubleX && hasXForDigits(separators.Replace(value))
+	return hasDoubleX && hasXForDigits(separatorRemover.Replace(value))
 }
 
 // hasXForDigits reports whether digits were replaced with a run of "x". Only digits may be adjacent
@@ -44,7 +44,7 @@ func hasXForDigits(value string) bool {
 		}
 		hasDigitBefore, hasDigitAfter := start > 0 && isDigit(value[start-1]), end < len(value) && isDigit(value[end])
 		isNumber := (hasDigitBefore || start == 0) && (hasDigitAfter || end == len(value))
-		if isNumber && (end-start >= minX || hasDigitBefore && hasDigitAfter && end-start == minX-1) {
+		if isNumber && (end-start >= minMaskingXs || hasDigitBefore && hasDigitAfter && end-start == minMaskingXs-1) {
 			return true
 		}
 		start = end
@@ -60,9 +60,9 @@ func isRounded(value string) bool {
 
 // minRepeatedDigits is the minimum length at which a run of identical digits counts as a
 // placeholder. Shorter runs can be real identifiers.
-const minRepeated = 10
+const minRepeatedDigits = 10
 
 // isRepeated reports whether digits is a long run of one digit, such as 111111111111111.
 func isRepeated(digits string) bool {
-	return len(digits) >= minRepeated && isDigit(digits[0]) && strings.Trim(digits, digits[:1]) == ""
+	return len(digits) >= minRepeatedDigits && isDigit(digits[0]) && strings.Trim(digits, digits[:1]) == ""
 }

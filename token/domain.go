@@ -30,20 +30,20 @@ var idnaProfile = idna.New(
 )
 
 var (
-	errDot = &fault{"contains a domain name that begins with a dot or an asterisk",
+	errDomainPrefix = &identifierError{"contains a domain name that begins with a dot or an asterisk",
 		"remove that prefix, because a listing already covers all names below the domain", "域名不应以点号或星号开头"}
-	errEmptyLabel = &fault{"contains a domain name with an empty label", "separate the labels with single dots", "域名中有连续的点号，请核对"}
-	errNameLong   = &fault{"contains a domain name longer than 253 bytes, or a label longer than 63 bytes", "check the spelling", "域名过长，请核对"}
-	errNameChar   = &fault{"contains a domain name with an invalid character",
+	errEmptyLabel = &identifierError{"contains a domain name with an empty label", "separate the labels with single dots", "域名中有连续的点号，请核对"}
+	errNameLong   = &identifierError{"contains a domain name longer than 253 bytes, or a label longer than 63 bytes", "check the spelling", "域名过长，请核对"}
+	errNameChar   = &identifierError{"contains a domain name with an invalid character",
 		"use only letters, digits, hyphens, underscores and dots, without scheme, port or path", "域名含有不允许的字符，请核对"}
-	errIDNA    = &fault{"contains an invalid internationalized domain name (UTS 46)", "check the spelling of each label that has non-ASCII characters or begins with xn--", "国际化域名格式不正确，请核对"}
-	errNumeric = &fault{"contains a domain name that ends in a number", "for an IP address, use the kind ip and write four decimal numbers separated by dots", "域名以数字结尾；如为 IP 地址，请按 IP 类型报送"}
+	errIDNA               = &identifierError{"contains an invalid internationalized domain name (UTS 46)", "check the spelling of each label that has non-ASCII characters or begins with xn--", "国际化域名格式不正确，请核对"}
+	errDomainEndsInNumber = &identifierError{"contains a domain name that ends in a number", "for an IP address, use the kind ip and write four decimal numbers separated by dots", "域名以数字结尾；如为 IP 地址，请按 IP 类型报送"}
 )
 
 // normaliseDomain returns a name in lower case and ASCII, without the trailing dot. It also accepts
 // single labels and public suffixes.
-func domain(raw string) (string, risk.Scope, error) {
-	name, labels, err := domainName(raw)
+func normaliseDomain(raw string) (string, risk.Scope, error) {
+	name, labels, err := normaliseDomainName(raw)
 	if err != nil {
 		return "", risk.Scope{}, err
 	}
@@ -52,9 +52,9 @@ func domain(raw string) (string, risk.Scope, error) {
 
 // normaliseDomainName returns the normal form and the number of labels. It does not allocate if the
 // name is already in normal form, as nearly all names are.
-func domainName(raw string) (name string, labels uint8, err error) {
+func normaliseDomainName(raw string) (name string, labels uint8, err error) {
 	if strings.HasPrefix(raw, ".") && len(raw) > 1 || strings.HasPrefix(raw, "*.") {
-		return "", 0, errDot
+		return "", 0, errDomainPrefix
 	}
 	name = raw
 	if !isPlainName(name) {
@@ -68,7 +68,7 @@ func domainName(raw string) (name string, labels uint8, err error) {
 	name = strings.TrimSuffix(name, ".")
 	labels, err = countLabels(name)
 	if err == nil && endsInNumber(name) {
-		err = errNumeric
+		err = errDomainEndsInNumber
 	}
 	if err != nil {
 		return "", 0, err

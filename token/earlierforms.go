@@ -26,7 +26,7 @@ func firstReleaseForm(kind risk.Kind, raw string) (value string, scope risk.Scop
 			return "", risk.Scope{}, limits.errValue
 		}
 	}
-	if !isASCII(value) && strings.ContainsFunc(value, invisible) {
+	if !isASCII(value) && strings.ContainsFunc(value, isInvisible) {
 		return "", risk.Scope{}, errInvisible
 	}
 	return value, scope, nil
@@ -35,7 +35,7 @@ func firstReleaseForm(kind risk.Kind, raw string) (value string, scope risk.Scop
 // NormaliseLegacy returns the normal form under which the first release listed an identifier. Use it
 // only to find older listings, because it accepts some values that [Normalise] refuses.
 func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
-	raw, err := readIdentifier(kind, raw)
+	raw, err := validateInput(kind, raw)
 	if err != nil {
 		return Subject{}, err
 	}
@@ -52,7 +52,7 @@ var hasEarlierForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: t
 // appendEarlierForms appends other spellings under which the first release may have listed s. It
 // covers only identifiers with a small number of possible spellings. The caller must also look up
 // s.Former, which is the input as the first release normalised it.
-func earlierForms(dst []string, s *Subject) []string {
+func appendEarlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:
 		return appendDeviceSpellings(dst, s.Value)
@@ -86,7 +86,7 @@ func appendDeviceSpellings(dst []string, value string) []string {
 	switch {
 	case len(value) == 36 && isUUID(value):
 		return append(dst, strings.ToUpper(value))
-	case len(value) == 17 && isHexWith(value, ":", 2, 5, 8, 11, 14):
+	case len(value) == 17 && isSeparatedHex(value, ":", 2, 5, 8, 11, 14):
 		dashed := strings.ReplaceAll(value, ":", "-")
 		return append(dst, strings.ToUpper(value), dashed, strings.ToUpper(dashed))
 	default:

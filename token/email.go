@@ -10,26 +10,26 @@ const (
 )
 
 var (
-	errNoAt      = &fault{"has no @, or has no text before or after the @", "use the format name@domain", "不是邮箱地址，请按 name@domain 填写"}
-	errManyAt    = &fault{"has more than one @ outside quotes", "enter a single address in the format name@domain", "含有多个 @，请仅填写一个邮箱地址"}
-	errLocal     = &fault{"has an invalid character before the @", "check the spelling, and omit any display name and angle brackets", "@ 之前含有不允许的字符，请核对"}
-	errQuote     = &fault{"has a quoted name with no closing quote directly before the @", `use the format "name"@domain`, "@ 之前的引号不完整，请核对"}
-	errLocalLong = &fault{"is longer than 64 bytes before the @, or longer than 254 bytes in total", "check that it is a single address", "过长，请核对是否为单个标识"}
-	errLiteral   = &fault{"has an IP address in brackets instead of a domain", "list the IP address with the kind ip", "@ 之后是 IP 地址，请按 IP 类型报送"}
+	errNoAt           = &identifierError{"has no @, or has no text before or after the @", "use the format name@domain", "不是邮箱地址，请按 name@domain 填写"}
+	errManyAt         = &identifierError{"has more than one @ outside quotes", "enter a single address in the format name@domain", "含有多个 @，请仅填写一个邮箱地址"}
+	errLocalPartChar  = &identifierError{"has an invalid character before the @", "check the spelling, and omit any display name and angle brackets", "@ 之前含有不允许的字符，请核对"}
+	errUnclosedQuote  = &identifierError{"has a quoted name with no closing quote directly before the @", `use the format "name"@domain`, "@ 之前的引号不完整，请核对"}
+	errLocalLong      = &identifierError{"is longer than 64 bytes before the @, or longer than 254 bytes in total", "check that it is a single address", "过长，请核对是否为单个标识"}
+	errAddressLiteral = &identifierError{"has an IP address in brackets instead of a domain", "list the IP address with the kind ip", "@ 之后是 IP 地址，请按 IP 类型报送"}
 )
 
 // normaliseEmail returns an address with its domain in normal form. The part before the @ keeps its
 // letter case but loses unnecessary quotation marks. The quoted and unquoted spellings denote the
 // same mailbox (RFC 5321 section 4.1.2).
-func email(raw string) (string, error) {
+func normaliseEmail(raw string) (string, error) {
 	local, host, err := splitMailbox(raw)
 	if err != nil {
 		return "", err
 	}
 	if strings.HasPrefix(host, "[") {
-		return "", errLiteral
+		return "", errAddressLiteral
 	}
-	name, _, err := domainName(host)
+	name, _, err := normaliseDomainName(host)
 	if err != nil {
 		return "", err
 	}
@@ -46,8 +46,8 @@ func splitMailbox(raw string) (local, host string, err error) {
 	end := strings.IndexByte(raw, '@')
 	quoted := raw[0] == '"'
 	if quoted {
-		if end = closingQuote(raw); end < 0 || end == len(raw) || raw[end] != '@' {
-			return "", "", errQuote
+		if end = indexAfterClosingQuote(raw); end < 0 || end == len(raw) || raw[end] != '@' {
+			return "", "", errUnclosedQuote
 		}
 	}
 	if end <= 0 || end == len(raw)-1 {
@@ -64,7 +64,7 @@ func splitMailbox(raw string) (local, host string, err error) {
 		return local, host, nil
 	}
 	if !isAtom(local) {
-		return "", "", errLocal
+		return "", "", errLocalPartChar
 	}
 	return local, host, nil
 }
@@ -86,7 +86,7 @@ func unquoted(inner string) string {
 
 // indexAfterClosingQuote returns the position after the closing quotation mark, or -1 if there is
 // none.
-func closingQuote(raw string) int {
+func indexAfterClosingQuote(raw string) int {
 	for i := 1; i < len(raw); i++ {
 		switch raw[i] {
 		case '\\':

@@ -5,8 +5,8 @@ import (
 )
 
 var (
-	errNoIBAN     = &fault{"looks like an IBAN, but its country does not use IBANs", "use the format bank code/number", "该国家没有 IBAN，请填写 银行代码/账号"}
-	errIBANLength = &fault{"is an IBAN with too few or too many characters for its country", "check the characters", "IBAN 位数不正确，请核对"}
+	errCountryWithoutIBAN = &identifierError{"looks like an IBAN, but its country does not use IBANs", "use the format bank code/number", "该国家没有 IBAN，请填写 银行代码/账号"}
+	errIBANLength         = &identifierError{"is an IBAN with too few or too many characters for its country", "check the characters", "IBAN 位数不正确，请核对"}
 )
 
 // ibanLengths maps a country code to the length of its IBANs. It covers the IBAN registry (ISO
@@ -37,7 +37,7 @@ func validateAccount(value string) error {
 	}
 	switch length := ibanLengths[value[:2]]; {
 	case length == 0:
-		return errNoIBAN
+		return errCountryWithoutIBAN
 	case length != len(value):
 		return errIBANLength
 	default:

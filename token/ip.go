@@ -8,15 +8,15 @@ import (
 )
 
 var (
-	errNotIP = &fault{"is not an IP address or prefix",
+	errNotIP = &identifierError{"is not an IP address or prefix",
 		"use a form such as 192.0.2.1, 192.0.2.0/24, 2001:db8::1 or 2001:db8::/32, without a port or leading zeros", "不是 IP 地址或网段，请核对"}
-	errZone     = &fault{"has a zone suffix", "remove the % and everything after it", "请去掉 % 及其后的内容"}
-	errHostBits = &fault{"is a prefix with host bits set", "set the bits after the prefix to zero, or omit the prefix length", "网段的主机位应为零，请核对"}
+	errZone     = &identifierError{"has a zone suffix", "remove the % and everything after it", "请去掉 % 及其后的内容"}
+	errHostBits = &identifierError{"is a prefix with host bits set", "set the bits after the prefix to zero, or omit the prefix length", "网段的主机位应为零，请核对"}
 )
 
 // normaliseIP normalises an IP address or prefix. A single address becomes a /32 or /128 prefix. An
 // IPv4-mapped IPv6 address (::ffff:0:0/96, RFC 4291 section 2.5.5.2) is converted to IPv4.
-func ip(raw string) (string, risk.Scope, error) {
+func normaliseIP(raw string) (string, risk.Scope, error) {
 	p, err := parseIP(raw)
 	if err != nil {
 		return "", risk.Scope{}, err
@@ -47,7 +47,7 @@ func parseIP(raw string) (netip.Prefix, error) {
 		if err != nil {
 			return netip.Prefix{}, errNotIP
 		}
-		return wholeAddress(addr), nil
+		return singleAddressPrefix(addr), nil
 	}
 	p, err := netip.ParsePrefix(raw)
 	if err != nil {
@@ -62,7 +62,7 @@ func parseIP(raw string) (netip.Prefix, error) {
 	return p, nil
 }
 
-func wholeAddress(addr netip.Addr) netip.Prefix {
+func singleAddressPrefix(addr netip.Addr) netip.Prefix {
 	addr = addr.Unmap()
 	return netip.PrefixFrom(addr, addr.BitLen())
 }

@@ -141,7 +141,7 @@ func (r *Keyring) AppendLookups(dst []risk.TokenLookup, kind risk.Kind, raw stri
 
 // appendTextTokens implements AppendLookups for every kind except ip. It accepts all spellings.
 func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.TokenLookup, error) {
-	text, err := readIdentifier(kind, raw)
+	text, err := validateInput(kind, raw)
 	if err != nil {
 		return dst, err
 	}
@@ -175,7 +175,7 @@ func (r *Keyring) appendSubjectTokens(dst []risk.TokenLookup, s *Subject, inUse 
 		return dst
 	}
 	var buffer [8]string
-	for _, value := range earlierForms(buffer[:0], s) {
+	for _, value := range appendEarlierForms(buffer[:0], s) {
 		if value != s.Value && value != s.Former && r.codes.Canonical(s.Kind, value) == value {
 			dst = appendTokens(r, dst, s.Kind, risk.Scope{}, value)
 		}
@@ -219,7 +219,7 @@ func (r *Keyring) appendValueTokens(dst []risk.TokenLookup, kind risk.Kind, valu
 			return dst
 		}
 		if addr, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil {
-			return r.appendPrefixTokens(dst, wholeAddress(addr), inUse)
+			return r.appendPrefixTokens(dst, singleAddressPrefix(addr), inUse)
 		}
 		return r.appendDomainTokens(dst, host, inUse)
 	}

@@ -8,13 +8,13 @@ import (
 )
 
 // missingValueWords are the words that people and systems write for a missing value, in lower case.
-var missingWords = newSet("null", "\\n", "nil", "none", "n/a", "n.a.", "#n/a", "unknown", "undefined", "unavailable", "not available",
+var missingValueWords = newSet("null", "\\n", "nil", "none", "n/a", "n.a.", "#n/a", "unknown", "undefined", "unavailable", "not available",
 	"not applicable", "missing", "empty", "blank", "无", "空", "空白", "空值", "未知", "没有", "暂无", "不详", "不适用", "未提供", "未填写", "暂缺", "缺失", "无设备", "无数据", "无记录")
 
 // ambiguousMissingValueWords are further words that [IsMissing] accepts. They are separate from
 // missingValueWords because they can be real names, such as Nan, and real names must remain
 // listable.
-var missingCellWords = newSet("na", "nan", "nat")
+var ambiguousMissingValueWords = newSet("na", "nan", "nat")
 
 // maxMissingBytes is the longest text that IsMissing examines. All words above are shorter, even in
 // brackets.
@@ -30,7 +30,7 @@ func IsMissing(text string) bool {
 	word := strings.ToLower(strings.TrimSpace(norm.NFKC.String(text)))
 	for {
 		inner := strings.TrimSpace(trimBrackets(word))
-		if missingWords[word] || missingCellWords[word] || word != "" && strings.Trim(word, fillerCharacters) == "" {
+		if missingValueWords[word] || ambiguousMissingValueWords[word] || word != "" && strings.Trim(word, fillerCharacters) == "" {
 			return true
 		}
 		if inner == word {

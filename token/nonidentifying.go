@@ -64,7 +64,7 @@ func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 			return Placeholder
 		}
 	case risk.KindURL:
-		if addr, err := netip.ParseAddr(strings.Trim(hostOf(s.Value), "[]")); err == nil && isUnrouted(wholeAddress(addr)) {
+		if addr, err := netip.ParseAddr(strings.Trim(hostOf(s.Value), "[]")); err == nil && isUnrouted(singleAddressPrefix(addr)) {
 			return Unrouted
 		}
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
@@ -72,7 +72,7 @@ func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 		if isName && (alwaysPlaceholders[strings.ToLower(name)] || strings.Contains(name, "**") || s.Kind == risk.KindPerson && strings.Contains(name, "*")) {
 			return Placeholder
 		}
-		if number := lastPart(s.Value); !isName && (isZeros(number) || isMaskedOrRounded(number) || isRepeated(number)) {
+		if number := afterLastSlash(s.Value); !isName && (isZeros(number) || isMaskedOrRounded(number) || isRepeated(number)) {
 			return Placeholder
 		}
 	case risk.KindMerchant, risk.KindTerminal, risk.KindStore, risk.KindAccount:
@@ -134,16 +134,16 @@ func HasPlausibleNumber(raw string) bool {
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
 		currentBits := characterBits[raw[i]]
 		// Two consecutive x count as a mask: if both have bitX, the shift turns it into bitMasked.
-		foundBits |= currentBits | previousBits&currentBits&markX<<1
+		foundBits |= currentBits | previousBits&currentBits&bitX<<1
 		previousBits = currentBits
 	}
-	digits := foundBits & (markX - 1)
-	return digits&(digits-1) != 0 && foundBits&markMasked == 0
+	digits := foundBits & (bitX - 1)
+	return digits&(digits-1) != 0 && foundBits&bitMasked == 0
 }
 
 const (
-	markX      = 1 << 10
-	markMasked = markX << 1
+	bitX      = 1 << 10
+	bitMasked = bitX << 1
 )
 
 // characterBits maps the digits to bits 0 to 9, x and X to bitX, and * to bitMasked.
@@ -151,11 +151,11 @@ var characterBits = func() (bits [256]uint16) {
 	for digit := range 10 {
 		bits['0'+digit] = 1 << digit
 	}
-	bits['*'], bits['x'], bits['X'] = markMasked, markX, markX
+	bits['*'], bits['x'], bits['X'] = bitMasked, bitX, bitX
 	return bits
 }()
 
-func lastPart(value string) string { return value[strings.LastIndexByte(value, '/')+1:] }
+func afterLastSlash(value string) string { return value[strings.LastIndexByte(value, '/')+1:] }
 
 // isPublicSuffix uses the list of publicsuffix.org. Any name without a dot counts as a suffix.
 func isPublicSuffix(name string) bool {
@@ -221,15 +221,15 @@ func isPlaceholder(value string) bool {
 	if placeholdersExceptInNames[lower] || alwaysPlaceholders[lower] || isZeros(value) {
 		return true
 	}
-	plain := separators.Replace(lower)
+	plain := separatorRemover.Replace(lower)
 	return isRepeated(plain) || sharedDevices[plain]
 }
 
-var separators = strings.NewReplacer("-", "", ":", "", ".", "", " ", "")
+var separatorRemover = strings.NewReplacer("-", "", ":", "", ".", "", " ", "")
 
 // isZeros reports whether value consists of zeros, as in 0000, 0x0000 or 00:00:00.
 func isZeros(value string) bool {
-	digits := strings.TrimPrefix(separators.Replace(value), "0x")
+	digits := strings.TrimPrefix(separatorRemover.Replace(value), "0x")
 	return digits != "" && strings.Trim(digits, "0") == ""
 }
 
@@ -237,7 +237,7 @@ func isZeros(value string) bool {
 // of these as its full name, although Null can be a family name.
 var alwaysPlaceholders = func() map[string]bool {
 	words := newSet("(null)", "[null]", "-", "--", "---", "?", "??", "???", "同上", "合计", "总计", "小计", "测试", "姓名", "账号", "账户", "卡号", "手机号", "商户号", "商户编号", "终端号", "设备号", "设备编号")
-	maps.Copy(words, missingWords)
+	maps.Copy(words, missingValueWords)
 	return words
 }()
 

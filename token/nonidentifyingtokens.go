@@ -150,7 +150,7 @@ func placeholderValues() (values []string) {
 // repeatedDigits returns runs of one digit, in the usual lengths of identifiers.
 func repeatedDigits() (values []string) {
 	for digit := '1'; digit <= '9'; digit++ {
-		for length := minRepeated; length <= 20; length++ {
+		for length := minRepeatedDigits; length <= 20; length++ {
 			values = append(values, strings.Repeat(string(digit), length))
 		}
 		values = append(values, repeatAsUUID(string(digit)))

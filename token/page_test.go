@@ -177,7 +177,7 @@ Some values are shared by many unrelated people, so a listing would affect them 
 	for reason := Placeholder; reason < numReasons; reason++ {
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Suggestion())
 	}
-	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. The following words are placeholders too, except as the name of a person or company: %s. Further placeholders are numbers that consist of zeros, numbers that repeat one digit %d times or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), merchants, terminals and stores whose acquirer is `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeated, codeList(nullMailboxes))
+	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. The following words are placeholders too, except as the name of a person or company: %s. Further placeholders are numbers that consist of zeros, numbers that repeat one digit %d times or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), merchants, terminals and stores whose acquirer is `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeatedDigits, codeList(nullMailboxes))
 	fmt.Fprintf(page, "\n**Public mail providers**: %s.\n", strings.Join(slices.Sorted(maps.Keys(mailProviders)), ", "))
 	page.WriteString("\nPublic suffixes are those of [publicsuffix.org](https://publicsuffix.org).\n")
 }

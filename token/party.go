@@ -17,28 +17,28 @@ const (
 )
 
 var (
-	errPersonForm = &fault{"is not in a known format", "use CN-ID/number, country/document/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
-	errIDForm     = &fault{"is not a Chinese identity number (17 digits and a check character)", "enter all 18 characters (GB 11643)", "不是 18 位居民身份证号码，请核对"}
-	errIDDate     = &fault{"is a Chinese identity number with an impossible date of birth", "check digits 7 to 14", "身份证号码中的出生日期不存在，请核对第 7 至 14 位"}
-	errIDCheck    = &fault{"is a Chinese identity number with an incorrect check character (GB 11643)", "check the characters", "身份证号码校验位不正确，请核对"}
-	errName       = &fault{"is a name without a letter", "use the format name/full name", "名称中没有文字，请核对"}
+	errPersonForm = &identifierError{"is not in a known format", "use CN-ID/number, country/document/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
+	errIDForm     = &identifierError{"is not a Chinese identity number (17 digits and a check character)", "enter all 18 characters (GB 11643)", "不是 18 位居民身份证号码，请核对"}
+	errIDDate     = &identifierError{"is a Chinese identity number with an impossible date of birth", "check digits 7 to 14", "身份证号码中的出生日期不存在，请核对第 7 至 14 位"}
+	errIDCheck    = &identifierError{"is a Chinese identity number with an incorrect check character (GB 11643)", "check the characters", "身份证号码校验位不正确，请核对"}
+	errName       = &identifierError{"is a name without a letter", "use the format name/full name", "名称中没有文字，请核对"}
 
-	errCompanyForm  = &fault{"is not in a known format", "use an 18-character credit code, country/register/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
-	errCompanyChar  = &fault{"is a credit code with an invalid character (such as I, O, S, V or Z)", "check the characters", "统一社会信用代码含有不允许的字符（如 I、O、S、V、Z），请核对"}
-	errCompanyCheck = &fault{"is a credit code with an incorrect check character (GB 32100)", "check the characters", "统一社会信用代码校验位不正确，请核对"}
-	errCountry      = &fault{"does not begin with a country code", "use the two letters from ISO 3166-1, such as CN", "应以两位国家代码开头，如 CN"}
+	errCompanyForm  = &identifierError{"is not in a known format", "use an 18-character credit code, country/register/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
+	errCompanyChar  = &identifierError{"is a credit code with an invalid character (such as I, O, S, V or Z)", "check the characters", "统一社会信用代码含有不允许的字符（如 I、O、S、V、Z），请核对"}
+	errCompanyCheck = &identifierError{"is a credit code with an incorrect check character (GB 32100)", "check the characters", "统一社会信用代码校验位不正确，请核对"}
+	errCountry      = &identifierError{"does not begin with a country code", "use the two letters from ISO 3166-1, such as CN", "应以两位国家代码开头，如 CN"}
 )
 
 // normaliseCompany normalises a company identifier, which is a Chinese credit code (统一社会信用代码), a
 // country/register/number triple, or a name.
-func company(raw string) (string, error) {
+func normaliseCompany(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
 	if name, ok := cutNamePrefix(raw); ok {
-		return fullName(name)
+		return normaliseFullName(name)
 	}
-	raw = capitals(raw)
+	raw = toUpperNFKC(raw)
 	if strings.Contains(raw, "/") {
-		return registeredNumber(raw, errCompanyForm)
+		return normaliseRegisteredNumber(raw, errCompanyForm)
 	}
 	code := removeGroupSeparators(raw)
 	if len(code) != 18 {
@@ -66,22 +66,22 @@ func company(raw string) (string, error) {
 const creditDigits = "0123456789ABCDEFGHJKLMNPQRTUWXY"
 
 // normalisePerson normalises a personal identifier, which is a document number or a name.
-func person(raw string) (string, error) {
+func normalisePerson(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
 	if name, ok := cutNamePrefix(raw); ok {
-		return fullName(name)
+		return normaliseFullName(name)
 	}
 	upper := strings.ToUpper(raw[:min(len(raw), len(chineseIDPrefix))])
 	if upper == chineseIDPrefix || upper == "CN/ID/" {
-		number, err := chineseID(raw[len(chineseIDPrefix):])
+		number, err := normaliseChineseID(raw[len(chineseIDPrefix):])
 		return chineseIDPrefix + number, err
 	}
-	raw = capitals(raw)
+	raw = toUpperNFKC(raw)
 	if parts, ok := splitAtSlashes(raw, 3); ok && parts[0] == "CN" && parts[1] == "ID" {
-		number, err := chineseID(parts[2])
+		number, err := normaliseChineseID(parts[2])
 		return chineseIDPrefix + number, err
 	}
-	return registeredNumber(raw, errPersonForm)
+	return normaliseRegisteredNumber(raw, errPersonForm)
 }
 
 // cutNamePrefix reports whether an identifier is a name, and returns the text after the prefix.
@@ -92,7 +92,7 @@ func cutNamePrefix(raw string) (string, bool) {
 
 // normaliseChineseID verifies an identity number: region, date of birth, sequence number and check
 // character (ISO/IEC 7064 MOD 11-2, with X for ten; GB 11643-1999).
-func chineseID(raw string) (string, error) {
+func normaliseChineseID(raw string) (string, error) {
 	number := strings.ToUpper(removeGroupSeparators(raw))
 	if len(number) != 18 || !isDigits(number[:17]) || !isDigit(number[17]) && number[17] != 'X' {
 		return "", errIDForm
@@ -112,7 +112,7 @@ func chineseID(raw string) (string, error) {
 
 // normaliseFullName normalises a name. It unifies character widths and compatibility forms (NFKC),
 // folds letter case, and removes invisible characters and extra spaces.
-func fullName(raw string) (string, error) {
+func normaliseFullName(raw string) (string, error) {
 	name := raw
 	for range 2 { // a change of the letter case may require another normalisation
 		name = norm.NFKC.String(cases.Fold().String(norm.NFKC.String(name)))
@@ -126,7 +126,7 @@ func fullName(raw string) (string, error) {
 
 // dropInvisible is a mapping for strings.Map that removes invisible characters.
 func dropInvisible(r rune) rune {
-	if invisible(r) {
+	if isInvisible(r) {
 		return -1
 	}
 	return r
@@ -134,12 +134,12 @@ func dropInvisible(r rune) rune {
 
 // isInvisible reports whether a character has no visible form. Examples are joiners, direction
 // marks, soft hyphens, variation selectors and fillers.
-func invisible(r rune) bool {
+func isInvisible(r rune) bool {
 	return unicode.In(r, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 }
 
 // normaliseRegisteredNumber normalises an identifier of the form country/register/number.
-func registeredNumber(raw string, errFormat *fault) (string, error) {
+func normaliseRegisteredNumber(raw string, errFormat *identifierError) (string, error) {
 	parts, ok := splitAtSlashes(raw, 3)
 	if !ok {
 		return "", errFormat
@@ -147,7 +147,7 @@ func registeredNumber(raw string, errFormat *fault) (string, error) {
 	if !isCountry(parts[0]) {
 		return "", errCountry
 	}
-	number := capitals(removeGroupSeparators(parts[2]))
+	number := toUpperNFKC(removeGroupSeparators(parts[2]))
 	if number == "" {
 		return "", errFormat
 	}
@@ -156,8 +156,8 @@ func registeredNumber(raw string, errFormat *fault) (string, error) {
 
 // normaliseAcquirerNumber normalises a merchant, terminal or store to acquirer/number, in upper
 // case.
-func acquirerNumber(raw string) (string, error) {
-	raw = capitals(raw)
+func normaliseAcquirerNumber(raw string) (string, error) {
+	raw = toUpperNFKC(raw)
 	if isPair(raw) {
 		return raw, nil
 	}
@@ -169,11 +169,11 @@ func acquirerNumber(raw string) (string, error) {
 }
 
 // keepUnchanged returns an identifier unchanged.
-func opaque(raw string) (string, error) { return raw, nil }
+func keepUnchanged(raw string) (string, error) { return raw, nil }
 
 // toUpperNFKC converts s to upper case and applies Unicode normalisation (NFKC). Call it before
 // splitting at slashes, because NFKC can introduce a slash: ℀ becomes a/c.
-func capitals(s string) string {
+func toUpperNFKC(s string) string {
 	firstLower := len(s) // index of the first lower-case letter
 	for i := len(s) - 1; i >= 0; i-- {
 		switch c := s[i]; {

@@ -7,9 +7,9 @@ import (
 )
 
 var (
-	errPhoneChar          = &fault{"contains a character that is not part of a number", "use a leading + and digits, with no letters or extension", "含有非号码字符，请仅填写号码，可带 + 号"}
-	errPhoneNoCountryCode = &fault{"has no country code", "write it like +86 138 0013 8000; the code is optional only for 11-digit Chinese mobile numbers", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
-	errPhoneImpossible    = &fault{"is not a valid phone number", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
+	errPhoneChar          = &identifierError{"contains a character that is not part of a number", "use a leading + and digits, with no letters or extension", "含有非号码字符，请仅填写号码，可带 + 号"}
+	errPhoneNoCountryCode = &identifierError{"has no country code", "write it like +86 138 0013 8000; the code is optional only for 11-digit Chinese mobile numbers", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
+	errPhoneImpossible    = &identifierError{"is not a valid phone number", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
 )
 
 // maxPhoneDigits is the largest number of digits in the input. It allows for the 15 digits of
@@ -19,7 +19,7 @@ const maxPhoneDigits = 20
 // normalisePhone normalises a phone number to the E.164 form, such as +8613800138000. The input
 // must begin with + or 00. The only exception is a Chinese mobile number, which has 11 digits and
 // begins with 13 to 19. A North American number can look the same, so it needs its +.
-func phone(raw string) (string, error) {
+func normalisePhone(raw string) (string, error) {
 	number, err := toInternationalForm(raw)
 	if err != nil {
 		return "", err
@@ -54,7 +54,7 @@ func toInternationalForm(raw string) (string, error) {
 			number = append(number, byte(r-'０')+'0')
 		case i == 0 && (r == '+' || r == '＋'):
 			number = append(number, '+')
-		case isGap(r) || strings.ContainsRune("()./", r):
+		case isSpaceOrDash(r) || strings.ContainsRune("()./", r):
 		default:
 			return "", errPhoneChar
 		}

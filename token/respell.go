@@ -56,8 +56,8 @@ func respell(kind risk.Kind, raw string) (string, error) {
 }
 
 var (
-	errScientificNotation = &fault{"is a number that a spreadsheet has rounded to scientific notation", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
-	errApostrophe         = &fault{"has an apostrophe in its number", "remove the apostrophe", "号码中含有撇号，请去掉"}
+	errScientificNotation = &identifierError{"is a number that a spreadsheet has rounded to scientific notation", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
+	errApostrophe         = &identifierError{"has an apostrophe in its number", "remove the apostrophe", "号码中含有撇号，请去掉"}
 )
 
 // isScientificNotation reports whether value, or its part after the last slash, is in scientific notation,
@@ -71,7 +71,7 @@ func isScientificNotation(value string) bool {
 	if plus < 2 || plus < len(value)-3 || value[plus-1]|0x20 != 'e' || !isDigits(value[plus+1:]) {
 		return false
 	}
-	mantissa := lastPart(value[:plus-1])
+	mantissa := afterLastSlash(value[:plus-1])
 	return isDigits(strings.Replace(mantissa, ".", "", 1))
 }
 
@@ -90,7 +90,7 @@ func respellEmail(raw string) (string, error) {
 		return raw, nil
 	}
 	local := norm.NFC.String(strings.ToLower(norm.NFC.String(raw[:atSign])))
-	if len(local) > 2 && local[0] == '"' && closingQuote(local) == len(local) {
+	if len(local) > 2 && local[0] == '"' && indexAfterClosingQuote(local) == len(local) {
 		if inner := unquoted(local[1 : len(local)-1]); !isAtom(inner) {
 			local = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(inner) + `"`
 		}
@@ -121,7 +121,7 @@ func respellURL(raw string) (string, error) {
 
 // normaliseWeChatPayCode returns the normal form of a WeChat payment code. These codes are
 // case-sensitive, but the URL normaliser would treat the code as a host name and lower-case it.
-func normalisePayCode(kind risk.Kind, raw string) (string, bool) {
+func normaliseWeChatPayCode(kind risk.Kind, raw string) (string, bool) {
 	if kind != risk.KindURL || raw[0]|0x20 != 'w' || len(raw) < len(payCodeScheme) || !strings.EqualFold(raw[:len(payCodeScheme)], payCodeScheme) {
 		return "", false
 	}
@@ -152,7 +152,7 @@ func respellDevice(raw string) (string, error) {
 			return strings.ToLower(raw), nil
 		}
 	case len("00:00:00:00:00:00"):
-		if isHexWith(raw, raw[2:3], 2, 5, 8, 11, 14) && (raw[2] == ':' || raw[2] == '-') {
+		if isSeparatedHex(raw, raw[2:3], 2, 5, 8, 11, 14) && (raw[2] == ':' || raw[2] == '-') {
 			return strings.ToLower(strings.ReplaceAll(raw, "-", ":")), nil
 		}
 	}
@@ -164,11 +164,11 @@ func respellDevice(raw string) (string, error) {
 	return refuseQuotationMarks(raw)
 }
 
-func isUUID(s string) bool { return isHexWith(s, "-", 8, 13, 18, 23) }
+func isUUID(s string) bool { return isSeparatedHex(s, "-", 8, 13, 18, 23) }
 
 // isSeparatedHex reports whether a text consists of hex digits, except for a separator at each of
 // the given indexes.
-func isHexWith(s, separator string, separatorIndexes ...int) bool {
+func isSeparatedHex(s, separator string, separatorIndexes ...int) bool {
 	for i := range len(s) {
 		if len(separatorIndexes) > 0 && i == separatorIndexes[0] {
 			if s[i] != separator[0] {
@@ -184,7 +184,7 @@ func isHexWith(s, separator string, separatorIndexes ...int) bool {
 
 // dropSeparator is a mapping for strings.Map that removes slashes, spaces and other digit separators.
 func dropSeparator(r rune) rune {
-	if r == '/' || r < utf8.RuneSelf && isGap(r) {
+	if r == '/' || r < utf8.RuneSelf && isSpaceOrDash(r) {
 		return -1
 	}
 	return r

@@ -10,14 +10,14 @@ import (
 )
 
 var (
-	errNoCountry = &fault{"begins with a country code that is not in ISO 3166-1", "use a valid two-letter code, such as CN", "国家代码不存在，请核对"}
-	errHongKong  = &fault{"is a Hong Kong identity number with an incorrect check digit", "check the characters", "香港身份证号码校验位不正确，请核对"}
+	errUnknownCountry  = &identifierError{"begins with a country code that is not in ISO 3166-1", "use a valid two-letter code, such as CN", "国家代码不存在，请核对"}
+	errHongKongIDCheck = &identifierError{"is a Hong Kong identity number with an incorrect check digit", "check the characters", "香港身份证号码校验位不正确，请核对"}
 )
 
 // respellPerson accepts a Chinese identity number without a prefix, and sorts the words of a name.
 func respellPerson(raw string) (string, error) {
 	if name, ok := cutNamePrefix(raw); ok {
-		folded, err := fullName(namePunctuation.Replace(name))
+		folded, err := normaliseFullName(namePunctuation.Replace(name))
 		if err != nil {
 			return raw, nil // the normaliser, which runs next, refuses the value
 		}
@@ -41,7 +41,7 @@ func respellCompany(raw string) (string, error) {
 	if !ok {
 		return respellDocument(raw), nil
 	}
-	folded, err := fullName(namePunctuation.Replace(name))
+	folded, err := normaliseFullName(namePunctuation.Replace(name))
 	if err != nil {
 		return raw, nil
 	}
@@ -89,13 +89,13 @@ func respellDocument(raw string) string {
 // wrong Hong Kong check digit. It accepts all names and all Chinese company credit codes.
 func validateDocument(value string) error {
 	if len(value) < 3 || value[2] != '/' {
-		return validateBirth(value)
+		return validateBirthDate(value)
 	}
 	if !risk.Countries.Has(value[:2]) {
-		return errNoCountry
+		return errUnknownCountry
 	}
 	if number, ok := strings.CutPrefix(value, hongKongIDPrefix); ok && !isHongKongID(number) {
-		return errHongKong
+		return errHongKongIDCheck
 	}
 	return nil
 }

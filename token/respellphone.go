@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	errPhoneSpreadsheet = &fault{"ends in .0, probably added by a spreadsheet", "format the column as text, and enter the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
-	errPhoneLength      = &fault{"has too few or too many digits for its country", "check the digits", "位数不正确，请核对"}
+	errPhoneSpreadsheet = &identifierError{"ends in .0, probably added by a spreadsheet", "format the column as text, and enter the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
+	errPhoneLength      = &identifierError{"has too few or too many digits for its country", "check the digits", "位数不正确，请核对"}
 )
 
 // respellPhone accepts common ways of writing Chinese numbers: 86 without +, the long-distance
@@ -68,7 +68,7 @@ func isChineseLandline(digits string) bool {
 // minLengthToValidate is the minimum length at which a number is validated against its country's
 // numbering plan. Shorter numbers are mostly absent from the plans, because they are service
 // numbers, such as the bank hotline +86 95588.
-const minPlanLength = 9
+const minLengthToValidate = 9
 
 // validatePhone refuses a number that has one digit too many or too few for its country's numbering
 // plan. It accepts other invalid numbers, because they may be newer than the plan.
@@ -80,7 +80,7 @@ func validatePhone(value string) error {
 		return err
 	}
 	parsed, err := phonenumbers.Parse(value, "ZZ")
-	if err != nil || len(value) < minPlanLength || phonenumbers.IsValidNumber(parsed) {
+	if err != nil || len(value) < minLengthToValidate || phonenumbers.IsValidNumber(parsed) {
 		return err
 	}
 	if phonenumbers.IsPossibleNumberWithReason(parsed) == phonenumbers.IS_POSSIBLE_LOCAL_ONLY || isValidPhone(value[:len(value)-1]) {

@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	errChainUnknown = &fault{"specifies a chain that this version does not know, and the chain cannot be inferred from the address", "use the short name of a chain (such as btc, tron or sol) or of a wallet operator (such as kplus or ecny)", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
-	errWalletCheck  = &fault{"fails its checksum", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
+	errChainUnknown = &identifierError{"specifies a chain that this version does not know, and the chain cannot be inferred from the address", "use the short name of a chain (such as btc, tron or sol) or of a wallet operator (such as kplus or ecny)", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
+	errWalletCheck  = &identifierError{"fails its checksum", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
 )
 
 // respellWallet determines the blockchain of an address and returns chain:address in a uniform
@@ -31,7 +31,7 @@ func respellWallet(raw string) (string, error) {
 	}
 	chain, known := findChain(lowerName)
 	if chain == "" {
-		chain = chainByForm(addr)
+		chain = inferChain(addr)
 	}
 	switch {
 	case chain == "" && known:
@@ -48,7 +48,7 @@ func respellWallet(raw string) (string, error) {
 			return "", err
 		}
 	}
-	if respelled == addr && (lowerName == chain || chainOf[lowerName] == chain) {
+	if respelled == addr && (lowerName == chain || firstReleaseChains[lowerName] == chain) {
 		return raw, nil
 	}
 	return chain + ":" + respelled, nil
@@ -58,12 +58,12 @@ func respellWallet(raw string) (string, error) {
 // normaliser runs afterwards. It handles these chains only in part, and cannot be changed, because
 // existing listings depend on its results.
 var addressNormalisers = map[string]func(addr string) (string, error){
-	"ada": cardanoAddress, "atom": bech32Address, "osmo": bech32Address, "inj": bech32Address, "tia": bech32Address,
-	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,
+	"ada": normaliseCardanoAddress, "atom": normaliseBech32Address, "osmo": normaliseBech32Address, "inj": normaliseBech32Address, "tia": normaliseBech32Address,
+	"sol": normaliseSolanaAddress, "ton": normaliseTONAddress, "tron": normaliseTronAddress, "xlm": normaliseStellarAddress, "xrp": normaliseRippleAddress,
 }
 
 // normaliseBech32Address verifies a Bech32 address (BIP 173) and returns it in lower case.
-func bech32Address(addr string) (string, error) {
+func normaliseBech32Address(addr string) (string, error) {
 	separator := strings.LastIndexByte(addr, '1')
 	if separator <= 0 || len(addr)-separator < 8 {
 		return "", errWalletForm
@@ -80,15 +80,15 @@ func bech32Address(addr string) (string, error) {
 
 // normaliseCardanoAddress verifies a Bech32 address. It returns addresses in Cardano's legacy
 // format unverified.
-func cardanoAddress(addr string) (string, error) {
+func normaliseCardanoAddress(addr string) (string, error) {
 	if lower := strings.ToLower(addr); strings.HasPrefix(lower, "addr") || strings.HasPrefix(lower, "stake") {
-		return bech32Address(addr)
+		return normaliseBech32Address(addr)
 	}
 	return addr, nil
 }
 
 // normaliseSolanaAddress verifies an address, which is a public key of 32 bytes in base 58.
-func solanaAddress(addr string) (string, error) {
+func normaliseSolanaAddress(addr string) (string, error) {
 	if key, ok := base58(addr); !ok || len(key) != 32 {
 		return "", errWalletForm
 	}
@@ -97,7 +97,7 @@ func solanaAddress(addr string) (string, error) {
 
 // normaliseTronAddress converts a hex-encoded 21-byte address to base 58. It returns other forms
 // unchanged, and the general wallet normaliser verifies them.
-func tronAddress(addr string) (string, error) {
+func normaliseTronAddress(addr string) (string, error) {
 	if len(addr) == 42 && addr[:2] == "41" {
 		if payload, err := hex.DecodeString(addr); err == nil {
 			return encodeBase58Check(payload), nil
@@ -111,7 +111,7 @@ const rippleDigits = "rpshnaf39wBUDNEGHJKLM4PQRST7VWXYZ2bcdeCg65jkm8oFqi1tuvAxyz
 
 // normaliseRippleAddress verifies a classic address, or an address with a tag. The tag identifies
 // one customer of an exchange, so it stays in the normal form.
-func rippleAddress(addr string) (string, error) {
+func normaliseRippleAddress(addr string) (string, error) {
 	digits := []byte(addr)
 	for i, c := range digits {
 		value := strings.IndexByte(rippleDigits, c)
@@ -132,7 +132,7 @@ func rippleAddress(addr string) (string, error) {
 
 // normaliseStellarAddress verifies a base 32 address, which consists of a version, a key and a
 // checksum (SEP 23).
-func stellarAddress(addr string) (string, error) {
+func normaliseStellarAddress(addr string) (string, error) {
 	upper := strings.ToUpper(addr)
 	data, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(upper)
 	if err != nil || len(data) < 35 || strings.IndexByte("GMC", upper[0]) < 0 {
@@ -153,7 +153,7 @@ const (
 	tonBytes                        = 36
 )
 
-func tonAddress(addr string) (string, error) {
+func normaliseTONAddress(addr string) (string, error) {
 	var data [tonBytes]byte
 	if chain, account, isRawForm := strings.Cut(addr, ":"); isRawForm {
 		id, err := hex.DecodeString(account)

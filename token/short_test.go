@@ -23,11 +23,11 @@ func slowAcquired(raw string) (string, error) {
 func slowAccount(raw string) (string, error) {
 	parts, ok := splitAtSlashes(slowCapitals(raw), 2)
 	if !ok {
-		return "", errAccount
+		return "", errAccountForm
 	}
 	number := slowCapitals(removeGroupSeparators(parts[1]))
 	if number == "" {
-		return "", errAccount
+		return "", errAccountForm
 	}
 	return parts[0] + "/" + number, nil
 }
@@ -45,15 +45,15 @@ func FuzzShortWays(f *testing.F) {
 		f.Add(raw, uint64(1<<32|1<<24), uint64(1))
 	}
 	f.Fuzz(func(t *testing.T, raw string, four, six uint64) {
-		if got := capitals(raw); got != slowCapitals(raw) {
+		if got := toUpperNFKC(raw); got != slowCapitals(raw) {
 			t.Fatalf("capitals of %q: %q", raw, got)
 		}
-		got, err := acquirerNumber(raw)
+		got, err := normaliseAcquirerNumber(raw)
 		if want, wrong := slowAcquired(raw); got != want || (err == nil) != (wrong == nil) {
 			t.Fatalf("acquired %q: %q, %v and not %q, %v", raw, got, err, want, wrong)
 		}
 		if strings.Contains(slowCapitals(raw), "/") {
-			got, err := account(raw)
+			got, err := normaliseAccount(raw)
 			if want, wrong := slowAccount(raw); got != want || (err == nil) != (wrong == nil) {
 				t.Fatalf("account %q: %q, %v and not %q, %v", raw, got, err, want, wrong)
 			}

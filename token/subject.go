@@ -63,26 +63,26 @@ func Weak(kind risk.Kind, value string) bool {
 type normaliser func(raw string) (value string, scope risk.Scope, err error)
 
 var normalisers = [risk.Kinds]normaliser{
-	risk.KindMerchant:    exact(acquirerNumber),
-	risk.KindPerson:      exact(person),
-	risk.KindCompany:     exact(company),
-	risk.KindAccount:     exact(account),
-	risk.KindCard:        exact(card),
-	risk.KindPhone:       exact(phone),
-	risk.KindEmail:       exact(email),
-	risk.KindDevice:      exact(opaque),
-	risk.KindTerminal:    exact(acquirerNumber),
-	risk.KindIP:          ip,
-	risk.KindDomain:      domain,
-	risk.KindURL:         exact(normaliseURL),
-	risk.KindWallet:      exact(wallet),
-	risk.KindMiniProgram: exact(opaque),
-	risk.KindAgent:       exact(company),
-	risk.KindStore:       exact(acquirerNumber),
+	risk.KindMerchant:    withoutScope(normaliseAcquirerNumber),
+	risk.KindPerson:      withoutScope(normalisePerson),
+	risk.KindCompany:     withoutScope(normaliseCompany),
+	risk.KindAccount:     withoutScope(normaliseAccount),
+	risk.KindCard:        withoutScope(normaliseCard),
+	risk.KindPhone:       withoutScope(normalisePhone),
+	risk.KindEmail:       withoutScope(normaliseEmail),
+	risk.KindDevice:      withoutScope(keepUnchanged),
+	risk.KindTerminal:    withoutScope(normaliseAcquirerNumber),
+	risk.KindIP:          normaliseIP,
+	risk.KindDomain:      normaliseDomain,
+	risk.KindURL:         withoutScope(normaliseURL),
+	risk.KindWallet:      withoutScope(normaliseWallet),
+	risk.KindMiniProgram: withoutScope(keepUnchanged),
+	risk.KindAgent:       withoutScope(normaliseCompany),
+	risk.KindStore:       withoutScope(normaliseAcquirerNumber),
 }
 
 // withoutScope returns a normaliser for a kind whose listings cover only the value itself.
-func exact(normalise func(string) (string, error)) normaliser {
+func withoutScope(normalise func(string) (string, error)) normaliser {
 	return func(raw string) (string, risk.Scope, error) {
 		value, err := normalise(raw)
 		return value, risk.Scope{}, err
@@ -92,7 +92,7 @@ func exact(normalise func(string) (string, error)) normaliser {
 // Normalise converts an identifier to its normal form, ignoring surrounding spaces. Any error is a
 // [*risk.Error] of kind [risk.BadField]. Its Field is the identifier's kind, such as "card".
 func Normalise(kind risk.Kind, raw string) (Subject, error) {
-	raw, err := readIdentifier(kind, raw)
+	raw, err := validateInput(kind, raw)
 	if err != nil {
 		return Subject{}, err
 	}
@@ -110,7 +110,7 @@ func (s *Subject) normalise(raw string, validate func(value string) error) error
 	if err != nil {
 		return err
 	}
-	if value, ok := laterForm(s.Kind, respelled); ok {
+	if value, ok := normaliseSpecialCase(s.Kind, respelled); ok {
 		s.Value = value
 		s.recordFormer(raw)
 		return nil
@@ -137,10 +137,10 @@ func (s *Subject) normalise(raw string, validate func(value string) error) error
 
 // normaliseSpecialCase normalises the values that the first release's normalisers would reject or
 // corrupt. It returns false for all other values.
-func laterForm(kind risk.Kind, respelled string) (string, bool) {
+func normaliseSpecialCase(kind risk.Kind, respelled string) (string, bool) {
 	switch kind {
 	case risk.KindURL:
-		return normalisePayCode(kind, respelled)
+		return normaliseWeChatPayCode(kind, respelled)
 	case risk.KindWallet: // a wallet whose operator has a non-ASCII name
 		return respelled, !isASCII(respelled) && strings.Contains(respelled, ":")
 	default:
@@ -156,7 +156,7 @@ func (s *Subject) recordFormer(raw string) {
 }
 
 // validateInput validates the kind and the text of an identifier, and returns the trimmed text.
-func readIdentifier(kind risk.Kind, raw string) (string, error) {
+func validateInput(kind risk.Kind, raw string) (string, error) {
 	if !kind.Valid() {
 		return "", &risk.Error{Kind: risk.BadField, Field: "kind",
 			Text: "is unknown to this version; use a kind such as card, phone or ip", InChinese: "没有这种类型，请使用 card、phone、ip 等"}
@@ -170,33 +170,33 @@ func readIdentifier(kind risk.Kind, raw string) (string, error) {
 
 // identifierError is an error in an identifier. It describes the problem and the remedy in English,
 // and both together in Chinese. All texts are constants, so they cannot leak the identifier.
-type fault struct{ problem, remedy, chinese string }
+type identifierError struct{ problem, remedy, chinese string }
 
-func (f *fault) Error() string { return f.problem + "; " + f.remedy }
+func (f *identifierError) Error() string { return f.problem + "; " + f.remedy }
 
-func (f *fault) Chinese() string { return f.chinese }
+func (f *identifierError) Chinese() string { return f.chinese }
 
 func invalidValueError(kind risk.Kind, err error) error {
 	return &risk.Error{Kind: risk.BadField, Field: kind.String(), Text: err.Error(), InChinese: bilingual.Chinese(err)}
 }
 
 var (
-	errEmpty        = &fault{"is empty", "enter a value", "为空，请填写"}
-	errRawLong      = &fault{"is longer than 1024 bytes", "enter a single identifier", "过长，请仅填写一个标识"}
-	errRawURLLong   = &fault{"is longer than 4096 bytes", "enter a single url", "过长，请仅填写一个网址"}
-	errNotUTF8      = &fault{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
-	errControl      = &fault{"contains a control character", "enter a single identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
-	errInvisible    = &fault{"contains an invisible character", "remove the character, or type the identifier instead of pasting it", "含有不可见字符，请手工重新输入"}
-	errLong         = &fault{"is longer than 255 bytes in normal form", "check that it is a single identifier", "过长，请核对是否为单个标识"}
-	errURLLong      = &fault{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
-	errAcquirerForm = &fault{"does not have two parts", "use the format acquirer/number", "应为“机构代码/编号”两部分"}
+	errEmpty        = &identifierError{"is empty", "enter a value", "为空，请填写"}
+	errRawLong      = &identifierError{"is longer than 1024 bytes", "enter a single identifier", "过长，请仅填写一个标识"}
+	errRawURLLong   = &identifierError{"is longer than 4096 bytes", "enter a single url", "过长，请仅填写一个网址"}
+	errNotUTF8      = &identifierError{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
+	errControl      = &identifierError{"contains a control character", "enter a single identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
+	errInvisible    = &identifierError{"contains an invisible character", "remove the character, or type the identifier instead of pasting it", "含有不可见字符，请手工重新输入"}
+	errLong         = &identifierError{"is longer than 255 bytes in normal form", "check that it is a single identifier", "过长，请核对是否为单个标识"}
+	errURLLong      = &identifierError{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
+	errAcquirerForm = &identifierError{"does not have two parts", "use the format acquirer/number", "应为“机构代码/编号”两部分"}
 )
 
 // limits holds the maximum lengths of an identifier before and after normalisation, and the errors
 // for exceeding them.
 type limits struct {
 	raw, value       int
-	errRaw, errValue *fault
+	errRaw, errValue *identifierError
 }
 
 func limitsOf(kind risk.Kind) limits {

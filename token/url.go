@@ -8,11 +8,11 @@ import (
 )
 
 var (
-	errNoScheme = &fault{"is not an absolute url", "include a scheme and a host, as in https://example.org/page", "不是完整网址，请以 https:// 等开头"}
-	errNoHost   = &fault{"has no host", "use the format scheme://host/path", "网址中没有主机名，请核对"}
-	errPort     = &fault{"has a port that is not a number from 0 to 65535", "correct or remove the port", "端口不正确，请更正或去掉"}
-	errURLChar  = &fault{"contains a space or a backslash", "percent-encode the character, or copy the url from a browser's address bar", "含有空格或反斜杠，请从浏览器地址栏复制"}
-	errBracket  = &fault{"has a host in brackets that is not an IPv6 address", "use a form such as [2001:db8::1], without a zone", "方括号内不是 IPv6 地址，请核对"}
+	errNoScheme = &identifierError{"is not an absolute url", "include a scheme and a host, as in https://example.org/page", "不是完整网址，请以 https:// 等开头"}
+	errNoHost   = &identifierError{"has no host", "use the format scheme://host/path", "网址中没有主机名，请核对"}
+	errPort     = &identifierError{"has a port that is not a number from 0 to 65535", "correct or remove the port", "端口不正确，请更正或去掉"}
+	errURLChar  = &identifierError{"contains a space or a backslash", "percent-encode the character, or copy the url from a browser's address bar", "含有空格或反斜杠，请从浏览器地址栏复制"}
+	errBracket  = &identifierError{"has a host in brackets that is not an IPv6 address", "use a form such as [2001:db8::1], without a zone", "方括号内不是 IPv6 地址，请核对"}
 )
 
 var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}
@@ -36,14 +36,14 @@ func normaliseURL(raw string) (string, error) {
 	if i := strings.IndexAny(rest, "/?"); i >= 0 {
 		authority, tail = rest[:i], rest[i:]
 	}
-	host, err := authorityOf(scheme, authority)
+	host, err := normaliseAuthority(scheme, authority)
 	if err != nil {
 		return "", err
 	}
 	path, query, hasQuery := strings.Cut(tail, "?")
-	path = resolveDots(escape(path))
+	path = resolveDots(normaliseEscapes(path))
 	if hasQuery {
-		path += "?" + escape(query)
+		path += "?" + normaliseEscapes(query)
 	}
 	return scheme + "://" + host + path, nil
 }
@@ -59,13 +59,13 @@ func isScheme(s string) bool {
 }
 
 // normaliseAuthority returns the host in normal form, with the port unless it is the default.
-func authorityOf(scheme, authority string) (string, error) {
+func normaliseAuthority(scheme, authority string) (string, error) {
 	authority = authority[strings.LastIndexByte(authority, '@')+1:]
 	host, port := authority, ""
 	if i := strings.LastIndexByte(authority, ':'); i > strings.LastIndexByte(authority, ']') {
 		host, port = authority[:i], authority[i+1:]
 	}
-	host, err := hostName(host)
+	host, err := normaliseHost(host)
 	if err != nil {
 		return "", err
 	}
@@ -82,7 +82,7 @@ func authorityOf(scheme, authority string) (string, error) {
 	return host + ":" + port, nil
 }
 
-func hostName(host string) (string, error) {
+func normaliseHost(host string) (string, error) {
 	if host == "" {
 		return "", errNoHost
 	}
@@ -99,7 +99,7 @@ func hostName(host string) (string, error) {
 	if addr, err := netip.ParseAddr(host); err == nil && addr.Is4() {
 		return addr.String(), nil
 	}
-	name, _, err := domainName(host)
+	name, _, err := normaliseDomainName(host)
 	return name, err
 }
 
@@ -119,7 +119,7 @@ func hostOf(value string) string {
 
 // normaliseEscapes percent-encodes the characters that RFC 3986 does not allow in a path or query,
 // and decodes those that need no escape. A percent sign without two hex digits is encoded as well.
-func escape(s string) string {
+func normaliseEscapes(s string) string {
 	const digits = "0123456789ABCDEF"
 	var out strings.Builder
 	for i := 0; i < len(s); i++ {

@@ -8,21 +8,21 @@ import (
 )
 
 var (
-	errWalletChain       = &fault{"does not specify a chain or wallet operator", "use the format chain:address or operator:number, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
-	errWalletName        = &fault{"has an invalid chain name", "use the format chain:address, as in btc:…, where chain is a short name of letters, digits and hyphens", "链的简称不正确，请按 链:地址 填写"}
-	errWalletForm        = &fault{"is not an address on this chain", "check the address and the chain", "不是该链的地址，请核对"}
-	errAssetWithoutChain = &fault{"specifies an asset that exists on several chains, and the chain cannot be inferred from the address", "replace the asset name with the chain name", "该资产存在于多条链上，请填写链的名称"}
-	errWalletChars       = &fault{"has invalid characters in its address", "use only letters and digits", "地址含有不允许的字符，请仅填写字母和数字"}
-	errBase58Check       = &fault{"fails its checksum (base58check)", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
-	errBech32Check       = &fault{"fails its checksum (bech32)", "check the characters", "地址校验不通过，请核对字符及大小写"}
-	errEIP55             = &fault{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
+	errWalletChain       = &identifierError{"does not specify a chain or wallet operator", "use the format chain:address or operator:number, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
+	errWalletName        = &identifierError{"has an invalid chain name", "use the format chain:address, as in btc:…, where chain is a short name of letters, digits and hyphens", "链的简称不正确，请按 链:地址 填写"}
+	errWalletForm        = &identifierError{"is not an address on this chain", "check the address and the chain", "不是该链的地址，请核对"}
+	errAssetWithoutChain = &identifierError{"specifies an asset that exists on several chains, and the chain cannot be inferred from the address", "replace the asset name with the chain name", "该资产存在于多条链上，请填写链的名称"}
+	errWalletChars       = &identifierError{"has invalid characters in its address", "use only letters and digits", "地址含有不允许的字符，请仅填写字母和数字"}
+	errBase58Check       = &identifierError{"fails its checksum (base58check)", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
+	errBech32Check       = &identifierError{"fails its checksum (bech32)", "check the characters", "地址校验不通过，请核对字符及大小写"}
+	errEIP55             = &identifierError{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
 )
 
 // firstReleaseChains maps the name of a blockchain or asset to the chain name used in listings. All
 // Ethereum-compatible (EVM) chains map to eth, because a wallet has the same address on each. An
 // asset that exists on several chains maps to "", and its chain is inferred from the address. A name
 // that is not in the map is used as is, unless the address is an EVM address.
-var chainOf = map[string]string{
+var firstReleaseChains = map[string]string{
 	"xbt": "btc", "bitcoin": "btc",
 	"ethereum": "eth", "evm": "eth", "eip155": "eth", "etc": "eth",
 	"arb": "eth", "arbitrum": "eth", "avax": "eth", "avalanche": "eth", "base": "eth",
@@ -59,7 +59,7 @@ var segwitPrefixes = map[string]string{"btc": "bc", "ltc": "ltc", "btg": "btg"}
 // normaliseWallet normalises a blockchain wallet to chain:address. It lower-cases the chain name,
 // resolves it with firstReleaseChains, and verifies and normalises the address according to the
 // chain's rules.
-func wallet(raw string) (string, error) {
+func normaliseWallet(raw string) (string, error) {
 	chain, addr, hasChain := strings.Cut(raw, ":")
 	if !hasChain {
 		chain, addr = "", raw
@@ -68,12 +68,12 @@ func wallet(raw string) (string, error) {
 	if hasChain && !isChainName(chain) {
 		return "", errWalletName
 	}
-	canonical, isAlias := chainOf[chain]
+	canonical, isAlias := firstReleaseChains[chain]
 	if isAlias {
 		chain = canonical
 	}
 	if chain == "" {
-		if chain = chainByForm(addr); chain == "" {
+		if chain = inferChain(addr); chain == "" {
 			if hasChain {
 				return "", errAssetWithoutChain
 			}
@@ -93,7 +93,7 @@ func isChainName(s string) bool {
 
 // inferChain infers the chain from the format of an address. It returns "" unless the format is
 // specific to one well-known chain.
-func chainByForm(addr string) string {
+func inferChain(addr string) string {
 	switch {
 	case isEVM(addr):
 		return "eth"
@@ -111,7 +111,7 @@ func chainByForm(addr string) string {
 // normaliseChainAddress verifies an address and returns its normal form.
 func normaliseChainAddress(chain, addr string) (string, error) {
 	if chain == "eth" {
-		return evmAddress(addr)
+		return normaliseEVMAddress(addr)
 	}
 	if prefix := segwitPrefixes[chain]; prefix != "" && strings.HasPrefix(strings.ToLower(addr), prefix+"1") {
 		return segwitAddress(prefix, addr)
@@ -121,7 +121,7 @@ func normaliseChainAddress(chain, addr string) (string, error) {
 	}
 	versions, isBase58 := base58Versions[chain]
 	if !isBase58 || chain == "zec" && !strings.HasPrefix(addr, "t") {
-		return genericAddress(addr)
+		return validateGenericAddress(addr)
 	}
 	payload, err := base58Check(addr)
 	if err != nil {
@@ -140,7 +140,7 @@ func normaliseChainAddress(chain, addr string) (string, error) {
 
 // validateGenericAddress validates only the characters of an address, and returns the address
 // unchanged.
-func genericAddress(addr string) (string, error) {
+func validateGenericAddress(addr string) (string, error) {
 	for i := range len(addr) {
 		if c := addr[i]; !isUnreserved(c) && c != ':' && c != '/' && c != '+' && c != '=' {
 			return "", errWalletChars
@@ -164,7 +164,7 @@ func isEVM(addr string) bool {
 // checksum (EIP-55), which normaliseEVMAddress verifies. It hashes the lower-case digits with
 // Keccak-256. A letter must be upper case exactly when the corresponding hex digit of the hash is 8
 // or more.
-func evmAddress(addr string) (string, error) {
+func normaliseEVMAddress(addr string) (string, error) {
 	if !isEVM(addr) {
 		return "", errWalletForm
 	}

@@ -14,8 +14,8 @@ import (
 // rather than by a blockchain address. Their normal form is operator:number.
 
 var (
-	errWalletNumber     = &fault{"has no valid wallet number", "use the format operator:number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
-	errWalletNoOperator = &fault{"has no valid operator name", "use the format operator:number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNumber     = &identifierError{"has no valid wallet number", "use the format operator:number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNoOperator = &identifierError{"has no valid operator name", "use the format operator:number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
 )
 
 // walletOperator is a built-in operator, which needs no entry in the directory of institution
@@ -155,7 +155,7 @@ func normaliseOperatorWallet(raw, name, number string) (string, error) {
 	if !isASCII(number) {
 		number = norm.NFKC.String(number)
 	}
-	compact := walletBrackets.Replace(removeGroupSeparators(number))
+	compact := bracketRemover.Replace(removeGroupSeparators(number))
 	if isDigits(strings.TrimPrefix(compact, "+")) {
 		number = builtin.nationalNumber(compact)
 	} else if isScientificNotation(number) {
@@ -178,7 +178,7 @@ func normaliseOperatorWallet(raw, name, number string) (string, error) {
 	return operator + ":" + number, nil
 }
 
-var walletBrackets = strings.NewReplacer("(", "", ")", "")
+var bracketRemover = strings.NewReplacer("(", "", ")", "")
 
 // minWalletDigits is the minimum length of a wallet number. It rules out years, and most port
 // numbers and row numbers.
@@ -268,7 +268,7 @@ func IsKnownWallet(raw string) bool {
 	if !hasColon {
 		return !strings.ContainsFunc(raw, separatesOperator)
 	}
-	_, known := chainOf[name]
+	_, known := firstReleaseChains[name]
 	return known || chains[name] || walletOperators[name] != nil
 }
 

@@ -21,7 +21,7 @@ func main() { protogen.Options{}.Run(generate) }
 
 func generate(plugin *protogen.Plugin) error {
 	plugin.SupportedFeatures = uint64(pluginpb.CodeGeneratorResponse_FEATURE_PROTO3_OPTIONAL)
-	d := &description{paths: object{}, schemas: object{"Error": errorSchema()}}
+	d := &openAPIDocument{paths: object{}, schemas: object{"Error": errorSchema()}}
 	for _, file := range plugin.Files {
 		for _, service := range file.Services {
 			d.addService(service)
@@ -43,9 +43,9 @@ func generate(plugin *protogen.Plugin) error {
 	return err
 }
 
-type description struct{ paths, schemas object }
+type openAPIDocument struct{ paths, schemas object }
 
-func (d *description) addService(service *protogen.Service) {
+func (d *openAPIDocument) addService(service *protogen.Service) {
 	for _, name := range services {
 		if service.GoName != name {
 			continue
@@ -72,7 +72,7 @@ func jsonContent(schema object) object {
 
 // requestSchema is like messageSchema, but forbids unknown fields, because a node refuses them in
 // requests.
-func (d *description) requestSchema(m *protogen.Message) object {
+func (d *openAPIDocument) requestSchema(m *protogen.Message) object {
 	reference := d.messageSchema(m)
 	schema := d.schemas[string(m.Desc.Name())].(object)
 	if _, exists := schema["additionalProperties"]; !exists {
@@ -87,7 +87,7 @@ func (d *description) requestSchema(m *protogen.Message) object {
 }
 
 // messageSchema returns a reference to the schema of a message, adding the schema on first use.
-func (d *description) messageSchema(m *protogen.Message) object {
+func (d *openAPIDocument) messageSchema(m *protogen.Message) object {
 	name := string(m.Desc.Name())
 	if _, exists := d.schemas[name]; !exists {
 		properties := object{}
@@ -103,7 +103,7 @@ func (d *description) messageSchema(m *protogen.Message) object {
 	return object{"$ref": schemaPath + name}
 }
 
-func (d *description) fieldSchema(f *protogen.Field) object {
+func (d *openAPIDocument) fieldSchema(f *protogen.Field) object {
 	schema := d.valueSchema(f)
 	if f.Desc.IsList() {
 		schema = object{"type": "array", "items": schema}
@@ -114,7 +114,7 @@ func (d *description) fieldSchema(f *protogen.Field) object {
 	return schema
 }
 
-func (d *description) valueSchema(f *protogen.Field) object {
+func (d *openAPIDocument) valueSchema(f *protogen.Field) object {
 	switch f.Desc.Kind() {
 	case protoreflect.MessageKind:
 		return d.messageSchema(f.Message)

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// onlyBadger is the peer of what ends in badger: one store that nobody shares, with as
+// badgerPeerName is the peer of what ends in badger: one store that nobody shares, with as
 // many entries of 100 bytes, and nothing of the law, the ledger and the filter.
-const onlyBadger = "badger alone, once"
+const badgerPeerName = "badger alone, once"
 
 // cuts are settings by which a small network sends images and not its log, as one does
 // that has lived for long.
@@ -32,9 +32,9 @@ func (n *network) takeIn(ctx context.Context, until int) (taken, error) {
 // three, and let one more node into such a network.
 func millionTrials(o options) []trial {
 	imports := trial{rows: []row{
-		{name: "import-1m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.importListingCount), peer: onlyBadger, unit: "s", most: 20},
-		{name: "import-1m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", most: 1536},
-	}, measure: func(ctx context.Context) (figures, figures, error) {
+		{name: "import-1m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.importListingCount), peer: badgerPeerName, unit: "s", maxResult: 20},
+		{name: "import-1m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", maxResult: 1536},
+	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := measureBadger(ctx, o.importListingCount)
 		if err != nil {
 			return nil, nil, err
@@ -46,11 +46,11 @@ func millionTrials(o options) []trial {
 		defer program.remove()
 		defer n.close()
 		t, err := n.takeIn(ctx, o.importListingCount)
-		return figures{"import-1m": theirs.Load}, figures{"import-1m": t.seconds, "import-1m-anon": t.anon}, err
+		return valuesByRow{"import-1m": theirs.Load}, valuesByRow{"import-1m": t.seconds, "import-1m-anon": t.anon}, err
 	}}
-	return []trial{imports, floorTrial(o), joinTrial(&network{size: 3, environment: cuts}, o.importListingCount,
-		row{name: "image-1m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.importListingCount), peer: onlyBadger, unit: "s", most: 6},
-		row{name: "image-1m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", most: 1536})}
+	return []trial{imports, importLowerBoundTrial(o), joinTrial(&network{size: 3, environment: cuts}, o.importListingCount,
+		row{name: "image-1m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.importListingCount), peer: badgerPeerName, unit: "s", maxResult: 6},
+		row{name: "image-1m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", maxResult: 1536})}
 }
 
 // fresh starts a network of its own.
@@ -85,7 +85,7 @@ func joinTrial(n *network, count int, seconds, anon row) trial {
 			}
 			return done, n.idle(ctx)
 		},
-		measure: func(ctx context.Context) (figures, figures, error) {
+		measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 			theirs, err := n.besideBadger(ctx, count)
 			if err != nil {
 				return nil, nil, err
@@ -108,11 +108,11 @@ func joinTrial(n *network, count int, seconds, anon row) trial {
 			if err == nil {
 				err = n.gotImage(ctx)
 			}
-			ours := figures{seconds.name: took, anon.name: highest()}
+			ours := valuesByRow{seconds.name: took, anon.name: highest()}
 			if err == nil {
 				err = n.lose(ctx)
 			}
-			return figures{seconds.name: theirs.Copy}, ours, err
+			return valuesByRow{seconds.name: theirs.Copy}, ours, err
 		}}
 }
 

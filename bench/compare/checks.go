@@ -27,12 +27,12 @@ func (n *network) sampleAnswer(ctx context.Context) ([]byte, error) {
 // checkTrials returns the benchmarks of payment checks over gRPC with TLS. Each check has six
 // unlisted subjects, and the node has 100 rules.
 func (n *network) checkTrials(opts options) []trial {
-	streamLatency := row{name: "stream-p99", what: "the same, p99 of a message", peer: echoPeerName, unit: "ms", most: 5}
+	streamLatency := row{name: "stream-p99", what: "the same, p99 of a message", peer: echoPeerName, unit: "ms", maxResult: 5}
 	return []trial{
-		n.checkTrial(opts, checkLoads["unary"], row{name: "unary", what: "one call a check, 50 callers", reach: 0.8}),
-		n.checkTrial(opts, checkLoads["stream"], row{name: "stream", what: "one message a check, 64 in flight", least: 172_000}, streamLatency),
-		n.checkTrial(opts, checkLoads["batch"], row{name: "batch", what: "64 checks a message, tokens given", least: 450_000}),
-		n.checkTrial(opts, checkLoads["raw"], row{name: "raw", what: "64 checks a message, raw identifiers", least: 200_000}),
+		n.checkTrial(opts, checkLoads["unary"], row{name: "unary", what: "one call a check, 50 callers", minRatio: 0.8}),
+		n.checkTrial(opts, checkLoads["stream"], row{name: "stream", what: "one message a check, 64 in flight", minResult: 172_000}, streamLatency),
+		n.checkTrial(opts, checkLoads["batch"], row{name: "batch", what: "64 checks a message, tokens given", minResult: 450_000}),
+		n.checkTrial(opts, checkLoads["raw"], row{name: "raw", what: "64 checks a message, raw identifiers", minResult: 200_000}),
 		n.jsonTrial(opts),
 	}
 }
@@ -51,14 +51,14 @@ func (n *network) checkTrial(opts options, baseLoad client.Load, throughput row,
 	throughput.peer, throughput.unit = echoPeerName, "checks/s"
 	baseLoad.Duration, baseLoad.Subjects = opts.runDuration, subjectsPerCheck
 	address := ""
-	measureAt := func(ctx context.Context, target string) (figures, error) {
+	measureAt := func(ctx context.Context, target string) (valuesByRow, error) {
 		load := baseLoad
 		load.Address = target
 		result, err := n.client.Load(ctx, load)
 		if err == nil && result.Errors > 0 {
 			err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
 		}
-		results := figures{throughput.name: float64(result.Checks) / result.Seconds}
+		results := valuesByRow{throughput.name: float64(result.Checks) / result.Seconds}
 		for _, p99 := range latency {
 			results[p99.name] = float64(result.Percentile(99).Microseconds()) / 1000
 		}
@@ -69,7 +69,7 @@ func (n *network) checkTrial(opts options, baseLoad client.Load, throughput row,
 			address, stop, err = n.startEcho(ctx)
 			return stop, err
 		},
-		measure: func(ctx context.Context) (theirs, ours figures, err error) {
+		measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
 			if theirs, err = measureAt(ctx, address); err != nil {
 				return nil, nil, fmt.Errorf("%s: %w", echoPeerName, err)
 			}

@@ -23,16 +23,16 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// echo is the baseline for the check benchmarks: a bare gRPC server that returns one fixed answer
+// echoServer is the baseline for the check benchmarks: a bare gRPC server that returns one fixed answer
 // to every check. It uses the same TLS, messages and generated code as a node. Like a node, it runs
 // in its own process.
-type echo struct {
+type echoServer struct {
 	listen, certFile, keyFile, caFile, answerFile string
 	json                                          bool // serve JSON over HTTPS instead; see serveJSON
 }
 
-func echoFlags() *echo {
-	e := &echo{}
+func echoFlags() *echoServer {
+	e := &echoServer{}
 	flag.StringVar(&e.listen, "echo", "", "run as the echo server at this address")
 	flag.StringVar(&e.certFile, "cert", "", "certificate file of the echo server")
 	flag.StringVar(&e.keyFile, "key", "", "private key file of the echo server")
@@ -42,7 +42,7 @@ func echoFlags() *echo {
 	return e
 }
 
-func (e *echo) serve(ctx context.Context) error {
+func (e *echoServer) serve(ctx context.Context) error {
 	cert, err := tls.LoadX509KeyPair(e.certFile, e.keyFile)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (s *echoService) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBat
 }
 
 // codec is a gRPC codec that only calls the generated MarshalVT and UnmarshalVT methods.
-type codec struct{ other encoding.CodecV2 }
+type codec struct{ defaultCodec encoding.CodecV2 }
 
 type vtMessage interface {
 	MarshalVT() ([]byte, error)

@@ -6,15 +6,15 @@ import (
 	"strconv"
 )
 
-// floorTrial measures a lower bound for the benchmark "import-1m", which imports a million
+// importLowerBoundTrial measures a lower bound for the benchmark "import-1m", which imports a million
 // listings. The trial only writes records of the same size to three Badger databases. A listing
 // needs two records: the listing itself, and an entry in the token index.
-func floorTrial(o options) trial {
+func importLowerBoundTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{
-		{name: twoRecords, what: "three bare Badger databases store two records for each imported listing", peer: onlyBadger, unit: "s"},
-		{name: oneRecord, what: "the same with one record for each listing, under its token", peer: onlyBadger, unit: "s"},
-	}, measure: func(ctx context.Context) (figures, figures, error) {
+		{name: twoRecords, what: "three bare Badger databases store two records for each imported listing", peer: badgerPeerName, unit: "s"},
+		{name: oneRecord, what: "the same with one record for each listing, under its token", peer: badgerPeerName, unit: "s"},
+	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		badgerResult, err := measureBadger(ctx, o.importListingCount)
 		if err != nil {
 			return nil, nil, err
@@ -28,6 +28,6 @@ func floorTrial(o options) trial {
 			OneRecord  float64 `json:"one_record_s"`
 		}
 		err = json.Unmarshal(out, &floor)
-		return figures{twoRecords: badgerResult.Load, oneRecord: badgerResult.Load}, figures{twoRecords: floor.TwoRecords, oneRecord: floor.OneRecord}, err
+		return valuesByRow{twoRecords: badgerResult.Load, oneRecord: badgerResult.Load}, valuesByRow{twoRecords: floor.TwoRecords, oneRecord: floor.OneRecord}, err
 	}}
 }

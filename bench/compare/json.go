@@ -26,9 +26,9 @@ const (
 // with unhashed identifiers. The baseline is a bare server that reads the same requests and writes
 // the same responses.
 func (n *network) jsonTrial(o options) trial {
-	r := row{name: "json", what: "JSON over HTTPS, raw identifiers, 50 callers", peer: "a bare HTTPS server", unit: "checks/s", least: 10_000}
+	r := row{name: "json", what: "JSON over HTTPS, raw identifiers, 50 callers", peer: "a bare HTTPS server", unit: "checks/s", minResult: 10_000}
 	baselineAddress := ""
-	t := inTurn(r,
+	t := newAlternatingTrial(r,
 		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, baselineAddress) },
 		func(ctx context.Context) (float64, error) { return n.measureJSON(ctx, o, n.nodes[0].HTTP) })
 	t.prepare = func(ctx context.Context) (stop func(), err error) {
@@ -115,7 +115,7 @@ func (n *network) hubTLS() (*tls.Config, error) {
 }
 
 // serveJSON responds to every request with answer.
-func (e *echo) serveJSON(ctx context.Context, config *tls.Config, answer []byte) error {
+func (e *echoServer) serveJSON(ctx context.Context, config *tls.Config, answer []byte) error {
 	server := &http.Server{Addr: e.listen, TLSConfig: config, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			return

@@ -54,12 +54,12 @@ func main() {
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
-	run := func() error { return compare(ctx, opts) }
+	run := func() error { return runBenchmarks(ctx, opts) }
 	if *reportOnly {
 		run = func() error { return writeReport(opts) }
 	}
 	if *otherProgram != "" {
-		run = func() error { return runComparison(ctx, opts, *otherProgram) }
+		run = func() error { return compareWithBinary(ctx, opts, *otherProgram) }
 	}
 	if echo.listen != "" {
 		run = func() error { return echo.serve(ctx) }
@@ -70,7 +70,7 @@ func main() {
 	}
 }
 
-func compare(ctx context.Context, opts options) error {
+func runBenchmarks(ctx context.Context, opts options) error {
 	program, err := build(ctx)
 	if err != nil {
 		return err

@@ -16,19 +16,19 @@ import (
 // manyTrials are of three nodes with ten million listings.
 func (n *network) manyTrials(o options) []trial {
 	imports := trial{runCount: 1, rows: []row{
-		{name: "import-10m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.largeListingCount), peer: onlyBadger, unit: "s", most: 300},
-		{name: "import-10m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", most: 1536},
-	}, measure: func(ctx context.Context) (figures, figures, error) {
+		{name: "import-10m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.largeListingCount), peer: badgerPeerName, unit: "s", maxResult: 300},
+		{name: "import-10m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", maxResult: 1536},
+	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {
 			return nil, nil, err
 		}
 		t, err := n.takeIn(ctx, o.largeListingCount)
-		return figures{"import-10m": theirs.Load}, figures{"import-10m": t.seconds, "import-10m-anon": t.anon}, err
+		return valuesByRow{"import-10m": theirs.Load}, valuesByRow{"import-10m": t.seconds, "import-10m-anon": t.anon}, err
 	}}
 	join := joinTrial(n, o.largeListingCount,
-		row{name: "image-10m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.largeListingCount), peer: onlyBadger, unit: "s"},
-		row{name: "image-10m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", most: 1536})
+		row{name: "image-10m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.largeListingCount), peer: badgerPeerName, unit: "s"},
+		row{name: "image-10m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", maxResult: 1536})
 	join.runCount = 1
 	return n.having(o, []trial{imports, n.restTrial(o), n.restartTrial(o), join})
 }
@@ -54,10 +54,10 @@ func (n *network) having(o options, trials []trial) []trial {
 // the work before it took.
 func (n *network) restTrial(o options) trial {
 	return trial{runCount: 1, rows: []row{
-		{name: "rest-anon", what: fmt.Sprintf("RssAnon of a node at rest with %d listings, highest of three", o.largeListingCount), unit: "MiB", most: 600},
-		{name: "filter-bytes", what: "filter and fingerprints, a listing", unit: "bytes", most: 12},
-	}, measure: func(ctx context.Context) (figures, figures, error) {
-		ours := figures{}
+		{name: "rest-anon", what: fmt.Sprintf("RssAnon of a node at rest with %d listings, highest of three", o.largeListingCount), unit: "MiB", maxResult: 600},
+		{name: "filter-bytes", what: "filter and fingerprints, a listing", unit: "bytes", maxResult: 12},
+	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
+		ours := valuesByRow{}
 		var err error
 		if ours["rest-anon"], err = n.settled(ctx); err != nil {
 			return nil, nil, err
@@ -81,9 +81,9 @@ func (n *network) restTrial(o options) trial {
 // fast as before.
 func (n *network) restartTrial(o options) trial {
 	return trial{rows: []row{
-		{name: "restart-right", what: fmt.Sprintf("SIGKILL with %d listings, from the new process to right answers; theirs is to open it and see all keys", o.largeListingCount), peer: onlyBadger, unit: "s", most: 2},
-		{name: "restart-fast", what: "the same, to nine tenths of the speed of before", unit: "s", most: 20},
-	}, measure: func(ctx context.Context) (figures, figures, error) {
+		{name: "restart-right", what: fmt.Sprintf("SIGKILL with %d listings, from the new process to right answers; theirs is to open it and see all keys", o.largeListingCount), peer: badgerPeerName, unit: "s", maxResult: 2},
+		{name: "restart-fast", what: "the same, to nine tenths of the speed of before", unit: "s", maxResult: 20},
+	}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {
 			return nil, nil, err
@@ -103,7 +103,7 @@ func (n *network) restartTrial(o options) trial {
 		if err != nil {
 			return nil, nil, err
 		}
-		ours := figures{"restart-right": right.Sub(began).Seconds()}
+		ours := valuesByRow{"restart-right": right.Sub(began).Seconds()}
 		for {
 			now, err := n.speedOf(ctx, node)
 			if err == nil && now >= 0.9*before {
@@ -120,7 +120,7 @@ func (n *network) restartTrial(o options) trial {
 		if err := n.load(); err != nil { // the process is another
 			return nil, nil, err
 		}
-		return figures{"restart-right": theirs.Scan}, ours, n.idle(ctx)
+		return valuesByRow{"restart-right": theirs.Scan}, ours, n.idle(ctx)
 	}}
 }
 

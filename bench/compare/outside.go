@@ -37,21 +37,21 @@ func measureBadger(ctx context.Context, entries int) (times badgerTimes, err err
 func inProcessTrial(opts options) trial {
 	const us = "µs"
 	rows := []row{
-		{name: "cel-go-check", what: fmt.Sprintf("six clean subjects as tokens, %d listings, 100 rules; theirs is the rules alone", opts.largeListingCount), peer: "a loop over cel-go", unit: us, most: 1.5},
-		{name: "expr-check", what: "the same", peer: "expr", unit: us, most: 1.5},
-		{name: "opa-check", what: "the same", peer: "OPA", unit: us, most: 1.5},
+		{name: "cel-go-check", what: fmt.Sprintf("six clean subjects as tokens, %d listings, 100 rules; theirs is the rules alone", opts.largeListingCount), peer: "a loop over cel-go", unit: us, maxResult: 1.5},
+		{name: "expr-check", what: "the same", peer: "expr", unit: us, maxResult: 1.5},
+		{name: "opa-check", what: "the same", peer: "OPA", unit: us, maxResult: 1.5},
 		{name: "allocations-cel-go-check", what: "allocations of such a check", peer: "a loop over cel-go", unit: "allocations"},
 		{name: "cel-go-asked", what: "the same, 100 rules of which the index spares none", peer: "a loop over cel-go", unit: us},
-		{name: "rules-1000", what: "a check with 1,000 rules; the peer is our own with 100", peer: "ours with 100 rules", unit: us, ratioMost: 3},
+		{name: "rules-1000", what: "a check with 1,000 rules; the peer is our own with 100", peer: "ours with 100 rules", unit: us, maxRatio: 3},
 		{name: "rules-1000-asked", what: "the same, 1,000 rules that are all evaluated; the peer is our own with 100 such rules", peer: "ours with 100 rules", unit: us},
-		{name: "listings", what: fmt.Sprintf("over %d listings; the peer is our own over 10,000", opts.largeListingCount), peer: "ours with 10,000 listings", unit: us, ratioMost: 1.5},
+		{name: "listings", what: fmt.Sprintf("over %d listings; the peer is our own over 10,000", opts.largeListingCount), peer: "ours with 10,000 listings", unit: us, maxRatio: 1.5},
 	}
-	return trial{rows: rows, runCount: 1, measure: func(ctx context.Context) (theirs, ours figures, err error) {
+	return trial{rows: rows, runCount: 1, measure: func(ctx context.Context) (theirs, ours valuesByRow, err error) {
 		out, err := runPeers(ctx, "-goes", strconv.Itoa(opts.runCount), "-listings", strconv.Itoa(opts.largeListingCount))
 		if err != nil {
 			return nil, nil, err
 		}
-		theirs, ours = figures{}, figures{}
+		theirs, ours = valuesByRow{}, valuesByRow{}
 		for lines := bufio.NewScanner(bytes.NewReader(out)); lines.Scan(); {
 			var line struct {
 				Row, Unit    string

@@ -15,15 +15,15 @@ import (
 func (n *network) overloadTrials(o options) []trial {
 	var trials []trial
 	for _, mode := range []string{"unary", "stream"} {
-		goodput := row{name: "overload-" + mode, what: "asked for at twice the peak: answered, " + mode, peer: "its own peak", unit: "checks/s", reach: 0.9}
-		p99 := row{name: "overload-" + mode + "-p99", what: "the same, p99 of the accepted calls of a caller beside it", unit: "ms", most: 20}
-		trials = append(trials, trial{rows: []row{goodput, p99}, measure: func(ctx context.Context) (figures, figures, error) {
+		goodput := row{name: "overload-" + mode, what: "asked for at twice the peak: answered, " + mode, peer: "its own peak", unit: "checks/s", minRatio: 0.9}
+		p99 := row{name: "overload-" + mode + "-p99", what: "the same, p99 of the accepted calls of a caller beside it", unit: "ms", maxResult: 20}
+		trials = append(trials, trial{rows: []row{goodput, p99}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 			peak, _, err := n.besideCaller(ctx, o, mode)
 			if err != nil {
 				return nil, nil, err
 			}
 			flood, caller, err := n.besideCaller(ctx, o, mode, "--rate", strconv.Itoa(int(2*peak.Goodput)))
-			return figures{goodput.name: peak.Goodput}, figures{goodput.name: flood.Goodput, p99.name: caller.Seen.P99 / 1000}, err
+			return valuesByRow{goodput.name: peak.Goodput}, valuesByRow{goodput.name: flood.Goodput, p99.name: caller.Seen.P99 / 1000}, err
 		}})
 	}
 	return trials

@@ -20,12 +20,12 @@ func (n *network) redisTrials(o options) []trial {
 	var trials []trial
 	for _, depth := range []int{1, 16, 128} {
 		r := row{name: fmt.Sprintf("redis-%d", depth), what: fmt.Sprintf("SISMEMBER of a set of %d, pipeline %d", o.redisSetSize, depth),
-			peer: "Redis", unit: "answers/s", reach: 1}
+			peer: "Redis", unit: "answers/s", minRatio: 1}
 		if depth == 1 {
-			r.reach = 0.8
+			r.minRatio = 0.8
 		}
 		port := ""
-		t := inTurn(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, depth, o.redisSetSize, 1) },
+		t := newAlternatingTrial(r, func(ctx context.Context) (float64, error) { return redisBenchmark(ctx, port, depth, o.redisSetSize, 1) },
 			func(ctx context.Context) (float64, error) {
 				return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1)
 			})
@@ -46,9 +46,9 @@ func (n *network) redisTrials(o options) []trial {
 // sixTrial is what somebody has today who asks a Redis set for the six subjects of a
 // payment, beside batches of checks.
 func (n *network) sixTrial(o options) trial {
-	r := row{name: "batch-redis", what: "64 checks a message, tokens given, beside SMISMEMBER of six members, pipeline 128", peer: "Redis", unit: "checks/s", reach: 1}
+	r := row{name: "batch-redis", what: "64 checks a message, tokens given, beside SMISMEMBER of six members, pipeline 128", peer: "Redis", unit: "checks/s", minRatio: 1}
 	port := ""
-	t := inTurn(r, func(ctx context.Context) (float64, error) {
+	t := newAlternatingTrial(r, func(ctx context.Context) (float64, error) {
 		return redisBenchmark(ctx, port, 128, o.redisSetSize, subjectsPerCheck)
 	},
 		func(ctx context.Context) (float64, error) {
@@ -107,8 +107,8 @@ func redisBenchmark(ctx context.Context, port string, depth, members, keys int) 
 	return strconv.ParseFloat(strings.Trim(fields[len(fields)-7], `"`), 64)
 }
 
-// haveRedis installs Redis where it is missing and can be had.
-func haveRedis(ctx context.Context) error {
+// ensureRedisInstalled installs Redis where it is missing and can be had.
+func ensureRedisInstalled(ctx context.Context) error {
 	for _, program := range []string{"redis-server", "redis-benchmark", "redis-cli"} {
 		if _, err := exec.LookPath(program); err == nil {
 			continue
@@ -122,7 +122,7 @@ func haveRedis(ctx context.Context) error {
 
 // startRedis starts Redis in memory alone, with the members in a set.
 func startRedis(ctx context.Context, members int) (port string, stop func(), err error) {
-	if err := haveRedis(ctx); err != nil {
+	if err := ensureRedisInstalled(ctx); err != nil {
 		return "", nil, err
 	}
 	free, err := net.Listen("tcp", "127.0.0.1:0")

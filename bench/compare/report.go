@@ -44,7 +44,7 @@ func writeReport(opts options) error {
 
 // reportRow is a row with its latest figures, and when and where they were measured.
 type reportRow struct {
-	measured
+	measuredRow
 	day, machine string
 }
 
@@ -53,10 +53,10 @@ type reportRow struct {
 func findResult(latest []result, r row) reportRow {
 	for _, l := range latest {
 		if l.Row == r.name && (l.What == r.what || l.What == "") {
-			return reportRow{measured{row: r, theirsAll: l.Theirs, oursAll: l.Ours, missing: l.Missing}, l.On, l.Machine}
+			return reportRow{measuredRow{row: r, peerValues: l.Theirs, ourValues: l.Ours, missingReason: l.Missing}, l.On, l.Machine}
 		}
 	}
-	return reportRow{measured: measured{row: r, missing: "not measured yet"}}
+	return reportRow{measuredRow: measuredRow{row: r, missingReason: "not measured yet"}}
 }
 
 func formatTable(opts options, list []reportRow) string {
@@ -72,18 +72,18 @@ func formatTable(opts options, list []reportRow) string {
 	b.WriteString("| row | what | peer | peer's result | our result | unit | ratio | target | reached | runs, day |\n|---|---|---|---|---|---|---|---|---|---|\n")
 	for i := range list {
 		m := &list[i]
-		theirs, ours, ratio, reached := "", figure(median(m.oursAll)), "", ""
-		if len(m.theirsAll) > 0 {
-			theirs, ratio = figure(median(m.theirsAll)), fmt.Sprintf("%.2f", m.ratio())
+		theirs, ours, ratio, reached := "", formatValue(median(m.ourValues)), "", ""
+		if len(m.peerValues) > 0 {
+			theirs, ratio = formatValue(median(m.peerValues)), fmt.Sprintf("%.2f", m.ratio())
 		}
 		switch {
-		case m.missing != "":
-			ours, theirs, reached = "", "", m.missing
+		case m.missingReason != "":
+			ours, theirs, reached = "", "", m.missingReason
 		case m.target() != "":
 			reached = map[bool]string{true: "yes", false: "**no**"}[m.reached()]
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %d, %s |\n",
-			m.name, m.what, m.peer, theirs, ours, m.unit, ratio, m.target(), reached, len(m.oursAll), m.day)
+			m.name, m.what, m.peer, theirs, ours, m.unit, ratio, m.target(), reached, len(m.ourValues), m.day)
 	}
 	fmt.Fprintf(&b, "\n![ratio of ours to the peer's, by row](%s)\n", filepath.Base(opts.siblingPath(".svg")))
 	return b.String()
@@ -109,7 +109,7 @@ func plotRatios(list []reportRow, path string) error {
 	var ratios plotter.Values
 	var names []string
 	for i := range list {
-		if m := &list[i]; m.missing == "" && len(m.theirsAll) > 0 && m.most == 0 {
+		if m := &list[i]; m.missingReason == "" && len(m.peerValues) > 0 && m.maxResult == 0 {
 			ratios, names = append(ratios, m.ratio()), append(names, m.name)
 		}
 	}

@@ -29,43 +29,43 @@ func TestRowIsComparedWithItsTarget(t *testing.T) {
 		ratio        float64
 		reached      bool
 	}{
-		"equal speed":            {row{reach: 1}, []float64{100, 50, 10}, []float64{100, 50, 10}, 1, true},
-		"both sides slow down":   {row{reach: 0.8}, []float64{100, 50, 10}, []float64{90, 45, 9}, 0.9, true},
-		"ratio too low":          {row{reach: 1}, []float64{100, 100, 100}, []float64{100, 90, 90}, 0.9, false},
-		"below the minimum":      {row{least: 95}, []float64{100, 100, 100}, []float64{90, 90, 100}, 0.9, false},
-		"minimum met, low ratio": {row{least: 80}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, true},
-		"above the maximum":      {row{most: 80}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, false},
-		"at the maximum":         {row{most: 90}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, true},
+		"equal speed":            {row{minRatio: 1}, []float64{100, 50, 10}, []float64{100, 50, 10}, 1, true},
+		"both sides slow down":   {row{minRatio: 0.8}, []float64{100, 50, 10}, []float64{90, 45, 9}, 0.9, true},
+		"ratio too low":          {row{minRatio: 1}, []float64{100, 100, 100}, []float64{100, 90, 90}, 0.9, false},
+		"below the minimum":      {row{minResult: 95}, []float64{100, 100, 100}, []float64{90, 90, 100}, 0.9, false},
+		"minimum met, low ratio": {row{minResult: 80}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, true},
+		"above the maximum":      {row{maxResult: 80}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, false},
+		"at the maximum":         {row{maxResult: 90}, []float64{200, 200, 200}, []float64{90, 90, 90}, 0.45, true},
 	} {
 		c.row.name = "r"
-		trial := inTurn(c.row, returnInOrder(c.theirs...), returnInOrder(c.ours...))
+		trial := newAlternatingTrial(c.row, returnInOrder(c.theirs...), returnInOrder(c.ours...))
 		m := trial.run(t.Context(), 3)[0]
-		if m.missing != "" || m.ratio() != c.ratio || m.reached() != c.reached {
-			t.Errorf("%s: ratio %v, reached %t, %s", name, m.ratio(), m.reached(), m.missing)
+		if m.missingReason != "" || m.ratio() != c.ratio || m.reached() != c.reached {
+			t.Errorf("%s: ratio %v, reached %t, %s", name, m.ratio(), m.reached(), m.missingReason)
 		}
 	}
 }
 
 func TestUnmeasuredRowDoesNotReachItsTarget(t *testing.T) {
-	m := measured{row: row{most: 5}}
+	m := measuredRow{row: row{maxResult: 5}}
 	if m.reached() {
 		t.Error("a row that was never measured has reached its target")
 	}
 }
 
 func TestReportShowsUnmeasuredRowsAndMissedTargets(t *testing.T) {
-	missing := trial{rows: []row{{name: "unary", reach: 0.8}},
+	missing := trial{rows: []row{{name: "unary", minRatio: 0.8}},
 		prepare: func(context.Context) (func(), error) { return nil, errMissing{"x is not installed"} }}
-	broken := trial{rows: []row{{name: "stream", reach: 1}},
+	broken := trial{rows: []row{{name: "stream", minRatio: 1}},
 		prepare: func(context.Context) (func(), error) { return nil, errors.New("no") }}
-	slow := inTurn(row{name: "redis-1", reach: 0.8}, returnInOrder(10), returnInOrder(5))
+	slow := newAlternatingTrial(row{name: "redis-1", minRatio: 0.8}, returnInOrder(10), returnInOrder(5))
 	opts := options{runCount: 1, out: filepath.Join(t.TempDir(), "r.md")}
 	for _, next := range []trial{missing, broken, slow} {
 		if err := saveResults(opts, next.run(t.Context(), 1)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	remeasured := inTurn(row{name: "redis-1", reach: 0.8}, returnInOrder(10), returnInOrder(6)) // replaces slow
+	remeasured := newAlternatingTrial(row{name: "redis-1", minRatio: 0.8}, returnInOrder(10), returnInOrder(6)) // replaces slow
 	if err := saveResults(opts, remeasured.run(t.Context(), 1)); err != nil {
 		t.Fatal(err)
 	}

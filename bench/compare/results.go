@@ -31,7 +31,7 @@ func (o *options) siblingPath(extension string) string {
 
 // saveResults writes what was measured beside the report, in place of what stood there of the
 // same rows.
-func saveResults(o options, results []measured) error {
+func saveResults(o options, results []measuredRow) error {
 	kept, err := loadResults(o)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func saveResults(o options, results []measured) error {
 	for i := range results {
 		m := &results[i]
 		kept = slices.DeleteFunc(kept, func(r result) bool { return r.Row == m.name })
-		kept = append(kept, result{Row: m.name, What: m.what, On: time.Now().UTC().Format(time.DateOnly), Machine: describeMachine(), Theirs: m.theirsAll, Ours: m.oursAll, Missing: m.missing})
+		kept = append(kept, result{Row: m.name, What: m.what, On: time.Now().UTC().Format(time.DateOnly), Machine: describeMachine(), Theirs: m.peerValues, Ours: m.ourValues, Missing: m.missingReason})
 	}
 	var text []byte
 	for i := range kept {

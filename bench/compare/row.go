@@ -15,11 +15,11 @@ type row struct {
 
 	// To reach: the least and the most that the ratio of ours to the peer's may be, and
 	// those of ours. Zero asks for nothing.
-	reach, ratioMost, least, most float64
+	minRatio, maxRatio, minResult, maxResult float64
 }
 
-// figures are by the name of their row.
-type figures map[string]float64
+// valuesByRow are by the name of their row.
+type valuesByRow map[string]float64
 
 // trial measures rows in goes, each of which gives one figure of each side of each
 // row, or of some of them.
@@ -27,27 +27,27 @@ type trial struct {
 	rows     []row
 	runCount int // 0 for what the options say
 	prepare  func(ctx context.Context) (done func(), err error)
-	measure  func(ctx context.Context) (theirs, ours figures, err error)
+	measure  func(ctx context.Context) (theirs, ours valuesByRow, err error)
 }
 
-// inTurn is a trial of one row whose sides are measured one after the other, so that
+// newAlternatingTrial is a trial of one row whose sides are measured one after the other, so that
 // a slow minute of the machine is both's.
-func inTurn(r row, theirs, ours func(ctx context.Context) (float64, error)) trial {
-	return trial{rows: []row{r}, measure: func(ctx context.Context) (figures, figures, error) {
+func newAlternatingTrial(r row, theirs, ours func(ctx context.Context) (float64, error)) trial {
+	return trial{rows: []row{r}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		theirs, err := theirs(ctx)
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", r.peer, err)
 		}
 		ours, err := ours(ctx)
-		return figures{r.name: theirs}, figures{r.name: ours}, err
+		return valuesByRow{r.name: theirs}, valuesByRow{r.name: ours}, err
 	}}
 }
 
-// measured is a row with its figures, or with why there are none.
-type measured struct {
+// measuredRow is a row with its figures, or with why there are none.
+type measuredRow struct {
 	row
-	theirsAll, oursAll []float64
-	missing            string
+	peerValues, ourValues []float64
+	missingReason         string
 }
 
 // errMissing says what a row needs and this machine does not have.
@@ -57,8 +57,8 @@ func (e errMissing) Error() string { return e.text }
 
 // run measures the rows of a trial. What a machine lacks, and what fails, is said in
 // the place of figures: one row does not take the others with it.
-func (t *trial) run(ctx context.Context, runCount int) []measured {
-	list := make([]measured, len(t.rows))
+func (t *trial) run(ctx context.Context, runCount int) []measuredRow {
+	list := make([]measuredRow, len(t.rows))
 	for i, r := range t.rows {
 		list[i].row = r
 	}
@@ -71,12 +71,12 @@ func (t *trial) run(ctx context.Context, runCount int) []measured {
 		text = "not measured: " + missing.text
 	}
 	for i := range list {
-		list[i].missing = text
+		list[i].missingReason = text
 	}
 	return list
 }
 
-func (t *trial) collect(ctx context.Context, runCount int, list []measured) error {
+func (t *trial) collect(ctx context.Context, runCount int, list []measuredRow) error {
 	if t.prepare != nil {
 		done, err := t.prepare(ctx)
 		if err != nil {
@@ -95,10 +95,10 @@ func (t *trial) collect(ctx context.Context, runCount int, list []measured) erro
 		for i := range list {
 			m := &list[i]
 			if figure, given := theirs[m.name]; given {
-				m.theirsAll = append(m.theirsAll, figure)
+				m.peerValues = append(m.peerValues, figure)
 			}
 			if figure, given := ours[m.name]; given {
-				m.oursAll = append(m.oursAll, figure)
+				m.ourValues = append(m.ourValues, figure)
 			}
 		}
 	}
@@ -119,28 +119,28 @@ func median(list []float64) float64 {
 
 // ratio is the median of the ratios of each go, for the two sides of one go had the
 // same machine; zero where nothing stands beside us.
-func (m *measured) ratio() float64 {
-	ratios := make([]float64, min(len(m.oursAll), len(m.theirsAll)))
+func (m *measuredRow) ratio() float64 {
+	ratios := make([]float64, min(len(m.ourValues), len(m.peerValues)))
 	for i := range ratios {
-		ratios[i] = m.oursAll[i] / m.theirsAll[i]
+		ratios[i] = m.ourValues[i] / m.peerValues[i]
 	}
 	return median(ratios)
 }
 
-func (m *measured) reached() bool {
-	ours := median(m.oursAll)
-	return m.missing == "" && len(m.oursAll) > 0 &&
-		(m.reach == 0 || m.ratio() >= m.reach) && (m.ratioMost == 0 || m.ratio() <= m.ratioMost) && ours >= m.least && (m.most == 0 || ours <= m.most)
+func (m *measuredRow) reached() bool {
+	ours := median(m.ourValues)
+	return m.missingReason == "" && len(m.ourValues) > 0 &&
+		(m.minRatio == 0 || m.ratio() >= m.minRatio) && (m.maxRatio == 0 || m.ratio() <= m.maxRatio) && ours >= m.minResult && (m.maxResult == 0 || ours <= m.maxResult)
 }
 
 // line is what a person sees while the rest is measured.
-func (m *measured) line() string {
-	if m.missing != "" {
-		return m.name + ": " + m.missing
+func (m *measuredRow) line() string {
+	if m.missingReason != "" {
+		return m.name + ": " + m.missingReason
 	}
-	text := fmt.Sprintf("%s: %s %s", m.name, figure(median(m.oursAll)), m.unit)
-	if len(m.theirsAll) > 0 {
-		text += fmt.Sprintf(", %s %s, ratio %.2f", m.peer, figure(median(m.theirsAll)), m.ratio())
+	text := fmt.Sprintf("%s: %s %s", m.name, formatValue(median(m.ourValues)), m.unit)
+	if len(m.peerValues) > 0 {
+		text += fmt.Sprintf(", %s %s, ratio %.2f", m.peer, formatValue(median(m.peerValues)), m.ratio())
 	}
 	if m.target() != "" && !m.reached() {
 		text += ", not reached: " + m.target()
@@ -148,15 +148,15 @@ func (m *measured) line() string {
 	return text
 }
 
-// figure has three digits that say something.
-func figure(f float64) string {
+// formatValue has three digits that say something.
+func formatValue(f float64) string {
 	if f >= 100 {
 		return fmt.Sprintf("%.0f", f)
 	}
 	return fmt.Sprintf("%.3g", f)
 }
 
-func (m *measured) target() string {
+func (m *measuredRow) target() string {
 	var text string
 	add := func(format string, a ...any) {
 		if text != "" {
@@ -164,17 +164,17 @@ func (m *measured) target() string {
 		}
 		text += fmt.Sprintf(format, a...)
 	}
-	if m.reach > 0 {
-		add("≥ %.1f of the peer", m.reach)
+	if m.minRatio > 0 {
+		add("≥ %.1f of the peer", m.minRatio)
 	}
-	if m.ratioMost > 0 {
-		add("≤ %.1f of the peer", m.ratioMost)
+	if m.maxRatio > 0 {
+		add("≤ %.1f of the peer", m.maxRatio)
 	}
-	if m.least > 0 {
-		add("≥ %s", figure(m.least))
+	if m.minResult > 0 {
+		add("≥ %s", formatValue(m.minResult))
 	}
-	if m.most > 0 {
-		add("≤ %s", figure(m.most))
+	if m.maxResult > 0 {
+		add("≤ %s", formatValue(m.maxResult))
 	}
 	return text
 }

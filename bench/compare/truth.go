@@ -17,8 +17,8 @@ import (
 // leader is killed and comes back, and filters are built anew.
 func truthTrial(o options) trial {
 	r := row{name: "right", what: fmt.Sprintf("answers judged on three nodes during an import of %d, a leader's death and return, and filter builds: right ones", o.importListingCount),
-		unit: "answers", least: float64(o.answerCount)}
-	return trial{runCount: 1, rows: []row{r}, measure: func(ctx context.Context) (figures, figures, error) {
+		unit: "answers", minResult: float64(o.answerCount)}
+	return trial{runCount: 1, rows: []row{r}, measure: func(ctx context.Context) (valuesByRow, valuesByRow, error) {
 		n, program, err := fresh(ctx, &network{size: 3, rules: 100})
 		if err != nil {
 			return nil, nil, err
@@ -26,7 +26,7 @@ func truthTrial(o options) trial {
 		defer program.remove()
 		defer n.close()
 		right, err := n.judged(ctx, o)
-		return nil, figures{r.name: float64(right)}, err
+		return nil, valuesByRow{r.name: float64(right)}, err
 	}}
 }
 

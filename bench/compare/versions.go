@@ -76,7 +76,7 @@ func (o *options) benchmarks() ([]benchmark, error) {
 	}
 	for _, depth := range []int{1, 16, 128} {
 		available = append(available, benchmark{row: fmt.Sprintf("redis-%d", depth), prepare: func(ctx context.Context, n *network) error {
-			return errors.Join(haveRedis(ctx), n.cacheListedTokens(ctx, o.redisSetSize))
+			return errors.Join(ensureRedisInstalled(ctx), n.cacheListedTokens(ctx, o.redisSetSize))
 		}, measure: func(ctx context.Context, n *network) (float64, error) {
 			return redisBenchmark(ctx, portOf(n.nodes[0].Resp), depth, o.redisSetSize, 1)
 		}})
@@ -109,7 +109,7 @@ func (n *network) checksPerSecond(ctx context.Context, load client.Load, duratio
 	return float64(result.Checks) / result.Seconds, err
 }
 
-func runComparison(ctx context.Context, o options, otherPath string) error {
+func compareWithBinary(ctx context.Context, o options, otherPath string) error {
 	if _, err := os.Stat(otherPath); err != nil {
 		return fmt.Errorf("against: %w; specify a risknet binary", err)
 	}

@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// TestMain runs the test binary as the leader process if its first argument is leaderRole. It also
+// TestMain runs the test binary as the leader process if its first argument is leaderSubcommand. It also
 // sets long Raft timeouts, so that the leader does not step down on a busy machine.
 func TestMain(m *testing.M) {
 	raftSettings.Heartbeat, raftSettings.Election, raftSettings.Lease = 10*time.Second, 10*time.Second, 5*time.Second
-	if len(os.Args) == 3 && os.Args[1] == leaderRole {
+	if len(os.Args) == 3 && os.Args[1] == leaderSubcommand {
 		main()
 		return
 	}

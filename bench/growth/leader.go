@@ -29,7 +29,7 @@ func startLeader(ctx context.Context, dir string) (*leader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &leader{process: exec.CommandContext(ctx, self, leaderRole, dir)}
+	l := &leader{process: exec.CommandContext(ctx, self, leaderSubcommand, dir)}
 	l.process.Stderr = os.Stderr
 	if l.in, err = l.process.StdinPipe(); err != nil {
 		return nil, err
@@ -64,8 +64,8 @@ func (l *leader) stop() {
 	_ = l.process.Wait()
 }
 
-// lead is the leader's own process.
-func lead(ctx context.Context, dir string, in io.Reader, out io.Writer) error {
+// runLeader is the leader's own process.
+func runLeader(ctx context.Context, dir string, in io.Reader, out io.Writer) error {
 	self, err := startServer(dir, 0)
 	if err != nil {
 		return err

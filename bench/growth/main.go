@@ -28,8 +28,8 @@ import (
 	"github.com/risknet/risknet/consensus"
 )
 
-// leaderRole is the first argument of the leader process.
-const leaderRole = "lead"
+// leaderSubcommand is the first argument of the leader process.
+const leaderSubcommand = "lead"
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -42,8 +42,8 @@ func main() {
 }
 
 func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
-	if len(args) == 2 && args[0] == leaderRole {
-		return lead(ctx, args[1], in, out)
+	if len(args) == 2 && args[0] == leaderSubcommand {
+		return runLeader(ctx, args[1], in, out)
 	}
 	flags := flag.NewFlagSet("growth", flag.ContinueOnError)
 	counts := flags.String("non-voters", "0,10,25,50", "comma-separated numbers of non-voting servers to test, in ascending order")
@@ -118,7 +118,7 @@ func measureGrowth(ctx context.Context, nonVoterCounts []int, duration time.Dura
 		return nil, err
 	}
 	defer leader.stop()
-	followers := &fleet{dir: dir}
+	followers := &followerGroup{dir: dir}
 	defer followers.stop()
 	var rows []row
 	for _, nonVoters := range nonVoterCounts {

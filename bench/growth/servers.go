@@ -181,13 +181,13 @@ func identifyPeer(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 	}
 }
 
-// fleet holds all servers except the leader, which is server number 0.
-type fleet struct {
+// followerGroup holds all servers except the leader, which is server number 0.
+type followerGroup struct {
 	dir     string
 	servers []*server
 }
 
-func (f *fleet) growTo(count int) error {
+func (f *followerGroup) growTo(count int) error {
 	for i := len(f.servers); i < count; i++ {
 		s, err := startServer(f.dir, i+1)
 		if err != nil {
@@ -200,7 +200,7 @@ func (f *fleet) growTo(count int) error {
 
 // awaitApplied waits until all servers have applied the log entry at index. A new server must first
 // receive the whole log.
-func (f *fleet) awaitApplied(ctx context.Context, index uint64) error {
+func (f *followerGroup) awaitApplied(ctx context.Context, index uint64) error {
 	for _, s := range f.servers {
 		for s.Applied() < index {
 			if wait(ctx, 20*time.Millisecond); ctx.Err() != nil {
@@ -211,14 +211,14 @@ func (f *fleet) awaitApplied(ctx context.Context, index uint64) error {
 	return nil
 }
 
-func (f *fleet) members() (list []consensus.Server) {
+func (f *followerGroup) members() (list []consensus.Server) {
 	for _, s := range f.servers {
 		list = append(list, s.Server)
 	}
 	return list
 }
 
-func (f *fleet) stop() {
+func (f *followerGroup) stop() {
 	var all sync.WaitGroup
 	for _, s := range f.servers {
 		all.Go(func() { _ = s.Stop() }) // ignore errors: the data is deleted next

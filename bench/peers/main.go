@@ -127,7 +127,7 @@ func median(list []float64) float64 {
 }
 
 // nanos gives what one call takes, over about so long a time.
-func nanos(each time.Duration, do func(i int) error) (float64, error) {
+func nanosPerCall(each time.Duration, do func(i int) error) (float64, error) {
 	const step = 64
 	n, begin := 0, time.Now()
 	for {
@@ -153,7 +153,7 @@ func allRows(ctx context.Context, o options) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	ours := func(c *check.Checker, r ruleSet) func() (float64, error) { return checkSide(o.each, c, r) }
+	ours := func(c *check.Checker, r ruleSet) func() (float64, error) { return measureOurChecks(o.each, c, r) }
 	rows = append(rows, row{name: "rules-1000", what: "a check with 1,000 rules beside one with 100, both ours; at most 3 times", peer: "ours with 1,000 rules",
 		unit: "ns/check", theirs: ours(most, bench(1000)), ours: ours(most, bench(100))})
 	rows = append(rows, row{name: "rules-1000-asked", what: "the same, of rules each of which must be asked", peer: "ours with 1,000 rules",

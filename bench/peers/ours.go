@@ -118,9 +118,9 @@ var subjectPool = func() []risk.Token {
 	return pool
 }()
 
-// checkSide measures a whole check. The rules are put in force at each go: one checker
+// measureOurChecks measures a whole check. The rules are put in force at each go: one checker
 // serves several sides.
-func checkSide(each time.Duration, c *check.Checker, r ruleSet) func() (float64, error) {
+func measureOurChecks(each time.Duration, c *check.Checker, r ruleSet) func() (float64, error) {
 	at := 0
 	return func() (float64, error) {
 		c.ApplyBatch(check.Batch{Head: risk.Head{Size: 1}, Rules: []check.RuleSet{{Version: r.version, Text: r.text}}})
@@ -128,7 +128,7 @@ func checkSide(each time.Duration, c *check.Checker, r ruleSet) func() (float64,
 			return 0, fmt.Errorf("%s do not compile", r.name)
 		}
 		q, v := sixSubjects(), &risk.Verdict{}
-		return nanos(each, func(int) error {
+		return nanosPerCall(each, func(int) error {
 			for s := range q.Subjects {
 				q.Subjects[s].Asked[0].Token = subjectPool[at%len(subjectPool)]
 				at++

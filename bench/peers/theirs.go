@@ -172,7 +172,7 @@ var variablePrefix = regexp.MustCompile(`\b((?:payment|payer|payee|any)\.)`)
 func peerRows(o options, c *check.Checker) (rows []row, err error) {
 	ctx := context.Background()
 	for _, set := range []ruleSet{bench(100), asked(100)} {
-		ours := checkSide(o.each, c, set)
+		ours := measureOurChecks(o.each, c, set)
 		// The last word of the set's name, "check" or "asked", is the suffix of its row names.
 		setSuffix := strings.Fields(set.name)[len(strings.Fields(set.name))-1]
 		celPeer, err := celEngine(set.expressions)
@@ -188,7 +188,7 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 			return nil, err
 		}
 		for i, peer := range []engine{celPeer, exprPeer, opaPeer} {
-			// No rule may match, so that both sides have the same result. checkSide verifies this
+			// No rule may match, so that both sides have the same result. measureOurChecks verifies this
 			// for risknet.
 			if matches, err := peer.countMatches(); err != nil {
 				return nil, fmt.Errorf("%s: rule set %q: %w", peer.name, set.name, err)
@@ -197,7 +197,7 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 			}
 			name := []string{"cel-go", "expr", "opa"}[i] + "-" + setSuffix
 			theirs := func() (float64, error) {
-				return nanos(o.each, func(int) error { _, err := peer.countMatches(); return err })
+				return nanosPerCall(o.each, func(int) error { _, err := peer.countMatches(); return err })
 			}
 			rows = append(rows, row{name: name, what: fmt.Sprintf("%s with the same input; risknet also looks up six subjects among %d listings", set.name, o.listings),
 				peer: peer.name, unit: "ns/check", theirs: theirs, ours: ours})

@@ -41,7 +41,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 			return bilingual.Errorf("工作表 %q：%v", "sheet %q: %w", name, err)
 		}
 		sheet := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
-		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.word != rows.unit.word {
+		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.unitName != rows.unit.unitName {
 			return bilingual.Errorf("各工作表的列不同（%q：%s；%q：%s），请用 --sheet 逐个读取",
 				"sheet: %q has the columns %s, but %q has %s; read each sheet separately with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
 		}

@@ -11,7 +11,7 @@ import (
 
 var (
 	// floatPattern matches a formatted float64: a decimal point and an optional exponent.
-	binaryFraction = regexp.MustCompile(`^-?[0-9]+\.[0-9]+(E-?[0-9]+)?$`)
+	floatPattern = regexp.MustCompile(`^-?[0-9]+\.[0-9]+(E-?[0-9]+)?$`)
 	// commaGrouped matches commas as thousands separators: 1,250.50.
 	commaGrouped = regexp.MustCompile(`^-?[0-9]{1,3}(,[0-9]{3})+(\.[0-9]+)?$`)
 	// decimalComma matches a decimal comma, with optional points or spaces as thousands separators:
@@ -30,7 +30,7 @@ const maxAmountDecimals = 4
 // If rounding still leaves too many decimal places for any currency, the amount is returned
 // unchanged.
 func RemoveRoundingError(amount string) string {
-	if len(strings.TrimLeft(amount, "-0.")) <= sheetDigits || !binaryFraction.MatchString(amount) {
+	if len(strings.TrimLeft(amount, "-0.")) <= sheetDigits || !floatPattern.MatchString(amount) {
 		return amount
 	}
 	if _, decimals, _ := strings.Cut(amount, "."); len(decimals) <= 2 { // a large exact total, not noise

@@ -16,7 +16,7 @@ import (
 type cellType uint8
 
 const (
-	keywordCell       cellType = iota // a code or a word from a fixed list, such as CNY or deny
+	keywordCellType   cellType = iota // a code or a word from a fixed list, such as CNY or deny
 	textCell                          // free text; full-width characters are kept
 	identifierCell                    // a phone number, card number or other identifier
 	transactionIDCell                 // the ID of a payment, a purchase order or a decision
@@ -40,18 +40,18 @@ type cellReader struct {
 	zone            *time.Location // default zone; nil means time.Local
 	usedDefaultZone bool           // a time without a zone has been read
 	// Indexes of the "transaction_date" and "time" columns, or -1 if absent.
-	date, time int
+	dateColumn, timeColumn int
 }
 
 func (c *cellReader) setTypes(columns []Column) {
-	c.types, c.date, c.time = make([]cellType, len(columns)), -1, -1
+	c.types, c.dateColumn, c.timeColumn = make([]cellType, len(columns)), -1, -1
 	for i, column := range columns {
 		c.types[i] = cellTypeForField(column.Field)
 		switch column.Field {
 		case "transaction_date":
-			c.date = i
+			c.dateColumn = i
 		case "time":
-			c.time = i
+			c.timeColumn = i
 		}
 	}
 }
@@ -65,7 +65,7 @@ func cellTypeForField(field string) cellType {
 	case timeFields[field]:
 		return timeCell
 	}
-	return keywordCell
+	return keywordCellType
 }
 
 // normaliseRow normalises each cell according to its column type. It strips quotation marks and
@@ -78,7 +78,7 @@ func (r *RowReader) normaliseRow(row *Row) {
 		r.cells.setTypes(r.Columns)
 	}
 	for i, cell := range row.Cells {
-		if r.cells.types[i] != textCell && r.Columns[i].Field != "transaction_id" && isTooNarrow(cell) {
+		if r.cells.types[i] != textCell && r.Columns[i].Field != "transaction_id" && isOverflowMarker(cell) {
 			row.setError(bilingual.Errorf("%[1]s：列宽不足，数字显示为 %[2]q，请加宽该列后重新保存", "%s: %q is how a spreadsheet shows a number in a narrow column; widen the column and save the table again", FieldName(r.Columns[i].Field), cell))
 			row.Cells = nil
 			return
@@ -135,7 +135,7 @@ func (t cellType) normalise(cell string) string {
 	}
 	switch t {
 	case transactionIDCell:
-		return removePointZeros(removeCommas(cell))
+		return removeZeroDecimals(removeCommas(cell))
 	case countryCell:
 		return normaliseCountry(cell)
 	case amountCell:
@@ -149,7 +149,7 @@ func (t cellType) normalise(cell string) string {
 // isOverflowMarker reports whether a cell is ####, which spreadsheets display when a number does not fit
 // its column. normaliseRow rejects such cells, except in free text and in the optional transaction
 // ID.
-func isTooNarrow(cell string) bool { return len(cell) > 2 && strings.Trim(cell, "#") == "" }
+func isOverflowMarker(cell string) bool { return len(cell) > 2 && strings.Trim(cell, "#") == "" }
 
 func isLetterOrDigit(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) }
 
@@ -200,7 +200,7 @@ func removeCommas(number string) string {
 
 // removeZeroDecimals turns 4711.0 into 4711. The suffix appears when a program treats an identifier
 // as a float.
-func removePointZeros(number string) string {
+func removeZeroDecimals(number string) string {
 	if whole, zeros, hasPoint := strings.Cut(number, "."); hasPoint && whole != "" && strings.Trim(zeros, "0") == "" && strings.Trim(whole, "0123456789") == "" {
 		return whole
 	}

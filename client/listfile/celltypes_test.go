@@ -115,7 +115,7 @@ func FuzzNormalisedCell(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for kind := keywordCell; kind <= expiryCell; kind++ {
+		for kind := keywordCellType; kind <= expiryCell; kind++ {
 			if normalised := kind.normalise(text); kind.normalise(normalised) != normalised {
 				t.Fatalf("type %d: %q normalises to %q, then to %q", kind, text, normalised, kind.normalise(normalised))
 			}

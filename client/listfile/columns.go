@@ -35,7 +35,7 @@ func sameTitle(a, b string) bool { return a == b || FieldOf(a) == FieldOf(b) }
 // the rest.
 func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 	r.Columns = nil
-	var helperColumns []helperColumn
+	var helperColumns []auxiliaryColumn
 	for _, c := range o.Columns {
 		col := slices.Index(titles, c.Name)
 		if col < 0 {
@@ -47,7 +47,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		if slices.Contains(o.Fields, c.Field) {
 			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[col])), append(r.columnIndexes, col)
 		} else {
-			helperColumns = append(helperColumns, helperColumn{Column: c, index: col})
+			helperColumns = append(helperColumns, auxiliaryColumn{Column: c, index: col})
 		}
 	}
 	r.mappedCount = len(r.Columns)
@@ -68,7 +68,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 // When a blacklist is imported and the user maps an identifier column, all other identifier columns
 // are ignored. For example, the phone number in a list of merchants may belong to a clerk. For
 // payments (o.Repeat is set), every identifier column is used.
-func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o *RowOptions) error {
+func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn, o *RowOptions) error {
 	hasMappedIdentifier := slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) })
 	outranked, err := r.findOutrankedColumns(titles, o)
 	if err != nil {
@@ -82,12 +82,12 @@ func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o 
 	for col, title := range titles {
 		field := o.field(title)
 		switch {
-		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helperColumns, func(h helperColumn) bool { return h.index == col }):
+		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helperColumns, func(h auxiliaryColumn) bool { return h.index == col }):
 		case slices.Contains(excluded, col):
 			r.Unused = append(r.Unused, title)
 		case !slices.Contains(o.Fields, field):
 			if helperField := o.helperField(title); helperField != "" {
-				helperColumns = append(helperColumns, helperColumn{Column: Column{Name: title, Field: helperField}, index: col})
+				helperColumns = append(helperColumns, auxiliaryColumn{Column: Column{Name: title, Field: helperField}, index: col})
 				continue
 			}
 			if err := r.refuseMisspeltTitle(title, field, o); err != nil {
@@ -99,7 +99,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o 
 		case !r.hasField(field) || o.Repeat && isSubject(field):
 			r.Columns, r.columnIndexes = append(r.Columns, Column{Name: title, Field: field}), append(r.columnIndexes, col)
 		case o.Repeat:
-			if err := r.refuseSecondColumn(title, field, o); err != nil {
+			if err := r.refuseDuplicateColumn(title, field, o); err != nil {
 				return err
 			}
 			r.Unused = append(r.Unused, title)
@@ -145,7 +145,7 @@ func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) erro
 
 // refuseDuplicateColumn returns an error for a column that duplicates a payment field. It returns nil
 // if the user explicitly mapped the first of the two columns.
-func (r *RowReader) refuseSecondColumn(title, field string, o *RowOptions) error {
+func (r *RowReader) refuseDuplicateColumn(title, field string, o *RowOptions) error {
 	first := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == field })
 	if first < r.mappedCount {
 		return nil

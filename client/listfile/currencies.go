@@ -61,10 +61,10 @@ func FindCurrencies(title string) (codes []string) {
 
 // tableCurrency is the currency that a table declares for its amounts.
 type tableCurrency struct {
-	codes   []string   // candidates; empty if none is declared
-	source  sourceText // where the currency is declared
-	column  int        // index of the currency column, or -1
-	isAdded bool       // the column was added by findCurrency
+	codes   []string        // candidates; empty if none is declared
+	source  declarationSite // where the currency is declared
+	column  int             // index of the currency column, or -1
+	isAdded bool            // the column was added by findCurrency
 }
 
 // currencyDeclaration matches a currency declaration above the header. Group 1 is set for text such
@@ -91,7 +91,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 				"column: %s and the title %q specify different currencies; select one amount column with --column NAME=amount", currency.source, c.Name)
 		}
 		if len(codes) > 0 {
-			currency.codes, currency.source = codes, sourceText{text: c.Name}
+			currency.codes, currency.source = codes, declarationSite{text: c.Name}
 		}
 	}
 	if firstAmount < 0 || !slices.Contains(o.Fields, "currency") {
@@ -104,7 +104,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 			continue
 		}
 		if currency.codes = FindCurrencies(parts[2]); len(currency.codes) > 0 {
-			currency.source = sourceText{strings.Trim(text, " ,;|\t\""), true}
+			currency.source = declarationSite{strings.Trim(text, " ,;|\t\""), true}
 			r.hasMajorUnits = r.hasMajorUnits || parts[1] != "" && !strings.Contains(r.Columns[firstAmount].Name, "分")
 		}
 	}
@@ -131,7 +131,7 @@ func (r *RowReader) setRowCurrency(row *Row) {
 	case len(rowCodes) > 0 && !slices.ContainsFunc(rowCodes, func(code string) bool { return slices.Contains(currency.codes, code) }):
 		row.setError(bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种", "currency: the value is %s, but %s says %s; specify the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
 		row.Cells = nil
-	case keywordCell.normalise(cell) == "" && len(currency.codes) == 1:
+	case keywordCellType.normalise(cell) == "" && len(currency.codes) == 1:
 		row.Cells[currency.column] = currency.codes[0]
 	}
 }

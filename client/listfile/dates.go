@@ -59,7 +59,7 @@ func (r *RowReader) findDateOrder(rows []Row) {
 
 // normaliseRowAndTimes normalises a row and makes its times unambiguous: dates become 2026-01-31, and
 // times of day get a zone.
-func (r *RowReader) normaliseTimes(row *Row) {
+func (r *RowReader) normaliseRowAndTimes(row *Row) {
 	r.normaliseRow(row)
 	// Rows of a sanctions list are already normalised.
 	if r.sanctionsList != nil {

@@ -62,7 +62,7 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 			} else if !o.isDateFor(c.Field, title) {
 				continue
 			}
-			r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: title, Field: field}, index: col, targets: []int{i}})
+			r.helperColumns = append(r.helperColumns, auxiliaryColumn{Column: Column{Name: title, Field: field}, index: col, targets: []int{i}})
 			r.Unused = slices.Delete(r.Unused, unusedIndex, unusedIndex+1)
 			break
 		}
@@ -72,7 +72,7 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 // mergeTimeColumn joins the two halves of a timestamp. One half is in cell. The other is in
 // row.Cells[helper.targets[0]], which receives the result. If the time of day is ambiguous,
 // mergeTimeColumn rejects the row and returns false.
-func (r *RowReader) mergeTimeColumn(row *Row, helper *helperColumn, cell string) bool {
+func (r *RowReader) mergeTimeColumn(row *Row, helper *auxiliaryColumn, cell string) bool {
 	i := helper.targets[0]
 	day, clock := cell, row.Cells[i]
 	if helper.Field == helperClock {

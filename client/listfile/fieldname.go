@@ -43,19 +43,19 @@ func AddFieldName(field string, err error) error {
 
 // declarationSite records where a table declares a unit, currency or zone: in a column title or in a
 // line above the header.
-type sourceText struct {
+type declarationSite struct {
 	text          string
 	isAboveHeader bool
 }
 
-func (s sourceText) String() string {
+func (s declarationSite) String() string {
 	if s.isAboveHeader {
 		return fmt.Sprintf("the line %q above the header", s.text)
 	}
 	return fmt.Sprintf("the title %q", s.text)
 }
 
-func (s sourceText) Chinese() string {
+func (s declarationSite) Chinese() string {
 	if s.isAboveHeader {
 		return fmt.Sprintf("表头上方的 %q", s.text)
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// helperColumn is a column that is not returned to the caller. It either completes another column
+// auxiliaryColumn is a column that is not returned to the caller. It either completes another column
 // or determines whether the row is imported. For example, a bank code completes an account number.
-type helperColumn struct {
+type auxiliaryColumn struct {
 	Column     // Field is one of the constants below
 	index  int // index in the record
 	// targets holds the indexes of the columns that this column completes. It is empty if the
@@ -23,30 +23,30 @@ type helperColumn struct {
 // account number only within its bank. Tables often have the acquirer or bank code in a separate
 // column. The reader prepends that code to the number, as in 0102/4711.
 const (
-	helperAcquirer   = "acquirer"
-	helperBank       = "bank"
-	helperOperator   = "operator" // the operator of a wallet
-	helperStatus     = "state"    // a status such as "lifted"; see isListedStatus
-	helperDelisted   = "ended"    // a yes-or-no column, where yes means not blacklisted
-	helperYesNo      = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
-	helperVictimRole = "victims"  // marks the identifiers as belonging to victims
-	helperDay        = "day"      // the date for a column that has only the time of day
-	helperClock      = "clock"    // the time of day for a column that has only the date
+	helperAcquirer    = "acquirer"
+	helperBank        = "bank"
+	helperOperator    = "operator" // the operator of a wallet
+	helperStatus      = "state"    // a status such as "lifted"; see isListedStatus
+	delistedFlagField = "ended"    // a yes-or-no column, where yes means not blacklisted
+	helperYesNo       = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
+	helperVictimRole  = "victims"  // marks the identifiers as belonging to victims
+	helperDay         = "day"      // the date for a column that has only the time of day
+	helperClock       = "clock"    // the time of day for a column that has only the date
 )
 
-var helperTitles = invertTitles(map[string]string{
+var helperTitles = indexFieldsByTitle(map[string]string{
 	helperAcquirer: "acquirer_id acquirer_no acquirer_code acquiring_institution acquirer_institution 收单机构 收单机构代码 收单机构编码 收单机构编号 收单机构号 收单机构标识 收单行 收单行代码 受理机构 受理机构代码 受理机构号",
 	helperBank:     "bank_code bank_no bank_id bank_number bic swift swift_code cnaps 开户行 开户行号 开户行行号 开户行代码 开户行联行号 开户银行 开户银行代码 开户机构 开户机构代码 银行 银行代码 银行行号 行号 联行号 所属银行 账户机构 账户机构代码",
 	helperOperator: "wallet_name wallet_operator wallet_provider wallet_brand 钱包名称 钱包机构 钱包机构代码 钱包运营机构 钱包运营机构代码 钱包运营商 钱包服务商 钱包品牌 所属钱包",
 	helperStatus: "status list_status listing_status active is_active enabled is_enabled valid is_valid to_ids 状态 名单状态 当前状态 数据状态 有效状态 生效状态 有效标志 有效标识 生效标志 " +
 		"是否有效 是否生效 是否启用 是否在列 是否列入 action operation operation_type change_type 操作 操作类型 变更类型 核查结果 核查结论 核实结果 核实结论 调查结果 调查结论 复核结果 复核结论 认定结果 名单性质 名单类别 名单类型 黑白名单",
-	helperDelisted: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
+	delistedFlagField: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
 		"是否解除 是否已解除 是否移除 是否移出 是否删除 是否已删除 是否撤销 是否已撤销 是否失效 是否已失效 是否过期 是否终止 是否白名单 白名单 是否误报 删除标志 删除标识 解除标志",
 })
 
-// invertTitles inverts a map from fields to space-separated titles. Each field name also maps to
+// indexFieldsByTitle inverts a map from fields to space-separated titles. Each field name also maps to
 // itself.
-func invertTitles(fields map[string]string) map[string]string {
+func indexFieldsByTitle(fields map[string]string) map[string]string {
 	fieldsByTitle := map[string]string{}
 	for field, titles := range fields {
 		fieldsByTitle[field] = field
@@ -81,7 +81,7 @@ func (o *RowOptions) helperField(title string) string {
 	switch {
 	case field == "" || slices.Contains(o.Fields, o.field(title)):
 		return ""
-	case field == helperStatus || field == helperDelisted:
+	case field == helperStatus || field == delistedFlagField:
 		if role != "" || !slices.Contains(o.Fields, "delisted") {
 			return ""
 		}
@@ -92,7 +92,7 @@ func (o *RowOptions) helperField(title string) string {
 // columnsNeedingCode returns the indexes of the identifier columns that get their institution code
 // from helper. A generic helper such as "bank" applies to both payer and payee, unless a specific
 // helper such as "payee.bank" overrides it.
-func (r *RowReader) columnsToComplete(helper *helperColumn, helperColumns []helperColumn) (indexes []int) {
+func (r *RowReader) columnsNeedingCode(helper *auxiliaryColumn, helperColumns []auxiliaryColumn) (indexes []int) {
 	role, helperField, hasRole := strings.Cut(helper.Field, ".")
 	if !hasRole {
 		role, helperField = "", helper.Field
@@ -109,7 +109,7 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, helperColumns []help
 		if err != nil || helperFieldByKind[kind] != helperField {
 			continue
 		}
-		hasSpecificHelper := slices.ContainsFunc(helperColumns, func(other helperColumn) bool { return other.Field == columnRole+"."+helperField })
+		hasSpecificHelper := slices.ContainsFunc(helperColumns, func(other auxiliaryColumn) bool { return other.Field == columnRole+"."+helperField })
 		if columnRole == role || role == "" && !hasSpecificHelper {
 			indexes = append(indexes, i)
 		}
@@ -119,7 +119,7 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, helperColumns []help
 
 // addInstitutionCode prepends code to each identifier in the helper's target columns, unless the
 // identifier already includes an institution code.
-func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, code string) {
+func (r *RowReader) addInstitutionCode(cells []string, helper *auxiliaryColumn, code string) {
 	if code = normaliseCell(code); code == "" || token.IsMissing(code) {
 		return
 	}
@@ -147,10 +147,10 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 }
 
 // addHelpers appends the applicable helper columns to r.helperColumns and the rest to r.Unused.
-func (r *RowReader) addHelpers(helperColumns []helperColumn) {
+func (r *RowReader) addHelpers(helperColumns []auxiliaryColumn) {
 	for _, helper := range helperColumns {
-		if helper.Field != helperStatus && helper.Field != helperDelisted {
-			if helper.targets = r.columnsToComplete(&helper, helperColumns); len(helper.targets) == 0 {
+		if helper.Field != helperStatus && helper.Field != delistedFlagField {
+			if helper.targets = r.columnsNeedingCode(&helper, helperColumns); len(helper.targets) == 0 {
 				r.Unused = append(r.Unused, helper.Name)
 				continue
 			}
@@ -172,7 +172,7 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		helper := &r.helperColumns[i]
 		switch {
 		case helper.Field == helperYesNo:
-			row.Cells[helper.targets[0]] = resultFor(helper.Name, row.Cells[helper.targets[0]])
+			row.Cells[helper.targets[0]] = yesNoToResult(helper.Name, row.Cells[helper.targets[0]])
 		case helper.Field == helperVictimRole:
 			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.CaseRoleVictim.String())
 		case helper.Field == helperDay || helper.Field == helperClock:
@@ -205,5 +205,5 @@ func (r *RowReader) lastUsedIndex() int {
 }
 
 func (r *RowReader) isUsedColumn(col int) bool {
-	return slices.Contains(r.columnIndexes, col) || slices.ContainsFunc(r.helperColumns, func(helper helperColumn) bool { return helper.index == col })
+	return slices.Contains(r.columnIndexes, col) || slices.ContainsFunc(r.helperColumns, func(helper auxiliaryColumn) bool { return helper.index == col })
 }

@@ -25,7 +25,7 @@ type hiddenRows struct {
 }
 
 // scanTag processes an XML tag. If the tag starts a hidden row, scanTag records the row number.
-func (h *hiddenRows) addRow(tag []byte) {
+func (h *hiddenRows) scanTag(tag []byte) {
 	if !bytes.Contains(tag, []byte("row")) || !rowTag.Match(tag) {
 		return
 	}

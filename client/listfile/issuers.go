@@ -15,8 +15,8 @@ const maxIssuers = 4
 // candidateIssuers returns the codes of the countries that may have issued the document.
 // leadingWords and note are the text before and after the number. reg is the document type, such as
 // a passport.
-func (d *document) issuers(leadingWords, number, note string, reg register) []string {
-	code, mentionsIssuer := d.issuer(leadingWords, number, note, reg)
+func (d *document) candidateIssuers(leadingWords, number, note string, reg numberType) []string {
+	code, mentionsIssuer := d.identifyIssuer(leadingWords, number, note, reg)
 	if code != "" {
 		return []string{code}
 	}

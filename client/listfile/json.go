@@ -13,7 +13,7 @@ import (
 // readKeys treats the keys of the first JSON lines as column titles. If the user mapped no columns,
 // the names in o.Fields are also accepted as keys, even if the first lines lack them.
 //
-// Keys such as a bank code or row status become helper columns; see helperColumn.
+// Keys such as a bank code or row status become helper columns; see auxiliaryColumn.
 func (r *RowReader) readKeys(o *RowOptions) error {
 	lines, err := r.lines.peekLines()
 	if err != nil {
@@ -49,7 +49,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 		return err
 	}
 	if r.detectMissingUnit(); r.unit.isMissing {
-		r.unit.word = r.findUnitColumn(titles, func(col int) string { return r.firstValue(lines, titles[col]) })
+		r.unit.unitName = r.findUnitColumn(titles, func(col int) string { return r.firstValue(lines, titles[col]) })
 		if err := r.addUnitToTitles(); err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 
 // isUnitOrZone reports whether key specifies the amount unit or the time zone.
 func (o *RowOptions) isUnitOrZone(key string) bool {
-	return zoneColumn.MatchString(NormaliseTitle(key)) || unitTitles.MatchString(NormaliseTitle(key)) && slices.Contains(o.Fields, "amount")
+	return zoneTitlePattern.MatchString(NormaliseTitle(key)) || unitTitlePattern.MatchString(NormaliseTitle(key)) && slices.Contains(o.Fields, "amount")
 }
 
 // firstValue returns the first non-empty value of key in lines.
@@ -112,7 +112,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 	}
 	switch {
 	case unknownKey == "":
-		if row.setError(r.unitError(fields)); row.err != nil {
+		if row.setError(r.refuseDifferentRowUnit(fields)); row.err != nil {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
@@ -144,7 +144,7 @@ func (r *RowReader) lateKeyField(key string) string {
 	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isBlacklist && field != "delisted" {
 		field = ""
 	}
-	if helper := r.options.helperField(key); helper == helperStatus || helper == helperDelisted {
+	if helper := r.options.helperField(key); helper == helperStatus || helper == delistedFlagField {
 		field = helper
 	}
 	if len(r.lateKeyFields) < maxLateKeys {

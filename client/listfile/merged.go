@@ -76,7 +76,7 @@ func (r *xmlReader) skipRows() (hidden []int, err error) {
 		case bytes.HasSuffix(tag, []byte("sheetData>")) && bytes.HasPrefix(tag[bytes.LastIndexByte(tag, '<'):], []byte("</")):
 			return rows.numbers, nil
 		}
-		rows.addRow(tag[max(0, bytes.LastIndexByte(tag, '<')):])
+		rows.scanTag(tag[max(0, bytes.LastIndexByte(tag, '<')):])
 	}
 }
 

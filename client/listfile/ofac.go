@@ -139,7 +139,7 @@ func (r *usTreasuryReader) lacksAliases(number string) bool {
 func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.Kind {
 	kind := risk.KindCompany
 	items := strings.Split(remarks, "; ")
-	likelyIssuers := sdnIssuers(items)
+	likelyIssuers := sdnRegistrationCountries(items)
 	switch partyType {
 	case "individual":
 		kind, likelyIssuers = risk.KindPerson, sdnNationalities(items)
@@ -211,7 +211,7 @@ func countryAtEnd(place string) string {
 
 // sdnRegistrationCountries returns the countries that a company's remarks mention as issuers of its registration
 // numbers.
-func sdnIssuers(items []string) (issuers []string) {
+func sdnRegistrationCountries(items []string) (issuers []string) {
 	for _, item := range items {
 		if name, found := cutLabel(trimRemark(item), []string{"nationality of registration "}); found && !slices.Contains(issuers, name) {
 			issuers = append(issuers, name)

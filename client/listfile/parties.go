@@ -70,7 +70,7 @@ func (p *party) row(id *identifier) Row {
 }
 
 // nextSanctionsRow returns the next row of the current record, or the first row of the next record.
-func (r *RowReader) nextParty() (Row, error) {
+func (r *RowReader) nextSanctionsRow() (Row, error) {
 	for len(r.queuedRows) == 0 {
 		p, err := r.sanctionsList.next()
 		if err != nil {

@@ -156,7 +156,7 @@ func isAcronym(name, abbreviation string) bool {
 	if len(letters) < 2 || len(letters) > 12 {
 		return false
 	}
-	return canSpell(letters, words) || len(words) > 0 && canSpell(letters, words[1:]) // the first word may be an article
+	return canFormAcronym(letters, words) || len(words) > 0 && canFormAcronym(letters, words[1:]) // the first word may be an article
 }
 
 func upperLetters(text string) (letters []rune) {
@@ -170,7 +170,7 @@ func upperLetters(text string) (letters []rune) {
 
 // canFormAcronym reports whether letters can be formed by picking letters from words, in order. The first
 // word must be used. Each word that is used must contribute its initial, and may contribute more.
-func canSpell(letters []rune, words [][]rune) bool {
+func canFormAcronym(letters []rune, words [][]rune) bool {
 	isSpelt := make([]bool, len(letters)+1) // isSpelt[n]: the words so far can spell the first n letters
 	isSpelt[0] = true
 	for i, word := range words {

@@ -14,7 +14,7 @@ import (
 
 // numberType is the type of an official number. It is either a register, such as a tax register, or
 // a document, such as a passport.
-type register struct {
+type numberType struct {
 	word    string // keyword to look for in a description
 	name    string // name used in identifiers, such as PASSPORT in GB/PASSPORT/123
 	country string // code of the issuer, if it is always the same country
@@ -25,7 +25,7 @@ type register struct {
 var globalRegisterCountries = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
 
 // personRegisters and companyRegisters are in priority order. The first match wins.
-var personRegisters = []register{
+var personRegisters = []numberType{
 	{"driv", "DRIVING-LICENCE", ""}, {"travel doc", "TRAVEL-DOCUMENT", ""}, {"laissez", "TRAVEL-DOCUMENT", ""},
 	{"passport", "PASSPORT", ""}, {"passeport", "PASSPORT", ""}, {"pasaporte", "PASSPORT", ""},
 	{"social security", "SOCIAL-SECURITY", ""}, {"ssn", "SOCIAL-SECURITY", "US"}, {"birth", "BIRTH-CERTIFICATE", ""},
@@ -41,7 +41,7 @@ var personRegisters = []register{
 	{"licen", "LICENCE", ""}, {"matricula", "REGISTRATION", ""}, {"registration number", "REGISTRATION", ""}, {" id ", "ID", ""},
 }
 
-var companyRegisters = []register{
+var companyRegisters = []numberType{
 	{"social credit", "REGISTRATION", "CN"}, {"swift", "BIC", ""}, {"bik ", "BIK", "RU"}, {"d-u-n-s", "DUNS", ""},
 	{" imo ", "IMO", ""}, {"maritime organi", "IMO", ""}, {"charity", "CHARITY", ""}, {"gazette", "GAZETTE", "RU"},
 	{" tax", "TAX-ID", ""}, {"v.a.t.", "TAX-ID", ""}, {" vat ", "TAX-ID", ""}, {" nit ", "TAX-ID", ""}, {" ruc ", "TAX-ID", ""}, {" rif ", "TAX-ID", ""},
@@ -56,7 +56,7 @@ var companyRegisters = []register{
 
 // findRegister returns the register for the first description that matches. Pass the most specific
 // description first.
-func findRegister(registers []register, descriptions ...string) register {
+func findRegister(registers []numberType, descriptions ...string) numberType {
 	for _, text := range descriptions {
 		text = " " + strings.ToLower(collapseSpaces(text)) + " "
 		for _, r := range registers {
@@ -65,7 +65,7 @@ func findRegister(registers []register, descriptions ...string) register {
 			}
 		}
 	}
-	return register{}
+	return numberType{}
 }
 
 // labelLastWords is the set of words that can end a label such as "Passport No.". The words are
@@ -170,7 +170,7 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	if strings.HasPrefix(reg.word, "legal entity") && len(compact) == 20 {
 		reg.name = "LEI"
 	}
-	countries := d.issuers(words, compact, note, reg)
+	countries := d.candidateIssuers(words, compact, note, reg)
 	var err error
 	switch {
 	case reg.name == "":
@@ -200,7 +200,7 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 
 // identifyIssuer returns the code of the issuing country. If the list specifies an issuer that is not
 // recognised, the code is empty and mentionsIssuer is true.
-func (d *document) issuer(words, number, note string, reg register) (country string, mentionsIssuer bool) {
+func (d *document) identifyIssuer(words, number, note string, reg numberType) (country string, mentionsIssuer bool) {
 	switch {
 	case globalRegisterCountries[reg.name] != "":
 		return globalRegisterCountries[reg.name], true

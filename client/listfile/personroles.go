@@ -39,9 +39,9 @@ const counterpartyWord = "对方"
 var paymentRoles = map[string]string{"victim": "payer.", "suspect": "payee."}
 
 // splitRole splits a title into its role prefix and the remainder.
-func splitRole(title string) (role, rest string) { return splitRoleName(NormaliseTitle(title)) }
+func splitRole(title string) (role, rest string) { return splitNormalisedRole(NormaliseTitle(title)) }
 
-func splitRoleName(name string) (role, rest string) {
+func splitNormalisedRole(name string) (role, rest string) {
 	for _, word := range rolePrefixes {
 		if rest, found := strings.CutPrefix(name, word.prefix); found {
 			return word.role, strings.Trim(rest, "_的")
@@ -182,7 +182,7 @@ func (r *RowReader) setVictimRole(titles []string) error {
 		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: victimTitle, Field: "role"}), append(r.columnIndexes, noColumn)
 	}
 	// Add a helper column that fills in the role of each row.
-	r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
+	r.helperColumns = append(r.helperColumns, auxiliaryColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
 	return nil
 }
 

@@ -8,9 +8,9 @@ import (
 
 // A column title can be a yes-or-no question about the row, such as is_fraud, blacklisted or 是否涉案.
 
-// accusationTopics are question topics that imply wrongdoing, such as "fraud". A row that answers
+// wrongdoingWords are question topics that imply wrongdoing, such as "fraud". A row that answers
 // "no" to such a question is not imported.
-var accusationTopics = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
+var wrongdoingWords = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
 	"fraud fraudulent confirmed_fraud scam suspicious suspect suspected confirmed reported high_risk")
 
 // questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. An English
@@ -45,13 +45,13 @@ func removeNoun(topic string) string {
 }
 
 // statusField returns the helper field for the title of a yes-or-no column: helperStatus if "yes"
-// means to import the row, or helperDelisted if "yes" means to skip it. It returns "" for other
+// means to import the row, or delistedFlagField if "yes" means to skip it. It returns "" for other
 // titles.
 func statusField(title string) string {
 	switch topic := questionTopic(title); {
 	case unlistedStatuses[topic] && len(topic) > 1:
-		return helperDelisted
-	case listedStatuses[topic] && len(topic) > 1, accusationTopics[topic]:
+		return delistedFlagField
+	case listedStatuses[topic] && len(topic) > 1, wrongdoingWords[topic]:
 		return helperStatus
 	}
 	return ""
@@ -83,14 +83,14 @@ func (o *RowOptions) resultForYes(title string) string {
 func (r *RowReader) findYesNoColumns(o *RowOptions) {
 	for i, c := range r.Columns {
 		if result := o.resultForYes(c.Name); c.Field == "result" && result != "" {
-			r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: result, Field: helperYesNo}, index: r.columnIndexes[i], targets: []int{i}})
+			r.helperColumns = append(r.helperColumns, auxiliaryColumn{Column: Column{Name: result, Field: helperYesNo}, index: r.columnIndexes[i], targets: []int{i}})
 		}
 	}
 }
 
 // yesNoToResult converts "yes" to yesResult and "no" to its opposite. Other cells are returned
 // unchanged.
-func resultFor(yesResult, cell string) string {
+func yesNoToResult(yesResult, cell string) string {
 	switch word := NormaliseTitle(normaliseCell(cell)); {
 	case yesWords[word]:
 		return yesResult

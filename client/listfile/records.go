@@ -19,7 +19,7 @@ func (r *RowReader) nextCSV() (Row, error) {
 
 // readRecord returns the next row. keep is false if the row is skipped because of its status.
 func (r *RowReader) readRecord() (row Row, keep bool, err error) {
-	rec, err := r.nextNonEmpty()
+	rec, err := r.nextKeptRecord()
 	row = newRow(rec.line, rec.text, rec.err)
 	if err != nil || rec.err != nil {
 		return row, true, err
@@ -33,14 +33,14 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 			return row, true, nil
 		}
 	}
-	if row.setError(cmp.Or(r.sheetError(&rec), r.unitError(rec.fields))); row.err != nil {
+	if row.setError(cmp.Or(r.sheetError(&rec), r.refuseDifferentRowUnit(rec.fields))); row.err != nil {
 		return row, true, nil
 	}
 	cellAt := func(col int) string {
 		if col >= len(rec.fields) {
 			return ""
 		}
-		return r.formatAsShown(&rec, col, trimPointZero(strings.TrimSpace(Value(rec.fields[col]))))
+		return r.formatAsShown(&rec, col, trimFloatSuffixFromID(strings.TrimSpace(Value(rec.fields[col]))))
 	}
 	keep = r.fillRow(&row, cellAt)
 	r.setRowZone(&row, cellAt)
@@ -55,7 +55,7 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 // later as days since 1900.
 func (r *RowReader) convert1904Dates(cells []string) {
 	for i, cell := range cells {
-		if days, err := strconv.ParseFloat(cell, 64); err != nil || days < minDateDay || days >= 100_000 || !timeFields[r.Columns[i].Field] {
+		if days, err := strconv.ParseFloat(cell, 64); err != nil || days < minPlausibleDayNumber || days >= 100_000 || !timeFields[r.Columns[i].Field] {
 			continue
 		}
 		if day, ok := r.lines.rows.book.formatDay(cell, numberStyle{showsDate: true}); ok {
@@ -90,7 +90,7 @@ func (r *RowReader) sheetError(rec *record) error {
 // nextKeptRecord returns the next record that is not skipped for being empty. A payment file
 // skips only the empty records at its end, and returns the others with all fields blank. Other
 // files skip all empty records.
-func (r *RowReader) nextNonEmpty() (record, error) {
+func (r *RowReader) nextKeptRecord() (record, error) {
 	if len(r.emptyLines) == 0 && r.recordAfterEmpty == nil {
 		rec, err := r.nextRow()
 		for err == nil && rec.err == nil && isOnlySeparators(rec.fields) {

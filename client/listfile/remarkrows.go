@@ -28,7 +28,7 @@ type tableLayout struct {
 	identifierIndexes []int
 	// isAfterTotalsHeader is set after a row of titles such as "total count". The numbers that follow
 	// are totals.
-	isAfterSumTitles bool
+	isAfterTotalsHeader bool
 	// otherTableLine is the line where a second table with different columns starts, or 0.
 	otherTableLine int
 	// lastIDLabel caches the prefix that isIDWithColons last accepted, such as "wallet".
@@ -85,7 +85,7 @@ func (r *RowReader) countSkippedRemark() {
 }
 
 func (f *tableLayout) classify(rec *record) rowKind {
-	if f.otherTableLine == 0 && !f.isAfterSumTitles && f.isClearlyData(rec.fields) {
+	if f.otherTableLine == 0 && !f.isAfterTotalsHeader && f.isClearlyData(rec.fields) {
 		return dataRow
 	}
 	cells := make([]string, len(rec.fields))
@@ -103,19 +103,19 @@ func (f *tableLayout) classify(rec *record) rowKind {
 	case len(filledCells) == 0:
 		return dataRow // an empty row does not end the current table
 	case f.repeatsTitles(cells, len(filledCells)):
-		f.otherTableLine, f.isAfterSumTitles = 0, false
+		f.otherTableLine, f.isAfterTotalsHeader = 0, false
 		return titleRow
-	case isSumRow(filledCells), isRemarkRow(filledCells, f.isIdentifierTitle), slices.Contains(f.identifierIndexes, first) && signature.MatchString(filledCells[0]):
+	case isSumRow(filledCells), isRemarkRow(filledCells, f.isIdentifierTitle), slices.Contains(f.identifierIndexes, first) && signatureLabel.MatchString(filledCells[0]):
 		return remarkRow
-	case f.isAfterSumTitles && allCells(filledCells, isNumber):
+	case f.isAfterTotalsHeader && allCells(filledCells, isNumber):
 		return remarkRow
 	case len(filledCells) > 1 && allCells(filledCells, sumTitle.MatchString):
-		f.isAfterSumTitles = true
+		f.isAfterTotalsHeader = true
 		return remarkRow
 	case f.beginsOtherTable(filledCells):
 		f.otherTableLine = rec.line
 	}
-	f.isAfterSumTitles = false
+	f.isAfterTotalsHeader = false
 	if f.otherTableLine > 0 {
 		return otherTableRow
 	}
@@ -162,7 +162,7 @@ func (f *tableLayout) isClearlyData(fields []string) bool {
 			return false
 		}
 		first = normaliseRemark(first)
-		return slices.ContainsFunc(fields[col+1:], isNumberOrID) && !sumWord.MatchString(first) && !signature.MatchString(first)
+		return slices.ContainsFunc(fields[col+1:], isNumberOrID) && !sumWord.MatchString(first) && !signatureLabel.MatchString(first)
 	}
 	return false
 }

@@ -40,7 +40,7 @@ var (
 	remarkLabel = regexp.MustCompile(`^(?i:注[0-9]?|.*(?:备注|附注|说明|提示|声明|日期|时间|来源|单位|部门|机构|人|员|签字|签名|签章|盖章|范围|口径|版本|密级|依据|标准|电话|合计|总计|小计|条数|笔数|总数|总额)` +
 		`|notes?|remarks?|comments?|sources?|disclaimer|date|author|contact|version|(?:(?:last )?updated|generated|exported|printed|prepared|created|approved|signed|reviewed)(?: \w+)?)$`)
 	// signatureLabel matches the label of a name or date, such as "Prepared by".
-	signature = regexp.MustCompile(`^(?i:注|备注|说明|(?:制表|填表|填报|审核|复核|审批|经办|报送|导出|打印|统计|更新)(?:人|员|日期|时间|单位|部门|机构)?|负责人|联系人|联系电话|日期|签字|签名|盖章|(?:prepared|approved|reviewed|signed) by|date|notes?|remarks?|source)$`)
+	signatureLabel = regexp.MustCompile(`^(?i:注|备注|说明|(?:制表|填表|填报|审核|复核|审批|经办|报送|导出|打印|统计|更新)(?:人|员|日期|时间|单位|部门|机构)?|负责人|联系人|联系电话|日期|签字|签名|盖章|(?:prepared|approved|reviewed|signed) by|date|notes?|remarks?|source)$`)
 )
 
 func isNumber(cell string) bool { return numberPattern.MatchString(cell) }

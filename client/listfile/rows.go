@@ -103,7 +103,7 @@ type RowReader struct {
 	columnIndexes    []int             // CSV: index of each column in a record
 	width            int               // CSV: number of fields in the header
 	mappedCount      int               // Columns[:mappedCount] were mapped by the user
-	helperColumns    []helperColumn    // read but not returned, e.g. bank code or row status
+	helperColumns    []auxiliaryColumn // read but not returned, e.g. bank code or row status
 	keyIndexes       map[string]int    // NDJSON: index of each key among the titles
 	options          *RowOptions       // NDJSON only
 	lateKeyFields    map[string]string // NDJSON: cache for lateKeyField
@@ -212,7 +212,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	case FormatValues, FormatIPsum:
 		r.Columns = []Column{{Name: identifierField, Field: identifierField}}
 	case FormatUN:
-		reader, err := newUNReader(in)
+		reader, err := newUnitedNationsReader(in)
 		if err != nil {
 			return nil, err
 		}
@@ -312,7 +312,7 @@ func (r *RowReader) Peek() (rows []Row) {
 	}
 	r.findDateOrder(rows)
 	for i := range rows {
-		r.normaliseTimes(&rows[i])
+		r.normaliseRowAndTimes(&rows[i])
 		r.peekedRows[i].row = rows[i]
 	}
 	return rows
@@ -329,7 +329,7 @@ type rowOrError struct {
 func (r *RowReader) Next() (Row, error) {
 	if len(r.peekedRows) == 0 {
 		row, err := r.next()
-		r.normaliseTimes(&row)
+		r.normaliseRowAndTimes(&row)
 		return row, err
 	}
 	first := r.peekedRows[0]
@@ -343,7 +343,7 @@ func (r *RowReader) Next() (Row, error) {
 func (r *RowReader) next() (Row, error) {
 	switch {
 	case r.sanctionsList != nil:
-		return r.nextParty()
+		return r.nextSanctionsRow()
 	case r.format == FormatCSV:
 		return r.nextTableRow()
 	}
@@ -385,7 +385,7 @@ func (r *RowReader) next() (Row, error) {
 
 // trimFloatSuffixFromID removes the .0 that appears when a program treats an identifier as a float:
 // 13800138000.0. Short numbers are left alone, since .0 may be part of the identifier.
-func trimPointZero(cell string) string {
+func trimFloatSuffixFromID(cell string) string {
 	number, found := strings.CutSuffix(cell, ".0")
 	if !found || len(number) < 8 || strings.Trim(number, "0123456789") != "" {
 		return cell
@@ -395,7 +395,7 @@ func trimPointZero(cell string) string {
 
 func (r *RowReader) readValue(row *Row, text string) {
 	if r.kind != 0 {
-		value, err := parseSingle(text, r.kind)
+		value, err := parseOneColumnLine(text, r.kind)
 		if err != nil {
 			row.setError(err)
 			return

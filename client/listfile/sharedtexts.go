@@ -8,7 +8,7 @@ import (
 // sharedStringTable is a workbook's shared string table, which cells refer to by index. The strings are
 // length-prefixed and packed into large blocks. Millions of separate Go strings would need
 // several times the memory.
-type sharedTexts struct {
+type sharedStringTable struct {
 	part   string // path of the table in the workbook's ZIP archive; may be empty
 	isRead bool
 	blocks [][]byte
@@ -22,10 +22,10 @@ const (
 	maxTexts = 12 << 20
 )
 
-func (s *sharedTexts) add(text string) error {
+func (s *sharedStringTable) add(text string) error {
 	last := len(s.blocks) - 1
 	if last < 0 || len(s.blocks[last])+len(text)+binary.MaxVarintLen32 > cap(s.blocks[last]) {
-		if len(s.blocks) == maxTextsBytes>>blockBits {
+		if len(s.blocks) == maxSharedStringsBytes>>blockBits {
 			return errWorkbookTooLarge
 		}
 		s.blocks = append(s.blocks, make([]byte, 0, 1<<blockBits))

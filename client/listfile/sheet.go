@@ -163,7 +163,7 @@ func (s *sheetRows) readCells(l *line) error {
 			column = cellColumn
 		}
 		text, err := s.cell(e, column < s.width && l.err == nil)
-		if errors.Is(err, errNoResult) {
+		if errors.Is(err, errUncalculatedFormula) {
 			l.uncalculated, err = append(l.uncalculated, column), nil
 		}
 		if err != nil {
@@ -216,7 +216,7 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 			case !isWanted:
 				return "", nil
 			case text == "" && hasFormula && kind != "str":
-				return "", errNoResult
+				return "", errUncalculatedFormula
 			}
 			return s.book.cellText(text, kind, style)
 		}
@@ -224,7 +224,7 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 }
 
 // errUncalculatedFormula is returned for a formula that has not been calculated yet.
-var errNoResult = bilingual.Errorf("公式尚无计算结果", "the formula has no result")
+var errUncalculatedFormula = bilingual.Errorf("公式尚无计算结果", "the formula has no result")
 
 func (b *workbook) cellText(text, kind, style string) (string, error) {
 	switch kind {
@@ -238,7 +238,7 @@ func (b *workbook) cellText(text, kind, style string) (string, error) {
 	case "d":
 		return strings.TrimSuffix(strings.Replace(text, "T", " ", 1), " 00:00:00"), nil
 	case "", "n":
-		return b.number(strings.TrimSpace(text), style), nil
+		return b.formatNumber(strings.TrimSpace(text), style), nil
 	}
 	return text, nil
 }

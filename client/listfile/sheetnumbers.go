@@ -85,13 +85,13 @@ func parseNumberStyle(code string) (style numberStyle) {
 
 const (
 	// sheetDigits is the number of digits that a spreadsheet keeps and shows.
-	sheetDigits = 15
-	minInexact  = 1e15 // floats this large may have lost digits
+	sheetDigits     = 15
+	minInexactFloat = 1e15 // floats this large may have lost digits
 )
 
 // formatNumber formats a numeric cell according to its style, without dropping integer digits. Dates are
 // formatted as 2026-01-31.
-func (b *workbook) number(text, style string) string {
+func (b *workbook) formatNumber(text, style string) string {
 	var s numberStyle
 	if n, err := strconv.Atoi(style); err == nil && n >= 0 && n < len(b.styles) {
 		s = b.styles[n]
@@ -108,7 +108,7 @@ func (b *workbook) number(text, style string) string {
 	switch {
 	case err != nil:
 		return text
-	case math.Abs(value) >= minInexact:
+	case math.Abs(value) >= minInexactFloat:
 		return strconv.FormatFloat(value, 'E', -1, 64)
 	}
 	plain := roundLikeSheet(value)
@@ -127,15 +127,15 @@ func roundLikeSheet(value float64) string {
 }
 
 const (
-	maxDayNumber = 2_958_465 // 9999-12-31
-	minDateDay   = 20_000    // a day in 1954; smaller values are not assumed to be dates
-	leapDay      = 60        // 1900-02-29: spreadsheets count it, but it never existed
+	maxDayNumber          = 2_958_465 // 9999-12-31
+	minPlausibleDayNumber = 20_000    // a day in 1954; smaller values are not assumed to be dates
+	falseLeapDayNumber    = 60        // 1900-02-29: spreadsheets count it, but it never existed
 )
 
 // formatDay formats a spreadsheet's serial day number as a date, a time or both.
 func (b *workbook) formatDay(text string, style numberStyle) (string, bool) {
 	days, err := strconv.ParseFloat(text, 64)
-	if err != nil || days < 0 || days > maxDayNumber || days >= 1 && days < minDateDay && !style.showsDate {
+	if err != nil || days < 0 || days > maxDayNumber || days >= 1 && days < minPlausibleDayNumber && !style.showsDate {
 		return "", false
 	}
 	day, fraction := math.Modf(days)
@@ -150,7 +150,7 @@ func (b *workbook) formatDay(text string, style numberStyle) (string, bool) {
 	switch {
 	case b.countsFrom1904:
 		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
-	case day < leapDay:
+	case day < falseLeapDayNumber:
 		epoch = epoch.AddDate(0, 0, 1)
 	}
 	t := epoch.AddDate(0, 0, int(day)).Add(clock)

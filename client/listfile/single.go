@@ -13,7 +13,7 @@ import (
 // parseOneColumnLine extracts the identifier from a line of a one-column list. It strips quotes and the
 // separators of empty columns. Several non-empty columns are an error, because without a header we
 // cannot tell which is the identifier.
-func parseSingle(text string, kind risk.Kind) (value string, err error) {
+func parseOneColumnLine(text string, kind risk.Kind) (value string, err error) {
 	if !strings.ContainsAny(text, "\""+separators) {
 		return text, nil
 	}

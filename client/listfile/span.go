@@ -38,7 +38,7 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 		return s, nil
 	}
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 {
-		return parseTimeNumber(text, n, zone)
+		return parseIntegerTime(text, n, zone)
 	}
 	if days, err := strconv.ParseFloat(text, 64); err == nil && len(text) > 6 && text[5] == '.' && days >= 20_000 && days < 80_000 {
 		return parseSheetTime(days, zone), nil
@@ -116,7 +116,7 @@ var sheetEpoch = time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)
 // parseIntegerTime interprets an integer by its length: Unix milliseconds (1973 or later), Unix
 // seconds (2001 or later), a date without separators, or a spreadsheet day number (1954 to 2119).
 // Any other number is an error.
-func parseTimeNumber(text string, n int64, zone *time.Location) (Span, error) {
+func parseIntegerTime(text string, n int64, zone *time.Location) (Span, error) {
 	switch {
 	case n == 0:
 		return Span{}, nil

@@ -34,17 +34,17 @@ func wordSet(text string) map[string]bool {
 // isStatusWord reports whether text is a possible value of a status column, such as "active",
 // "fraud" or "suspicious".
 func isStatusWord(text string) bool {
-	return listedStatuses[NormaliseTitle(text)] || unlistedStatuses[NormaliseTitle(text)] || accusationTopics[NormaliseTitle(text)]
+	return listedStatuses[NormaliseTitle(text)] || unlistedStatuses[NormaliseTitle(text)] || wrongdoingWords[NormaliseTitle(text)]
 }
 
 // isListedStatus reports whether a row should be imported, given its cell in the status column. It
 // counts skipped rows and records unrecognised values.
-func (r *RowReader) isListedStatus(statusColumn *helperColumn, cell string) bool {
+func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) bool {
 	word := NormaliseTitle(normaliseCell(cell))
 	isDelisted := unlistedStatuses[word]
-	if statusColumn.Field == helperDelisted && (yesWords[word] || noWords[word]) {
+	if statusColumn.Field == delistedFlagField && (yesWords[word] || noWords[word]) {
 		isDelisted = yesWords[word]
-	} else if statusColumn.Field == helperDelisted && r.isPastDate(cell) {
+	} else if statusColumn.Field == delistedFlagField && r.isPastDate(cell) {
 		isDelisted, word = true, "a date that has passed"
 	}
 	switch {

@@ -19,7 +19,7 @@ func FieldOf(title string) string {
 	if field := fieldsByTitle[rest]; found && field != "" {
 		return prefix + "." + field
 	}
-	role, rest := splitRoleName(name)
+	role, rest := splitNormalisedRole(name)
 	if role == "" || rest == "" {
 		return name
 	}
@@ -95,16 +95,16 @@ var fieldsByTitle = func() map[string]string {
 
 // dateFieldsByEvent maps an event such as "deleted" to the field for its date. A column title
 // consists of the event and a suffix from dateTitleSuffixes, as in deleted_at.
-var dateFieldsByEvent = invertTitles(map[string]string{
+var dateFieldsByEvent = indexFieldsByTitle(map[string]string{
 	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
 	"expires":  "到期 失效 过期 有效期截止 expired",
 })
 
-var dateWords = []string{"日期", "时间", "_on", "_at", "_date", "_time"}
+var dateTitleSuffixes = []string{"日期", "时间", "_on", "_at", "_date", "_time"}
 
 // eventDateField returns the field for a title such as deleted_at, or "".
 func eventDateField(name string) string {
-	for _, word := range dateWords {
+	for _, word := range dateTitleSuffixes {
 		if event, found := strings.CutSuffix(name, word); found && dateFieldsByEvent[event] != "" {
 			return dateFieldsByEvent[event]
 		}
@@ -114,7 +114,7 @@ func eventDateField(name string) string {
 
 // paymentTitles maps titles to fields in payment files only. In a blacklist, the same titles may
 // mean something else.
-var paymentTitles = invertTitles(map[string]string{
+var paymentTitles = indexFieldsByTitle(map[string]string{
 	"channel":       "支付方式 支付场景",
 	"scene":         "业务方向",
 	"country":       "商户国家 收单国家 merchant_country",

@@ -20,17 +20,17 @@ const (
 	fenUnit  = "分"
 
 	unitWords          = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
-	optionalWordForAll = `(?:均|都|皆|一律|全部)?` // Chinese words for "all"
+	optionalAllPattern = `(?:均|都|皆|一律|全部)?` // Chinese words for "all"
 )
 
 var (
 	// unitSentence matches a declaration such as "amounts in yuan" or 单位：元 (unit: yuan). The
 	// word 单位 can also mean "organisation", so it matches only if a known unit follows.
-	unitSentence = regexp.MustCompile(`(?:单位` + optionalWordForAll + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
-		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalWordForAll + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
+	unitSentence = regexp.MustCompile(`(?:单位` + optionalAllPattern + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
+		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalAllPattern + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
 	// unitCell matches a cell that has only a unit.
-	unitCell   = regexp.MustCompile(`^\(?(?:人民币)?[ (]*` + unitWords + `\)*$`)
-	unitTitles = regexp.MustCompile(`^(?:(?:金额|计量|计价|货币|币种|amount_|currency_)?(?:单位|units?))$`)
+	unitCell         = regexp.MustCompile(`^\(?(?:人民币)?[ (]*` + unitWords + `\)*$`)
+	unitTitlePattern = regexp.MustCompile(`^(?:(?:金额|计量|计价|货币|币种|amount_|currency_)?(?:单位|units?))$`)
 )
 
 // ErrContradictingUnits is returned if a table declares several amount units, or declares a unit
@@ -40,7 +40,7 @@ var ErrContradictingUnits = bilingual.Errorf("金额：表中注明了多种单�
 // amountUnit is the state of unit detection.
 type amountUnit struct {
 	isMissing bool   // an amount column has no unit in its title
-	word      string // yuanUnit, fenUnit or a foreign currency; empty if unknown
+	unitName  string // yuanUnit, fenUnit or a foreign currency; empty if unknown
 	column    int    // index of the unit column, or -1
 	// defaultUnit is "yuan", "fen" or ""; see SetDefaultUnit.
 	defaultUnit string
@@ -111,12 +111,12 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 	}
 	for _, unit := range units {
 		switch {
-		case unit == "" || unit == r.unit.word:
-		case r.unit.word != "":
+		case unit == "" || unit == r.unit.unitName:
+		case r.unit.unitName != "":
 			return bilingual.Errorf("%v（%s 和 %s），请在金额列的表头注明正确的单位，例如 金额(元)",
-				"%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.word, unit)
+				"%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.unitName, unit)
 		default:
-			r.unit.word = unit
+			r.unit.unitName = unit
 		}
 	}
 	return r.addUnitToTitles()
@@ -128,10 +128,10 @@ func (r *RowReader) detectMissingUnit() {
 }
 
 func (r *RowReader) addUnitToTitles() error {
-	if r.unit.word == "" {
+	if r.unit.unitName == "" {
 		return nil
 	}
-	if r.unit.word == "角" { // jiao, a tenth of a yuan
+	if r.unit.unitName == "角" { // jiao, a tenth of a yuan
 		return bilingual.Errorf("文件：注明金额以角为单位，请改为以元填写，并将表头写为 金额(元)",
 			"file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and title the column 金额(元)")
 	}
@@ -140,12 +140,12 @@ func (r *RowReader) addUnitToTitles() error {
 		if !isAmount(*c) || titleHasUnit(c.Name) {
 			continue
 		}
-		if c.Field == "amount_decimal" && r.unit.word == fenUnit {
+		if c.Field == "amount_decimal" && r.unit.unitName == fenUnit {
 			return bilingual.Errorf("列 %q 以元为单位，而表中注明金额以分为单位。请按 12.50 填写各金额，或使用 --column '%s=amount'",
 				"column: %q is read in major units, but the table declares its amounts in fen; convert them to major units, such as 12.50, or use --column '%s=amount'", c.Name, c.Name)
 		}
-		c.Name += "(" + r.unit.word + ")"
-		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && r.unit.word != fenUnit
+		c.Name += "(" + r.unit.unitName + ")"
+		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && r.unit.unitName != fenUnit
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func isRemarkOnly(cells []string) bool {
 // unit. The currency column can serve this purpose. firstCell returns the first value in a column.
 func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) string) (unit string) {
 	for col, title := range titles {
-		hasUnitTitle := unitTitles.MatchString(NormaliseTitle(title))
+		hasUnitTitle := unitTitlePattern.MatchString(NormaliseTitle(title))
 		if i := slices.Index(r.columnIndexes, col); i >= 0 && r.Columns[i].Field != "currency" {
 			continue
 		}
@@ -195,14 +195,14 @@ func isScaledUnit(cell string) bool {
 }
 
 // refuseDifferentRowUnit returns an error for a row whose unit differs from the unit of the first rows.
-func (r *RowReader) unitError(fields []string) error {
+func (r *RowReader) refuseDifferentRowUnit(fields []string) error {
 	if !r.unit.isMissing || r.unit.column < 0 || r.unit.column >= len(fields) {
 		return nil
 	}
 	cell := normaliseUnitCell(fields[r.unit.column])
 	match := unitCell.FindStringSubmatch(cell)
 	switch {
-	case match != nil && normaliseUnit(match[1]) != r.unit.word, match == nil && isScaledUnit(cell):
+	case match != nil && normaliseUnit(match[1]) != r.unit.unitName, match == nil && isScaledUnit(cell):
 		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: the unit %s differs from the unit of the first rows; use the same unit in every row", cell)
 	}
 	return nil
@@ -218,7 +218,7 @@ func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error
 		return true, fmt.Errorf("%w: %w", ErrContradictingUnits, err)
 	}
 	unit := parseUnit(rec.text)
-	if unit == "" || unit == r.unit.word || r.unit.word == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
+	if unit == "" || unit == r.unit.unitName || r.unit.unitName == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
 		return unit != "", nil
 	}
 	return true, bilingual.Errorf("%v：第 %d 行注明单位为%s，而此前的金额未按该单位读取，请在表头注明单位，例如 金额(%s)",

@@ -18,14 +18,14 @@ import (
 var (
 	// zoneOffset matches an offset after the name UTC or GMT. chineseOffset matches an offset in
 	// Chinese, such as 东八区 for UTC+8.
-	zoneOffset    = regexp.MustCompile(`(?:utc|gmt) ?([+-] ?[0-9]{1,2}(?::?[0-9]{2})?)`)
-	chineseOffset = regexp.MustCompile(`([东西])(十[一二]?|[一二三四五六七八九]|1[0-2]|[1-9])(?:时)?区`)
-	ianaZoneName  = regexp.MustCompile(`[A-Z][A-Za-z]+/[A-Z][A-Za-z_]+`)
-	zoneWord      = regexp.MustCompile(`[a-z]+`)
-	bareOffset    = regexp.MustCompile(`^([+-]?[0-9]{1,2}(?::?[0-9]{2})?)$`)
-	mentionsTime  = regexp.MustCompile(`(?i)时间|时区|日期|time|zone|date`)
-	timeOfDay     = regexp.MustCompile(`[0-9]:[0-9]{2}`)
-	zoneColumn    = regexp.MustCompile(`^(?:.*时区|(?:.*_)?time_?zone|tz|zone|utc_offset)$`)
+	zoneOffset       = regexp.MustCompile(`(?:utc|gmt) ?([+-] ?[0-9]{1,2}(?::?[0-9]{2})?)`)
+	chineseOffset    = regexp.MustCompile(`([东西])(十[一二]?|[一二三四五六七八九]|1[0-2]|[1-9])(?:时)?区`)
+	ianaZoneName     = regexp.MustCompile(`[A-Z][A-Za-z]+/[A-Z][A-Za-z_]+`)
+	latinWordPattern = regexp.MustCompile(`[a-z]+`)
+	bareOffset       = regexp.MustCompile(`^([+-]?[0-9]{1,2}(?::?[0-9]{2})?)$`)
+	mentionsTime     = regexp.MustCompile(`(?i)时间|时区|日期|time|zone|date`)
+	timeOfDay        = regexp.MustCompile(`[0-9]:[0-9]{2}`)
+	zoneTitlePattern = regexp.MustCompile(`^(?:.*时区|(?:.*_)?time_?zone|tz|zone|utc_offset)$`)
 )
 
 // zoneHours maps zone names to their UTC offsets in hours.
@@ -55,7 +55,7 @@ func parseZone(text string) (*time.Location, error) {
 			return zone, nil
 		}
 	}
-	for _, word := range zoneWord.FindAllString(lower, -1) {
+	for _, word := range latinWordPattern.FindAllString(lower, -1) {
 		if hours, ok := zoneHours[word]; ok {
 			return hoursZone(hours), nil
 		}
@@ -99,9 +99,9 @@ func sameZone(a, b *time.Location) bool {
 
 // tableZone is the time zone that a table declares.
 type tableZone struct {
-	zone   *time.Location // nil if none is declared
-	source sourceText     // where the zone is declared
-	column int            // index of the zone column, or -1
+	zone   *time.Location  // nil if none is declared
+	source declarationSite // where the zone is declared
+	column int             // index of the zone column, or -1
 }
 
 // readTitles reads the CSV header or the JSON keys, and finds the table's time zone.
@@ -132,20 +132,20 @@ func (r *RowReader) findZone(titles, linesAbove []string) error {
 	}
 	for _, c := range r.Columns {
 		if timeFields[c.Field] {
-			if err := r.recordZone(c.Name, sourceText{text: c.Name}); err != nil {
+			if err := r.recordZone(c.Name, declarationSite{text: c.Name}); err != nil {
 				return err
 			}
 		}
 	}
 	for _, text := range linesAbove {
 		if mentionsTime.MatchString(text) && !timeOfDay.MatchString(zoneOffset.ReplaceAllString(strings.ToLower(norm.NFKC.String(text)), "")) {
-			if err := r.recordZone(text, sourceText{strings.Trim(text, " ,;|\t\""), true}); err != nil {
+			if err := r.recordZone(text, declarationSite{strings.Trim(text, " ,;|\t\""), true}); err != nil {
 				return err
 			}
 		}
 	}
 	for col, title := range titles {
-		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && declared.column < 0 && zoneColumn.MatchString(NormaliseTitle(title)) {
+		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && declared.column < 0 && zoneTitlePattern.MatchString(NormaliseTitle(title)) {
 			if declared.column = col; r.lines.rows != nil {
 				r.lines.rows.width = max(r.lines.rows.width, col+1)
 			}
@@ -167,7 +167,7 @@ func (r *RowReader) linesAboveHeader(firstLines []string) []string {
 
 // recordZone records the zone mentioned in text, if any. It returns an error if the zone is
 // ambiguous, or conflicts with the user's zone or an earlier declaration.
-func (r *RowReader) recordZone(text string, source sourceText) error {
+func (r *RowReader) recordZone(text string, source declarationSite) error {
 	zone, err := parseZone(text)
 	declared, userZone := &r.tableZone, r.cells.zone
 	switch {
@@ -195,7 +195,7 @@ func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
 	if declared.column < 0 || row.err != nil {
 		return
 	}
-	text := keywordCell.normalise(cellAt(declared.column))
+	text := keywordCellType.normalise(cellAt(declared.column))
 	if text == "" {
 		return
 	}

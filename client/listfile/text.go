@@ -39,7 +39,7 @@ var (
 	errPDF        = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: the file is a PDF document, not a list; obtain the list as a workbook or text file")
 	errCompressed = bilingual.Errorf("文件：是压缩文件，请先解压", "file: the file is compressed; unpack it first")
 	// errorsByMagicBytes maps the magic bytes of common unsupported file types to their errors.
-	fileErrors = map[string]error{
+	errorsByMagicBytes = map[string]error{
 		"%PDF-": errPDF, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture,
 		"\x1f\x8b\x08":       errCompressed, // gzip
 		"Rar!\x1a\x07":       errCompressed,
@@ -63,7 +63,7 @@ func open(in io.Reader, sheet string, isBlacklist bool, isKnownTitle func(title 
 	raw := bufio.NewReaderSize(in, max(size, minBuffer))
 	_, _ = raw.Peek(3) // one call fills the buffer, unless the file is shorter
 	head, _ := raw.Peek(raw.Buffered())
-	for magic, err := range fileErrors {
+	for magic, err := range errorsByMagicBytes {
 		if bytes.HasPrefix(head, []byte(magic)) {
 			return nil, err
 		}

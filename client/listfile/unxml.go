@@ -14,7 +14,7 @@ import (
 // unitedNationsReader reads the consolidated sanctions list of the UN Security Council. The schema is at
 // https://www.un.org/sc/resources/sc-sanctions.xsd. The list is a sequence of INDIVIDUAL and ENTITY
 // elements. The reader keeps only one element in memory at a time.
-type unReader struct {
+type unitedNationsReader struct {
 	in        *boundedReader
 	xml       *xml.Decoder
 	createdAt string // when the list was generated
@@ -39,38 +39,38 @@ func (b *boundedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-type unParty struct {
-	DataID               string       `xml:"DATAID"`
-	First                string       `xml:"FIRST_NAME"`
-	Second               string       `xml:"SECOND_NAME"`
-	Third                string       `xml:"THIRD_NAME"`
-	Fourth               string       `xml:"FOURTH_NAME"`
-	NameInOriginalScript string       `xml:"NAME_ORIGINAL_SCRIPT"`
-	Reference            string       `xml:"REFERENCE_NUMBER"`
-	Listed               string       `xml:"LISTED_ON"`
-	Delisted             string       `xml:"DELISTED_ON"`
-	Nationality          []string     `xml:"NATIONALITY>VALUE"`
-	BirthCountries       []string     `xml:"INDIVIDUAL_PLACE_OF_BIRTH>COUNTRY"`
-	AddressCountries     []string     `xml:"INDIVIDUAL_ADDRESS>COUNTRY"`
-	Aliases              []unAlias    `xml:"INDIVIDUAL_ALIAS"`
-	EntityAliases        []unAlias    `xml:"ENTITY_ALIAS"`
-	Documents            []unDocument `xml:"INDIVIDUAL_DOCUMENT"`
-	Comments             string       `xml:"COMMENTS1"`
+type unitedNationsParty struct {
+	DataID               string                  `xml:"DATAID"`
+	First                string                  `xml:"FIRST_NAME"`
+	Second               string                  `xml:"SECOND_NAME"`
+	Third                string                  `xml:"THIRD_NAME"`
+	Fourth               string                  `xml:"FOURTH_NAME"`
+	NameInOriginalScript string                  `xml:"NAME_ORIGINAL_SCRIPT"`
+	Reference            string                  `xml:"REFERENCE_NUMBER"`
+	Listed               string                  `xml:"LISTED_ON"`
+	Delisted             string                  `xml:"DELISTED_ON"`
+	Nationality          []string                `xml:"NATIONALITY>VALUE"`
+	BirthCountries       []string                `xml:"INDIVIDUAL_PLACE_OF_BIRTH>COUNTRY"`
+	AddressCountries     []string                `xml:"INDIVIDUAL_ADDRESS>COUNTRY"`
+	Aliases              []unitedNationsAlias    `xml:"INDIVIDUAL_ALIAS"`
+	EntityAliases        []unitedNationsAlias    `xml:"ENTITY_ALIAS"`
+	Documents            []unitedNationsDocument `xml:"INDIVIDUAL_DOCUMENT"`
+	Comments             string                  `xml:"COMMENTS1"`
 }
 
 // The schema has no elements for a company's SWIFT code or IMO number. These patterns find them in
 // the comments.
 var (
-	unSWIFTPattern = regexp.MustCompile(`\bSWIFT(?:/BIC)?:? ([A-Z]{6}[A-Z0-9]{2}(?:[A-Z0-9]{3})?)\b`)
-	unIMOPattern   = regexp.MustCompile(`\bIMO\)? [Nn]umber:? (\d{7})\b|\b[Nn]umber:? IMO (\d{7})\b`)
+	swiftCodeInComment = regexp.MustCompile(`\bSWIFT(?:/BIC)?:? ([A-Z]{6}[A-Z0-9]{2}(?:[A-Z0-9]{3})?)\b`)
+	imoNumberInComment = regexp.MustCompile(`\bIMO\)? [Nn]umber:? (\d{7})\b|\b[Nn]umber:? IMO (\d{7})\b`)
 )
 
-type unAlias struct {
+type unitedNationsAlias struct {
 	Quality string `xml:"QUALITY"` // "Good" or "Low"; for companies "a.k.a." or "f.k.a."
 	Name    string `xml:"ALIAS_NAME"`
 }
 
-type unDocument struct {
+type unitedNationsDocument struct {
 	Type           string `xml:"TYPE_OF_DOCUMENT"`
 	DetailedType   string `xml:"TYPE_OF_DOCUMENT2"`
 	Number         string `xml:"NUMBER"`
@@ -79,8 +79,8 @@ type unDocument struct {
 }
 
 // newUnitedNationsReader returns a reader that has consumed the start tag of the root element.
-func newUNReader(in io.Reader) (*unReader, error) {
-	r := &unReader{in: &boundedReader{in, maxPartyBytes}}
+func newUnitedNationsReader(in io.Reader) (*unitedNationsReader, error) {
+	r := &unitedNationsReader{in: &boundedReader{in, maxPartyBytes}}
 	r.xml = xml.NewDecoder(r.in)
 	for {
 		token, err := r.xml.Token()
@@ -107,7 +107,7 @@ func newUNReader(in io.Reader) (*unReader, error) {
 	}
 }
 
-func (r *unReader) next() (party, error) {
+func (r *unitedNationsReader) next() (party, error) {
 	r.in.remaining = maxPartyBytes
 	for {
 		line, _ := r.xml.InputPos()
@@ -119,7 +119,7 @@ func (r *unReader) next() (party, error) {
 		if !ok || start.Name.Local != "INDIVIDUAL" && start.Name.Local != "ENTITY" {
 			continue
 		}
-		var un unParty
+		var un unitedNationsParty
 		if err := r.xml.DecodeElement(&un, &start); err != nil {
 			return party{line: line}, err
 		}
@@ -129,7 +129,7 @@ func (r *unReader) next() (party, error) {
 
 // trimToDate returns the date at the start of text. Some dates in the list are followed by a time zone,
 // which trimToDate removes.
-func unDay(text string) string {
+func trimToDate(text string) string {
 	text = collapseSpaces(text)
 	return text[:min(len(text), len("2026-01-31"))]
 }
@@ -143,13 +143,13 @@ var committeeCountries = map[string]string{
 
 // relatedCountries returns the countries of a person's addresses, followed by the country of the
 // sanctions committee.
-func (un *unParty) relatedCountries() []string {
+func (un *unitedNationsParty) relatedCountries() []string {
 	reference := collapseSpaces(un.Reference)
 	return append(slices.Clone(un.AddressCountries), committeeCountries[reference[:min(2, len(reference))]])
 }
 
-func (un *unParty) party(line int, isPerson bool) party {
-	p := party{line: line, reference: collapseSpaces(un.Reference), listed: unDay(un.Listed), delisted: unDay(un.Delisted)}
+func (un *unitedNationsParty) party(line int, isPerson bool) party {
+	p := party{line: line, reference: collapseSpaces(un.Reference), listed: trimToDate(un.Listed), delisted: trimToDate(un.Delisted)}
 	if p.reference == "" {
 		p.reference = collapseSpaces(un.DataID)
 	}
@@ -183,10 +183,10 @@ func (un *unParty) party(line int, isPerson bool) party {
 	if isPerson {
 		return p
 	}
-	for _, match := range unSWIFTPattern.FindAllStringSubmatch(un.Comments, -1) {
+	for _, match := range swiftCodeInComment.FindAllStringSubmatch(un.Comments, -1) {
 		p.addBank(match[1])
 	}
-	for _, match := range unIMOPattern.FindAllStringSubmatch(un.Comments, -1) {
+	for _, match := range imoNumberInComment.FindAllStringSubmatch(un.Comments, -1) {
 		p.addNumber(kind, document{descriptions: []string{"Company Number IMO"}, number: match[1] + match[2]})
 	}
 	return p

@@ -19,8 +19,8 @@ var (
 	introducesNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)[:：]?$`)
 	// identifierPattern matches text that is an identifier rather than a caption, such as
 	// whitelist.example.com.
-	identifierPattern = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
-	notWhiteListWords = regexp.MustCompile(`(?i)黑白|不含|不包括|除外|剔除|^注|^备注|^说明|excluding|except|without`)
+	identifierPattern    = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
+	harmlessMentionWords = regexp.MustCompile(`(?i)黑白|不含|不包括|除外|剔除|^注|^备注|^说明|excluding|except|without`)
 )
 
 // maxCaptionWidth is the maximum width of a caption, counting a Chinese character as two. Longer
@@ -33,7 +33,7 @@ func fitsCaption(text string) bool {
 
 // announcesWhiteList reports whether a caption says that the rows must not be blacklisted.
 func announcesWhiteList(caption string) bool {
-	return fitsCaption(caption) && whiteListWords.MatchString(caption) && !notWhiteListWords.MatchString(caption) && !identifierPattern.MatchString(caption)
+	return fitsCaption(caption) && whiteListWords.MatchString(caption) && !harmlessMentionWords.MatchString(caption) && !identifierPattern.MatchString(caption)
 }
 
 // mayBeWhiteList is a quick test that excludes most lines before the slower announcesWhiteList.

@@ -26,7 +26,7 @@ func foldWord(text string) string { return risk.FoldWord(strings.TrimSpace(norm.
 
 // riskLevelsByWord maps words to risk levels, where 1 is the most severe. Words from finer scales, such as 较高
 // (fairly high), are omitted because they fit none of the three levels clearly.
-var levels = wordMap(map[string]string{
+var riskLevelsByWord = wordMap(map[string]string{
 	"1": "高 高级 严重 一 一级 壹级 1级 I I级 high severe critical grave level-1",
 	"2": "中 中级 中等 二 二级 贰级 2级 II II级 medium mid middle moderate level-2",
 	"3": "低 低级 轻微 三 三级 叁级 3级 III III级 low minor slight level-3",
@@ -40,8 +40,8 @@ func NormaliseLevel(text string) string {
 	}
 	word := foldWord(text)
 	for _, suffix := range []string{"", "风险", "风险等级", "_risk"} {
-		if level, found := strings.CutSuffix(word, suffix); found && levels[level] != "" {
-			return levels[level]
+		if level, found := strings.CutSuffix(word, suffix); found && riskLevelsByWord[level] != "" {
+			return riskLevelsByWord[level]
 		}
 	}
 	return text

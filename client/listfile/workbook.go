@@ -21,10 +21,10 @@ import (
 // temporary file.
 
 const (
-	maxWorkbookBytes = 64 << 20  // the compressed file
-	maxSheetBytes    = 512 << 20 // a sheet, uncompressed
-	maxTextsBytes    = 128 << 20 // the shared string table
-	maxPartBytes     = 16 << 20  // any other part
+	maxWorkbookBytes      = 64 << 20  // the compressed file
+	maxSheetBytes         = 512 << 20 // a sheet, uncompressed
+	maxSharedStringsBytes = 128 << 20 // the shared string table
+	maxPartBytes          = 16 << 20  // any other part
 
 	// maxRatio is the maximum compression ratio of a part, as a guard against ZIP bombs. Apache POI
 	// uses the same limit.
@@ -54,7 +54,7 @@ type workbook struct {
 	sheets         []*sheet
 	countsFrom1904 bool // days are counted from 1904-01-01 and not from 1900
 	styles         []numberStyle
-	texts          sharedTexts
+	texts          sharedStringTable
 }
 
 type sheet struct {

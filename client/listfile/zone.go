@@ -71,7 +71,7 @@ var timeOnly = regexp.MustCompile(`^([0-9]{1,2}(:[0-9]{2}){1,2}(\.[0-9]+)?|[0-9]
 
 // fillMissingDate copies "transaction_date" into "time" if the time is empty or lacks a date.
 func (r *RowReader) fillMissingDate(cells []string) {
-	dateIndex, timeIndex := r.cells.date, r.cells.time
+	dateIndex, timeIndex := r.cells.dateColumn, r.cells.timeColumn
 	if dateIndex >= 0 && timeIndex >= 0 && dateIndex < len(cells) && timeIndex < len(cells) && cells[dateIndex] != "" && (cells[timeIndex] == "" || timeOnly.MatchString(cells[timeIndex])) {
 		cells[timeIndex] = cells[dateIndex]
 	}

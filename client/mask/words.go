@@ -66,7 +66,7 @@ func (s *scanner) domainEnd(from int) (end int) {
 		if pos == labelStart {
 			return end
 		}
-		if labels++; labels > 1 && isTopLevel(s.runes[labelStart:pos]) {
+		if labels++; labels > 1 && isTopLevelDomain(s.runes[labelStart:pos]) {
 			end = pos
 		}
 		if pos == len(s.runes) || s.runes[pos] != '.' {
@@ -84,7 +84,7 @@ func isDomainCharacter(r rune, asciiOnly bool) bool {
 }
 
 // isTopLevelDomain reports whether a label can be a top-level domain, such as com, cn, 中国 or xn--fiqs8s.
-func isTopLevel(label []rune) bool {
+func isTopLevelDomain(label []rune) bool {
 	letters := 0
 	for _, r := range label {
 		if !isDigit(r) && r != '-' {
@@ -123,10 +123,10 @@ func (s *scanner) findIBANs() {
 
 // minForeignPhoneDigits is the minimum number of digits after a +. It excludes amounts such as
 // +50000000.
-const minForeignDigits = 10
+const minForeignPhoneDigits = 10
 
 // maxForeignPhoneLength is long enough for any E.164 number, even with a separator after each digit.
-const maxForeignLength = 30
+const maxForeignPhoneLength = 30
 
 // findForeignPhones finds phone numbers that begin with +.
 func (s *scanner) findForeignPhones() {
@@ -135,12 +135,12 @@ func (s *scanner) findForeignPhones() {
 			continue
 		}
 		digits, end := 0, 0
-		for pos := from + 1; pos < min(len(s.runes), from+maxForeignLength); pos++ {
+		for pos := from + 1; pos < min(len(s.runes), from+maxForeignPhoneLength); pos++ {
 			switch r := s.runes[pos]; {
 			case isDigit(r):
 				digits++
 				isLast := pos+1 == len(s.runes) || !isDigit(s.runes[pos+1])
-				if isLast && digits >= minForeignDigits && isValid(risk.KindPhone, string(s.runes[from:pos+1])) {
+				if isLast && digits >= minForeignPhoneDigits && isValid(risk.KindPhone, string(s.runes[from:pos+1])) {
 					end = pos + 1
 				}
 				continue

@@ -12,7 +12,7 @@ import (
 )
 
 func newAlertsCommand() *cobra.Command {
-	return newNoun("alerts", "See payments whose advice has changed since they were checked", newAlertsTailCommand())
+	return newCommandGroup("alerts", "See payments whose advice has changed since they were checked", newAlertsTailCommand())
 }
 
 type alertJSON struct {
@@ -49,7 +49,7 @@ func alertOf(a *apiv1.Alert) alertJSON {
 }
 
 // errAlertCountReached ends a stream of alerts after the requested number.
-var errEnough = errors.New("enough")
+var errAlertCountReached = errors.New("enough")
 
 func newAlertsTailCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "tail", Short: "Print your node's alerts about payments that it checked earlier",
@@ -96,11 +96,11 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 			return err
 		}
 		if printed == count {
-			return errEnough
+			return errAlertCountReached
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) || follow && cmd.Context().Err() != nil {
+	if errors.Is(err, errAlertCountReached) || follow && cmd.Context().Err() != nil {
 		err = nil
 	}
 	switch {
@@ -126,7 +126,7 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 		payment = inLocale("a payment", "一笔交易")
 	}
 	what, kind := a.What, a.Kind
-	if chinese() {
+	if isChineseLocale() {
 		what, kind = cmp.Or(alertsInChinese[what], what), kindText(kind)
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n",

@@ -15,7 +15,7 @@ import (
 )
 
 // printCheckAnswer prints the answer to a check as text.
-func printCheck(w io.Writer, answer apiv1.Answer) {
+func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(answer.Advice), reportersText(answer),
 		inLocale("rules", "规则集"), answer.RulesVersion, inLocale("size", "账本大小"), answer.Size, inLocale("root", "根哈希"), answer.Root,
 		inLocale("age", "数据时效"), ageText(answer.AgeMS))
@@ -116,7 +116,7 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 		if len(listingsByAppeal[appeal]) > 1 {
 			noun = "listings"
 		}
-		if chinese() {
+		if isChineseLocale() {
 			appeal = client.ExitInChinese(appeal)
 			fmt.Fprintf(w, "对名单记录 %s 的申诉办法：%s\n  所需材料：%s\n  受理机构：%s\n  答复期限：%d 天\n", ids, appeal.How, appeal.Papers, appeal.Whom, appeal.Days)
 			continue

@@ -15,7 +15,7 @@ import (
 )
 
 func newAttestCommand() *cobra.Command {
-	return newNoun("attest", "Record an identity check of a payer, or an inspection of a merchant", newAttestAddCommand())
+	return newCommandGroup("attest", "Record an identity check of a payer, or an inspection of a merchant", newAttestAddCommand())
 }
 
 // attestOptions holds the flags of `risknet attest add`. The identity and inspection fields hold a
@@ -24,11 +24,11 @@ type attestOptions struct {
 	identity, inspection string
 	subjects             []string
 	hours                int
-	size                 uint64
+	ledgerSize           uint64
 	transaction          string
 	amount               int64
 	currency             string
-	next, note           string
+	nextInspection, note string
 	file, rejects        string
 	table                *tableFlags
 	strict               bool
@@ -71,12 +71,12 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 	flags.Int64Var(&o.amount, "amount", 0, "amount of the payment in minor units, such as 100 for 1 yuan")
 	flags.StringVar(&o.currency, "currency", "", "currency of the payment as an ISO 4217 `code`, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
-	flags.Uint64Var(&o.size, "size", 0, "apply the identity check only to listings that existed at this ledger size; copy it from the \"size\" field of the answer that advised step_up (default: the current ledger size)")
+	flags.Uint64Var(&o.ledgerSize, "size", 0, "apply the identity check only to listings that existed at this ledger size; copy it from the \"size\" field of the answer that advised step_up (default: the current ledger size)")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
-	flags.StringVar(&o.next, "next", "", "`day` of the next inspection, such as 2027-01-15; required with --inspection failed")
+	flags.StringVar(&o.nextInspection, "next", "", "`day` of the next inspection, such as 2027-01-15; required with --inspection failed")
 	flags.StringVar(&o.note, "note", "", "findings of the inspection, which all institutions can read")
 	flags.StringVar(&o.file, "file", "", "read inspections from a csv, xlsx or ndjson `file`; - is standard input")
-	o.table = addTableFlags(cmd, tableFormats)
+	o.table = addTableFlags(cmd, tableFormatsHelp)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.BoolVar(&o.strict, "strict", false, "reject an inspection if its note contains a personal number, such as a phone number (default: mask the number)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -115,7 +115,7 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 }
 
 // parsePassedOrFailed parses "passed" or "failed".
-func parseResult(flag, result string) (passed bool, err error) {
+func parsePassedOrFailed(flag, result string) (passed bool, err error) {
 	switch result {
 	case "passed", "failed":
 		return result == "passed", nil
@@ -123,13 +123,13 @@ func parseResult(flag, result string) (passed bool, err error) {
 	return false, bilingualUsage("--%s 不能是 %q，请填写 passed（通过）或 failed（未通过）", "%s: %q is not a valid result; use passed or failed", flag, result)
 }
 
-type identityJSON struct {
+type identityCheckJSON struct {
 	Changed   bool   `json:"changed"`
 	ExpiresAt string `json:"expires_at,omitempty"`
 }
 
 func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
-	passed, err := parseResult("identity", o.identity)
+	passed, err := parsePassedOrFailed("identity", o.identity)
 	if err != nil {
 		return err
 	}
@@ -141,11 +141,11 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		return err
 	}
 	return withNode(cmd, func(c *client.Client) error {
-		answer, err := c.AddIdentityCheck(cmd.Context(), query, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.size})
+		answer, err := c.AddIdentityCheck(cmd.Context(), query, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.ledgerSize})
 		if err != nil {
 			return err
 		}
-		out := identityJSON{Changed: answer.Changed, ExpiresAt: timeText(answer.ExpiresAtMs)}
+		out := identityCheckJSON{Changed: answer.Changed, ExpiresAt: timeText(answer.ExpiresAtMs)}
 		return emit(cmd, out, func(w io.Writer) {
 			switch {
 			case passed && o.transaction != "":

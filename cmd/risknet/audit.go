@@ -19,7 +19,7 @@ import (
 )
 
 func newAuditCommand() *cobra.Command {
-	return newNoun("audit", "Verify the ledger without trusting a node",
+	return newCommandGroup("audit", "Verify the ledger without trusting a node",
 		newAuditVerifyCommand(), newAuditProveCommand(), newAuditReplayCommand(), newAuditMonitorCommand(),
 		newAuditEvidenceCommand(), newAuditTailCommand(), newAuditMessagesCommand())
 }
@@ -104,10 +104,10 @@ func (v *verifiedJSON) recordError(err error) {
 
 // verifyOptions holds the flags of "audit verify".
 type verifyOptions struct {
-	state     bool   // also verify each node's stored records
-	save      string // file for the verified checkpoint
-	keep      string // directory for the saved progress
-	fromStart bool   // discard the saved progress
+	verifyNodeData bool   // also verify each node's stored records
+	checkpointFile string // file for the verified checkpoint
+	stateDir       string // directory for the saved progress
+	fromStart      bool   // discard the saved progress
 }
 
 func newAuditVerifyCommand() *cobra.Command {
@@ -134,9 +134,9 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.BoolVar(&o.state, "state", false, "also verify that the data stored on each node matches the ledger")
-	flags.StringVar(&o.save, "save", "", "save a checkpoint (the ledger's signed size and hash) to this `file`, for use with \"risknet audit prove --since\"")
-	flags.StringVar(&o.keep, "keep", "", "save progress in this `directory`, and continue from the progress that an earlier run saved there")
+	flags.BoolVar(&o.verifyNodeData, "state", false, "also verify that the data stored on each node matches the ledger")
+	flags.StringVar(&o.checkpointFile, "save", "", "save a checkpoint (the ledger's signed size and hash) to this `file`, for use with \"risknet audit prove --since\"")
+	flags.StringVar(&o.stateDir, "keep", "", "save progress in this `directory`, and continue from the progress that an earlier run saved there")
 	flags.BoolVar(&o.fromStart, "from-start", false, "verify the whole ledger again, and replace the progress saved in the --keep directory")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		a, err := openAudit(cmd)
@@ -151,15 +151,15 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 
 func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	ctx := cmd.Context()
-	if flags.save != "" { // fail early, because the audit may take an hour
-		if _, err := os.Stat(filepath.Dir(flags.save)); err != nil {
+	if flags.checkpointFile != "" { // fail early, because the audit may take an hour
+		if _, err := os.Stat(filepath.Dir(flags.checkpointFile)); err != nil {
 			return fmt.Errorf("save: %w", err)
 		}
 	}
 	options, endProgress := a.options(cmd, false /* withBodies */)
-	options.Keep, options.Anew = flags.keep, flags.fromStart // Anew discards the saved progress
+	options.Keep, options.Anew = flags.stateDir, flags.fromStart // Anew discards the saved progress
 	// The Passed callback ends the progress display once the ledger has been verified.
-	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.state, Passed: endProgress})
+	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.verifyNodeData, Passed: endProgress})
 	if result == nil {
 		endProgress()
 		return err
@@ -169,29 +169,29 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	if report == nil {
 		endProgress()
 		out.recordError(err)
-		return errors.Join(printVerified(cmd, out), flags.addAdvice(err))
+		return errors.Join(printVerified(cmd, out), flags.addFromStartHint(err))
 	}
 	out.Entries, out.EarlierEntries, out.OK, out.Network, out.SignedBy = report.Entries, report.Before, err == nil, report.Network.String(), report.SignedBy
 	for _, cosigner := range report.Cosigners {
 		out.Cosigned = append(out.Cosigned, cosigner.Node)
 	}
 	err = errors.Join(err, out.addNodes(result.Nodes))
-	if flags.save != "" && err == nil {
-		err = os.WriteFile(flags.save, checkpoint.Note, 0o644)
+	if flags.checkpointFile != "" && err == nil {
+		err = os.WriteFile(flags.checkpointFile, checkpoint.Note, 0o644)
 	}
 	return errors.Join(printVerified(cmd, out), err)
 }
 
 // addFromStartHint wraps an audit error. If damage in the --keep directory could be the cause, it adds the
 // advice to run again with --from-start.
-func (v *verifyOptions) addAdvice(err error) error {
+func (v *verifyOptions) addFromStartHint(err error) error {
 	_, isSavedStateError := errors.AsType[*audit.SavedStateError](err)
 	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
 	switch {
 	case isSavedStateError:
 		return fmt.Errorf("keep: %w; verify the whole ledger again with --from-start", err)
-	case isBadLeaf && v.keep != "" && !v.fromStart:
-		return fmt.Errorf("audit: %w; damaged files in %s could also cause this error, so run again with --from-start before you report tampering", err, v.keep)
+	case isBadLeaf && v.stateDir != "" && !v.fromStart:
+		return fmt.Errorf("audit: %w; damaged files in %s could also cause this error, so run again with --from-start before you report tampering", err, v.stateDir)
 	}
 	return fmt.Errorf("audit: %w", err)
 }

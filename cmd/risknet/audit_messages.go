@@ -42,14 +42,14 @@ shows only the other institution's copies.
 Use --out to save the messages in a file, for example for a court, and --verify to verify that file
 later. To verify offline, pass the same --keep directory both times.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
-			"  risknet --profile auditor.yaml audit messages " + exampleID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
+			"  risknet --profile auditor.yaml audit messages " + exampleHoldID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}
 	flags := cmd.Flags()
 	flags.StringVar(&o.stateDir, "keep", "", "save ledger verification progress in this `directory`, and resume from there next time, as in \"risknet audit verify --keep\"")
 	flags.StringVar(&o.outFile, "out", "", "save the messages and receipts in this `file`, which must not exist yet")
 	flags.StringVar(&o.fileToVerify, "verify", "", "verify a `file` that was saved with --out, instead of reading the messages from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if o.id = strings.Join(args, ""); o.id != "" && !isHoldOrWarningID(o.id) {
+		if o.id = strings.Join(args, ""); o.id != "" && !isPartnerMessageID(o.id) {
 			var err error
 			if o.order, err = client.OrderNumber(o.id); err != nil {
 				return err
@@ -79,7 +79,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		return err
 	}
 	defer a.log.Close()
-	nodeKeys, err := o.readSigners(cmd, a)
+	nodeKeys, err := o.readNodeKeys(cmd, a)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		return err
 	}
 	if !nodeKeys.CoversExchange(exchange) { // a node may have joined while the ledger was read
-		if nodeKeys, err = o.readSigners(cmd, a); err != nil {
+		if nodeKeys, err = o.readNodeKeys(cmd, a); err != nil {
 			return err
 		}
 		exchange.Size = nodeKeys.Size
@@ -110,7 +110,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 	return printMessages(cmd, correspondences, exchange)
 }
 
-func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.NodeDirectory, error) {
+func (o *messagesOptions) readNodeKeys(cmd *cobra.Command, a *auditor) (*audit.NodeDirectory, error) {
 	options, stop := a.options(cmd, false)
 	defer stop()
 	options.Keep = o.stateDir
@@ -174,7 +174,7 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 			return err
 		}
 		defer a.log.Close()
-		if nodeKeys, err = o.readSigners(cmd, a); err != nil {
+		if nodeKeys, err = o.readNodeKeys(cmd, a); err != nil {
 			return err
 		}
 	}

@@ -145,7 +145,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 		text += ", reference " + oneLine(m.Ref)
 	}
 	if m.What == partner.Confirmed {
-		text += fmt.Sprintf(" %d %s", m.Code, resultName(m.Code))
+		text += fmt.Sprintf(" %d %s", m.Code, handlingResultName(m.Code))
 	}
 	if m.PaidBy != "" {
 		text += fmt.Sprintf("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), oneLine(m.PaidBy))
@@ -153,7 +153,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 	return text
 }
 
-func resultName(code uint32) string {
+func handlingResultName(code uint32) string {
 	for _, r := range risk.HandlingResults() {
 		if uint32(r.Code) == code {
 			return r.English

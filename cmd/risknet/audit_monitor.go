@@ -30,7 +30,7 @@ type monitorOptions struct {
 	once                bool
 	every, duration     durationValue
 	evidenceDir, outbox string
-	keep                string
+	stateDir            string
 }
 
 func newAuditMonitorCommand() *cobra.Command {
@@ -60,7 +60,7 @@ The exit code is 1 if there was an alarm, or if no check could be completed.`,
 	flags.BoolVar(&o.once, "once", false, "check once and exit")
 	flags.Var(&o.every, "every", "time between two checks")
 	flags.Var(&o.duration, "for", "exit after this time, such as 1h; 0s runs until interrupted")
-	flags.StringVar(&o.keep, "keep", "", "save the copy of the ledger in this `directory`, and continue from it after a restart")
+	flags.StringVar(&o.stateDir, "keep", "", "save the copy of the ledger in this `directory`, and continue from it after a restart")
 	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` for evidence files")
 	flags.StringVar(&o.outbox, "outbox", "", "`file` that records the commands you have sent (default: \"outbox\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -77,7 +77,7 @@ The exit code is 1 if there was an alarm, or if no check could be completed.`,
 			return err
 		}
 		audit.LimitMemory()
-		if m.Keep = o.keep; m.Outbox == nil {
+		if m.Keep = o.stateDir; m.Outbox == nil {
 			note(cmd, "profile: \"outbox\" or \"reporter\" is not set, so the monitor cannot detect lost commands or commands that others sign in your name")
 		}
 		return errors.Join(a.watch(cmd, m, o), m.Close())
@@ -233,7 +233,7 @@ accused nodes.`,
 	cmd.Flags().StringVar(&network, "network", "", "`id` of the network (default: \"network\" in the profile)")
 	cmd.Flags().StringVar(&leafFile, "leaf", "", "the .leaf `file` that the monitor wrote next to the evidence file, if a ledger entry was too large to include")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		id, err := networkID(cmd, network)
+		id, err := networkIDFromFlagOrProfile(cmd, network)
 		if err != nil {
 			return err
 		}
@@ -259,7 +259,7 @@ accused nodes.`,
 	return cmd
 }
 
-func networkID(cmd *cobra.Command, text string) (risk.Hash, error) {
+func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, error) {
 	if text == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {

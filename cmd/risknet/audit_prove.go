@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-type provenJSON struct {
+type proofSummaryJSON struct {
 	Size    uint64  `json:"size"`
 	Root    string  `json:"root"`
 	Leaf    *uint64 `json:"leaf,omitempty"`
@@ -94,7 +94,7 @@ func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
 	if err != nil {
 		return err
 	}
-	return printProven(cmd, data, verifier, o.out)
+	return printProofSummary(cmd, data, verifier, o.out)
 }
 
 func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
@@ -123,7 +123,7 @@ func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	if err := o.verifyProof(data, verifier, leaf); err != nil {
 		return err
 	}
-	return printProven(cmd, data, verifier, o.fileToVerify)
+	return printProofSummary(cmd, data, verifier, o.fileToVerify)
 }
 
 // verifyProof verifies a proof. It returns an error if the proof is not about the given leaf, or does not start
@@ -154,12 +154,12 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	return nil
 }
 
-func printProven(cmd *cobra.Command, data []byte, key ledger.Verifier, file string) error {
+func printProofSummary(cmd *cobra.Command, data []byte, key ledger.Verifier, file string) error {
 	p, err := audit.VerifyProof(data, key)
 	if err != nil {
 		return err
 	}
-	out := provenJSON{Size: p.Checkpoint.Size, Root: hex.EncodeToString(p.Checkpoint.Root[:]), File: file, OK: true}
+	out := proofSummaryJSON{Size: p.Checkpoint.Size, Root: hex.EncodeToString(p.Checkpoint.Root[:]), File: file, OK: true}
 	if p.Leaf != nil {
 		line := audit.DescribeLeaf(p.Index, p.Leaf, p.Command)
 		out.Leaf, out.Command, out.Kind = &p.Index, line.Command.String(), line.Kind

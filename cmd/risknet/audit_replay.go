@@ -67,12 +67,12 @@ shows the answer without that listing.`,
 	flags.Uint64Var(&o.until, "until", 0, "stop after this number of ledger entries (default: replay all entries)")
 	at := flags.String("at", "", "stop at this `time`, such as \"10:00\", \"2026-12-31 10:00\" or \"2h\" (two hours ago)")
 	flags.StringVar(&o.check.file, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
-	o.check.table = addTableFlags(cmd, listFormats)
-	amountsFlag(cmd, &o.check.question)
+	o.check.table = addTableFlags(cmd, listFormatsHelp)
+	addAmountUnitFlag(cmd, &o.check.question)
 	flags.StringSliceVar(&o.braked, "braked", nil, "run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
 	flags.StringVar(&o.institution, "institution", "", "`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
 	flags.StringVar(&o.keys, "token-keys", "", "`file` with the keys that were used to hash identifiers; needed if those keys are no longer in use (default: get the current keys from the node)")
-	noSubjectsFlag(cmd, &o.check.question)
+	addNoSubjectsFlag(cmd, &o.check.question)
 	kind := kindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.braked) > 0 && o.check.file == "" {
@@ -141,7 +141,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	}
 	defer replica.Close()
 	if o.check.file != "" {
-		return a.checkPast(cmd, replica, o)
+		return a.replayChecks(cmd, replica, o)
 	}
 	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, timeText(report.Time.UnixMilli()), report.Missing, true}
 	return emit(cmd, out, func(w io.Writer) {
@@ -151,7 +151,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 
 // replayChecks answers the payment checks in the --check file as a node would have answered them in
 // the past. replica is the local copy of the network's data that the replay has built.
-func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replayOptions) error {
+func (a *auditor) replayChecks(cmd *cobra.Command, replica *audit.Replica, o replayOptions) error {
 	keys, err := a.tokenKeys(cmd, o.keys)
 	if err != nil {
 		return err
@@ -180,16 +180,16 @@ func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replay
 	if err != nil {
 		return err
 	}
-	out := &pastWriter{answerWriter: answerWriter{rows: newRowWriter(cmd)}, past: past}
+	out := &replayedAnswerWriter{answerWriter: answerWriter{rows: newRowWriter(cmd)}, past: past}
 	checker := &client.Checker{Template: o.check.question, Answer: out.writeAnswer}
 	answered, err := checker.RunOffline(cmd.Context(), lines, past.Keyring, out.check)
-	return errors.Join(out.rows.finish(err), out.faultsError(answered))
+	return errors.Join(out.rows.finish(err), out.failedChecksError(answered))
 }
 
 // replayedAnswerWriter prints the answers to replayed checks. An answer is unknown if it may depend on a
 // listing whose contents were erased or replaced later. replayedAnswerWriter prints a
 // notKnownJSON in place of such an answer.
-type pastWriter struct {
+type replayedAnswerWriter struct {
 	answerWriter
 	past *audit.PastState
 
@@ -200,23 +200,23 @@ type pastWriter struct {
 // notKnownJSON is printed in place of an unknown answer. Its advice is "not_known", which no real
 // answer has. So even a program that reads only the advice cannot mistake it for an answer.
 type notKnownJSON struct {
-	Line              int           `json:"line"`
-	Advice            string        `json:"advice"`
-	Error             string        `json:"error"`
-	Lost              []lostJSON    `json:"lost_listings"`
-	UnidentifiedCount int           `json:"lost_others"` // lost listings and allowlist entries whose identifier is unknown
-	Remaining         remainingJSON `json:"remaining"`   // the answer without the lost listings
+	Line              int               `json:"line"`
+	Advice            string            `json:"advice"`
+	Error             string            `json:"error"`
+	Lost              []lostListingJSON `json:"lost_listings"`
+	UnidentifiedCount int               `json:"lost_others"` // lost listings and allowlist entries whose identifier is unknown
+	Remaining         partialAnswerJSON `json:"remaining"`   // the answer without the lost listings
 }
 
 // lostListingJSON describes how and when the contents of a listing were lost.
-type lostJSON struct {
+type lostListingJSON struct {
 	Listing string `json:"listing"`
 	How     string `json:"how"`
 	At      string `json:"at,omitempty"`
 	Leaf    uint64 `json:"leaf,omitempty"`
 }
 
-type remainingJSON struct {
+type partialAnswerJSON struct {
 	Advice  string               `json:"advice"`
 	Listed  bool                 `json:"listed"`
 	Reasons []apiv1.AnswerReason `json:"reasons"`
@@ -225,22 +225,22 @@ type remainingJSON struct {
 
 // check answers one payment check. If the answer is unknown, check records the cause for the next
 // call of writeAnswer.
-func (w *pastWriter) check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+func (w *replayedAnswerWriter) check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 	answer, err := w.past.Check(ctx, req)
 	w.notKnown, _ = errors.AsType[*audit.UnknownAnswerError](err)
 	return answer, err
 }
 
-func (w *pastWriter) writeAnswer(a client.Answer) error {
+func (w *replayedAnswerWriter) writeAnswer(a client.Answer) error {
 	cause := w.notKnown
 	if w.notKnown = nil; cause == nil {
 		return w.answerWriter.writeAnswer(a)
 	}
 	w.notKnownCount++
-	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostJSON{}, UnidentifiedCount: cause.Unidentified,
-		Remaining: remainingJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
+	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostListingJSON{}, UnidentifiedCount: cause.Unidentified,
+		Remaining: partialAnswerJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
 	for _, l := range cause.Listings {
-		lost := lostJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
+		lost := lostListingJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
 		if !l.At.IsZero() {
 			lost.At = timeText(l.At.UnixMilli())
 		}
@@ -250,8 +250,8 @@ func (w *pastWriter) writeAnswer(a client.Answer) error {
 }
 
 // failedChecksError returns an error if any check failed or has an unknown answer.
-func (w *pastWriter) faultsError(answered int) error {
-	err := w.answerWriter.faultsError(answered)
+func (w *replayedAnswerWriter) failedChecksError(answered int) error {
+	err := w.answerWriter.failedChecksError(answered)
 	if w.notKnownCount == 0 {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func newBenchCommand() *cobra.Command {
-	return newNoun("bench", "Measure the speed of a running network",
+	return newCommandGroup("bench", "Measure the speed of a running network",
 		newBenchCheckCommand(), newBenchPublishCommand(), newBenchImportCommand())
 }
 

@@ -133,7 +133,7 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 			}
 			note(cmd, "saved the plot to %s", o.plot)
 		}
-		out := o.figures(&result, latency[0].latency)
+		out := o.summarizeResult(&result, latency[0].latency)
 		out.ServerChecks = after.Checks - before.Checks
 		if out.ServerChecks > 0 {
 			out.ServerCPU = (after.CPU - before.CPU) * 1e6 / float64(out.ServerChecks)
@@ -159,7 +159,7 @@ func (o *benchCheckOptions) title(r *client.LoadResult) string {
 	return title
 }
 
-func (o *benchCheckOptions) figures(r *client.LoadResult, latency *hdrhistogram.Histogram) benchCheckJSON {
+func (o *benchCheckOptions) summarizeResult(r *client.LoadResult, latency *hdrhistogram.Histogram) benchCheckJSON {
 	out := benchCheckJSON{ChecksPerSecond: float64(r.Checks) / r.Seconds, Goodput: float64(r.Checks-min(r.Errors, r.Checks)) / r.Seconds,
 		P50: latency.ValueAtPercentile(50), P99: latency.ValueAtPercentile(99), P999: latency.ValueAtPercentile(99.9),
 		Errors: r.Errors, Refused: r.Refused, Checks: r.Checks, Seconds: r.Seconds, Rate: o.Rate, Unsent: r.Unsent}

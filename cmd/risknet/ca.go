@@ -17,11 +17,11 @@ import (
 )
 
 func newCACommand() *cobra.Command {
-	return newNoun("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
+	return newCommandGroup("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
 		newCAIssueCommand(), newCARequestCommand(), newCARevokeCommand(), newCreateCACommand())
 }
 
-type issuedJSON struct {
+type issuedCertificateJSON struct {
 	Certificate string `json:"certificate"`
 	Key         string `json:"key,omitempty"`
 	Identity    string `json:"identity"`
@@ -129,7 +129,7 @@ func readAuthority(ca, caKey string) (*node.Authority, error) {
 }
 
 // run issues a certificate for the key of a request, or for a new key.
-func (o *issueOptions) run(cmd *cobra.Command, now time.Time) (issuedJSON, error) {
+func (o *issueOptions) run(cmd *cobra.Command, now time.Time) (issuedCertificateJSON, error) {
 	if o.request != "" {
 		return o.certifyRequest(cmd, now)
 	}
@@ -137,35 +137,35 @@ func (o *issueOptions) run(cmd *cobra.Command, now time.Time) (issuedJSON, error
 		_ = cmd.MarkFlagRequired(name)
 	}
 	if err := missingFlagsError(cmd); err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	if err := o.validate(); err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	return o.issue(cmd, now)
 }
 
 // issue generates a key and issues a certificate for it.
-func (o *issueOptions) issue(cmd *cobra.Command, now time.Time) (issuedJSON, error) {
+func (o *issueOptions) issue(cmd *cobra.Command, now time.Time) (issuedCertificateJSON, error) {
 	authority, err := readAuthority(o.ca, o.caKey)
 	if err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	o.identity.Network = authority.Network()
 	cert, key, err := authority.Issue(o.identity, o.hosts, now)
 	if err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	return o.write(cmd, cert, key, now)
 }
 
 // write saves the certificate, and the key unless it is nil.
-func (o *issueOptions) write(cmd *cobra.Command, cert, key []byte, now time.Time) (issuedJSON, error) {
-	out := issuedJSON{Certificate: filepath.Join(o.out, "tls.pem"), Identity: o.identity.String(), Until: now.AddDate(1, 0, 0).UTC().Format(time.DateOnly)}
+func (o *issueOptions) write(cmd *cobra.Command, cert, key []byte, now time.Time) (issuedCertificateJSON, error) {
+	out := issuedCertificateJSON{Certificate: filepath.Join(o.out, "tls.pem"), Identity: o.identity.String(), Until: now.AddDate(1, 0, 0).UTC().Format(time.DateOnly)}
 	if err := os.MkdirAll(o.out, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
 	}
-	saveIssued(cmd, o.ca, cert)
+	saveCertificateCopy(cmd, o.ca, cert)
 	// If the program crashes between the two writes, the key and the certificate do not match. The node
 	// reports the mismatch at startup, and the user can rerun the command.
 	if key != nil {

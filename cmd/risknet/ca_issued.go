@@ -26,14 +26,14 @@ func issuedDir(caFile string) string { return filepath.Join(filepath.Dir(caFile)
 
 // saveCertificateCopy saves a copy of a certificate. On failure it only prints a warning, so that a CA on a
 // read-only disk can still issue certificates.
-func saveIssued(cmd *cobra.Command, caFile string, pemData []byte) {
-	err := writeIssued(issuedDir(caFile), pemData)
+func saveCertificateCopy(cmd *cobra.Command, caFile string, pemData []byte) {
+	err := writeCertificateCopy(issuedDir(caFile), pemData)
 	if err != nil {
 		note(cmd, "warning: failed to save a copy of this certificate: %v; keep a copy yourself, because you need it to revoke the certificate when its holder leaves", err)
 	}
 }
 
-func writeIssued(dir string, pemData []byte) error {
+func writeCertificateCopy(dir string, pemData []byte) error {
 	cert, err := parseCertificate(pemData)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ type issuedCertificate struct {
 }
 
 // readCertificateCopies returns the certificates in issuedDir, or nil if the directory does not exist.
-func readIssued(caFile string) ([]issuedCertificate, error) {
+func readCertificateCopies(caFile string) ([]issuedCertificate, error) {
 	files, err := os.ReadDir(issuedDir(caFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -152,36 +152,36 @@ func validateIdentity(id node.Identity) error {
 
 // certifyRequest issues a certificate for a request. Only the key and the confirmed identity are
 // copied from the request.
-func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issuedJSON, error) {
+func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issuedCertificateJSON, error) {
 	if len(o.hosts) > 0 {
-		return issuedJSON{}, usagef("host: applies only to node certificates, which are not issued by request")
+		return issuedCertificateJSON{}, usagef("host: applies only to node certificates, which are not issued by request")
 	}
 	text, err := settings.ReadFile(o.request, settings.MaxBytes) // an editor may have saved it in another encoding
 	if err != nil {
-		return issuedJSON{}, fmt.Errorf("request: %w; specify the file written by ca request", err)
+		return issuedCertificateJSON{}, fmt.Errorf("request: %w; specify the file written by ca request", err)
 	}
 	request, err := node.ParseCertificateRequest(text)
 	if err != nil {
-		return issuedJSON{}, fmt.Errorf("request: %s %w", o.request, err)
+		return issuedCertificateJSON{}, fmt.Errorf("request: %s %w", o.request, err)
 	}
 	if err := o.completeIdentity(request); err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	authority, err := readAuthority(o.ca, o.caKey)
 	if err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	o.identity.Network = authority.Network()
 	if err := confirm(cmd, o.yes, "The holder of the key with fingerprint %s will act as %s. Check that %s gave you the same fingerprint. Issue the certificate?",
 		risk.Hash(request.Fingerprint), o.identity, o.identity.Institution); err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	cert, err := authority.Certify(request.Key, o.identity, nil, now)
 	if err == nil {
 		err = o.verifyNotRevoked(cmd, request.Fingerprint)
 	}
 	if err != nil {
-		return issuedJSON{}, err
+		return issuedCertificateJSON{}, err
 	}
 	return o.write(cmd, cert, nil, now)
 }

@@ -49,9 +49,9 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 	cmd.MarkFlagsOneRequired("certificate", "fingerprint", "institution")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *institution != "" {
-			return revokeAllOf(cmd, *institution, *reason, *yes)
+			return revokeInstitutionCertificates(cmd, *institution, *reason, *yes)
 		}
-		out, fingerprint, err := parseRevocation(*file, *fingerprintHex)
+		out, fingerprint, err := identifyCertificateToRevoke(*file, *fingerprintHex)
 		if err != nil {
 			return err
 		}
@@ -74,12 +74,12 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 }
 
 // revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in issuedDir.
-func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error {
+func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
 			return errors.New("institution: revoking all of your own institution's certificates would cut off your nodes; use --certificate to revoke a single certificate")
 		}
-		issued, err := readIssued(c.Profile().CA)
+		issued, err := readCertificateCopies(c.Profile().CA)
 		if err != nil {
 			return fmt.Errorf("ca: %w", err)
 		}
@@ -93,7 +93,7 @@ func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error
 		}
 		out := []revokedJSON{}
 		if len(valid) > 0 {
-			if err := confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", namesOf(valid), countText(len(valid), "certificate")); err != nil {
+			if err := confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", certificateHolderNames(valid), countText(len(valid), "certificate")); err != nil {
 				return err
 			}
 		}
@@ -116,7 +116,7 @@ func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error
 }
 
 // certificateHolderNames returns the roles and names in the certificates, without the institution.
-func namesOf(list []issuedCertificate) string {
+func certificateHolderNames(list []issuedCertificate) string {
 	var names []string
 	for _, one := range list {
 		names = append(names, one.Role+" "+one.Name)
@@ -132,7 +132,7 @@ func certificateText(r revokedJSON) string {
 	return r.Identity
 }
 
-func parseRevocation(file, fingerprintHex string) (revokedJSON, node.Fingerprint, error) {
+func identifyCertificateToRevoke(file, fingerprintHex string) (revokedJSON, node.Fingerprint, error) {
 	if file == "" {
 		hash, err := risk.ParseHash(fingerprintHex)
 		if err != nil {

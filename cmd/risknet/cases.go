@@ -32,7 +32,7 @@ func identifiersOf(listings []*apiv1.CaseListing) (identifiers []identifierJSON)
 // out.Around holds matches of enclosing ranges and domains. A case can appear in both, for example
 // if it contains an e-mail address and its domain. The duplicate is then removed from out.Around,
 // and its kind is added to the Matched field of the exact match.
-func (out *getJSON) mergeCases() {
+func (out *listGetOutputJSON) mergeCases() {
 	for i := range out.Listings {
 		l := &out.Listings[i]
 		if l.CaseID == "" {

@@ -55,7 +55,7 @@ without a payee.`,
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.subjects, "subject", nil, "an identifier in the payment, as `kind=value`, such as ip=203.0.113.9; you can put a role (payer, payee or other) in front, as in payee.account=0102/6222; may be repeated")
 	flags.StringVar(&o.file, "file", "", "check every payment in this CSV or NDJSON `file`; use - for standard input")
-	o.table = addTableFlags(cmd, listFormats)
+	o.table = addTableFlags(cmd, listFormatsHelp)
 	kind := kindFlag(cmd, "read each line of the file as one identifier of this kind")
 	for _, f := range checkFlags {
 		flags.String(f.name, "", f.usage)
@@ -64,8 +64,8 @@ without a payee.`,
 	maxAge := durationFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.question.Explain, "explain", false, "show how each rule was evaluated")
 	flags.BoolVar(&o.exitCode, "exit-code", false, exitCodeHelp)
-	noSubjectsFlag(cmd, &o.question)
-	amountsFlag(cmd, &o.question)
+	addNoSubjectsFlag(cmd, &o.question)
+	addAmountUnitFlag(cmd, &o.question)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o.setKind(*kind)
 		o.question.MaxAge = time.Duration(*maxAge)
@@ -74,16 +74,16 @@ without a payee.`,
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if o.file != "" {
-				defer noteLinkQuestions(cmd, c, &o)
+				defer printOnboardingQuestions(cmd, c, &o)
 				return checkFile(cmd, c, o)
 			}
 			answer, err := c.Check(cmd.Context(), &o.question)
 			if err != nil {
 				return err
 			}
-			defer noteLinkQuestions(cmd, c, &o)
+			defer printOnboardingQuestions(cmd, c, &o)
 			out := apiv1.AnswerOf(answer)
-			if err := emit(cmd, out, func(w io.Writer) { printCheck(w, out) }); err != nil || !o.exitCode {
+			if err := emit(cmd, out, func(w io.Writer) { printCheckAnswer(w, out) }); err != nil || !o.exitCode {
 				return err
 			}
 			return exitStatusForAdvice(out.Advice, out.Enforced)
@@ -100,11 +100,11 @@ func (o *checkOptions) setKind(kind string) {
 	}
 }
 
-func noSubjectsFlag(cmd *cobra.Command, q *client.Question) {
+func addNoSubjectsFlag(cmd *cobra.Command, q *client.Question) {
 	cmd.Flags().BoolVar(&q.NoSubjects, "no-subjects", false, "accept a payment without identifiers, and check it against the rules only")
 }
 
-func amountsFlag(cmd *cobra.Command, q *client.Question) {
+func addAmountUnitFlag(cmd *cobra.Command, q *client.Question) {
 	cmd.Flags().Func("amounts", "unit of the amounts: `yuan` or fen (default: fen, and amounts with decimals are rejected)", func(name string) (err error) {
 		q.Amounts, err = client.ParseAmountUnit(name)
 		return err

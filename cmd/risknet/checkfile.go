@@ -29,7 +29,7 @@ type answerJSON struct {
 	apiv1.AnswerSettlement
 }
 
-type faultJSON struct {
+type failedCheckJSON struct {
 	Line  int    `json:"line"`
 	Error string `json:"error"`
 }
@@ -70,7 +70,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	if err := out.rows.finish(err); err != nil {
 		return err
 	}
-	if err := out.faultsError(answered); err != nil || !o.exitCode {
+	if err := out.failedChecksError(answered); err != nil || !o.exitCode {
 		return err
 	}
 	return out.status
@@ -109,24 +109,24 @@ func (o *checkOptions) refuseUnclearAmounts(file io.Reader) error {
 
 // answerWriter prints answers, and counts the rows that could not be checked.
 type answerWriter struct {
-	rows   *rowWriter
-	faults int
-	status error // exit status for the strictest advice so far
+	rows        *rowWriter
+	failedCount int
+	status      error // exit status for the strictest advice so far
 }
 
 func (w *answerWriter) writeAnswer(a client.Answer) error {
 	if a.Error != "" {
-		w.faults++
-		return w.rows.write(faultJSON{a.Line, a.Error})
+		w.failedCount++
+		return w.rows.write(failedCheckJSON{a.Line, a.Error})
 	}
 	w.status = stricterStatus(w.status, exitStatusForAdvice(a.Response.Advice, a.Response.Enforced()))
 	return w.rows.write(answerJSON{a.Line, a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), a.Response.Enforced(), a.Response.OtherInstitution.GetName(),
 		a.Response.DecisionId, a.Response.ResponseCode, a.Response.BrakedRules, apiv1.SettlementOf(a.Response)})
 }
 
-func (w *answerWriter) faultsError(answered int) error {
-	if w.faults > 0 {
-		return fmt.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer", formatCount(w.faults), formatCount(answered))
+func (w *answerWriter) failedChecksError(answered int) error {
+	if w.failedCount > 0 {
+		return fmt.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer", formatCount(w.failedCount), formatCount(answered))
 	}
 	return nil
 }

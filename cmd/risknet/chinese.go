@@ -17,7 +17,7 @@ import (
 
 // isChineseLocale reports whether the locale is Chinese. The locale never affects JSON output or the first
 // line of an error.
-func chinese() bool {
+func isChineseLocale() bool {
 	for _, name := range []string{"LC_ALL", "LC_MESSAGES", "LANG"} {
 		if value := os.Getenv(name); value != "" {
 			return strings.HasPrefix(value, "zh")
@@ -29,7 +29,7 @@ func chinese() bool {
 // inLocale returns the text in the user's language, falling back to English if chineseText is
 // empty.
 func inLocale(english, chineseText string) string {
-	if chineseText != "" && chinese() {
+	if chineseText != "" && isChineseLocale() {
 		return chineseText
 	}
 	return english
@@ -37,7 +37,7 @@ func inLocale(english, chineseText string) string {
 
 // headerInLocale returns the table header in the user's language.
 func headerInLocale(english, chineseHeader table.Row) table.Row {
-	if chinese() {
+	if isChineseLocale() {
 		return chineseHeader
 	}
 	return english
@@ -46,10 +46,10 @@ func headerInLocale(english, chineseHeader table.Row) table.Row {
 // adviceText returns the name of an advice, such as "deny", in colour. In a Chinese locale, it appends the
 // translation.
 func adviceText(name string) string {
-	if advice, err := risk.ParseAdvice(name); err == nil && chinese() {
-		return fmt.Sprintf("%s（%s）", paint(name), advice.Chinese())
+	if advice, err := risk.ParseAdvice(name); err == nil && isChineseLocale() {
+		return fmt.Sprintf("%s（%s）", colourize(name), advice.Chinese())
 	}
-	return paint(name)
+	return colourize(name)
 }
 
 // errorInChinese returns the translation to print below an English error, or "" if there is none.

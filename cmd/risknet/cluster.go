@@ -16,7 +16,7 @@ import (
 )
 
 func newClusterCommand() *cobra.Command {
-	return newNoun("cluster", "See the state of the network's nodes, and remove or recover nodes", newClusterStatusCommand(), newClusterWaitCommand(), newClusterRemoveCommand(), newClusterRecoverCommand(), withDraft(newClusterProtocolCommand()))
+	return newCommandGroup("cluster", "See the state of the network's nodes, and remove or recover nodes", newClusterStatusCommand(), newClusterWaitCommand(), newClusterRemoveCommand(), newClusterRecoverCommand(), withDraftFlag(newClusterProtocolCommand()))
 }
 
 // statusJSON is one node in the output of "cluster status". The help text of that command explains
@@ -91,14 +91,14 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 			r.Institution, fmt.Sprintf("%x", r.Digest), r.LedgerFrom, timeText(r.CertificateExpiresAtMs), append([]string{}, r.Alarms...), "", "", ""}
 		if i := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == r.Name }); i >= 0 {
 			n := network.Nodes[i]
-			s.API, s.HTTP, s.LogKey = n.Api, n.Http, logVerifier(network.Origin, n.LogKey)
+			s.API, s.HTTP, s.LogKey = n.Api, n.Http, formatLogKey(network.Origin, n.LogKey)
 		}
 		out = append(out, s)
 		if s.Role == "down" {
-			lines = append(lines, table.Row{s.Name, paint(s.Role), s.Institution, "–", "–", "–", "–", "–", "–", "–"})
+			lines = append(lines, table.Row{s.Name, colourize(s.Role), s.Institution, "–", "–", "–", "–", "–", "–", "–"})
 			continue
 		}
-		lines = append(lines, table.Row{s.Name, paint(s.Role), s.Institution, s.Size, s.Root[:min(16, len(s.Root))], s.Lag,
+		lines = append(lines, table.Row{s.Name, colourize(s.Role), s.Institution, s.Size, s.Root[:min(16, len(s.Root))], s.Lag,
 			ageText(s.AgeMS), inForceText(&s), s.RulesVersion, s.LedgerFrom})
 	}
 	for _, warning := range append(certificateWarnings(rows, time.Now()), missingReporterWarnings(rows)...) {
@@ -126,7 +126,7 @@ func inForceText(s *statusJSON) string {
 // formatLogKey formats the public key that verifies a node's signatures on the ledger, for the
 // setting log_key of a profile. origin is the ledger's name. The result is empty if the key is
 // invalid.
-func logVerifier(origin string, key []byte) string {
+func formatLogKey(origin string, key []byte) string {
 	if len(key) != ed25519.PublicKeySize {
 		return ""
 	}
@@ -156,11 +156,11 @@ func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []str
 
 // unknownAgeThresholdMs is 100 years in milliseconds. A node reports an age above this value if it has never
 // confirmed that its data is up to date.
-const neverFresh = 100 * 365 * 24 * 3600 * 1000
+const unknownAgeThresholdMs = 100 * 365 * 24 * 3600 * 1000
 
 // ageText formats the time since a node last confirmed that its data was up to date.
 func ageText(ms int64) string {
-	if ms > neverFresh {
+	if ms > unknownAgeThresholdMs {
 		return "unknown"
 	}
 	if ms >= 10_000 {

@@ -22,7 +22,7 @@ import (
 const codeTableHelp = "which table of risk types to use: merchant or person (default merchant); see \"risknet codes\""
 
 // readCodeTableFlag returns the value of --code-table, or zero if the flag is not given.
-func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
+func readCodeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
 	name, _ := cmd.Flags().GetString("code-table")
 	if name == "" {
 		return 0, nil
@@ -97,7 +97,7 @@ type riskTypeReader struct {
 }
 
 func newRiskTypeReader(cmd *cobra.Command) (*riskTypeReader, error) {
-	table, err := codeTableFlag(cmd)
+	table, err := readCodeTableFlag(cmd)
 	return &riskTypeReader{cmd: cmd, table: table}, err
 }
 
@@ -121,7 +121,7 @@ func (t *riskTypeReader) read(text string) (uint32, error) {
 	}
 	if !slices.Contains(t.warnedNumbers, ambiguousErr.Code) {
 		t.warnedNumbers = append(t.warnedNumbers, ambiguousErr.Code)
-		noteMerchantType(t.cmd, ambiguousErr.Code, "use --code-table person")
+		warnMerchantTypeAssumed(t.cmd, ambiguousErr.Code, "use --code-table person")
 	}
 	return uint32(report.Item.Code), nil
 }
@@ -152,7 +152,7 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	}
 	prompt := newCodeTablePrompt(cmd)
 	if prompt == nil {
-		noteMerchantType(cmd, ambiguousErr.Code, "use --code-table person")
+		warnMerchantTypeAssumed(cmd, ambiguousErr.Code, "use --code-table person")
 		return nil
 	}
 	if template.CodeTable, err = prompt(ambiguousErr); err != nil {
@@ -164,7 +164,7 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 
 // warnMerchantTypeAssumed warns that a number was read as a merchant risk type. The hint says how to
 // select the person table.
-func noteMerchantType(cmd *cobra.Command, code uint16, hint string) {
+func warnMerchantTypeAssumed(cmd *cobra.Command, code uint16, hint string) {
 	merchant, _ := risk.RiskTypeOf(code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + code)
 	note(cmd, "code %02d was read as a merchant risk type: %s; if you meant the person risk type (%s), %s", code, merchant.English, person.English, hint)
@@ -183,6 +183,6 @@ func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportRes
 		hint = "import the file again with --code-table person --sync, which also ends these listings"
 	}
 	for _, code := range slices.Sorted(maps.Keys(result.AmbiguousCodes.Records)) {
-		noteMerchantType(cmd, code, hint)
+		warnMerchantTypeAssumed(cmd, code, hint)
 	}
 }

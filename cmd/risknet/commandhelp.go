@@ -33,12 +33,12 @@ func addCommands(root *cobra.Command) {
 			root.AddCommand(cmd)
 		}
 	}
-	root.ValidArgsFunction = keepOrder
+	root.ValidArgsFunction = completeInHelpOrder
 	root.InitDefaultHelpFlag() // otherwise `--help --profile FILE` would treat FILE as a command
 	defaultHelp := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if role := profileRole(root); cmd == root {
-			sortGroups(root.Groups(), firstGroups[role])
+			sortGroups(root.Groups(), topHelpGroupsByRole[role])
 		} else if role != "" {
 			groupVerbs(cmd, role)
 		}
@@ -47,7 +47,7 @@ func addCommands(root *cobra.Command) {
 }
 
 // completeInHelpOrder makes shells list completions in the order of the help, and not by name.
-func keepOrder(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+func completeInHelpOrder(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 }
 

@@ -19,7 +19,7 @@ const (
 
 // topHelpGroupsByRole lists, by role, the groups shown at the top of the help. The other groups follow in
 // the order of commandMap, which suits members.
-var firstGroups = map[string][]string{
+var topHelpGroupsByRole = map[string][]string{
 	node.RoleHub:      {networkTitle, listsTitle},
 	node.RoleAuditor:  {verifyTitle},
 	node.RoleOperator: {nodeTitle},
@@ -34,13 +34,13 @@ type commandGroup struct {
 // A commandEntry describes a top-level command such as `risknet hold`. The verbsByRoles field maps user
 // roles to the subcommands (verbs) that they use. Both keys and values are space-separated lists.
 type commandEntry struct {
-	newCommand func() *cobra.Command
-	verbs      map[string]string
+	newCommand   func() *cobra.Command
+	verbsByRoles map[string]string
 }
 
 // rolesForVerb returns the roles that use a verb.
 func (entry commandEntry) rolesForVerb(verb string) string {
-	for roles, verbs := range entry.verbs {
+	for roles, verbs := range entry.verbsByRoles {
 		if slices.Contains(strings.Fields(verbs), verb) {
 			return roles
 		}

@@ -21,7 +21,7 @@ func TestEachVerbHasItsRoles(t *testing.T) {
 					t.Errorf("commandMap does not say which roles use %s", verb.CommandPath())
 				}
 			}
-			for _, spaceSeparatedVerbs := range command.verbs {
+			for _, spaceSeparatedVerbs := range command.verbsByRoles {
 				verbCount += len(strings.Fields(spaceSeparatedVerbs))
 			}
 			if verbCount != len(cmd.Commands()) {

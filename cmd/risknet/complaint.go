@@ -15,9 +15,9 @@ import (
 )
 
 func newComplaintCommand() *cobra.Command {
-	return newNoun("complaint", "Open, answer and decide complaints about listings",
+	return newCommandGroup("complaint", "Open, answer and decide complaints about listings",
 		newComplaintOpenCommand(), newComplaintNoticeCommand(), newComplaintTakeCommand(), newComplaintListCommand(), newComplaintShowCommand(),
-		newComplaintAnswerCommand(), newComplaintShareCommand(), withDraft(newComplaintDecideCommand()), withDraft(newComplaintClosedCommand()), withDraft(newComplaintEraseCommand()))
+		newComplaintAnswerCommand(), newComplaintShareCommand(), withDraftFlag(newComplaintDecideCommand()), withDraftFlag(newComplaintClosedCommand()), withDraftFlag(newComplaintEraseCommand()))
 }
 
 type complaintJSON struct {
@@ -44,7 +44,7 @@ type complaintStepJSON struct {
 	DecryptError string                `json:"sealed,omitempty"`
 }
 
-func newComplaintJSON(c *apiv1.Complaint, names knownNames) complaintJSON {
+func newComplaintJSON(c *apiv1.Complaint, names namesByReporterID) complaintJSON {
 	out := complaintJSON{ID: c.Id, Listing: c.Listing, Reporter: c.Reporter, Name: names[c.Reporter], Ground: c.Ground, State: c.State, Basis: c.Basis,
 		WaitsFor: c.WaitsFor, Due: apiv1.FormatMillis(c.DueMs), Ends: apiv1.FormatMillis(c.EndsMs), IsLate: c.Late, Filer: c.Filer}
 	return out
@@ -93,7 +93,7 @@ The hub and the auditor see all complaints.`,
 			case *reporter == "":
 				req.Reporter, req.Passed = c.Profile().Reporter, true // also list the complaints that this member passed to the hub
 			default:
-				if req.Reporter, err = findReporter(cmd, c, *reporter); err != nil {
+				if req.Reporter, err = resolveReporterID(cmd, c, *reporter); err != nil {
 					return err
 				}
 			}

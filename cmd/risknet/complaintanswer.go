@@ -20,7 +20,7 @@ type answeredComplaint struct {
 	State   string `json:"state"`
 	Refusal string `json:"refusal,omitempty"`
 
-	Holds *concededHoldsJSON `json:"holds,omitempty"`
+	Holds *affectedHoldsJSON `json:"holds,omitempty"`
 }
 
 // complaintAnswerOptions holds the flags of `complaint answer` and `complaint decide`. The same
@@ -43,7 +43,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		papers, err := hashPapers(cmd, c, o.papers)
+		papers, err := hashDocuments(cmd, c, o.papers)
 		if err != nil {
 			return err
 		}
@@ -67,14 +67,14 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 			}
 			answer, reportersWithoutKey, err := sealer.PrepareAct(signer, complaint, o.answer, statement)
 			for _, reporter := range reportersWithoutKey {
-				missingKeyWarner(cmd, sealer)(reporter)
+				newMissingKeyWarner(cmd, sealer)(reporter)
 			}
 			if err != nil {
 				return err
 			}
 			answers = append(answers, answer)
 		}
-		return sendAnswers(cmd, c, signer, answers)
+		return sendComplaintSteps(cmd, c, signer, answers)
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-type closedPeriodsJSON struct {
+type holidaysJSON struct {
 	Periods []string `json:"periods"`
 	Size    uint64   `json:"size,omitempty"`
 }
@@ -34,7 +34,7 @@ long. There must be at least %d days between two periods.`, risk.MaxClosedMillis
 	removeAll := cmd.Flags().Bool("none", false, "remove all holiday periods")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && !*removeAll {
-			return showClosedPeriods(cmd)
+			return showHolidays(cmd)
 		}
 		params := &risk.SetHolidays{Periods: []risk.Holiday{}}
 		for _, arg := range args {
@@ -52,7 +52,7 @@ long. There must be at least %d days between two periods.`, risk.MaxClosedMillis
 			if err != nil {
 				return err
 			}
-			out := closedPeriodsJSON{Periods: append([]string{}, args...), Size: receipt.Leaf + 1}
+			out := holidaysJSON{Periods: append([]string{}, args...), Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "saved %s to exclude from deadlines (ledger size %d)\n", countText(len(args), "period"), out.Size)
 			})
@@ -61,13 +61,13 @@ long. There must be at least %d days between two periods.`, risk.MaxClosedMillis
 	return cmd
 }
 
-func showClosedPeriods(cmd *cobra.Command) error {
+func showHolidays(cmd *cobra.Command) error {
 	return withNode(cmd, func(c *client.Client) error {
-		periods, err := fetchClosedPeriods(cmd, c)
+		periods, err := fetchHolidays(cmd, c)
 		if err != nil {
 			return err
 		}
-		out := closedPeriodsJSON{Periods: periods}
+		out := holidaysJSON{Periods: periods}
 		return emit(cmd, out, func(w io.Writer) {
 			if len(periods) == 0 {
 				fmt.Fprintln(w, "no holidays are set; all days count toward deadlines")
@@ -79,7 +79,7 @@ func showClosedPeriods(cmd *cobra.Command) error {
 	})
 }
 
-func fetchClosedPeriods(cmd *cobra.Command, c *client.Client) ([]string, error) {
+func fetchHolidays(cmd *cobra.Command, c *client.Client) ([]string, error) {
 	periods := []string{}
 	_, err := c.Complaints(cmd.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
 		for _, p := range page.Closed {

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-type erasedTextsJSON struct {
+type eraseResultJSON struct {
 	Listings   []string `json:"listings"`
 	Complaints []string `json:"complaints"`
 	Refused    []string `json:"refused,omitempty"`
@@ -33,7 +33,7 @@ can do this, and it cannot be undone. A listing must have ended before you can e
 
 For each erased listing, the network keeps a hash of the identifier, so that it can refuse the same
 false report if it is sent again. Erasing does not prevent auditors from verifying the ledger.
-` + fmt.Sprintf(listingsHelp, "risknet complaint erase --yes"),
+` + fmt.Sprintf(listingIDsHelp, "risknet complaint erase --yes"),
 		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65"}
 	o := &complaintEraseOptions{ids: addListingFlags(cmd)}
 	cmd.Flags().StringSliceVar(&o.listings, "listing", nil, "`id` of an ended listing to erase; may be repeated")
@@ -118,8 +118,8 @@ func (o *complaintEraseOptions) collectIDs(cmd *cobra.Command) (records risk.Era
 
 // sendErasures erases the records, using several commands if necessary. Erasing is idempotent, so
 // the user can rerun the command after an error.
-func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase) (*erasedTextsJSON, error) {
-	out := &erasedTextsJSON{Listings: []string{}, Complaints: []string{}}
+func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase) (*eraseResultJSON, error) {
+	out := &eraseResultJSON{Listings: []string{}, Complaints: []string{}}
 	var draftedErr error
 	for len(records.Listings)+len(records.Complaints) > 0 {
 		batch := &risk.Erase{Listings: records.Listings[:min(len(records.Listings), risk.MaxErased)], Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)]}

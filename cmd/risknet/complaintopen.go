@@ -36,7 +36,7 @@ type complaintOpenOptions struct {
 	listings, papers                []string
 	isOwn                           bool
 	ids                             *listingIDFlags
-	readersWithoutKey               []string // institutions already reported as having no key
+	warnedInstitutions              []string // institutions already reported as having no key
 	printedAuditorNote              bool
 }
 
@@ -55,7 +55,7 @@ the hub, under your institution's reporting id. You can have up to ` + fmt.Sprin
 The command prints a receipt number for each complaint. Give the number to the listed person or
 merchant. Any institution can use it to look up the complaint's state and deadline, but not
 its notes.
-` + fmt.Sprintf(listingsHelp, "risknet complaint open --ground wrong_facts") + `
+` + fmt.Sprintf(listingIDsHelp, "risknet complaint open --ground wrong_facts") + `
 
 Values for --ground:
   not_me           the listed identifier, such as a phone number, belongs to somebody else
@@ -170,7 +170,7 @@ func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) 
 // newComplaints creates the complaints, and encrypts their texts for the institutions that may read
 // them. It does not check whether the network will accept the complaints.
 func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Client, ground risk.Ground, ids []risk.ListingID) ([]client.Objection, error) {
-	papers, err := hashPapers(cmd, c, o.papers)
+	papers, err := hashDocuments(cmd, c, o.papers)
 	if err != nil {
 		return nil, err
 	}
@@ -183,9 +183,9 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 		warnAuditorsCanRead(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
 	}
 	return sealer.PrepareComplaints(ids, ground, client.ComplaintContent{Text: o.note, Papers: papers}, func(reporter string) {
-		if !slices.Contains(o.readersWithoutKey, reporter) {
-			o.readersWithoutKey = append(o.readersWithoutKey, reporter)
-			missingKeyWarner(cmd, sealer)(reporter)
+		if !slices.Contains(o.warnedInstitutions, reporter) {
+			o.warnedInstitutions = append(o.warnedInstitutions, reporter)
+			newMissingKeyWarner(cmd, sealer)(reporter)
 		}
 	})
 }
@@ -204,7 +204,7 @@ func complaintRows(complaints []client.Objection) (out []openedComplaint) {
 
 // hashDocuments returns the name and hash of each supporting document. The files themselves are not
 // sent.
-func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []client.DocumentInfo, err error) {
+func hashDocuments(cmd *cobra.Command, c *client.Client, files []string) (papers []client.DocumentInfo, err error) {
 	for _, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
@@ -229,9 +229,9 @@ func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content clie
 	}
 }
 
-// missingKeyWarner returns a function that prints a warning about an institution with no encryption
+// newMissingKeyWarner returns a function that prints a warning about an institution with no encryption
 // (sealing) key. Such an institution cannot read complaint texts.
-func missingKeyWarner(cmd *cobra.Command, sealer *client.Sealer) func(reporter string) {
+func newMissingKeyWarner(cmd *cobra.Command, sealer *client.Sealer) func(reporter string) {
 	return func(reporter string) {
 		switch reporter {
 		case sealer.Hub:

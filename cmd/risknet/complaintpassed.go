@@ -25,7 +25,7 @@ func parseComplaintIDs(args []string) (ids []risk.ID, err error) {
 	return ids, nil
 }
 
-type passedAnswerJSON struct {
+type answerSentToHubJSON struct {
 	Complaint string `json:"complaint"`
 	Passed    string `json:"passed"` // name of the hub's node that stores the answer
 }
@@ -44,7 +44,7 @@ func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client,
 	if err != nil {
 		return err
 	}
-	return emit(cmd, passedAnswerJSON{complaint.Id, node}, func(w io.Writer) {
+	return emit(cmd, answerSentToHubJSON{complaint.Id, node}, func(w io.Writer) {
 		fmt.Fprintf(w, "hub node %s received the answer; the hub will forward it\n", node)
 	})
 }
@@ -57,7 +57,7 @@ type forwardedComplaintsJSON struct {
 }
 
 // submitRequestContents signs and submits, as the hub, the complaints and answers in an institution's request.
-func (t *forwardedComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Author, text []byte) error {
+func (t *forwardedComplaintsJSON) submitRequestContents(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	result, err := client.HandleRequest(cmd.Context(), signer, text)
 	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.LedgerSize)
 	for _, answer := range result.Acts {

@@ -55,7 +55,7 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 			if len(shares) == 0 && sharer.undecryptableCount > 0 {
 				return errors.New("nothing was shared")
 			}
-			return sendAnswers(cmd, c, signer, shares)
+			return sendComplaintSteps(cmd, c, signer, shares)
 		})
 	}
 	return cmd
@@ -74,7 +74,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
 	}
 	for _, name := range institutions {
-		reporter, err := findReporter(cmd, c, name)
+		reporter, err := resolveReporterID(cmd, c, name)
 		if err != nil {
 			return nil, err
 		}
@@ -146,7 +146,7 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 // sendComplaintSteps submits steps in complaints, such as answers or re-encrypted texts, and prints
 // the result for each complaint. If the institution concedes a merchant's complaint,
 // sendComplaintSteps also withdraws the institution's holds on that merchant's payouts.
-func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
+func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
 	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
 	if err != nil {
 		return err

@@ -25,13 +25,13 @@ The ledger records the complaints in the hub's name, so it does not reveal which
 				return usagef("profile: only the hub can open other institutions' complaints; to open your own, use risknet complaint open --own")
 			}
 			if len(args) == 0 {
-				return fileForwardedComplaints(cmd, c, signer)
+				return submitForwardedComplaints(cmd, c, signer)
 			}
 			text, err := readComplaintRequest(args[0])
 			if err != nil {
 				return err
 			}
-			return openRequestedComplaints(cmd, signer, text)
+			return submitComplaintsFromFile(cmd, signer, text)
 		})
 	}
 	return cmd
@@ -54,11 +54,11 @@ func readComplaintRequest(path string) ([]byte, error) {
 
 // submitForwardedComplaints submits the complaints and answers that other institutions have forwarded to
 // the hub's node.
-func fileForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
+func submitForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
 	waitingCount, err := client.HandleForwardedRequests(cmd.Context(), c, func(request *client.ForwardedRequest) error {
 		countBefore := len(out.Complaints)
-		if err := out.sendRequest(cmd, signer, request.Text); err != nil {
+		if err := out.submitRequestContents(cmd, signer, request.Text); err != nil {
 			return err
 		}
 		note(cmd, "passed on by %s: %s", oneLine(request.Institution), countText(len(out.Complaints)-countBefore, "complaint"))
@@ -76,9 +76,9 @@ func fileForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *clien
 	return err
 }
 
-func openRequestedComplaints(cmd *cobra.Command, signer *client.Author, text []byte) error {
+func submitComplaintsFromFile(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
-	if err := out.sendRequest(cmd, signer, text); err != nil {
+	if err := out.submitRequestContents(cmd, signer, text); err != nil {
 		return err
 	}
 	if err := emit(cmd, out, out.print); err != nil {

@@ -14,17 +14,17 @@ import (
 
 // customerFileFlags holds the flags for reading a file of the institution's customers.
 type customerFileFlags struct {
-	kind  *string
-	table *tableFlags
-	exact *bool
+	kind                  *string
+	table                 *tableFlags
+	acceptsRoundedNumbers *bool
 }
 
 func addCustomerFileFlags(cmd *cobra.Command, kindUsage string) *customerFileFlags {
 	flags := cmd.Flags()
 	f := &customerFileFlags{
-		kind:  kindFlag(cmd, kindUsage+" (default merchant)"),
-		table: addTableFlags(cmd, listFormats),
-		exact: flags.Bool("exact", false, "accept numbers that look rounded by a spreadsheet (only zeros after the 15th digit)"),
+		kind:                  kindFlag(cmd, kindUsage+" (default merchant)"),
+		table:                 addTableFlags(cmd, listFormatsHelp),
+		acceptsRoundedNumbers: flags.Bool("exact", false, "accept numbers that look rounded by a spreadsheet (only zeros after the 15th digit)"),
 	}
 	f.table.defaultFormat = client.FormatValues
 	return f
@@ -70,9 +70,9 @@ func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path stri
 		}
 	}
 	if keepIdentifiers {
-		customers.identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.exact, reject)
+		customers.identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, reject)
 	} else {
-		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.exact, reject)
+		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.acceptsRoundedNumbers, reject)
 	}
 	noteSkippedRows(cmd, rows)
 	if err == nil && len(customers.tokens)+len(customers.identifiers) == 0 {

@@ -17,7 +17,7 @@ import (
 )
 
 func newDecisionCommand() *cobra.Command {
-	return newNoun("decision", "Review past payment checks, and record how the payments turned out",
+	return newCommandGroup("decision", "Review past payment checks, and record how the payments turned out",
 		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newReportCleanPlacesCommand())
 }
 
@@ -120,7 +120,7 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("(no transaction id)", "无交易号")))
 	fmt.Fprintf(w, inLocale("decision %s from node %s, requested by %s\n", "决策 %s，应答节点 %s，查询程序 %s\n"), out.ID, out.Node, out.Program)
 	fmt.Fprintf(w, "%s: %s\n", inLocale("asked", "查询内容"), strings.Join(queryText(d), ", "))
-	printCheck(w, out.Answer)
+	printCheckAnswer(w, out.Answer)
 	printRules(w, out.Answer, conditions)
 	if len(out.Facts) > 0 {
 		fmt.Fprintln(w, inLocale("facts used by the rules, in addition to the payment's fields:", "规则读取的事实（交易信息除外）："))
@@ -261,7 +261,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	if err != nil {
 		return nil, nil, err
 	}
-	noteGaps(cmd, lastPage, len(decisions) == 0)
+	noteMissingDecisions(cmd, lastPage, len(decisions) == 0)
 	if len(decisions) == 0 {
 		return nil, nil, fmt.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
 	}
@@ -269,7 +269,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 }
 
 // noteMissingDecisions explains why a list of decisions may be incomplete.
-func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
+func noteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
 		note(cmd, inLocale("%s cannot be reached, so its answers are not included", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
 	}
@@ -312,7 +312,7 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
 		}
-		rows = append(rows, table.Row{localTime(d.AtMs), paint(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
+		rows = append(rows, table.Row{localTime(d.AtMs), colourize(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
 	}
 	printTable(w, headerInLocale(table.Row{"time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"},
 		table.Row{"时间", "建议", "交易号", "金额", "阶段", "理由", "交易结果", "编号"}), rows)

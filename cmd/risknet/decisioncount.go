@@ -13,12 +13,12 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-type countsJSON struct {
-	Hours    []hourJSON `json:"hours"`
-	KeptFrom string     `json:"kept_from"`
+type paymentCountsJSON struct {
+	Hours    []hourlyPaymentCountJSON `json:"hours"`
+	KeptFrom string                   `json:"kept_from"`
 }
 
-type hourJSON struct {
+type hourlyPaymentCountJSON struct {
 	At              string `json:"at"`
 	Payments        uint64 `json:"payments"`
 	Allow           uint64 `json:"allow"`
@@ -56,10 +56,10 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 }
 
 func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
-	out, total := countsJSON{Hours: []hourJSON{}, KeptFrom: timeText(counts.SinceMs)}, uint64(0)
+	out, total := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: timeText(counts.SinceMs)}, uint64(0)
 	for _, h := range counts.Hours {
 		total += h.Payments()
-		out.Hours = append(out.Hours, hourJSON{timeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
+		out.Hours = append(out.Hours, hourlyPaymentCountJSON{timeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
 	}
 	if format, _ := formatOf(cmd); format == "ndjson" {
 		return emit(cmd, out.Hours, nil)

@@ -110,7 +110,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 			if err != nil && len(decisions) == 0 {
 				return err
 			}
-			noteGaps(cmd, lastPage, req.FromMs < lastPage.KeptFromMs)
+			noteMissingDecisions(cmd, lastPage, req.FromMs < lastPage.KeptFromMs)
 			return errors.Join(emitDecisions(cmd, decisions, next, lastPage), err) // after an error, print the decisions found so far
 		})
 	}

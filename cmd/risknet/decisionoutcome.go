@@ -23,9 +23,9 @@ type outcomeOptions struct {
 }
 
 type outcomesJSON struct {
-	Read       int         `json:"read"`
-	Recorded   int         `json:"noted"`
-	LineErrors []faultJSON `json:"faults"`
+	Read       int               `json:"read"`
+	Recorded   int               `json:"noted"`
+	LineErrors []failedCheckJSON `json:"faults"`
 }
 
 func newDecisionOutcomeCommand() *cobra.Command {
@@ -62,7 +62,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")
 	f.StringVar(&o.outcome.Note, "note", "", "a note for your own records; personal numbers in it, such as card numbers, are masked")
 	f.StringVar(&o.file, "file", "", "read outcomes from a csv, xlsx or ndjson `file`; - is standard input")
-	o.table = addTableFlags(cmd, tableFormats)
+	o.table = addTableFlags(cmd, tableFormatsHelp)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			if err := client.SetOutcome(&o.outcome, "result", args[0]); err != nil {
@@ -87,7 +87,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			if results[0].Error != "" {
 				return errors.New(results[0].Error)
 			}
-			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []faultJSON{}}
+			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []failedCheckJSON{}}
 			return emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
 				fmt.Fprintln(w, o.outcome.Result+inLocale(" recorded for "+countText(int(answers), "answer"), "：已登记，涉及 "+formatCount(uint64(answers))+" 条应答"))
@@ -142,7 +142,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		return err
 	}
 	defer closeFile()
-	out := outcomesJSON{LineErrors: []faultJSON{}}
+	out := outcomesJSON{LineErrors: []failedCheckJSON{}}
 	var batch []*apiv1.PaymentOutcome
 	var lineNumbers []int // line numbers of the outcomes in batch
 	undatedCount := 0
@@ -150,7 +150,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		results, err := c.ReportOutcomes(cmd.Context(), batch)
 		for i, r := range results {
 			if r.Error != "" {
-				out.LineErrors = append(out.LineErrors, faultJSON{lineNumbers[i], r.Error})
+				out.LineErrors = append(out.LineErrors, failedCheckJSON{lineNumbers[i], r.Error})
 			} else {
 				out.Recorded++
 			}
@@ -169,7 +169,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 			rowErr = outcomeIndex.findConflict(outcome, row.Line)
 		}
 		if rowErr != nil {
-			out.LineErrors = append(out.LineErrors, faultJSON{row.Line, rowErr.Error()})
+			out.LineErrors = append(out.LineErrors, failedCheckJSON{row.Line, rowErr.Error()})
 			continue
 		}
 		if outcome.AtMs == 0 {
@@ -188,14 +188,14 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 	noteSkippedRows(cmd, rows)
 	noteZone(cmd, c, rows.AssumedZone())
 	noteUndated(cmd, undatedCount, "time")
-	slices.SortFunc(out.LineErrors, func(a, b faultJSON) int { return a.Line - b.Line })
+	slices.SortFunc(out.LineErrors, func(a, b failedCheckJSON) int { return a.Line - b.Line })
 	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
 	}
 	return fmt.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.LineErrors)), countText(out.Read, "outcome"))
 }
 
-func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fileOutcomes, func(), error) {
+func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, outcomeConflictIndex, func(), error) {
 	file, err := openSeekable(cmd, o.file)
 	if err != nil {
 		return nil, nil, nil, err

@@ -24,7 +24,7 @@ type fraudReportOptions struct {
 	dryRun, yes bool
 }
 
-type fraudJSON struct {
+type fraudSubjectJSON struct {
 	Line           int    `json:"line"`
 	Transaction    string `json:"transaction_id"`
 	ConfirmedAt    string `json:"confirmed_at"`
@@ -36,10 +36,10 @@ type fraudJSON struct {
 }
 
 type fraudReportJSON struct {
-	Frauds    int         `json:"frauds"`
-	Subjects  []fraudJSON `json:"subjects"`
-	NotInFile []string    `json:"not_in_file"` // transaction ids of frauds missing from the file
-	Import    *importJSON `json:"import,omitempty"`
+	Frauds    int                `json:"frauds"`
+	Subjects  []fraudSubjectJSON `json:"subjects"`
+	NotInFile []string           `json:"not_in_file"` // transaction ids of frauds missing from the file
+	Import    *importJSON        `json:"import,omitempty"`
 }
 
 func newDecisionReportCommand() *cobra.Command {
@@ -69,7 +69,7 @@ the listing, such as --level and --expires, work as in "risknet list import".`,
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "csv, xlsx or ndjson `file` with your payments; - is standard input")
 	f.StringArrayVar(&o.subjects, "subject", nil, "`field` that contains the subject to report, such as payee.merchant; may be repeated")
-	o.table = addTableFlags(cmd, tableFormats)
+	o.table = addTableFlags(cmd, tableFormatsHelp)
 	f.StringVar(&o.since, "since", "180d", "include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
@@ -129,7 +129,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		if err := confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", countText(chosenCount, "subject"), template.Item.List); err != nil {
 			return err
 		}
-		return sendFrauds(cmd, template, finder, out)
+		return sendFraudSubjects(cmd, template, finder, out)
 	})
 }
 
@@ -147,7 +147,7 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 	if err != nil {
 		return nil, err
 	}
-	out := &fraudReportJSON{Subjects: []fraudJSON{}}
+	out := &fraudReportJSON{Subjects: []fraudSubjectJSON{}}
 	var unreachableNodes []string
 	if out.Frauds, unreachableNodes, err = finder.Find(cmd.Context(), from, wallclock.Now()); err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.
-		out.Subjects = append(out.Subjects, fraudJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
+		out.Subjects = append(out.Subjects, fraudSubjectJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
 	})
 	if finder.Unread > 0 {
 		note(cmd, inLocale("failed to read %s of the file; run risknet check --file for details", "文件中有 %s 行无法读取；原因见 risknet check --file"), inLocale(countText(finder.Unread, "line"), formatCount(finder.Unread)))
@@ -188,7 +188,7 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 // separate so that running `list import --sync` on another list does not remove them.
 const fraudSource = "confirmed-frauds"
 
-func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
+func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
 	started := time.Now()
 	rows, err := template.OpenRows(finder.Rows(), started, client.RowOptions{Format: client.FormatNDJSON})
 	if err != nil {
@@ -206,7 +206,7 @@ func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.Fraud
 	defer c.Close()
 	importer.Template.Item.SourceDate = template.Item.SourceDate
 	result, err := importer.Run(cmd.Context(), rows)
-	importSummary := importOf(result, &rejectsFile{}, time.Since(started))
+	importSummary := newImportJSON(result, &rejectsFile{}, time.Since(started))
 	out.Import = &importSummary
 	return errors.Join(emit(cmd, out, func(w io.Writer) { printImport(w, result, &rejectsFile{}, false) }), err, errors.Join(rejectErrs...))
 }

@@ -20,7 +20,7 @@ import (
 // A terminal or shop is listed if stolen cards were used there. Once enough institutions
 // report that later payments there were legitimate, its listings "rest": they stop no payments
 // until the next fraud is reported.
-type restJSON struct {
+type cleanPlacesJSON struct {
 	Listings []string `json:"listings"`
 	Statuses []string `json:"statuses"` // "noted" or "unchanged" per listing; empty with --dry-run
 }
@@ -77,7 +77,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	if err != nil {
 		return err
 	}
-	out := restJSON{Listings: []string{}, Statuses: []string{}}
+	out := cleanPlacesJSON{Listings: []string{}, Statuses: []string{}}
 	for _, id := range ids {
 		out.Listings = append(out.Listings, id.String())
 	}
@@ -95,7 +95,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	return emit(cmd, out, out.print)
 }
 
-func (j *restJSON) print(w io.Writer) {
+func (j *cleanPlacesJSON) print(w io.Writer) {
 	for i, id := range j.Listings {
 		status := inLocale("would be reported", "待报送")
 		if len(j.Statuses) > 0 {

@@ -44,7 +44,7 @@ The demo's files are temporary, and are removed when it exits. With 3 nodes, the
 				level = slog.LevelInfo
 			}
 			log := slog.New(tint.NewHandler(os.Stderr, &tint.Options{Level: level, NoColor: os.Getenv("NO_COLOR") != ""}))
-			demo := &testnet.Demo{Nodes: nodes, Out: cmd.OutOrStdout(), Log: log, Chinese: chinese(), Stay: !exit,
+			demo := &testnet.Demo{Nodes: nodes, Out: cmd.OutOrStdout(), Log: log, Chinese: isChineseLocale(), Stay: !exit,
 				Open: func(ctx context.Context, profiles map[string]string) error {
 					return openConsoles(ctx, cmd.OutOrStdout(), profiles)
 				}}

@@ -63,7 +63,7 @@ func addValidCertificates(cmd *cobra.Command, c *client.Client, members []member
 	if !slices.ContainsFunc(members, hasLeft) {
 		return nil
 	}
-	issued, err := readIssued(c.Profile().CA)
+	issued, err := readCertificateCopies(c.Profile().CA)
 	if err == nil {
 		issued, err = filterValidCertificates(cmd, c, issued)
 	}
@@ -107,7 +107,7 @@ func addDepartureWarnings(warnings []string, members []member) (cleanupWarnings 
 			continue
 		}
 		if len(m.certificates) > 0 {
-			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but %s still valid (%s); run: risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
+			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but %s still valid (%s); run: risknet ca revoke --institution %s", &m, countNounWithIsOrAre(len(m.certificates), "certificate"), certificateHolderNames(m.certificates), m.name))
 		}
 		for _, node := range m.nodes {
 			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but its node %s is still in the network; run: risknet cluster remove --node %s", &m, node, node))
@@ -116,7 +116,7 @@ func addDepartureWarnings(warnings []string, members []member) (cleanupWarnings 
 	return append(warnings, cleanupWarnings...)
 }
 
-func countWithVerb(n int, noun string) string {
+func countNounWithIsOrAre(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun + " is"
 	}
@@ -258,7 +258,7 @@ func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
 }
 
 // removeInstitution removes an institution from the network and prints the remaining cleanup tasks.
-func (o *advanceOptions) exit(cmd *cobra.Command) error {
+func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		institution, err := findMember(cmd, c, o.reporter)
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 
 // withDraftFlag adds --draft to a command. With that flag, the signed command is saved for another
 // person to cosign instead of being sent. Flag validation and prompts work as usual.
-func withDraft(cmd *cobra.Command) *cobra.Command {
+func withDraftFlag(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
 	flags.String("draft", "", "save the command to this `file` instead of sending it, so that a second person can sign it with \"risknet sign\"; use \"--draft node:\" to save it on the hub's node")
 	flags.StringArray("cosigner", nil, "with --draft: the `key` that must also sign, given as a key id or a public key file; may be repeated (default: your institution's only other key, or the key that usually signs with yours)")

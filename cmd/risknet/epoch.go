@@ -20,11 +20,11 @@ import (
 )
 
 func newEpochCommand() *cobra.Command {
-	return newNoun("epoch", "Rotate the token key, the secret with which identifiers are hashed",
-		newEpochNewCommand(), withDraft(newEpochOpenCommand()), withDraft(newEpochCloseCommand()), newEpochListCommand())
+	return newCommandGroup("epoch", "Rotate the token key, the secret with which identifiers are hashed",
+		newEpochNewCommand(), withDraftFlag(newEpochOpenCommand()), withDraftFlag(newEpochCloseCommand()), newEpochListCommand())
 }
 
-func epochFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, error) {
+func addEpochNumberFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, error) {
 	number := cmd.Flags().Uint32("number", 0, usage)
 	_ = cmd.MarkFlagRequired("number")
 	return func() (risk.Epoch, error) {
@@ -58,7 +58,7 @@ guess the identifiers behind tokens.
 The network starts to use the key when the hub runs "risknet epoch open". The ledger then stores
 only a hash of the key. The output shows this hash as "commitment".`,
 		Example: "  risknet epoch new --number 2 --append /etc/risknet/token.keys", Args: cobra.NoArgs}
-	number := epochFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
+	number := addEpochNumberFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
 	file := cmd.Flags().String("append", "", "append the key to this `file`, which is created if it does not exist (required)")
 	_ = cmd.MarkFlagRequired("append")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -124,7 +124,7 @@ The command verifies that every running node has the key, but it cannot verify n
 Once the epoch is open, a node stops if its key for that epoch is missing or different. You can
 start the node again after you have given it the right key.`,
 		Example: "  risknet epoch open --number 2 --token-keys /etc/risknet/token.keys --yes", Args: cobra.NoArgs}
-	number := epochFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
+	number := addEpochNumberFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
 	file := cmd.Flags().String("token-keys", "", "a node's token_keys `file` that contains the new key; only a hash of the key is sent (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("token-keys")
@@ -174,7 +174,7 @@ pass the node's name with --without.
 To close the epoch even though listings or exceptions will be lost, pass --anyway.`,
 		Example: "  risknet epoch close --number 1 --yes\n" +
 			"  risknet epoch close --number 1 --without n4 --yes", Args: cobra.NoArgs}
-	number := epochFlag(cmd, "`number` of the epoch to close: the older of the two open epochs (required)")
+	number := addEpochNumberFlag(cmd, "`number` of the epoch to close: the older of the two open epochs (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	anyway := cmd.Flags().Bool("anyway", false, "close the epoch even if checks will no longer find some listings or exceptions")
 	ignoredNodes := cmd.Flags().StringArray("without", nil, "go ahead even if this `node` cannot be asked about its exceptions; may be repeated")

@@ -22,7 +22,7 @@ import (
 )
 
 func newEscrowCommand() *cobra.Command {
-	return newNoun("escrow", "Withhold a reported merchant's money until its orders are delivered",
+	return newCommandGroup("escrow", "Withhold a reported merchant's money until its orders are delivered",
 		newEscrowStartCommand(), newEscrowAddCommand(), newEscrowListCommand(), newEscrowShowCommand(), newEscrowOrdersCommand(), newEscrowNoticeCommand(),
 		newEscrowDeliveredCommand(), newEscrowRefundedCommand(), newEscrowPaidCommand(), newEscrowReturnedCommand(), newEscrowRemoveCommand(),
 		newEscrowDecideCommand(), newEscrowEndCommand(), newEscrowRekeyCommand(),

@@ -26,7 +26,7 @@ import (
 type escrowAddOptions struct {
 	path, paidBy, currency string
 	isDryRun               bool
-	money                  *amountFlags
+	amount                 *amountFlags
 	table                  *tableFlags
 	merchant               firstMerchant
 }
@@ -55,7 +55,7 @@ escrow are not changed.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
-	a := &escrowAddOptions{money: addAmountFlags(cmd, "amount", "amount that the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
+	a := &escrowAddOptions{amount: addAmountFlags(cmd, "amount", "amount that the buyer has paid"), table: addTableFlags(cmd, tableFormatsHelp)}
 	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; use - for standard input")
 	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the buyer's `institution`; use \"other\" if that institution runs no risknet node")
 	cmd.Flags().StringVar(&a.currency, "currency", "", "currency `code` (ISO 4217), such as CNY")
@@ -124,7 +124,7 @@ func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*api
 	switch {
 	case (a.path == "") == (len(args) == 0):
 		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: specify either one order number or --file")
-	case a.path != "" && *a.money != (amountFlags{}):
+	case a.path != "" && *a.amount != (amountFlags{}):
 		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: this flag applies only to a single order; with --file, put the amounts in the file")
 	case a.path != "":
 		return a.readTable(cmd)
@@ -133,7 +133,7 @@ func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*api
 	texts["order"] = args[0]
 	err := cmp.Or(a.table.refuseUnusedZone(a.path), fields.EscrowOrderForm.Without("amount").Read(o, texts))
 	if err == nil {
-		o.Amount, err = a.money.minorUnits(o.Currency, "amount")
+		o.Amount, err = a.amount.minorUnits(o.Currency, "amount")
 	}
 	if err := cmp.Or(err, escrow.ValidateNewOrder(o)); err != nil {
 		return nil, usageError{err}
@@ -165,7 +165,7 @@ func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
 			noteSkippedRows(cmd, rows)
-			return a.readLines(cmd, rows.Columns, table)
+			return a.parseOrderRows(cmd, rows.Columns, table)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("file: line %d: %w", rows.LineOf(row), err)
@@ -176,11 +176,11 @@ func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 
 // parseOrderRows returns the orders in a table, or the errors of all invalid lines. It skips a final
 // totals row, and rejects order numbers that a spreadsheet has rounded.
-func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
+func (a *escrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var lineErrs []error
 	// The checks for totals and rounded numbers are shared with `hold ask`, and so use its types.
 	var lines []holdLine
-	states := orderStates{refundHint: escrowRefundHint}
+	states := orderStateFilter{refundHint: escrowRefundHint}
 	file, lineByOrder := &holdFile{path: a.path}, map[string]int{}
 	for i := range table {
 		row := &table[i]
@@ -188,12 +188,12 @@ func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column
 			note(cmd, "line %d is left out as a totals row: it has no order number, and its amount is the sum of the other lines", row.Line)
 			break
 		}
-		o, err := a.readLine(columns, row)
+		o, err := a.parseOrderRow(columns, row)
 		if earlierLine := lineByOrder[o.Order]; err == nil && earlierLine != 0 {
 			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct the order number, or remove one of the two lines", earlierLine)
 		}
 		if err == nil {
-			err = cmp.Or(a.merchant.compare(columns, row), states.read(columns, row, o.Amount, o.Currency))
+			err = cmp.Or(a.merchant.compare(columns, row), states.classifyRow(columns, row, o.Amount, o.Currency))
 		}
 		if lineByOrder[o.Order] = row.Line; err != nil {
 			lineErrs = append(lineErrs, withLineNumber(columns, row.Line, err))
@@ -214,7 +214,7 @@ func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column
 	if len(states.leftOut) > 0 {
 		defer note(cmd, "if a refunded order is already in the escrow, record its refund with risknet escrow refunded")
 	}
-	return orders, states.report(cmd, file.name(), len(orders))
+	return orders, states.reportSkippedRows(cmd, file.name(), len(orders))
 }
 
 // firstMerchant records the first merchant that appears in a table, and its line.
@@ -261,7 +261,7 @@ func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrow
 		"merchant: the merchant in line %d does not match the escrow; include only orders of the escrow's merchant", first.line)
 }
 
-func (a *escrowAddOptions) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
+func (a *escrowAddOptions) parseOrderRow(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
 	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
 	if row.Fault != "" {
 		return o, errors.New(row.Fault)

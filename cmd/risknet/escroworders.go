@@ -136,7 +136,7 @@ func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
 
 // setUpEscrowOrdersCommand sets up cmd to apply the change in req to the purchase orders given as
 // arguments. amount is nil if the change has no amount flags.
-func asEscrowOrdersChange(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersRequest, amount *amountFlags) *cobra.Command {
+func setUpEscrowOrdersCommand(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersRequest, amount *amountFlags) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if req.Orders, err = parseOrderNumbers(args); err != nil {
@@ -191,7 +191,7 @@ merchant's word.`,
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Delivered}
 	cmd.Flags().StringVar(&in.Reference, "carrier-reference", "", "the carrier's `reference` for the delivery, such as its tracking number (required)")
 	_ = cmd.MarkFlagRequired("carrier-reference")
-	return asEscrowOrdersChange(cmd, in, nil)
+	return setUpEscrowOrdersCommand(cmd, in, nil)
 }
 
 func newEscrowRefundedCommand() *cobra.Command {
@@ -204,7 +204,7 @@ For a partial refund, give one order, the refunded amount, and the number of the
 		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Refunded}
 	cmd.Flags().StringVar(&in.Reference, "reference", "", "the `number` that identifies the refund, such as R-881; required if you give an amount")
-	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "amount of a partial refund"))
+	return setUpEscrowOrdersCommand(cmd, in, addAmountFlags(cmd, "amount", "amount of a partial refund"))
 }
 
 const expectedAmountHelp = "for a single order: fail unless exactly this amount is left in the escrow"
@@ -217,7 +217,7 @@ money only if it succeeds.
 The command fails if an order is not payable yet, or if another institution has a hold on it. To see
 which orders are payable, run "risknet escrow orders --to-do".`,
 		Example: "  risknet escrow paid T-1 T-2\n  risknet escrow paid T-1 --amount 360000"}
-	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addAmountFlags(cmd, "amount", expectedAmountHelp))
+	return setUpEscrowOrdersCommand(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowReturnedCommand() *cobra.Command {
@@ -229,7 +229,7 @@ succeeds.
 If you return money because another institution has a hold on the order, use "risknet hold return"
 instead. The escrow then counts that money as returned.`,
 		Example: "  risknet escrow returned T-5 T-6"}
-	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
+	return setUpEscrowOrdersCommand(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowRemoveCommand() *cobra.Command {
@@ -243,5 +243,5 @@ out, refunded or returned.`,
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Remove}
 	cmd.Flags().StringVar(&in.Reference, "reason", "", "why you are removing the orders; phone numbers and similar personal data are masked (required)")
 	_ = cmd.MarkFlagRequired("reason")
-	return asEscrowOrdersChange(cmd, in, nil)
+	return setUpEscrowOrdersCommand(cmd, in, nil)
 }

@@ -24,7 +24,7 @@ type feedbackJSON struct {
 }
 
 // feedbackOptions holds the flags of `risknet feedback`.
-type feedbackCommand struct {
+type feedbackOptions struct {
 	listings       *listingIDFlags
 	listingIDs     []string
 	action, result string
@@ -36,9 +36,9 @@ func newFeedbackCommand() *cobra.Command {
 your own investigation found (--result). "risknet list get" shows how many institutions gave
 each answer, but not their names. New feedback on a listing replaces your earlier feedback on
 it. --result works only if the network uses protocol version 6 or later.
-` + fmt.Sprintf(listingsHelp, "risknet feedback --action hold_funds"),
+` + fmt.Sprintf(listingIDsHelp, "risknet feedback --action hold_funds"),
 		Example: "  risknet feedback --listing 12.0 --action hold_funds\n  risknet inbox tail -o ndjson | grep subject_listed | risknet feedback --action hold_funds -"}
-	o := &feedbackCommand{listings: addListingFlags(cmd)}
+	o := &feedbackOptions{listings: addListingFlags(cmd)}
 	cmd.Flags().StringSliceVar(&o.listingIDs, "listing", nil, "id of a listing, such as 12.0, as shown by \"risknet check\" and \"risknet list get\"; may be repeated")
 	cmd.Flags().StringVar(&o.action, "action", "", "action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	cmd.Flags().StringVar(&o.result, "result", "", "what you found out: confirmed (the listing is correct), wrong, clean (the listed terminal or merchant is free of fraud again), or the `number` of a handling result from \"risknet codes\"")
@@ -47,7 +47,7 @@ it. --result works only if the network uses protocol version 6 or later.
 	return cmd
 }
 
-func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
+func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 	var action risk.Advice
 	var result risk.FindingResult
 	var err error
@@ -68,7 +68,7 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var changes changedListings
 		if result != 0 {
-			resultCommand := &listingCommand{cmd, c, "result", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
+			resultCommand := &bulkListingChange{cmd, c, "result", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
 				return client.SendFinding(cmd.Context(), signer, result, part...)
 			}}
 			if changes, err = resultCommand.run(ids, false); err != nil {
@@ -76,7 +76,7 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 			}
 		}
 		if action != 0 {
-			actionCommand := &listingCommand{cmd, c, "action", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
+			actionCommand := &bulkListingChange{cmd, c, "action", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
 				return client.SendFeedback(cmd.Context(), signer, action, part...)
 			}}
 			if changes, err = actionCommand.run(ids, false); err != nil {

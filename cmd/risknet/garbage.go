@@ -33,10 +33,10 @@ const (
 	badgerReleaseChecks = 3
 )
 
-// keepHeapSmall keeps the heap small until ctx ends. It limits heap growth unless GOGC is set. It also
+// limitHeapGrowth keeps the heap small until ctx ends. It limits heap growth unless GOGC is set. It also
 // collects the garbage that an import leaves behind. Collections run concurrently with other work, and
 // the runtime returns the freed memory to the operating system in the background.
-func boundGarbage(ctx context.Context) {
+func limitHeapGrowth(ctx context.Context) {
 	gcPercent, limitsGrowth := smallHeapGCPercent, os.Getenv("GOGC") == ""
 	if limitsGrowth {
 		debug.SetGCPercent(gcPercent)

@@ -20,7 +20,7 @@ import (
 )
 
 func newHoldCommand() *cobra.Command {
-	return newNoun("hold", "Ask another institution to hold the money for an order, or answer such a request",
+	return newCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
 		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
 		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
 		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
@@ -254,7 +254,7 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 	if number, err := client.OrderNumber(text); err == nil {
 		filters[0].Order = number
 	}
-	if isHoldOrWarningID(text) { // an order number can look like a hold id
+	if isPartnerMessageID(text) { // an order number can look like a hold id
 		filters = append([]*apiv1.ListHoldsRequest{{Id: text}}, filters...)
 	}
 	for _, req := range filters {

@@ -31,7 +31,7 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 		if err := validateNote(req.Words); err != nil {
 			return err
 		}
-		return changeHolds(cmd, args, func(c *client.Client, idOrOrder string) (h *apiv1.Hold, err error) {
+		return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (h *apiv1.Hold, err error) {
 			if req.Id, err = findHoldID(cmd.Context(), c, idOrOrder, cmd.Name()); err != nil {
 				return nil, err
 			}
@@ -43,7 +43,7 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 				return nil, err
 			}
 			if h, err = c.AnswerHold(cmd.Context(), req); err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
-				warnOfPayout(cmd, c, h)
+				warnIfEscrowAlreadyPaid(cmd, c, h)
 			}
 			return h, err
 		})
@@ -54,7 +54,7 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 // warnIfEscrowAlreadyPaid warns if an escrow has already paid the merchant or the buyer for the hold's
 // order. This is not an error, because the money can be recovered from the merchant's balance.
 // Nothing is printed if the escrow cannot be read.
-func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
+func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
 	if err != nil || len(list) == 0 {
 		return
@@ -84,7 +84,7 @@ func answerWithReason(answer string, reasons []string, usage string) func(*cobra
 	}
 }
 
-const exampleID = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
+const exampleHoldID = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
 
 func newHoldAllowCommand() *cobra.Command {
 	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money for an order, or to extend a hold. Give the
@@ -96,7 +96,7 @@ yourself and then run "risknet hold place".
 
 If you give several holds and one fails, the others are still approved. If one request covers several
 orders of a merchant, use --group to approve all of its pending holds. To approve requests
-automatically, use "risknet partner accept".`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
+automatically, use "risknet partner accept".`, "  risknet hold allow "+exampleHoldID+"\n  risknet hold allow --group "+exampleHoldID, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
@@ -107,7 +107,7 @@ your settlement system first, because risknet moves no money.
 Give the amount that you are holding, the total amount of the order, and the institution whose
 customer paid the order. That institution must be the one that requested the hold. You cannot hold
 more than was requested or paid.`,
-		"  risknet hold place "+exampleID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
+		"  risknet hold place "+exampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
 			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total amount of the order")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
@@ -135,7 +135,7 @@ required for a hold, and optional for an extension.
 
 If you refused a hold by mistake, you can still hold the money within two hours of the request: run
 "risknet hold allow", then "risknet hold place".`,
-		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
+		"  risknet hold refuse "+exampleHoldID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
 }
 
 func newHoldReleaseCommand() *cobra.Command {
@@ -146,7 +146,7 @@ reasons with --reason:
   refunded    the merchant has refunded the payer
   cleared     the suspicion was cleared
   court       a court has ordered the release`,
-		"  risknet hold release "+exampleID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
+		"  risknet hold release "+exampleHoldID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
 }
 
 func newHoldReturnCommand() *cobra.Command {
@@ -155,7 +155,7 @@ counts the request as justified, in its "right" column.
 
 You can also record a return after the hold has expired or was released. The only exception is a hold
 released with the reason "refunded".`,
-		"  risknet hold return "+exampleID, answerWithoutFlags(partner.Returned))
+		"  risknet hold return "+exampleHoldID, answerWithoutFlags(partner.Returned))
 }
 
 type noticeJSON struct {
@@ -167,7 +167,7 @@ func newHoldNoticeCommand() *cobra.Command {
 		Long: `Print a notice that you can send to the merchant whose money you are holding. The notice states the
 amount, the end of the hold, the reason, and how to object. It does not name the institution that
 requested the hold.`,
-		Example: "  risknet hold notice " + exampleID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+		Example: "  risknet hold notice " + exampleHoldID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	req := &apiv1.GetHoldNoticeRequest{}
 	cmd.Flags().StringVar(&req.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
 	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")

@@ -125,7 +125,7 @@ holds that have the same risk type. Holds backed by a police or court document a
 	amount, code := addAmountFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
 	cmd.Flags().StringVar(&file.path, "file", "", "read the orders from this CSV, XLSX or NDJSON `file`; use - for standard input")
-	file.table = addTableFlags(cmd, tableFormats)
+	file.table = addTableFlags(cmd, tableFormatsHelp)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		defaults := &holdDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), amount: *amount}
 		if defaults.riskTypes, err = newRiskTypeReader(cmd); err != nil {
@@ -158,7 +158,7 @@ holds that have the same risk type. Holds backed by a police or court document a
 		if err != nil {
 			return usageError{err}
 		}
-		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return requestOneHold(cmd, c, req) })
+		return callAndPrintHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return requestOneHold(cmd, c, req) })
 	}
 	return cmd
 }
@@ -176,7 +176,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	if req.Merchant != "" && len(hold.MerchantTokens) == 0 {
 		noteUnrecordedMerchants(cmd, 1)
 	}
-	noteOtherMerchants(cmd, c, []holdLine{{request: req, coveredBy: hold}})
+	noteMerchantMismatches(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
 		note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
 	}
@@ -192,13 +192,13 @@ func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 }
 
 // callAndPrintHold sends a request about one hold, and prints the hold that the node returns.
-func changeHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold, error)) error {
-	return changeHolds(cmd, []string{""}, func(c *client.Client, _ string) (*apiv1.Hold, error) { return call(c) })
+func callAndPrintHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold, error)) error {
+	return callAndPrintHolds(cmd, []string{""}, func(c *client.Client, _ string) (*apiv1.Hold, error) { return call(c) })
 }
 
 // callAndPrintHolds invokes call for each argument, which is a hold id or an order number, and prints the
 // resulting holds. It continues after a failure.
-func changeHolds(cmd *cobra.Command, args []string, call func(c *client.Client, arg string) (*apiv1.Hold, error)) error {
+func callAndPrintHolds(cmd *cobra.Command, args []string, call func(c *client.Client, arg string) (*apiv1.Hold, error)) error {
 	return withNode(cmd, func(c *client.Client) error {
 		holds, errs := []*apiv1.Hold{}, []error{}
 		for _, arg := range args {
@@ -225,7 +225,7 @@ func changeHolds(cmd *cobra.Command, args []string, call func(c *client.Client, 
 
 // isPartnerMessageID reports whether text looks like the id of a hold or of a warning about an
 // order. Both are messages between partner institutions.
-func isHoldOrWarningID(text string) bool {
+func isPartnerMessageID(text string) bool {
 	id, err := hex.DecodeString(text)
 	return err == nil && len(id) == partner.IDBytes
 }
@@ -238,7 +238,7 @@ holding the money, it is told to release the money.
 If you give several holds and one fails, the others are still withdrawn. --group does not withdraw a
 hold for which you have requested an extension.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
+			return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
 				id, err := findHoldID(cmd.Context(), c, idOrOrder, partner.Withdraw)
 				if err != nil {
 					return nil, err
@@ -267,7 +267,7 @@ institution agrees.`,
 		if err != nil {
 			return bilingualUsage("--until 的日期无法识别，请按 2026-12-31 填写", "until: %v", err)
 		}
-		return changeHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
+		return callAndPrintHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
 			id, err := findHoldID(cmd.Context(), c, args[0], partner.Extend)
 			if err != nil {
 				return nil, err

@@ -21,7 +21,7 @@ import (
 // compareWithSentHolds resolves the partner institution on each line, and compares the line with
 // earlier hold requests for the same order. It returns one error per line that the node would
 // refuse.
-func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, lines []holdLine) (lineErrs []error, err error) {
+func (f *holdFile) compareWithSentHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) (lineErrs []error, err error) {
 	ctx := cmd.Context()
 	names, err := newPartnerNames(ctx, c)
 	if err != nil {
@@ -99,7 +99,7 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
 		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
 	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
-		line.coveredBy, line.unsentField = previous, field
+		line.coveredBy, line.ignoredChangedField = previous, field
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) er
 	holds, err := sent.send(cmd, c, lines)
 	noteUnsentFields(cmd, lines)
 	if err == nil {
-		noteOtherMerchants(cmd, c, lines)
+		noteMerchantMismatches(cmd, c, lines)
 		err = awaitDelivery(cmd.Context(), c, holds)
 	}
 	text := sent.summary(holds)
@@ -161,8 +161,8 @@ func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) er
 
 // sentHolds tracks the requests that this command sent.
 type sentHolds struct {
-	requests          []*apiv1.Hold
-	withdrawn, lapsed int // number of lines that repeat a withdrawn or a lapsed request
+	requests                                    []*apiv1.Hold
+	replacedWithdrawnCount, replacedLapsedCount int // number of lines that repeat a withdrawn or a lapsed request
 }
 
 // send sends a request for each line, unless an earlier request covers the line. It returns the
@@ -209,9 +209,9 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 	case slices.ContainsFunc(line.earlierRequests, func(earlier *apiv1.Hold) bool { return earlier.Id == h.Id }):
 		return
 	case line.replaced != nil && line.replaced.Withdrawn:
-		s.withdrawn++
+		s.replacedWithdrawnCount++
 	case line.replaced != nil:
-		s.lapsed++
+		s.replacedLapsedCount++
 	}
 	s.requests = append(s.requests, h)
 }
@@ -221,26 +221,26 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
 	text := countText(len(s.requests)-len(newlyUndelivered), "hold") + " requested"
 	switch {
-	case s.withdrawn == 1:
+	case s.replacedWithdrawnCount == 1:
 		text += ", 1 of them replacing a withdrawn request"
-	case s.withdrawn > 1:
-		text += fmt.Sprintf(", %s of them replacing withdrawn requests", formatCount(s.withdrawn))
+	case s.replacedWithdrawnCount > 1:
+		text += fmt.Sprintf(", %s of them replacing withdrawn requests", formatCount(s.replacedWithdrawnCount))
 	}
-	if s.lapsed > 0 {
-		text += fmt.Sprintf(", %s of them repeated because the earlier request went unanswered", formatCount(s.lapsed))
+	if s.replacedLapsedCount > 0 {
+		text += fmt.Sprintf(", %s of them repeated because the earlier request went unanswered", formatCount(s.replacedLapsedCount))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
 		text += fmt.Sprintf(", %s already requested earlier", formatCount(previousCount))
 	}
-	return text + waitingText(undelivered)
+	return text + undeliveredHoldsText(undelivered)
 }
 
 // noteUnsentFields reports changed fields that were not sent because the partner had already
 // answered.
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
-		if line.unsentField != "" {
-			note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s", line.number, line.unsentField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
+		if line.ignoredChangedField != "" {
+			note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s", line.number, line.ignoredChangedField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
 		}
 	}
 }
@@ -248,7 +248,7 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 // noteMerchantMismatches warns about lines whose order already has an open request with a different
 // merchant. The merchant of a request cannot be changed. A wrong merchant matters, because a
 // successful complaint by that merchant would withdraw the hold.
-func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) {
+func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLine) {
 	tokens := map[string][]*apiv1.AskedToken{}
 	var orders []string
 	for _, l := range lines {

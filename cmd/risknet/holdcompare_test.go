@@ -71,8 +71,8 @@ func TestCompareWithRequests(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil || (line.coveredBy == nil) != test.wantSent || line.unsentField != test.wantUnsent || !proto.Equal(line.request, requestBefore) {
-			t.Errorf("%s: got sent %v, unsent field %q, error %v", name, line.coveredBy == nil, line.unsentField, err)
+		if err != nil || (line.coveredBy == nil) != test.wantSent || line.ignoredChangedField != test.wantUnsent || !proto.Equal(line.request, requestBefore) {
+			t.Errorf("%s: got sent %v, unsent field %q, error %v", name, line.coveredBy == nil, line.ignoredChangedField, err)
 		}
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// concededHoldsJSON lists the ids of the holds (requests to delay a payout) that a conceded
+// affectedHoldsJSON lists the ids of the holds (requests to delay a payout) that a conceded
 // complaint affects. An institution concedes a merchant's complaint by admitting that its fraud
 // report was wrong.
-type concededHoldsJSON struct {
+type affectedHoldsJSON struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	Kept      []string `json:"kept,omitempty"`      // backed by a police or court order
 	Unmatched []string `json:"unmatched,omitempty"` // holds whose merchant is unknown
@@ -24,7 +24,7 @@ type concededHoldsJSON struct {
 // withdrawConcededHolds asks the node to withdraw the holds on the orders of a merchant whose
 // complaint was conceded. It returns the affected holds, or nil if there are none. On failure, it
 // prints a note and returns the error. A failure does not undo the concession.
-func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*concededHoldsJSON, error) {
+func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*affectedHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {
 		note(cmd, inLocale("cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail", "无法确认该商户订单的止付请求是否已撤回：%s；请查看 risknet inbox tail"),
@@ -40,10 +40,10 @@ func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint strin
 		}
 		return ids
 	}
-	return &concededHoldsJSON{idsOf(out.Withdrawn), idsOf(out.Kept), idsOf(out.Unmatched)}, nil
+	return &affectedHoldsJSON{idsOf(out.Withdrawn), idsOf(out.Kept), idsOf(out.Unmatched)}, nil
 }
 
-func (j *concededHoldsJSON) print(w io.Writer, complaint string) {
+func (j *affectedHoldsJSON) print(w io.Writer, complaint string) {
 	if j == nil {
 		return
 	}

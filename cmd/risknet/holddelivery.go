@@ -16,8 +16,8 @@ const (
 	maxPollDelay     = time.Second
 	// Polling stops if no request is delivered for stallTimeout. The shorter stallTimeoutWithReason
 	// applies if the node gives a reason for every undelivered request.
-	explainedStallTimeout = 2 * time.Second
-	stallTimeout          = 15 * time.Second
+	stallTimeoutWithReason = 2 * time.Second
+	stallTimeout           = 15 * time.Second
 )
 
 // awaitDelivery waits until the partner institutions have received all hold requests, or until
@@ -25,7 +25,7 @@ const (
 func awaitDelivery(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
 	lastDelivery, delay := time.Now(), initialPollDelay
 	for undelivered := undeliveredHolds(holds); len(undelivered) > 0; delay = min(2*delay, maxPollDelay) {
-		stalledFor, maxWait := time.Since(lastDelivery), explainedStallTimeout
+		stalledFor, maxWait := time.Since(lastDelivery), stallTimeoutWithReason
 		for _, h := range undelivered {
 			if h.Waits == "" { // the node gives no reason for the delay
 				maxWait = stallTimeout
@@ -80,7 +80,7 @@ func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) er
 
 // undeliveredHoldsText describes how many requests are undelivered, and why. It returns "" if there are
 // none.
-func waitingText(undelivered []*apiv1.Hold) string {
+func undeliveredHoldsText(undelivered []*apiv1.Hold) string {
 	if len(undelivered) == 0 {
 		return ""
 	}

@@ -38,12 +38,12 @@ type holdFile struct {
 
 // holdLine pairs a line of the table with its hold request.
 type holdLine struct {
-	number          int
-	request         *apiv1.AskHoldRequest
-	earlierRequests []*apiv1.Hold // for the same order
-	coveredBy       *apiv1.Hold   // earlier request that makes this line redundant, if any
-	replaced        *apiv1.Hold   // withdrawn or lapsed request that this line repeats, if any
-	unsentField     string        // field whose new value is ignored because of coveredBy
+	number              int
+	request             *apiv1.AskHoldRequest
+	earlierRequests     []*apiv1.Hold // for the same order
+	coveredBy           *apiv1.Hold   // earlier request that makes this line redundant, if any
+	replaced            *apiv1.Hold   // withdrawn or lapsed request that this line repeats, if any
+	ignoredChangedField string        // field whose new value is ignored because of coveredBy
 }
 
 // requestHolds sends the requests of the table, but only if all lines are valid.
@@ -62,7 +62,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
-		lineErrs, err := f.compareWithEarlier(cmd, c, lines)
+		lineErrs, err := f.compareWithSentHolds(cmd, c, lines)
 		if err := errors.Join(err, f.joinLineErrors(lineErrs)); err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 // readRequests converts rows to hold requests. The error describes the invalid rows.
 func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allRows []client.Row) (lines []holdLine, err error) {
 	var lineErrs []error
-	lineByOrder, states := map[[2]string]int{}, orderStates{refundHint: holdRefundHint}
+	lineByOrder, states := map[[2]string]int{}, orderStateFilter{refundHint: holdRefundHint}
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
@@ -141,7 +141,7 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 			lineByOrder[key] = row.Line
 		}
 		if err == nil {
-			err = states.read(f.header, row, request.Amount, request.Currency)
+			err = states.classifyRow(f.header, row, request.Amount, request.Currency)
 		}
 		if err != nil {
 			lineErrs = append(lineErrs, withLineNumber(f.header, row.Line, err))
@@ -158,7 +158,7 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 		return lines, f.joinLineErrors(lineErrs)
 	}
 	lines = slices.DeleteFunc(lines, func(l holdLine) bool { return states.leftOut[l.number] })
-	return lines, states.report(cmd, f.name(), len(lines))
+	return lines, states.reportSkippedRows(cmd, f.name(), len(lines))
 }
 
 // orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets

@@ -52,7 +52,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 }
 
 // orderCountAndTotalText returns the count and total amount of holds, which must all be in the same currency.
-func ordersText(holds []*apiv1.Hold) string {
+func orderCountAndTotalText(holds []*apiv1.Hold) string {
 	return countText(len(holds), "order") + " totaling " + partner.Amount(partner.Sum(holds))
 }
 
@@ -70,7 +70,7 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
 			in.Count = uint32(len(answerable))
 			in.Amount, _ = partner.Sum(answerable)
-			if err := confirm(cmd, yes, "%s the request from %s to hold %s for %s?", verb, answerable[0].Partner, ordersText(answerable), countText(int(answerable[0].Hours), "hour")); err != nil {
+			if err := confirm(cmd, yes, "%s the request from %s to hold %s for %s?", verb, answerable[0].Partner, orderCountAndTotalText(answerable), countText(int(answerable[0].Hours), "hour")); err != nil {
 				return err
 			}
 		}
@@ -78,7 +78,7 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) { fmt.Fprintf(w, result, ordersText(holds)) })
+		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) { fmt.Fprintf(w, result, orderCountAndTotalText(holds)) })
 	})
 }
 
@@ -97,7 +97,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 		if len(withdrawable) == 0 {
 			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, ordersText(withdrawable)); err != nil {
+		if err := confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
 			return err
 		}
 		for i, h := range withdrawable {
@@ -106,7 +106,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 				return fmt.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
 			}
 		}
-		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) { fmt.Fprintf(w, "withdrawn: %s\n", ordersText(withdrawable)) })
+		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) { fmt.Fprintf(w, "withdrawn: %s\n", orderCountAndTotalText(withdrawable)) })
 	})
 }
 
@@ -125,7 +125,7 @@ func groupsText(holds []*apiv1.Hold) string {
 	}
 	var text strings.Builder
 	for _, id := range ids {
-		fmt.Fprintf(&text, "one request to %s for %s: group %s\n", groups[id][0].Partner, ordersText(groups[id]), id)
+		fmt.Fprintf(&text, "one request to %s for %s: group %s\n", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id)
 	}
 	return text.String()
 }

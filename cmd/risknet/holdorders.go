@@ -120,7 +120,7 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 	}
 	// The nodes have three retention cutoffs: for all answers, for "allow" answers and for stricter
 	// answers. If the search starts before any of them, answers may be missing.
-	noteGaps(cmd, mergedPage, from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
+	noteMissingDecisions(cmd, mergedPage, from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
 	return answers, nil
 }
 

@@ -24,7 +24,7 @@ type idFile struct {
 	fields       []string // JSON fields or column titles to try, in order
 	ids          []inputID
 	skippedCount int  // number of records without an id
-	isFirstPage  bool // the input is one page of a longer result
+	hasMorePages bool // the input is one page of a longer result
 	isTable      bool // the input is a table, so a spreadsheet may have altered the ids
 }
 
@@ -41,7 +41,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, er
 	if err := f.read(in); err != nil {
 		return nil, err
 	}
-	if f.isFirstPage {
+	if f.hasMorePages {
 		note(cmd, "%s has only the first page of results from \"risknet list find\"; to get all listings, use \"risknet list export\"", f.name)
 	}
 	if len(f.ids) == 0 {
@@ -194,7 +194,7 @@ func (f *idFile) collect(value any, location string) {
 		}
 	case map[string]any:
 		if next, _ := v["next"].(string); next != "" {
-			f.isFirstPage = true
+			f.hasMorePages = true
 		}
 		for _, field := range f.fields {
 			// Only inbox entries have a "what" field. Their "id" is not a listing id, so skip it

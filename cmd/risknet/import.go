@@ -46,14 +46,14 @@ var reportFlags = []struct{ name, value, usage string }{
 }
 
 type importOptions struct {
-	kind, rejects          string
-	source                 string
-	ownAdvice              string
-	table                  *tableFlags
-	format                 client.Format // format used to read the file
-	dryRun, yes, sync      bool
-	anybody, exact, strict bool
-	isListConfirmed        bool // set by --paid-too
+	kind, rejects                                                     string
+	source                                                            string
+	ownAdvice                                                         string
+	table                                                             *tableFlags
+	format                                                            client.Format // format used to read the file
+	dryRun, yes, sync                                                 bool
+	acceptsBroadValues, acceptsRoundedNumbers, rejectsPersonalNumbers bool
+	acceptsRecentPayees                                               bool // set by --paid-too
 }
 
 func newListImportCommand() *cobra.Command {
@@ -91,18 +91,18 @@ Your nodes then deny them until the listing expires or is lifted.`,
 		Args: validateImportArgs}
 	kind := kindFlag(cmd, "kind of the identifiers in the file")
 	flags := cmd.Flags()
-	o.table = addTableFlags(cmd, importFormats)
+	o.table = addTableFlags(cmd, importFormatsHelp)
 	o.table.defaultFormat = client.FormatValues
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.StringVar(&o.ownAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "validate every line, but report nothing")
 	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation, and allow --sync to end more than half of the source's listings")
-	flags.BoolVar(&o.anybody, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
+	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
 	flags.StringVar(&o.source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
-	flags.BoolVar(&o.exact, "exact", false, "accept numbers that look rounded by a spreadsheet, such as 6222021234567890000 (only zeros after the 15th digit)")
-	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
+	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false, "accept numbers that look rounded by a spreadsheet, such as 6222021234567890000 (only zeros after the 15th digit)")
+	flags.BoolVar(&o.acceptsRecentPayees, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
 	flags.BoolVar(&o.sync, "sync", false, "also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
-	flags.BoolVar(&o.strict, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
+	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 	for _, f := range reportFlags {
 		flags.String(f.name, f.value, f.usage)
 	}
@@ -123,7 +123,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	if err != nil {
 		return err
 	}
-	template.Anybody = o.anybody
+	template.Anybody = o.acceptsBroadValues
 	file, size, modTime, err := openInputs(cmd, paths)
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	}
 	o.format = lines.Format()
 	rejects := &rejectsFile{path: o.rejects, header: lines.Header()}
-	im := &client.Importer{Template: template, Reject: rejects.add, Progress: m.update, Stage: m.startStage, Sync: o.sync, Anyway: o.yes, Exact: o.exact, Strict: o.strict, Own: ownExceptions, AskCodeTable: newCodeTablePrompt(cmd)}
+	im := &client.Importer{Template: template, Reject: rejects.add, Progress: m.update, Stage: m.startStage, Sync: o.sync, Anyway: o.yes, Exact: o.acceptsRoundedNumbers, Strict: o.rejectsPersonalNumbers, Own: ownExceptions, AskCodeTable: newCodeTablePrompt(cmd)}
 	c, comparison, err := o.connect(cmd, path, im, lines, in)
 	if err != nil {
 		return err
@@ -162,18 +162,18 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	m.finish()
 	comparisonResult := comparison.record(cmd, result)
 	noteInterpretation(cmd, path, im, result)
-	noteLeftOut(cmd, lines, result)
+	noteSkippedRecordsAndAliases(cmd, lines, result)
 	noteSuspended(cmd, result)
 	notePredictedShrinkage(cmd, result.PredictedShrinkage)
 	var liftErr error // error from lifting the listings that are absent from the file
-	if isLiftOnlyError(err) {
+	if onlyLiftingFailed(err) {
 		liftErr, err = err, nil
 	}
 	if err := errors.Join(err, rejects.close()); err != nil {
 		noteUnfinished(cmd, result, rejects)
 		return err
 	}
-	out := importOf(result, rejects, time.Since(start))
+	out := newImportJSON(result, rejects, time.Since(start))
 	out.LeftOut, out.Paid = lines.SkippedByReason(), comparisonResult
 	err = emit(cmd, out, func(w io.Writer) { printImport(w, result, rejects, o.dryRun) })
 	if liftErr != nil {
@@ -188,7 +188,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 	if o.dryRun && !o.sync {
 		im.Cases = true // assume that the protocol supports cases; a dry run does not query it
 		im.HubKeys = countHubKeys(cmd)
-		comparison, err := o.comparePaidDryRun(cmd, path, im, lines, in)
+		comparison, err := o.compareWithPaymentsInDryRun(cmd, path, im, lines, in)
 		return &client.Client{}, comparison, err
 	}
 	c, err := prepareImport(cmd, *o, path, im)
@@ -198,7 +198,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 	if o.sync || lines.HasDelistingDates() {
 		im.Standing = c // provides the current listings, some of which may need lifting
 	}
-	comparison, err := o.comparePaid(cmd, c, im, lines, in)
+	comparison, err := o.compareWithPayments(cmd, c, im, lines, in)
 	if err != nil {
 		c.Close()
 	}
@@ -207,7 +207,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 
 // onlyLiftingFailed reports whether err means that the import succeeded, except that it did not lift the listings
 // that are absent from the file.
-func isLiftOnlyError(err error) bool {
+func onlyLiftingFailed(err error) bool {
 	_, isShrunk := errors.AsType[*client.ShrunkError](err)
 	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
 	return isShrunk || isUnread
@@ -218,7 +218,7 @@ func noteUnfinished(cmd *cobra.Command, r client.ImportResult, rejects *rejectsF
 	if r.Accepted > 0 {
 		note(cmd, "%s", inLocale("import: "+countText(r.Accepted, "listing")+" accepted before the interruption; run the command again to continue", "导入中断前已报送 "+formatCount(r.Accepted)+" 条；请再次运行以继续"))
 	}
-	noteUndo(cmd, r)
+	noteUndoCommand(cmd, r)
 	if writesDraft(cmd) && r.Rejected > 0 {
 		note(cmd, inLocale("import: the draft omits %s of %s records; see %s for the reasons", "有 %s 条（共 %s 条）未写入草稿；逐行原因见 %s"), formatCount(r.Rejected), formatCount(r.Read), rejects.name())
 	}
@@ -274,17 +274,17 @@ func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.
 			return nil, err
 		}
 	}
-	c, signer, err := connectAuthor(cmd)
+	c, signer, err := dialWithSigner(cmd)
 	if err != nil {
 		return nil, err
 	}
 	if o.format != client.FormatCSV && o.format != client.FormatNDJSON { // in CSV and NDJSON, each row may have its own code and expiry
-		if err := fitExpiry(cmd, c, &im.Template); err != nil {
+		if err := capExpiryAtNetworkLimit(cmd, c, &im.Template); err != nil {
 			c.Close()
 			return nil, err
 		}
 	}
-	if err := verifySources(cmd, c, o, im.Template.Item.Origin); err != nil {
+	if err := verifySeparateListsSupported(cmd, c, o, im.Template.Item.Origin); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -335,7 +335,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 
 // capExpiryAtNetworkLimit shortens the default expiry to the network's maximum listing lifetime. If the user set
 // --expires beyond that limit, it returns a usage error instead.
-func fitExpiry(cmd *cobra.Command, c *client.Client, template *client.Report) error {
+func capExpiryAtNetworkLimit(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
 	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {
 		return bilingualUsage("风险类型 %d 的名单记录在本网络最长 %d 天，请将 --expires 设为 %dd 或更短", "expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
@@ -354,7 +354,7 @@ func reportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 		}
 	}
 	template, err := client.NewReport(kind, wallclock.Now()), error(nil)
-	if template.CodeTable, err = codeTableFlag(cmd); err != nil {
+	if template.CodeTable, err = readCodeTableFlag(cmd); err != nil {
 		return template, err
 	}
 	for _, f := range reportFlags {
@@ -424,12 +424,12 @@ type importJSON struct {
 	Moved       int     `json:"moved,omitempty"`  // listings replaced because their token changed
 	Masked      int     `json:"masked,omitempty"` // records in which a personal number was masked
 
-	LeftOut map[string]int `json:"left_out,omitempty"` // skipped records of a published list, by reason
-	Paid    *paidJSON      `json:"paid,omitempty"`     // comparison of the list with earlier payments
-	Undo    string         `json:"undo,omitempty"`     // argument for `risknet list undo`
+	LeftOut map[string]int         `json:"left_out,omitempty"` // skipped records of a published list, by reason
+	Paid    *paymentComparisonJSON `json:"paid,omitempty"`     // comparison of the list with earlier payments
+	Undo    string                 `json:"undo,omitempty"`     // argument for `risknet list undo`
 }
 
-func importOf(r client.ImportResult, rejects *rejectsFile, duration time.Duration) importJSON {
+func newImportJSON(r client.ImportResult, rejects *rejectsFile, duration time.Duration) importJSON {
 	return importJSON{Undo: r.LedgerRange(), Read: r.Read, Accepted: r.Accepted, Unchanged: r.Unchanged, Revised: r.Revised, Extended: r.Extended, Suspended: r.Suspended,
 		Rejected: r.Rejected, RejectsFile: rejects.name(), Seconds: duration.Seconds(), Size: r.Size, Ended: r.Ended, Lifted: r.Lifted, Moved: r.Moved, Here: r.Own, Masked: r.Masked}
 }
@@ -457,5 +457,5 @@ func printImport(w io.Writer, r client.ImportResult, rejects *rejectsFile, dry b
 	if r.Size > 0 {
 		fmt.Fprintf(w, inLocale("done (ledger size %d)\n", "已完成（账本大小 %d）\n"), r.Size)
 	}
-	printUndo(w, r)
+	printUndoCommand(w, r)
 }

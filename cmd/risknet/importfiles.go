@@ -96,7 +96,7 @@ func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close
 // noteSkippedRecordsAndAliases reports the skipped records of an imported list. Some lists have a second file with
 // aliases. If that file was not given, noteSkippedRecordsAndAliases warns about it, and reports how many existing
 // listings were kept because they might be aliases.
-func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
+func noteSkippedRecordsAndAliases(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
 	noteSkippedRows(cmd, rows)
 	if missingFile := rows.MissingFile(); missingFile != "" {
 		note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
@@ -114,7 +114,7 @@ const firstProtocolWithSources = 3
 // other lists. If the protocol is too old and the user has named the list, it returns an error,
 // because the network would refuse every line. For a public list, it only warns that a later import
 // may replace the listings.
-func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
+func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {
 		return bilingualUsage("--source 与 --origin 只能二选一，请去掉其中一项", "source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")

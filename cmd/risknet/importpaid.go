@@ -36,7 +36,7 @@ type paymentComparison struct {
 
 // compareWithPaymentsInDryRun is like compareWithPayments, but for a dry run without --sync. Dry runs do not require
 // a profile; without one, the comparison is skipped.
-func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
+func (o *importOptions) compareWithPaymentsInDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
 	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
@@ -53,7 +53,7 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 		note(cmd, "the list was not compared with payments: %v", err)
 		return nil, cmd.Context().Err()
 	}
-	comparison, err := o.comparePaid(cmd, c, &dryImporter, rows, in)
+	comparison, err := o.compareWithPayments(cmd, c, &dryImporter, rows, in)
 	baseImporter.AskCodeTable = dryImporter.AskCodeTable // keep the answer, so that the user is asked only once
 	return comparison, err
 }
@@ -61,7 +61,7 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 // compareWithPayments compares a list with the institution's own payments before anything is sent. At a
 // terminal, it asks the user to confirm an unusual list. If the list cannot be compared, it prints
 // the reason and returns nil.
-func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
+func (o *importOptions) compareWithPayments(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
 	if len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
@@ -90,12 +90,12 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, import
 		note(cmd, "the list was not compared with payments: %v", err)
 		return nil, cmd.Context().Err()
 	}
-	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.isListConfirmed, dryRun: o.dryRun}
+	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.acceptsRecentPayees, dryRun: o.dryRun}
 	return p, p.confirmUnusual(cmd)
 }
 
 // paidSubjectsText describes how many subjects on the list have received payments.
-func (p *paymentComparison) sentence() explain.Text {
+func (p *paymentComparison) paidSubjectsText() explain.Text {
 	return explain.PaidSubjects(p.PaidSubjects, p.Subjects, p.Kind, p.Since, wallclock.Now())
 }
 
@@ -112,7 +112,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	switch {
 	case !p.IsUnusual || p.confirmed:
 		if p.PaidSubjects > 0 {
-			note(cmd, "%s", p.sentence())
+			note(cmd, "%s", p.paidSubjectsText())
 		}
 		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
 			note(cmd, "the list contains %s; the largest earlier import of this list contained %s", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
@@ -121,28 +121,28 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	case p.dryRun: // nothing is sent, so nobody has to confirm it
 	case isTerminal(os.Stdin) && isTerminal(os.Stderr):
 		p.confirmed = true
-		return confirm(cmd, false, "%s, which is unusual for this list. Report them anyway?", p.sentence())
+		return confirm(cmd, false, "%s, which is unusual for this list. Report them anyway?", p.paidSubjectsText())
 	case p.BlocksUnattendedImports: // the institution blocks unattended unusual imports
-		return fmt.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.sentence())
+		return fmt.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.paidSubjectsText())
 	}
-	note(cmd, "%s, which is unusual for this list", p.sentence())
+	note(cmd, "%s, which is unusual for this list", p.paidSubjectsText())
 	return nil
 }
 
 // saveImportTimeout limits how long an interrupted command spends recording its import.
-const recordTimeout = 5 * time.Second
+const saveImportTimeout = 5 * time.Second
 
 // record stores the import at the nodes as a baseline for later imports of the same list. An
 // unusual, unconfirmed list also produces an inbox entry, even if the import was interrupted.
-func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResult) *paidJSON {
+func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResult) *paymentComparisonJSON {
 	if p == nil {
 		return nil
 	}
-	out := &paidJSON{Subjects: p.Subjects, Paid: p.PaidSubjects, Since: timeText(p.Since.UnixMilli()), Unusual: p.IsUnusual}
+	out := &paymentComparisonJSON{Subjects: p.Subjects, Paid: p.PaidSubjects, Since: timeText(p.Since.UnixMilli()), Unusual: p.IsUnusual}
 	if result.Size == 0 {
 		return out
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), recordTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), saveImportTimeout)
 	defer cancel()
 	var err error
 	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, result.From, result.Size, p.confirmed); err != nil {
@@ -152,7 +152,7 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 }
 
 // paymentComparisonJSON is the JSON form of a paymentComparison.
-type paidJSON struct {
+type paymentComparisonJSON struct {
 	Subjects uint64 `json:"subjects"` // size of the list
 	Paid     uint64 `json:"paid"`
 	Since    string `json:"since"`

@@ -17,7 +17,7 @@ import (
 )
 
 func newInboxCommand() *cobra.Command {
-	return newNoun("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
+	return newCommandGroup("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
 }
 
 type inboxJSON struct {
@@ -339,7 +339,7 @@ type watchedSubjectsJSON struct {
 
 func (j *watchedSubjectsJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "%s watched\n", countText(int(j.Watched), "subject"))
-	for _, line := range questionLines(j.LinkQuestions) {
+	for _, line := range linkQuestionLines(j.LinkQuestions) {
 		fmt.Fprintln(w, line)
 	}
 }

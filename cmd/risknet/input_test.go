@@ -17,7 +17,7 @@ func TestAmbiguousAmountsAreRefusedUpFront(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := &cobra.Command{}
-	o := checkOptions{table: addTableFlags(cmd, tableFormats)}
+	o := checkOptions{table: addTableFlags(cmd, tableFormatsHelp)}
 	cmd.SetContext(t.Context())
 	file, _, _, err := openInput(cmd, path)
 	if err != nil {

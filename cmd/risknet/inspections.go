@@ -60,7 +60,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			noteUndated(cmd, result.Undated, "time (巡检日期)")
 		}
 		if err := errors.Join(err, rejects.close(), flagErr); err != nil {
-			noteUndo(cmd, result)
+			noteUndoCommand(cmd, result)
 			return err
 		}
 		if result.Unlisted != nil { // some rows have unknown institution codes
@@ -73,7 +73,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.LedgerRange()}
 		if err := emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
-			printUndo(w, result)
+			printUndoCommand(w, result)
 		}); err != nil {
 			return err
 		}
@@ -125,22 +125,22 @@ func openInspections(in io.Reader, options client.RowOptions) (*client.RowReader
 }
 
 func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
-	passed, err := parseResult("inspection", o.inspection)
+	passed, err := parsePassedOrFailed("inspection", o.inspection)
 	switch {
 	case err != nil:
 		return nil, err
 	case len(o.subjects) != 1:
 		return nil, bilingualUsage("请用 --subject merchant=0102/4711 指定一个商户，或用 --file 指定文件", "subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
-	case !passed && o.next == "":
+	case !passed && o.nextInspection == "":
 		return nil, bilingualUsage("请用 --next 填写下次巡检日期，如 2027-01-15", "next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
-	case passed && o.next != "":
+	case passed && o.nextInspection != "":
 		return nil, bilingualUsage("--next 仅用于巡检未通过；巡检通过后名单记录即终止，请去掉 --next", "next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
 	}
 	field, value, ok := strings.Cut(o.subjects[0], "=")
 	if field = strings.TrimPrefix(field, "payee."); !ok || value == "" || field != "merchant" {
 		return nil, bilingualUsage("巡检对象须为商户，请按 --subject merchant=0102/4711 填写", "subject: only merchants are inspected; use the form --subject merchant=0102/4711")
 	}
-	record, err := json.Marshal(client.Inspection{Merchant: value, Result: o.inspection, Next: o.next, Note: o.note})
+	record, err := json.Marshal(client.Inspection{Merchant: value, Result: o.inspection, Next: o.nextInspection, Note: o.note})
 	if err != nil {
 		return nil, err
 	}

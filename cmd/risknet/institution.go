@@ -12,9 +12,9 @@ import (
 )
 
 func newInstitutionCommand() *cobra.Command {
-	return newNoun("institution", "See the institutions of the network, and admit new ones",
-		newInstitutionListCommand(), newInstitutionApplyCommand(), withDraft(newInstitutionAdvanceCommand()), withDraft(newInstitutionSuspendCommand()), withDraft(newInstitutionPurposesCommand()),
-		newInstitutionConformanceCommand(), withDraft(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
+	return newCommandGroup("institution", "See the institutions of the network, and admit new ones",
+		newInstitutionListCommand(), newInstitutionApplyCommand(), withDraftFlag(newInstitutionAdvanceCommand()), withDraftFlag(newInstitutionSuspendCommand()), withDraftFlag(newInstitutionPurposesCommand()),
+		newInstitutionConformanceCommand(), withDraftFlag(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
 }
 
 type institutionJSON struct {
@@ -68,7 +68,7 @@ from "good" and "errors", as docs/sharing.md explains.`,
 		}}
 }
 
-type admittedJSON struct {
+type admittedInstitutionJSON struct {
 	Name     string `json:"name"`
 	Role     string `json:"role"`
 	Reporter string `json:"reporter"`
@@ -112,7 +112,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			if err != nil {
 				return admissionDraftError{err, reporterAndSalt}
 			}
-			out := admittedJSON{*name, role.String(), reporterAndSalt.Reporter.String(), fmt.Sprintf("%x", reporterAndSalt.Salt), receipt.Leaf + 1}
+			out := admittedInstitutionJSON{*name, role.String(), reporterAndSalt.Reporter.String(), fmt.Sprintf("%x", reporterAndSalt.Salt), receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, out.Role, out.Reporter, out.Salt)
 			})

@@ -17,8 +17,8 @@ import (
 )
 
 func newInstitutionCodeCommand() *cobra.Command {
-	return newNoun("code", "Manage the directory of bank and acquirer codes that are used in identifiers",
-		withDraft(newCodeAddCommand()), withDraft(newCodeRetireCommand()), newCodeListCommand(), withDraft(newCodeCloseCommand()))
+	return newCommandGroup("code", "Manage the directory of bank and acquirer codes that are used in identifiers",
+		withDraftFlag(newCodeAddCommand()), withDraftFlag(newCodeRetireCommand()), newCodeListCommand(), withDraftFlag(newCodeCloseCommand()))
 }
 
 type institutionCodesJSON struct {

@@ -80,7 +80,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	if err := requireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are"); err != nil {
 		return err
 	}
-	reporter, err := findReporter(cmd, c, o.reporter)
+	reporter, err := resolveReporterID(cmd, c, o.reporter)
 	if err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 	_ = cmd.MarkFlagRequired("to")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.to == risk.StageExited.String() && o.proof == "" && o.node == "" && len(o.purposes) == 0 {
-			return o.exit(cmd)
+			return o.removeInstitution(cmd)
 		}
 		if err := o.confirmSuspension(cmd); err != nil {
 			return err
@@ -135,13 +135,13 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 		}
 		return nil
 	}
-	head, err := o.compareRoots(cmd, node)
+	head, err := o.verifySameLedger(cmd, node)
 	params.Size, params.Root = head.Size, head.Root
 	return err
 }
 
 // verifySameLedger verifies that the institution's node has the same ledger as the hub's node.
-func (o *advanceOptions) compareRoots(cmd *cobra.Command, n *apiv1.Node) (risk.Head, error) {
+func (o *advanceOptions) verifySameLedger(cmd *cobra.Command, n *apiv1.Node) (risk.Head, error) {
 	record, err := client.NodeRecord(n)
 	if err != nil {
 		return risk.Head{}, err
@@ -241,7 +241,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 			return err
 		}
 		receipt, err := app.Send(cmd.Context(), signer)
-		return o.printApplied(cmd, app, receipt, err)
+		return o.printApplicationResult(cmd, app, receipt, err)
 	})
 }
 
@@ -313,7 +313,7 @@ func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
 	o.role = params.Role.String()
 	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		receipt, err := app.Send(cmd.Context(), signer)
-		return o.printApplied(cmd, app, receipt, err)
+		return o.printApplicationResult(cmd, app, receipt, err)
 	})
 }
 
@@ -325,11 +325,11 @@ func readApplication(file string) (*client.Application, *risk.RecordApplication,
 	return client.ParseApplication(text)
 }
 
-func (o *applyOptions) printApplied(cmd *cobra.Command, app *client.Application, receipt *apiv1.Receipt, err error) error {
+func (o *applyOptions) printApplicationResult(cmd *cobra.Command, app *client.Application, receipt *apiv1.Receipt, err error) error {
 	if err != nil {
 		return err
 	}
-	out := admittedJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
+	out := admittedInstitutionJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
 	return emit(cmd, out, func(w io.Writer) {
 		fmt.Fprintf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, "the institution"), out.Reporter, out.Salt)
 	})

@@ -15,11 +15,11 @@ import (
 )
 
 func newKeyCommand() *cobra.Command {
-	return newNoun("key", "Make, add and retire an institution's signing keys",
-		newKeyNewCommand(), newKeyShowCommand(), withDraft(newKeyAddCommand()), withDraft(newKeyRetireCommand()), newKeyListCommand(), withDraft(newKeyRescueCommand()), newKeySealCommand())
+	return newCommandGroup("key", "Make, add and retire an institution's signing keys",
+		newKeyNewCommand(), newKeyShowCommand(), withDraftFlag(newKeyAddCommand()), withDraftFlag(newKeyRetireCommand()), newKeyListCommand(), withDraftFlag(newKeyRescueCommand()), newKeySealCommand())
 }
 
-type newKeyJSON struct {
+type keyFileJSON struct {
 	File       string `json:"file"`
 	PublicFile string `json:"public_file,omitempty"`
 	Public     string `json:"public"`
@@ -45,7 +45,7 @@ the file to the hub.`,
 		if err != nil {
 			return fmt.Errorf("out: %w", err)
 		}
-		out := newKeyJSON{*file, *file + ".pub", fmt.Sprintf("%x", public.Bytes), public.ID().String()}
+		out := keyFileJSON{*file, *file + ".pub", fmt.Sprintf("%x", public.Bytes), public.ID().String()}
 		return emit(cmd, out, func(w io.Writer) {
 			fmt.Fprintf(w, "made %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
 		})
@@ -63,7 +63,7 @@ func newKeyShowCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("FILE: %w", err)
 			}
-			out := newKeyJSON{File: args[0], Public: fmt.Sprintf("%x", public.Bytes), ID: public.ID().String()}
+			out := keyFileJSON{File: args[0], Public: fmt.Sprintf("%x", public.Bytes), ID: public.ID().String()}
 			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "id:     %s\npublic: %s\n", out.ID, out.Public) })
 		}}
 }
@@ -76,7 +76,7 @@ type keyChangeJSON struct {
 
 // addReporterIDFlag adds the flag --reporter, which selects an institution by its pseudonym. It
 // returns a parser for the flag. The parser defaults to ownID, the user's own institution.
-func reporterFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
+func addReporterIDFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
 	text := cmd.Flags().String("reporter", "", "reporting `id` of the institution (default: your own institution)")
 	return func(ownID risk.ID) (risk.ID, error) {
 		if *text == "" {
@@ -106,7 +106,7 @@ the profile, or use --draft to collect signatures from the key holders.`,
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("key", "", "PEM `file` of the new key; only the public key is sent")
 	hex := cmd.Flags().String("public", "", "the new public key, 64 `hex` digits")
-	resolveReporter := reporterFlag(cmd)
+	resolveReporter := addReporterIDFlag(cmd)
 	cmd.MarkFlagsMutuallyExclusive("key", "public")
 	cmd.MarkFlagsOneRequired("key", "public")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -151,7 +151,7 @@ to sign that command. Retiring one of the hub's own keys requires the full numbe
 		Args:    cobra.NoArgs}
 	idText := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
 	after := periodFlag(cmd, "after", 0, "retire the key after this delay, such as 7d, instead of at once")
-	resolveReporter := reporterFlag(cmd)
+	resolveReporter := addReporterIDFlag(cmd)
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before retiring the institution's last key")
 	_ = cmd.MarkFlagRequired("id")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -233,7 +233,7 @@ type keyJSON struct {
 func newKeyListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List an institution's keys, including retired ones",
 		Example: "  risknet key list\n  risknet key list --reporter 5a386e6b68a2007898b5d3ce4845ae65 -o json", Args: cobra.NoArgs}
-	resolveReporter := reporterFlag(cmd)
+	resolveReporter := addReporterIDFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
 			return err
@@ -255,7 +255,7 @@ func newKeyListCommand() *cobra.Command {
 			for _, k := range keys {
 				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), timeText(k.FromMs), timeText(k.RetiredAtMs)}
 				out = append(out, row)
-				lines = append(lines, table.Row{row.ID, paint(row.State), row.From, row.RetiredAt})
+				lines = append(lines, table.Row{row.ID, colourize(row.State), row.From, row.RetiredAt})
 			}
 			return emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"id", "state", "from", "retired"}, lines) })
 		})

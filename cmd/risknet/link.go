@@ -15,7 +15,7 @@ import (
 )
 
 func newLinkCommand() *cobra.Command {
-	return newNoun("link", "Link a reported merchant's new merchant number to its earlier fraud case",
+	return newCommandGroup("link", "Link a reported merchant's new merchant number to its earlier fraud case",
 		newLinkListCommand(), newLinkYesCommand(), newLinkNoCommand(), newLinkEnterCommand(), newLinkRefuseCommand())
 }
 
@@ -92,7 +92,7 @@ const maxShownQuestions = 20
 
 // linkQuestionLines returns a line for each of the first maxShownQuestions questions, and a line that
 // counts the rest.
-func questionLines(rows []*linkJSON) (lines []string) {
+func linkQuestionLines(rows []*linkJSON) (lines []string) {
 	for _, row := range rows[:min(len(rows), maxShownQuestions)] {
 		lines = append(lines, row.text())
 	}
@@ -102,10 +102,10 @@ func questionLines(rows []*linkJSON) (lines []string) {
 	return lines
 }
 
-// noteLinkQuestions prints the open questions after a check of a new merchant (purpose
+// printOnboardingQuestions prints the open questions after a check of a new merchant (purpose
 // "onboarding"). If it cannot fetch them, it only warns, because the check succeeded and the
 // questions also appear in the inbox.
-func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
+func printOnboardingQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	purpose, _ := risk.ParsePurpose(o.question.Payment.GetPurpose()) // zero if there is none
 	if purpose != risk.PurposeOnboarding || o.file == "" && (!o.question.NamesKind(risk.KindMerchant) || !o.question.NamesKind(risk.KindCompany)) {
 		return
@@ -114,7 +114,7 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	if err != nil && !client.IsLinksServiceUnavailable(err) {
 		note(cmd, inLocale("warning: failed to fetch the questions about merchants that may have changed acquirers; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
 	}
-	for _, line := range questionLines(newLinksJSON(questions, nil)) {
+	for _, line := range linkQuestionLines(newLinksJSON(questions, nil)) {
 		note(cmd, "%s", line)
 	}
 }
@@ -162,7 +162,7 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 
 // newLinkDecisionCommand sets up cmd to call decide for each link given as an argument. It continues after
 // an error.
-func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
+func newLinkDecisionCommand(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
 	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		return withNode(cmd, func(c *client.Client) error {
@@ -189,7 +189,7 @@ func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx conte
 }
 
 func newLinkYesCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "yes ID...", Short: "Confirm that your merchant is the merchant reported in a case",
+	return newLinkDecisionCommand(&cobra.Command{Use: "yes ID...", Short: "Confirm that your merchant is the merchant reported in a case",
 		Long: `Confirm that your merchant is the same merchant that was reported in a fraud case. ID is the id of a
 question from "risknet link list".
 
@@ -203,7 +203,7 @@ ledger, which all members can read, does not name your institution.`,
 }
 
 func newLinkNoCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "no ID...", Short: "Answer that your merchant is not the merchant reported in a case",
+	return newLinkDecisionCommand(&cobra.Command{Use: "no ID...", Short: "Answer that your merchant is not the merchant reported in a case",
 		Long: `Answer that your merchant is not the merchant that was reported in a fraud case. ID is the id of a
 question from "risknet link list". You will not be asked again about this merchant number and this
 case.
@@ -217,7 +217,7 @@ request and notifies the hub. Otherwise, no other institution learns of your ans
 }
 
 func newLinkEnterCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request to list a merchant's new number (hub only)",
+	return newLinkDecisionCommand(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request to list a merchant's new number (hub only)",
 		Long: `Accept an acquirer's request to list the new number of a merchant that was reported earlier. ID is
 the id of a request from "risknet link list". Only the hub can run this command, and one of its
 signing keys is enough.
@@ -242,7 +242,7 @@ Specify one of these reasons with --reason:
 		Example: "  risknet --profile hub.yaml link refuse 8be2506c91f7 --reason evidence_missing"}
 	reason := cmd.Flags().String("reason", "", "why you refuse: other_merchant, evidence_missing or not_your_merchant (required)")
 	_ = cmd.MarkFlagRequired("reason")
-	return newLinkDecision(cmd, func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
+	return newLinkDecisionCommand(cmd, func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 		return c.RefuseLink(ctx, id, *reason)
 	})
 }

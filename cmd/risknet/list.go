@@ -20,9 +20,9 @@ import (
 )
 
 func newListCommand() *cobra.Command {
-	return newNoun("list", "Add identifiers to the shared lists, and find, end or export their listings",
-		withDraft(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), withDraft(newListUndoCommand()), newListExportCommand(),
-		newListSuspendOrResumeCommand(risk.ItemSuspend), newListSuspendOrResumeCommand(risk.ItemResume), withDraft(newListLifetimesCommand()))
+	return newCommandGroup("list", "Add identifiers to the shared lists, and find, end or export their listings",
+		withDraftFlag(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), withDraftFlag(newListUndoCommand()), newListExportCommand(),
+		newListSuspendOrResumeCommand(risk.ItemSuspend), newListSuspendOrResumeCommand(risk.ItemResume), withDraftFlag(newListLifetimesCommand()))
 }
 
 // kindFlag adds the flag --kind, with shell completion. A kind is a type of identifier, such as
@@ -121,7 +121,7 @@ func listingOf(l *apiv1.Listing) listingJSON {
 }
 
 // listGetOutputJSON is the output of "list get".
-type getJSON struct {
+type listGetOutputJSON struct {
 	Listed   bool          `json:"listed"`
 	Listings []listingJSON `json:"listings"`
 	Around   []listingJSON `json:"around,omitempty"` // listings of IP ranges and domains that contain the identifier
@@ -149,7 +149,7 @@ func newListGetCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			out := getJSON{Listings: []listingJSON{}}
+			out := listGetOutputJSON{Listings: []listingJSON{}}
 			for _, l := range listings {
 				out.Listed = out.Listed || client.InForce(l, wallclock.Now())
 				out.Listings = append(out.Listings, names.toListingJSON(l))
@@ -194,13 +194,13 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 		if err != nil {
 			return err
 		}
-		out := getJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []listingJSON{names.toListingJSON(l)}}
+		out := listGetOutputJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []listingJSON{names.toListingJSON(l)}}
 		names.addLabels(cmd, c, out.Listings)
 		return emit(cmd, out, func(w io.Writer) { printListings(w, 0 /* kind */, "" /* value */, out) })
 	})
 }
 
-func printListings(w io.Writer, kind risk.Kind, value string, out getJSON) {
+func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJSON) {
 	if len(out.Listings) == 0 {
 		fmt.Fprintln(w, inLocale("not listed", "未列入名单"))
 	}
@@ -227,13 +227,13 @@ func printListings(w io.Writer, kind risk.Kind, value string, out getJSON) {
 
 func listingRows(list []listingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(reactionsText(l.ActionCounts)+", "+reactionsText(l.FindingCounts), ", "), matchedBy})
+		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, colourize(l.Advice), colourize(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
 	}
 	return lines
 }
 
 // feedbackCountsText formats the number of institutions for each action or finding, separated by commas.
-func reactionsText(counts map[string]uint32) string {
+func feedbackCountsText(counts map[string]uint32) string {
 	var parts []string
 	for _, action := range slices.Sorted(maps.Keys(counts)) {
 		parts = append(parts, fmt.Sprintf("%d %s", counts[action], action))
@@ -261,7 +261,7 @@ to get the rest.
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if slices.ContainsFunc(filterFlags, cmd.Flags().Changed) {
-				return o.exportFound(cmd, c)
+				return o.exportMatchingListings(cmd, c)
 			}
 			names, err := reporterNames(cmd, c)
 			if err != nil {

@@ -18,7 +18,7 @@ import (
 )
 
 // parseItemIDs parses ids such as 41.7, as printed by "list get" and "protect list".
-func parseIDs(arguments []string) (ids []risk.ItemID, err error) {
+func parseItemIDs(arguments []string) (ids []risk.ItemID, err error) {
 	for _, argument := range arguments {
 		id, err := risk.ParseItemID(argument)
 		if err != nil {
@@ -49,7 +49,7 @@ func newListSuspendOrResumeCommand(op risk.ItemOp) *cobra.Command {
 
 A suspended listing has no effect on checks. Only the hub can resume or lift it, and reporting
 the identifier again does not end the suspension. The listing keeps its expiry date.
-` + fmt.Sprintf(listingsHelp, "risknet list "+verb),
+` + fmt.Sprintf(listingIDsHelp, "risknet list "+verb),
 		Example: "  risknet --profile hub.yaml list " + verb + " 41.7 --note 'case 2026-17'"}
 	reason := cmd.Flags().String("note", "", "reason for the change, as free text")
 	listings := addListingFlags(cmd)
@@ -59,9 +59,9 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 			return err
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			change := &listingCommand{cmd, c, verb, func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
+			change := &bulkListingChange{cmd, c, verb, func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
 				receipt, err := client.Suspend(cmd.Context(), signer, op, *reason, batch...)
-				if i := slices.IndexFunc(receipt.GetOutcomes(), notPermitted); i >= 0 {
+				if i := slices.IndexFunc(receipt.GetOutcomes(), isRefusedAsNotPermitted); i >= 0 {
 					err = fmt.Errorf("listing %s: %s: only the hub %ss listings; contact the hub, or use the hub's profile", batch[min(i, len(batch)-1)], risk.NotPermitted, verb)
 					return nil, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录：请联系清算机构；本机构报送的记录可用 list lift 撤销", "%w", err)
 				}
@@ -74,7 +74,7 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 			out := suspensionJSON{result.changed, state.String(), result.LedgerSize, result.ended}
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Listings) > 0 {
-					fmt.Fprintf(w, "%s: %s\n", shortList(out.Listings), out.State)
+					fmt.Fprintf(w, "%s: %s\n", abbreviateIDList(out.Listings), out.State)
 				}
 			})
 		})
@@ -82,7 +82,7 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 	return cmd
 }
 
-func notPermitted(o *apiv1.Outcome) bool { return o.Refusal == risk.NotPermitted.String() }
+func isRefusedAsNotPermitted(o *apiv1.Outcome) bool { return o.Refusal == risk.NotPermitted.String() }
 
 // lifetimesJSON is the output of "list lives": the maximum lifetime of a listing for each risk
 // type.

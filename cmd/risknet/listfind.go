@@ -93,14 +93,14 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), zone)
 	}
 	var err error
-	req.Reporter, err = findReporter(cmd, c, o.reporter)
+	req.Reporter, err = resolveReporterID(cmd, c, o.reporter)
 	return req, err
 }
 
 // resolveReporterID returns an institution's reporting id. name may be that id, the
 // institution's name, or an alias such as "institution C". Names are looked up in the file
 // openings.txt and verified against the ledger.
-func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, error) {
+func resolveReporterID(cmd *cobra.Command, c *client.Client, name string) (string, error) {
 	if _, err := risk.ParseID(name); err == nil || name == "" {
 		return name, nil
 	}
@@ -128,7 +128,7 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 	if err != nil {
 		return "", err
 	}
-	var progress *meter // shown from the second page on
+	var progress *progressMeter // shown from the second page on
 	recordsRead := 0
 	next, err = c.Find(cmd.Context(), req, func(page *apiv1.FindListingsResponse) error {
 		if recordsRead > 0 && progress == nil {
@@ -153,7 +153,7 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 	return next, err
 }
 
-type findJSON struct {
+type listingPageJSON struct {
 	Listings []listingJSON `json:"listings"`
 	Next     string        `json:"next"` // cursor for --after; empty on the last page
 }
@@ -188,7 +188,7 @@ the same fields as in "risknet list get". With -o ndjson, the cursor is printed 
 			if err != nil {
 				return err
 			}
-			out := findJSON{Listings: []listingJSON{}}
+			out := listingPageJSON{Listings: []listingJSON{}}
 			out.Next, err = o.find(cmd, c, func(l *apiv1.Listing) error {
 				out.Listings = append(out.Listings, names.toListingJSON(l))
 				return nil
@@ -197,13 +197,13 @@ the same fields as in "risknet list get". With -o ndjson, the cursor is printed 
 				return err
 			}
 			names.addLabels(cmd, c, out.Listings)
-			return errors.Join(emitFound(cmd, out), err) // after an error, print the listings found so far
+			return errors.Join(emitListingPage(cmd, out), err) // after an error, print the listings found so far
 		})
 	}
 	return cmd
 }
 
-func emitFound(cmd *cobra.Command, out findJSON) error {
+func emitListingPage(cmd *cobra.Command, out listingPageJSON) error {
 	if format, _ := formatOf(cmd); format == "ndjson" {
 		noteNextCursor(cmd, out.Next)
 		return emit(cmd, out.Listings, nil)
@@ -211,7 +211,7 @@ func emitFound(cmd *cobra.Command, out findJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for _, l := range out.Listings {
-			rows = append(rows, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, colourize(l.Advice), colourize(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
 		if len(rows) > 0 {
 			printTable(w, headerInLocale(table.Row{"id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"},
@@ -233,7 +233,7 @@ func noteNextCursor(cmd *cobra.Command, next string) {
 // exportMatchingListings exports the matching listings. If --limit, an interruption or a node error ends the
 // search early, it prints a cursor for resuming. It prints no cursor after a write error, because
 // earlier listings may then be missing.
-func (o *findOptions) exportFound(cmd *cobra.Command, c *client.Client) error {
+func (o *findOptions) exportMatchingListings(cmd *cobra.Command, c *client.Client) error {
 	names, err := reporterNames(cmd, c)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 type listingIDFlags struct{ file string }
 
 // listingIDsHelp is appended to the help of such commands. The %s is an example invocation.
-const listingsHelp = `
+const listingIDsHelp = `
 Pass listing ids, such as 41.7, as arguments or in a file with --file. The file can be a plain
 list of ids, the output of another risknet command, or an export from the console. Use - to read
 the ids from standard input:
@@ -58,7 +58,7 @@ type changedListings struct {
 
 // bulkListingChange applies a change, such as a lift or a suspension, to any number of listings.
 // It calls send once per batch.
-type listingCommand struct {
+type bulkListingChange struct {
 	cmd  *cobra.Command
 	c    *client.Client
 	verb string
@@ -68,7 +68,7 @@ type listingCommand struct {
 // run applies the change to all ids. If there are several, it first verifies that they all exist.
 // With ownOnly, they must also belong to the caller, unless the caller is the hub (the network's
 // administrator). A listing that has already ended is an error only if it is the sole id.
-func (l *listingCommand) run(ids []risk.ListingID, ownOnly bool) (result changedListings, err error) {
+func (l *bulkListingChange) run(ids []risk.ListingID, ownOnly bool) (result changedListings, err error) {
 	if len(ids) > 1 {
 		if err := l.verifyListings(ids, ownOnly); err != nil {
 			return result, err
@@ -92,12 +92,12 @@ func (l *listingCommand) run(ids []risk.ListingID, ownOnly bool) (result changed
 		}
 	}
 	if len(result.ended) > 0 {
-		note(l.cmd, "already ended (%s): %s", formatCount(len(result.ended)), shortList(result.ended))
+		note(l.cmd, "already ended (%s): %s", formatCount(len(result.ended)), abbreviateIDList(result.ended))
 	}
 	return result, nil
 }
 
-func (l *listingCommand) verifyListings(ids []risk.ListingID, ownOnly bool) error {
+func (l *bulkListingChange) verifyListings(ids []risk.ListingID, ownOnly bool) error {
 	reporters, err := l.c.LookupReporters(l.cmd.Context(), ids...)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil // older node; sending will reveal unknown listings
@@ -127,7 +127,7 @@ func startProgress(cmd *cobra.Command, label string, total int) (showProgress fu
 const maxShownIDs = 20
 
 // abbreviateIDList joins the first maxShownIDs ids and counts the rest.
-func shortList(ids []string) string {
+func abbreviateIDList(ids []string) string {
 	if omitted := len(ids) - maxShownIDs; omitted > 0 {
 		return strings.Join(ids[:maxShownIDs], ", ") + " and " + formatCount(omitted) + " more"
 	}

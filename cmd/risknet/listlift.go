@@ -38,7 +38,7 @@ listings, and when your listings of the identifier come from several imports.
 By default, you can restore an ended listing within 7 days: the output shows the "risknet list undo"
 command to run. A listing that you end with "--reason error" cannot be restored, and the network
 refuses the same report from then on.
-` + fmt.Sprintf(listingsHelp, "risknet list lift"),
+` + fmt.Sprintf(listingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -"}
 	o := &liftOptions{listings: addListingFlags(cmd)}
@@ -83,7 +83,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if err := o.confirmLift(cmd, listings, ids, reason); err != nil {
 			return err
 		}
-		liftCommand := &listingCommand{cmd, c, "lift", func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
+		liftCommand := &bulkListingChange{cmd, c, "lift", func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
 			return client.Lift(cmd.Context(), signer, reason, o.note, batch...)
 		}}
 		result, err := liftCommand.run(ids, true)
@@ -99,7 +99,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		}
 		return emit(cmd, out, func(w io.Writer) {
 			if len(out.Lifted) > 0 {
-				fmt.Fprintln(w, inLocale("lifted ", "已撤销 ")+shortList(out.Lifted))
+				fmt.Fprintln(w, inLocale("lifted ", "已撤销 ")+abbreviateIDList(out.Lifted))
 			}
 			if out.Undo != "" {
 				fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), client.UndoCommand(result.FirstLeaf, result.LedgerSize))

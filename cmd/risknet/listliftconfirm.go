@@ -25,9 +25,9 @@ func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing,
 		return nil
 	}
 	if w := cmd.ErrOrStderr(); len(listings) > 0 {
-		printLifts(w, listings)
+		printListingsToLift(w, listings)
 	} else {
-		fmt.Fprintln(w, shortList(listingIDTexts(ids)))
+		fmt.Fprintln(w, abbreviateIDList(listingIDTexts(ids)))
 	}
 	question := fmt.Sprintf(inLocale("End all %s?", "确认终止全部 %s 条？"), formatCount(len(ids)))
 	if reason == risk.LiftWrongReport {
@@ -62,7 +62,7 @@ func listingSource(l *apiv1.Listing) string { return l.Origin + ":" + l.OriginRe
 
 // printListingsToLift prints each listing with its date and source list, oldest first. The ledger does not
 // store the names of an institution's lists, so printListingsToLift numbers the lists instead.
-func printLifts(w io.Writer, listings []*apiv1.Listing) {
+func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
 	listings = slices.SortedFunc(slices.Values(listings), func(a, b *apiv1.Listing) int { return int(a.ReportedAtMs - b.ReportedAtMs) })
 	var sources []string
 	for _, l := range listings {

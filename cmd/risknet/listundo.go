@@ -17,9 +17,9 @@ import (
 )
 
 type undoOptions struct {
-	since, reporter, note                                     string
-	isAbuse, suspend, resume, liftsAsFalseReports, allSources bool
-	dryRun, yes                                               bool
+	since, reporter, note                                   string
+	isAbuse, suspend, resume, shouldEndAsErrors, allSources bool
+	dryRun, yes                                             bool
 }
 
 func newListUndoCommand() *cobra.Command {
@@ -49,7 +49,7 @@ only one key and suspends the listings at once. To end that suspension, use --re
 	f.BoolVar(&o.isAbuse, "abuse", false, "hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
 	f.BoolVar(&o.resume, "resume", false, "hub only: bring the suspended listings back into force")
-	f.BoolVar(&o.liftsAsFalseReports, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
+	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
@@ -60,7 +60,7 @@ only one key and suspends the listings at once. To end that suspension, use --re
 // parseRange parses the ledger range to undo, from the argument or from --since.
 func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.UndoRange, err error) {
 	modeCount := 0
-	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.liftsAsFalseReports} {
+	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.shouldEndAsErrors} {
 		if isSet {
 			modeCount++
 		}
@@ -124,12 +124,12 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		printNothing := func(w io.Writer) { fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理")) }
 		if o.dryRun {
 			return emit(cmd, out, func(w io.Writer) {
-				if o.print(w, plan); changeCount == 0 {
+				if o.printPlan(w, plan); changeCount == 0 {
 					printNothing(w)
 				}
 			})
 		}
-		o.print(cmd.ErrOrStderr(), plan)
+		o.printPlan(cmd.ErrOrStderr(), plan)
 		if changeCount == 0 {
 			return emit(cmd, out.withoutChanges(), printNothing)
 		}
@@ -155,7 +155,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	if err != nil {
 		return 0, err
 	}
-	reporterID, err := findReporter(cmd, c, o.reporter)
+	reporterID, err := resolveReporterID(cmd, c, o.reporter)
 	if err != nil {
 		return 0, err
 	}
@@ -181,7 +181,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 // or if --as-errors is set although undo is available.
 func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) error {
 	switch isOld := protocol < client.UndoProtocol; {
-	case o.suspend || o.resume || isOld == o.liftsAsFalseReports: // --as-errors is for old protocols only, and required there
+	case o.suspend || o.resume || isOld == o.shouldEndAsErrors: // --as-errors is for old protocols only, and required there
 		return nil
 	case !isOld:
 		return usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
@@ -200,7 +200,7 @@ func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
 		return plan.InForce()
 	case o.resume:
 		return plan.Suspended()
-	case o.liftsAsFalseReports:
+	case o.shouldEndAsErrors:
 		return plan.NewListings.Total()
 	case o.isAbuse:
 		return plan.Changes() + plan.EndedByEarlierUndo()
@@ -218,7 +218,7 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemSuspend, o.note)
 	case o.resume:
 		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemResume, o.note)
-	case o.liftsAsFalseReports:
+	case o.shouldEndAsErrors:
 		result, err = undoRun.EndAsErrors(cmd.Context(), plan)
 	default:
 		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
@@ -243,7 +243,7 @@ func (o *undoOptions) continueCommand(plan *client.UndoPlan) string {
 	for _, flag := range []struct {
 		isSet bool
 		name  string
-	}{{o.allSources || o.since != "", "all-sources"}, {o.isAbuse, "abuse"}, {o.suspend, "suspend"}, {o.resume, "resume"}, {o.liftsAsFalseReports, "as-errors"}} {
+	}{{o.allSources || o.since != "", "all-sources"}, {o.isAbuse, "abuse"}, {o.suspend, "suspend"}, {o.resume, "resume"}, {o.shouldEndAsErrors, "as-errors"}} {
 		if flag.isSet {
 			text += " --" + flag.name
 		}

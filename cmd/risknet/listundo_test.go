@@ -19,8 +19,8 @@ func TestUndoNeedsProtocolWithUndo(t *testing.T) {
 	}{
 		{"an undo", client.UndoProtocol, undoOptions{}, ""},
 		{"an undo under an older protocol", client.UndoProtocol - 1, undoOptions{}, "--as-errors to end the 3,000 new listings. Each counts as a false report"},
-		{"--as-errors under an older protocol", client.UndoProtocol - 1, undoOptions{liftsAsFalseReports: true}, ""},
-		{"--as-errors although undo is available", client.UndoProtocol, undoOptions{liftsAsFalseReports: true}, "omit --as-errors"},
+		{"--as-errors under an older protocol", client.UndoProtocol - 1, undoOptions{shouldEndAsErrors: true}, ""},
+		{"--as-errors although undo is available", client.UndoProtocol, undoOptions{shouldEndAsErrors: true}, "omit --as-errors"},
 		{"the hub suspends under any protocol", client.UndoProtocol - 1, undoOptions{suspend: true}, ""},
 	} {
 		err := test.options.validateProtocol(test.protocol, plan)

@@ -30,7 +30,7 @@ func run(args []string) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	commandStarted := watchStart(root)
+	commandStarted := trackCommandStarted(root)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return 0
@@ -50,7 +50,7 @@ func run(args []string) int {
 		text += "; see --help"
 	}
 	fmt.Fprintln(stderr, "risknet: "+text)
-	if explanation := errorInChinese(cmd, err, isUsageError || !*commandStarted); explanation != "" && chinese() {
+	if explanation := errorInChinese(cmd, err, isUsageError || !*commandStarted); explanation != "" && isChineseLocale() {
 		fmt.Fprintln(stderr, explanation)
 	}
 	if isUsageError || !*commandStarted {

@@ -156,7 +156,7 @@ func TestRowWriterWritesOneArrayOrOneObjectPerLine(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := newRowWriter(cmd)
-		err := errors.Join(w.write(faultJSON{1, "a<b"}), w.write(faultJSON{2, ""}))
+		err := errors.Join(w.write(failedCheckJSON{1, "a<b"}), w.write(failedCheckJSON{2, ""}))
 		if err = w.finish(err); err != nil || out.String() != want {
 			t.Errorf("%s: %q (%v)", format, out, err)
 		}

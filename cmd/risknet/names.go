@@ -19,9 +19,9 @@ import (
 // namesByReporterID maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
 // and the auditor know the names; see [client.NamedCommitmentOpening]. Members see
 // labels such as "institution C" instead.
-type knownNames map[string]string
+type namesByReporterID map[string]string
 
-func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
+func reporterNames(cmd *cobra.Command, c *client.Client) (namesByReporterID, error) {
 	if role := c.Profile().Role(); role != node.RoleHub && role != node.RoleAuditor {
 		return nil, nil
 	}
@@ -30,7 +30,7 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 		return nil, err
 	}
 	institutions, err := c.Institutions(cmd.Context())
-	names := knownNames{}
+	names := namesByReporterID{}
 	for _, institution := range institutions {
 		if name := client.InstitutionName(institutionNames, institution); name != "" {
 			names[institution.Reporter] = name
@@ -41,7 +41,7 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 
 // labels maps each reporting id to the label shown in tables. As in the console, that is the name
 // if known, and otherwise a placeholder such as "institution C".
-func (n knownNames) labels(institutions []*apiv1.Institution, profile *client.Profile) map[string]string {
+func (n namesByReporterID) labels(institutions []*apiv1.Institution, profile *client.Profile) map[string]string {
 	labels := map[string]string{}
 	for reporter, letters := range client.InstitutionLetters(institutions) {
 		labels[reporter] = cmp.Or(n[reporter], inLocale("institution ", "机构 ")+letters)
@@ -51,7 +51,7 @@ func (n knownNames) labels(institutions []*apiv1.Institution, profile *client.Pr
 }
 
 // addLabels sets the reporter's label on each listing.
-func (n knownNames) addLabels(cmd *cobra.Command, c *client.Client, lists ...[]listingJSON) {
+func (n namesByReporterID) addLabels(cmd *cobra.Command, c *client.Client, lists ...[]listingJSON) {
 	if format, _ := formatOf(cmd); format != "human" {
 		return
 	}
@@ -85,7 +85,7 @@ func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters str
 }
 
 // toListingJSON converts l to its output form, with the reporter's name if that is known.
-func (n knownNames) toListingJSON(l *apiv1.Listing) listingJSON {
+func (n namesByReporterID) toListingJSON(l *apiv1.Listing) listingJSON {
 	out := listingOf(l)
 	out.Name = n[l.Reporter]
 	return out

@@ -12,10 +12,10 @@ import (
 )
 
 func newNetworkCommand() *cobra.Command {
-	return newNoun("network", "Create a network", newNetworkNewCommand())
+	return newCommandGroup("network", "Create a network", newNetworkNewCommand())
 }
 
-type foundedNetworkJSON struct {
+type createdNetworkJSON struct {
 	Network string `json:"network"`
 	Config  string `json:"config"`
 	Profile string `json:"profile"`
@@ -47,7 +47,7 @@ keys offline.`,
 			if err != nil {
 				return usageError{err}
 			}
-			return emit(cmd, foundedNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
+			return emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
 				fmt.Fprintf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
 			})
 		},

@@ -16,7 +16,7 @@ import (
 )
 
 func newNodeCommand() *cobra.Command {
-	return newNoun("node", "Run a node, back it up, or add one to the network",
+	return newCommandGroup("node", "Run a node, back it up, or add one to the network",
 		newNodeRunCommand(), newNodeInviteCommand(), newNodeJoinCommand(), newNodeBackupCommand(), newNodeRestoreCommand(), newNodeRejoinCommand(), newNodeCleanCommand(), newNodeMoveCommand(),
 		newNodeConfigCommand())
 }
@@ -53,7 +53,7 @@ func runNode(ctx context.Context, cfg node.Config) error {
 	}
 	gcCtx, stop := context.WithCancel(ctx)
 	var background sync.WaitGroup
-	background.Go(func() { boundGarbage(gcCtx) })
+	background.Go(func() { limitHeapGrowth(gcCtx) })
 	defer background.Wait()
 	defer stop()
 	return node.Serve(ctx, cfg, node.Environment{Version: sourceVersion()}, log, nil)

@@ -19,13 +19,13 @@ import (
 )
 
 type inviteOptions struct {
-	ca, caKey         string
-	terms             enrol.Terms
-	voter, keepVote   bool
-	listen, advertise string
-	ttl               time.Duration
-	yes, replace      bool
-	replaced          *apiv1.Node // the node being replaced, or nil
+	ca, caKey                 string
+	terms                     enrol.Terms
+	voter, inheritVoterStatus bool
+	listen, advertise         string
+	ttl                       time.Duration
+	yes, replace              bool
+	replaced                  *apiv1.Node // the node being replaced, or nil
 }
 
 func newNodeInviteCommand() *cobra.Command {
@@ -48,7 +48,7 @@ prevent this, add --voter=false. Voters elect the leader and confirm new ledger 
 		Example: "  risknet --profile hub.yaml node invite --ca ca.pem --ca-key ca.key --name n6 --institution member-5 --listen 0.0.0.0:7000 --advertise hub.example:7000",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			o.keepVote = !cmd.Flags().Changed("voter")
+			o.inheritVoterStatus = !cmd.Flags().Changed("voter")
 			return invite(cmd, o)
 		},
 	}
@@ -69,12 +69,12 @@ prevent this, add --voter=false. Voters elect the leader and confirm new ledger 
 	return cmd
 }
 
-type invitedJSON struct {
+type invitationTokenJSON struct {
 	Token     string `json:"token"`
 	ExpiresAt string `json:"expires_at"`
 }
 
-type joinedJSON struct {
+type acceptedNodeJSON struct {
 	Name      string `json:"name"`
 	Node      string `json:"node"`
 	Confirmed bool   `json:"confirmed"`
@@ -90,11 +90,11 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 			return err
 		}
 		t := invitation.Token()
-		err = emit(cmd, invitedJSON{t.String(), timeText(t.Expires.UnixMilli())}, func(w io.Writer) { fmt.Fprintln(w, t) })
+		err = emit(cmd, invitationTokenJSON{t.String(), timeText(t.Expires.UnixMilli())}, func(w io.Writer) { fmt.Fprintln(w, t) })
 		if err != nil {
 			return err
 		}
-		for _, change := range o.changes(nil) {
+		for _, change := range o.describeReplacement(nil) {
 			note(cmd, "%s", change)
 		}
 		note(cmd, "waiting at %s for node %s of %s until %s; on the new node's machine, run:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
@@ -109,7 +109,7 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 		if !joined.Confirmed {
 			note(cmd, "node %s is registered but did not confirm that it saved its files; if \"node join\" failed, invite the node again with --replace", o.terms.Name)
 		}
-		return emit(cmd, joinedJSON{o.terms.Name, joined.Node.String(), joined.Confirmed}, func(w io.Writer) {
+		return emit(cmd, acceptedNodeJSON{o.terms.Name, joined.Node.String(), joined.Confirmed}, func(w io.Writer) {
 			fmt.Fprintf(w, "%s has joined as node %s\n", o.terms.Name, joined.Node)
 		})
 	})
@@ -157,8 +157,8 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	}
 	invitation, err := enrol.Open(enrol.Offer{Terms: o.terms, Network: network, Inviter: c.Profile().Institution,
 		Authority: authority, Registrar: hub, Listener: listener, Advertise: o.advertise, TTL: o.ttl,
-		Approve: func(ctx context.Context, r enrol.Request) error { return approve(ctx, cmd, *o, r) },
-		Issued:  func(cert []byte) { saveIssued(cmd, o.ca, cert) },
+		Approve: func(ctx context.Context, r enrol.Request) error { return confirmJoinRequest(ctx, cmd, *o, r) },
+		Issued:  func(cert []byte) { saveCertificateCopy(cmd, o.ca, cert) },
 		Notice:  func(err error) { note(cmd, "an attempt to join failed: %v", err) }})
 	if err != nil {
 		listener.Close()
@@ -173,14 +173,14 @@ func (o *inviteOptions) findReplaced(nodes []*apiv1.Node) {
 	for _, n := range nodes {
 		if o.replace && n.Name == o.terms.Name {
 			o.replaced = n
-			o.voter = o.voter || o.keepVote && n.Institution == o.terms.Institution && n.Suffrage == risk.Voter.String()
+			o.voter = o.voter || o.inheritVoterStatus && n.Institution == o.terms.Institution && n.Suffrage == risk.Voter.String()
 		}
 	}
 }
 
 // describeReplacement describes how the new node's voter status and institution differ from the old node's.
 // If r is not nil, it also lists the addresses that change.
-func (o *inviteOptions) changes(r *enrol.Request) []string {
+func (o *inviteOptions) describeReplacement(r *enrol.Request) []string {
 	old := o.replaced
 	if old == nil {
 		return nil
@@ -213,10 +213,10 @@ func (o *inviteOptions) changes(r *enrol.Request) []string {
 // quoted so that they cannot imitate or overwrite other lines. If ctx is canceled before the user
 // answers, the goroutine that reads the answer leaks. That is harmless, because the program is about
 // to exit.
-func approve(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.Request) error {
+func confirmJoinRequest(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.Request) error {
 	note(cmd, "%s asks to join as %s of %s:\n  raft %q\n  api  %q\n  http %q\n  log key %x",
 		r.From, o.terms.Name, o.terms.Institution, r.Raft, r.API, r.HTTP, r.LogKey.Bytes)
-	for _, change := range o.changes(&r) {
+	for _, change := range o.describeReplacement(&r) {
 		note(cmd, "  %s", change)
 	}
 	// The log key is the new node's public key for signing its ledger. Both operators see it.

@@ -19,7 +19,7 @@ func TestTextsOfAJoiningNodeAreQuoted(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetErr(&output)
 	r := enrol.Request{Raft: "a\x1b[2A\r:1", API: "b\x1b[2A\n:2", HTTP: "c\x1b[K\r:3"}
-	if err := approve(t.Context(), cmd, inviteOptions{yes: true}, r); err != nil {
+	if err := confirmJoinRequest(t.Context(), cmd, inviteOptions{yes: true}, r); err != nil {
 		t.Fatal(err)
 	}
 	if text := output.String(); strings.ContainsAny(text, "\x1b\r") || strings.Count(text, "\n") != 5 {
@@ -45,9 +45,9 @@ func TestReplacementKeepsTheVoteWithoutAFlag(t *testing.T) {
 		{"a new name", "n4", "acme", false, true, false, ""},
 		{"another institution", "n2", "acme", false, true, false, "will NOT be\nthe node's institution changes from beta to acme"},
 	} {
-		o := inviteOptions{terms: enrol.Terms{Name: c.node, Institution: c.institution}, replace: true, voter: c.voter, keepVote: c.keepVote}
+		o := inviteOptions{terms: enrol.Terms{Name: c.node, Institution: c.institution}, replace: true, voter: c.voter, inheritVoterStatus: c.keepVote}
 		o.findReplaced(nodes)
-		text := strings.Join(o.changes(&enrol.Request{Raft: "a:1", API: "b:2", HTTP: "a:3"}), "\n")
+		text := strings.Join(o.describeReplacement(&enrol.Request{Raft: "a:1", API: "b:2", HTTP: "a:3"}), "\n")
 		if o.voter != c.want || !regexp.MustCompile(c.notes).MatchString(text) || c.notes == "" && text != "" {
 			t.Errorf("%s: the vote is %v, the text %q", c.name, o.voter, text)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-type enteredJSON struct {
+type joinResultJSON struct {
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
 	Suffrage    string `json:"suffrage"`
@@ -57,7 +57,7 @@ must be able to reach these addresses.`,
 			if e.Reporter.IsZero() {
 				note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live", e.Institution, e.Config)
 			}
-			out := enteredJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
+			out := joinResultJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n", out.Name, out.Network, out.Config, out.LogKey)
 			})

@@ -49,10 +49,10 @@ func openNodeDrafts(cmd *cobra.Command, c *client.Client, keyFiles []string) (*c
 
 // fetch reads a draft from the node.
 func (d *openedDraft) fetch(cmd *cobra.Command, keyFiles []string) (err error) {
-	if d.nodeDrafts, err = openNodeDrafts(cmd, d.client, keyFiles); err != nil {
+	if d.draftStore, err = openNodeDrafts(cmd, d.client, keyFiles); err != nil {
 		return err
 	}
-	stored, err := findDraft(cmd, d.nodeDrafts, d.file)
+	stored, err := findDraft(cmd, d.draftStore, d.file)
 	if err != nil {
 		return err
 	}
@@ -79,8 +79,8 @@ func findDraft(cmd *cobra.Command, nodeDrafts *client.DraftStore, name string) (
 
 // save replaces the draft in its file or on the node.
 func (d *openedDraft) save(cmd *cobra.Command) error {
-	if d.nodeDrafts != nil {
-		return d.nodeDrafts.Put(cmd.Context(), d.draft)
+	if d.draftStore != nil {
+		return d.draftStore.Put(cmd.Context(), d.draft)
 	}
 	text, err := d.draft.Encode()
 	if err == nil {

@@ -77,7 +77,7 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 }
 
 func (out *rejoinJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s has %s that the network has lost. Of these, %s from your institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
+	fmt.Fprintf(w, "%s has %s that the network has lost. Of these, %s from your institution.\n", out.Node, countText(out.Commands, "command"), formatCountWithVerb(len(out.OwnCommands)))
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
@@ -87,7 +87,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 	}
 	for _, o := range out.Others {
 		fmt.Fprintf(w, "%s from institution %s, starting at %s. That institution must resend the reports it has made since then. The hub knows its real name.\n",
-			countWithIsOrAre(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
+			formatCountWithVerb(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
 	}
 	if !out.Done {
 		fmt.Fprintln(w, "Nothing was changed. Add --yes to move the data aside and join the network again.")
@@ -120,7 +120,7 @@ func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 }
 
 // formatCountWithVerb returns "1 is", "2 are", and so on.
-func countWithIsOrAre(n int) string {
+func formatCountWithVerb(n int) string {
 	if n == 1 {
 		return "1 is"
 	}

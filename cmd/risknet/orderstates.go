@@ -28,7 +28,7 @@ var (
 )
 
 // orderStateFilter tracks the table rows to skip because the order was never paid or was fully refunded.
-type orderStates struct {
+type orderStateFilter struct {
 	refundHint error        // holdRefundHint or escrowRefundHint
 	leftOut    map[int]bool // by line number
 	unknown    []string     // the first few unrecognised states, quoted
@@ -36,7 +36,7 @@ type orderStates struct {
 
 // classifyRow records whether a row is left out. It returns an error if the order may be partly refunded,
 // because it would be wrong either to use the full amount or to leave the order out.
-func (s *orderStates) read(columns []client.Column, row *client.Row, amount int64, currency string) error {
+func (s *orderStateFilter) classifyRow(columns []client.Column, row *client.Row, amount int64, currency string) error {
 	cells := map[string]string{}
 	for i, c := range columns {
 		cells[c.Field] = row.Cells[i]
@@ -74,7 +74,7 @@ func mentionsRefund(state string) bool {
 
 // reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
-func (s *orderStates) report(cmd *cobra.Command, file string, remaining int) error {
+func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, remaining int) error {
 	if len(s.unknown) > 0 {
 		note(cmd, "orders with these unrecognised states are treated as paid: %s", strings.Join(s.unknown, ", "))
 	}

@@ -20,11 +20,11 @@ import (
 )
 
 func newWarningCommand() *cobra.Command {
-	return newNoun("warning", "Warn another institution about suspicious orders, or answer such a warning",
+	return newCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
 		newWarningSendCommand(), newWarningListCommand(), newWarningSeenCommand(), newWarningDoneCommand())
 }
 
-func warningState(w *apiv1.OrderWarning) string {
+func warningStateText(w *apiv1.OrderWarning) string {
 	state := strings.ReplaceAll(w.State, "_", " ")
 	for _, r := range risk.HandlingResults() {
 		if w.State == partner.Confirmed && uint32(r.Code) == w.Result {
@@ -47,7 +47,7 @@ func warningEndText(w *apiv1.OrderWarning) string {
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
-	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, direction(w.Received), w.Partner, warningState(w), warningEndText(w))
+	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, direction(w.Received), w.Partner, warningStateText(w), warningEndText(w))
 	fmt.Fprintf(out, "  orders %s\n  why: %s\n", oneLine(strings.Join(w.Orders, ", ")), reasonText(w.Code, w.Words))
 	if w.AnswerWords != "" {
 		fmt.Fprintf(out, "  answer: %s\n", oneLine(w.AnswerWords))
@@ -169,7 +169,7 @@ func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 	}
 	var rows []table.Row
 	for _, warning := range warnings {
-		rows = append(rows, table.Row{warning.Id, direction(warning.Received), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningState(warning)})
+		rows = append(rows, table.Row{warning.Id, direction(warning.Received), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningStateText(warning)})
 	}
 	printTable(w, table.Row{"id", "", "partner", "orders", "state"}, rows)
 }
@@ -183,7 +183,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 		return "", err
 	}
 	switch {
-	case len(matches) == 0 && isHoldOrWarningID(text):
+	case len(matches) == 0 && isPartnerMessageID(text):
 		return text, nil // looks like an id; the node may still know how that warning ended
 	case len(matches) == 0:
 		return "", bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is not the id or order number of any warning that you have received; see risknet warning list", text)
@@ -199,7 +199,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 }
 
 func newWarningSeenCommand() *cobra.Command {
-	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the sender of a warning that you are looking into it", Example: "  risknet warning seen " + exampleID, Args: cobra.ExactArgs(1),
+	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the sender of a warning that you are looking into it", Example: "  risknet warning seen " + exampleHoldID, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 				id, err := findWarningID(cmd.Context(), c, args[0])
@@ -216,7 +216,7 @@ func newWarningDoneCommand() *cobra.Command {
 		Long: `Close a warning that you have received, and tell its sender what action you took. Specify the action
 with --result; "risknet codes" lists the numbers under handling results. If you found nothing wrong,
 use --not-confirmed instead.`,
-		Example: "  risknet warning done " + exampleID + " --result 3\n  risknet warning done " + exampleID + " --not-confirmed", Args: cobra.ExactArgs(1)}
+		Example: "  risknet warning done " + exampleHoldID + " --result 3\n  risknet warning done " + exampleHoldID + " --not-confirmed", Args: cobra.ExactArgs(1)}
 	req := &apiv1.AnswerWarningRequest{}
 	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the action that you took, as a `number` from \"risknet codes\", such as 3 (settlement suspended)")
 	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "answer that you found nothing wrong with the orders")

@@ -16,16 +16,16 @@ import (
 // outcomeConflictIndex indexes the outcomes in a file. The key covers the payment, the time, and whether
 // the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have
 // millions of lines.
-type fileOutcomes map[[16]byte]lineOutcome
+type outcomeConflictIndex map[[16]byte]indexedOutcome
 
-type lineOutcome struct {
+type indexedOutcome struct {
 	result                  string
 	line, contradictingLine int32 // contradictingLine is 0 if there is no conflict
 }
 
 // indexOutcomes indexes the whole file before any outcome is sent.
-func (o *outcomeOptions) indexOutcomes(file io.ReadSeeker) (fileOutcomes, error) {
-	outcomes := fileOutcomes{}
+func (o *outcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex, error) {
+	outcomes := outcomeConflictIndex{}
 	rows, err := o.table.openQuietly(file, o.openRows)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (o *outcomeOptions) indexOutcomes(file io.ReadSeeker) (fileOutcomes, error)
 
 // add indexes the outcome on a line and returns the entry for its key. Outcomes with different
 // times have different keys, so they never conflict.
-func (outcomes fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (entry lineOutcome) {
+func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, line int) (entry indexedOutcome) {
 	key := fmt.Append(nil, o.DecisionId, "/", o.TransactionId, apiv1.IsAuthorizationResult(o.Result), o.PaidFromMs, "/", o.AtMs)
 	for _, s := range o.Subjects {
 		key = fmt.Append(key, "/", s.Role, s.Kind, s.Value)
@@ -56,7 +56,7 @@ func (outcomes fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (entry lineO
 	entry, exists := outcomes[id]
 	switch {
 	case !exists:
-		entry = lineOutcome{result: o.Result, line: int32(line)}
+		entry = indexedOutcome{result: o.Result, line: int32(line)}
 	case entry.result != o.Result && entry.contradictingLine == 0:
 		entry.contradictingLine = int32(line)
 	default:
@@ -67,7 +67,7 @@ func (outcomes fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (entry lineO
 }
 
 // findConflict returns an error if the outcome conflicts with another line.
-func (outcomes fileOutcomes) findConflict(o *apiv1.PaymentOutcome, line int) error {
+func (outcomes outcomeConflictIndex) findConflict(o *apiv1.PaymentOutcome, line int) error {
 	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
 		return fmt.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines", entry.line, entry.contradictingLine)
 	}

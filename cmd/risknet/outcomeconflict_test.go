@@ -38,7 +38,7 @@ func TestContradictingOutcomesAreBothRefused(t *testing.T) {
 func refusedLines(t *testing.T, file, standardInput string) string {
 	t.Helper()
 	cmd := &cobra.Command{}
-	o := outcomeOptions{file: file, table: addTableFlags(cmd, tableFormats)}
+	o := outcomeOptions{file: file, table: addTableFlags(cmd, tableFormatsHelp)}
 	cmd.SetContext(t.Context())
 	cmd.SetIn(strings.NewReader(standardInput))
 	cmd.SetErr(io.Discard)

@@ -87,7 +87,7 @@ func printColumns(w io.Writer, textColumns int, header table.Row, lines []table.
 }
 
 // colourize colours a word for a terminal, unless NO_COLOR is set.
-func paint(word string) string {
+func colourize(word string) string {
 	colour := text.FgYellow
 	switch word {
 	case "allow", "observe", "leader", "active":

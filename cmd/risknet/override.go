@@ -15,7 +15,7 @@ import (
 )
 
 func newOverrideCommand() *cobra.Command {
-	return newNoun("override", "Manage exceptions: your own advice for an identifier, on your nodes only",
+	return newCommandGroup("override", "Manage exceptions: your own advice for an identifier, on your nodes only",
 		newOverridePutCommand(), newOverrideRemoveCommand(), newOverrideListCommand())
 }
 
@@ -38,7 +38,7 @@ type overrideJSON struct {
 const maxComparedOverrides = 200
 
 // markUnneededOverrides marks each "allow" exception whose subject's listing has been withdrawn.
-func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, out []overrideJSON) error {
+func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, out []overrideJSON) error {
 	comparedCount, unneeded := 0, 0
 	for i, o := range list {
 		if o.Advice != risk.Allow.String() || out[i].EpochClosed {
@@ -89,7 +89,7 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 	if ended > 0 {
 		note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", countText(ended, "exception"))
 	}
-	if err := markUnneeded(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
+	if err := markUnneededOverrides(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
 		note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
 	}
 	return emit(cmd, out, func(w io.Writer) { printOverrides(w, out) })
@@ -98,7 +98,7 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 func printOverrides(w io.Writer, list []overrideJSON) {
 	var lines []table.Row
 	for _, o := range list {
-		advice := paint(o.Advice)
+		advice := colourize(o.Advice)
 		switch {
 		case o.EpochClosed:
 			advice = "no effect (was " + o.Advice + ")"
@@ -174,7 +174,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *closed {
-			return removeClosed(cmd, *yes)
+			return removeOverridesOfClosedEpochs(cmd, *yes)
 		}
 		kind, err := parseKind(*kindName)
 		if err != nil {
@@ -195,7 +195,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 }
 
 // removeOverridesOfClosedEpochs removes the exceptions whose token key has been closed.
-func removeClosed(cmd *cobra.Command, yes bool) error {
+func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		ended, err := c.EndedOverrides(cmd.Context())
 		if err != nil {

@@ -24,12 +24,12 @@ func loadProfile(cmd *cobra.Command) (*client.Profile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return profile, verifyCertificateTime(cmd, profile)
+	return profile, verifyCertificateExpiry(cmd, profile)
 }
 
 // verifyCertificateExpiry fails if the profile's certificate has expired, and warns if it expires
 // soon. Other problems with the profile's files are reported when the files are used.
-func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
+func verifyCertificateExpiry(cmd *cobra.Command, p *client.Profile) error {
 	certErr, ok := errors.AsType[*client.CertificateError](p.CheckCertificate(time.Now()))
 	switch {
 	case !ok:

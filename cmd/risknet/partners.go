@@ -14,20 +14,20 @@ import (
 )
 
 func newPartnerCommand() *cobra.Command {
-	return newNoun("partner", "Show statistics on other institutions' holds and warnings, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
+	return newCommandGroup("partner", "Show statistics on other institutions' holds and warnings, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
 }
 
 type partnerJSON struct {
-	Institution string            `json:"institution"`
-	Received    partnerRecordJSON `json:"received"`
-	Sent        partnerRecordJSON `json:"sent"`
-	Accepted    []acceptanceJSON  `json:"accepted"`
-	Departure   string            `json:"departure,omitempty"` // suspended or exited
+	Institution string                  `json:"institution"`
+	Received    partnerStatisticsJSON   `json:"received"`
+	Sent        partnerStatisticsJSON   `json:"sent"`
+	Accepted    []autoApprovalLimitJSON `json:"accepted"`
+	Departure   string                  `json:"departure,omitempty"` // suspended or exited
 }
 
 // partnerStatisticsJSON counts holds (requests to delay a payout) and warnings by outcome. The help of
 // `partner list` explains the outcomes.
-type partnerRecordJSON struct {
+type partnerStatisticsJSON struct {
 	Holds        uint32 `json:"holds"`
 	Open         uint32 `json:"open"`
 	Right        uint32 `json:"right"`
@@ -43,7 +43,7 @@ type partnerRecordJSON struct {
 }
 
 // autoApprovalLimitJSON is the limit up to which a partner's holds are allowed automatically.
-type acceptanceJSON struct {
+type autoApprovalLimitJSON struct {
 	Currency string `json:"currency"`
 	Amount   int64  `json:"amount"` // minor units
 	Hours    uint32 `json:"hours"`
@@ -52,12 +52,12 @@ type acceptanceJSON struct {
 }
 
 func newPartnerJSON(p *apiv1.Partner) partnerJSON {
-	newRecord := func(r *apiv1.PartnerRecord) partnerRecordJSON {
-		return partnerRecordJSON{r.GetHolds(), r.GetOpen(), r.GetRight(), r.GetWrong(), r.GetNotTheirs(), r.GetTooLate(), r.GetExpired(), r.GetWarnings(), r.GetConfirmed(), r.GetNotConfirmed(), r.GetUnanswered(), r.GetWithdrawn()}
+	newRecord := func(r *apiv1.PartnerRecord) partnerStatisticsJSON {
+		return partnerStatisticsJSON{r.GetHolds(), r.GetOpen(), r.GetRight(), r.GetWrong(), r.GetNotTheirs(), r.GetTooLate(), r.GetExpired(), r.GetWarnings(), r.GetConfirmed(), r.GetNotConfirmed(), r.GetUnanswered(), r.GetWithdrawn()}
 	}
-	out := partnerJSON{Institution: p.Institution, Received: newRecord(p.Received), Sent: newRecord(p.Sent), Accepted: []acceptanceJSON{}, Departure: p.Departure}
+	out := partnerJSON{Institution: p.Institution, Received: newRecord(p.Received), Sent: newRecord(p.Sent), Accepted: []autoApprovalLimitJSON{}, Departure: p.Departure}
 	for _, a := range p.Acceptances {
-		out.Accepted = append(out.Accepted, acceptanceJSON{a.Currency, a.Amount, a.Hours, a.By, timeText(a.AtMs)})
+		out.Accepted = append(out.Accepted, autoApprovalLimitJSON{a.Currency, a.Amount, a.Hours, a.By, timeText(a.AtMs)})
 	}
 	return out
 }
@@ -114,7 +114,7 @@ func printPartners(w io.Writer, list []partnerJSON) {
 }
 
 // String summarizes the holds and warnings by outcome.
-func (r partnerRecordJSON) String() string {
+func (r partnerStatisticsJSON) String() string {
 	if r.Holds+r.Warnings == 0 {
 		return "nothing yet"
 	}

@@ -17,9 +17,9 @@ import (
 )
 
 func newPermitCommand() *cobra.Command {
-	return newNoun("permit", "Manage which acquirers may offer payment products, such as App payment",
+	return newCommandGroup("permit", "Manage which acquirers may offer payment products, such as App payment",
 		newPermitAskCommand(), newPermitGrantCommand(), newPermitRefuseCommand(), newPermitRevokeCommand(), newPermitListCommand(), newPermitCheckCommand(),
-		withDraft(newPermitProductCommand()))
+		withDraftFlag(newPermitProductCommand()))
 }
 
 // permitJSON is an acquirer's permission to offer a payment product to its merchants.
@@ -164,7 +164,7 @@ func findAcquirer(cmd *cobra.Command, c *client.Client, name string) (string, er
 	return code, nil
 }
 
-type permitAskedJSON struct {
+type sentPermitRequestJSON struct {
 	Product  string `json:"product"`
 	Acquirer string `json:"acquirer"`
 	Node     string `json:"node"`
@@ -191,7 +191,7 @@ JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the re
 			if err != nil {
 				return err
 			}
-			return emit(cmd, permitAskedJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
+			return emit(cmd, sentPermitRequestJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
 				fmt.Fprintf(w, "the request is stored on the hub's node %s; to see the decision, run risknet permit list --acquirer %s\n", nodeName, code)
 			})
 		})
@@ -241,7 +241,7 @@ type permitChangeJSON struct {
 
 // applyPermitChange applies the same change to every combination of product and acquirer. It sends a
 // single command, so the changes are atomic.
-func decidePermits(cmd *cobra.Command, products, acquirers []string, template risk.PermitChange) error {
+func applyPermitChange(cmd *cobra.Command, products, acquirers []string, template risk.PermitChange) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var changes []risk.PermitChange
 		for _, name := range acquirers {
@@ -335,7 +335,7 @@ JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 		if err != nil {
 			return bilingualUsage("--until 的日期无法识别，请按 2027-12-31 填写", "until: %v", err)
 		}
-		return decidePermits(cmd, *products, *acquirers, risk.PermitChange{Act: risk.GrantPermit, Until: end})
+		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.GrantPermit, Until: end})
 	}
 	return cmd
 }
@@ -370,7 +370,7 @@ acquirer what to do next.`,
 		if err != nil {
 			return usageError{err}
 		}
-		return decidePermits(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RefusePermit, Reason: parsedReason})
+		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RefusePermit, Reason: parsedReason})
 	}
 	return cmd
 }
@@ -395,7 +395,7 @@ acquirer what to do next.`,
 		if err := confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
 			return err
 		}
-		return decidePermits(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RevokePermit, Reason: parsedReason})
+		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RevokePermit, Reason: parsedReason})
 	}
 	return cmd
 }

@@ -33,7 +33,7 @@ const maxColourLength = 4 + 11 // len("\x1b[32") + len(colourMark)
 func (w *escapingWriter) Write(text []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(w.pending) == 0 && printablePrefix(text) == len(text) {
+	if len(w.pending) == 0 && printablePrefixLength(text) == len(text) {
 		return w.out.Write(text)
 	}
 	input := text
@@ -63,7 +63,7 @@ func (w *escapingWriter) Close() error {
 // character or colour code is left over and returned as the second result.
 func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 	for len(text) > 0 {
-		n := printablePrefix(text)
+		n := printablePrefixLength(text)
 		out, text = append(out, text[:n]...), text[n:]
 		if len(text) == 0 {
 			break
@@ -91,7 +91,7 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 
 // printablePrefixLength returns the length of the leading run of printable ASCII, tabs and newlines in
 // text.
-func printablePrefix(text []byte) int {
+func printablePrefixLength(text []byte) int {
 	for i, c := range text {
 		if c < ' ' && c != '\n' && c != '\t' || c >= 0x7f {
 			return i

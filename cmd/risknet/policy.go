@@ -15,7 +15,7 @@ import (
 )
 
 func newPolicyCommand() *cobra.Command {
-	return newNoun("policy", "Show or change the policy that determines how much nodes trust fraud reports", newPolicyShowCommand(), newPolicyTryCommand(), withDraft(newPolicySetCommand()), newPolicyRollbackCommand())
+	return newCommandGroup("policy", "Show or change the policy that determines how much nodes trust fraud reports", newPolicyShowCommand(), newPolicyTryCommand(), withDraftFlag(newPolicySetCommand()), newPolicyRollbackCommand())
 }
 
 func newPolicyShowCommand() *cobra.Command {
@@ -37,7 +37,7 @@ To change the policy, save the output to a file, edit it, and pass it to "riskne
 		}}
 }
 
-type policySetJSON struct {
+type activatedPolicyJSON struct {
 	Version uint32 `json:"version"`
 	Size    uint64 `json:"size"`
 }
@@ -70,7 +70,7 @@ network protocol 8 or later.`,
 			if err := validatePolicy(active, policy, args[0]); err != nil {
 				return err
 			}
-			notePolicy(cmd, active, policy)
+			printPolicyChanges(cmd, active, policy)
 			signer.AttachTrial(previewPolicy(cmd, policy))
 			if err := confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version); err != nil {
 				return err
@@ -79,7 +79,7 @@ network protocol 8 or later.`,
 			if err != nil {
 				return err
 			}
-			out := policySetJSON{policy.Version, receipt.Leaf + 1}
+			out := activatedPolicyJSON{policy.Version, receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "policy %d is in force\n", out.Version) })
 		})
 	}
@@ -118,7 +118,7 @@ func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error
 }
 
 // printPolicyChanges prints the differences between the active policy and next.
-func notePolicy(cmd *cobra.Command, active, next *risk.Policy) {
+func printPolicyChanges(cmd *cobra.Command, active, next *risk.Policy) {
 	changes := explain.PolicyChanges(active, next)
 	if len(changes) == 0 {
 		note(cmd, "the settings are the same as in policy %d, which is in force", active.Version)

@@ -48,7 +48,7 @@ and "size" is the number of ledger entries after the change.`,
 			if err := validateRollback(active, previous, *from, cmd.Flags().Changed("from")); err != nil {
 				return err
 			}
-			notePolicy(cmd, active, &previous.Policy)
+			printPolicyChanges(cmd, active, &previous.Policy)
 			if err := confirm(cmd, *yes, "Roll back from policy %d to policy %d on every node?", active.Version, previous.Policy.Version); err != nil {
 				return err
 			}

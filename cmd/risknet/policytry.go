@@ -51,7 +51,7 @@ JSON: the same as for "risknet rules try". The field "unknown" counts the paymen
 			if err != nil {
 				return err
 			}
-			notePolicy(cmd, active, policy)
+			printPolicyChanges(cmd, active, policy)
 			result, err := c.AskTrial(cmd.Context(), req)
 			if err != nil {
 				return err

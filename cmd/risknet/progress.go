@@ -14,7 +14,7 @@ import (
 
 // progressMeter shows the progress of a long operation: as a bar if stderr is a terminal, otherwise as a line every few
 // seconds. Progress is measured in bytes of the input, or in items if there is no input.
-type meter struct {
+type progressMeter struct {
 	cmd           *cobra.Command
 	label         string
 	total         int64
@@ -34,8 +34,8 @@ const (
 )
 
 // newMeter starts a progress display. A total of zero means that the total is unknown.
-func newMeter(cmd *cobra.Command, label string, total int64) *meter {
-	m := &meter{cmd: cmd, label: label, total: total, start: time.Now(), lastShown: time.Now()}
+func newMeter(cmd *cobra.Command, label string, total int64) *progressMeter {
+	m := &progressMeter{cmd: cmd, label: label, total: total, start: time.Now(), lastShown: time.Now()}
 	if isTerminal(os.Stderr) {
 		m.bar = showBar(os.Stderr, label, total)
 	}
@@ -62,7 +62,7 @@ func hideBar() (showAgain func()) {
 }
 
 // countBytes returns a reader that measures the progress in bytes read.
-func (m *meter) countBytes(in io.Reader) io.Reader {
+func (m *progressMeter) countBytes(in io.Reader) io.Reader {
 	m.measuresBytes = true
 	if m.bar != nil {
 		m.bar.Set(pb.Bytes, true)
@@ -72,7 +72,7 @@ func (m *meter) countBytes(in io.Reader) io.Reader {
 
 type countingReader struct {
 	io.Reader
-	*meter
+	*progressMeter
 }
 
 func (r countingReader) Read(p []byte) (int, error) {
@@ -85,13 +85,13 @@ func (r countingReader) Read(p []byte) (int, error) {
 // estimateBytesDone returns roughly how many bytes of the input belong to the finished items. It
 // assumes one item per line, which underestimates progress for formats such as XML. To make up
 // for that, it returns at least earlierBytes, since all chunks but the latest have been processed.
-func (m *meter) estimateBytesDone(items int) int64 {
+func (m *progressMeter) estimateBytesDone(items int) int64 {
 	share := min(1, float64(items)/float64(max(1, m.lines.Load())))
 	return max(m.earlierBytes.Load(), int64(share*float64(m.bytes.Load())))
 }
 
 // update refreshes the display to show that n items are finished.
-func (m *meter) update(n int) {
+func (m *progressMeter) update(n int) {
 	at := int64(n)
 	if m.measuresBytes {
 		at = m.estimateBytesDone(n)
@@ -115,7 +115,7 @@ func (m *meter) update(n int) {
 }
 
 // startStage starts a new display for the next part of the work, which is measured in items.
-func (m *meter) startStage(label string, total int) (done func(int)) {
+func (m *progressMeter) startStage(label string, total int) (done func(int)) {
 	m.finish()
 	next := newMeter(m.cmd, label, int64(total))
 	m.label, m.total, m.start, m.lastShown, m.bar, m.measuresBytes = label, next.total, next.start, next.lastShown, next.bar, false
@@ -123,7 +123,7 @@ func (m *meter) startStage(label string, total int) (done func(int)) {
 }
 
 // finish stops the progress bar.
-func (m *meter) finish() {
+func (m *progressMeter) finish() {
 	if m.bar != nil {
 		m.bar.Finish()
 	}

@@ -31,7 +31,7 @@ func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 // The importer reads megabytes ahead. The progress must follow the lines that are done.
 func TestProgressIgnoresLinesThatWereOnlyRead(t *testing.T) {
 	file := strings.Repeat("203.0.113.7\n", 1000)
-	m := &meter{total: int64(len(file))}
+	m := &progressMeter{total: int64(len(file))}
 	if _, err := m.countBytes(strings.NewReader(file)).Read(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}

@@ -16,11 +16,11 @@ import (
 )
 
 func newProtectCommand() *cobra.Command {
-	return newNoun("protect", "Protect important accounts and other identifiers from being blocked by reports",
-		withDraft(newProtectAddCommand()), withDraft(newProtectEndCommand()), newProtectListCommand())
+	return newCommandGroup("protect", "Protect important accounts and other identifiers from being blocked by reports",
+		withDraftFlag(newProtectAddCommand()), withDraftFlag(newProtectEndCommand()), newProtectListCommand())
 }
 
-type protectJSON struct {
+type addedProtectionJSON struct {
 	ID        string `json:"id"`
 	ExpiresAt string `json:"expires_at"`
 	Size      uint64 `json:"size"`
@@ -65,7 +65,7 @@ with a minimum of two. A protection expires after a year at most.`,
 			if err != nil {
 				return err
 			}
-			out := protectJSON{id, timeText(until.UnixMilli()), receipt.Leaf + 1}
+			out := addedProtectionJSON{id, timeText(until.UnixMilli()), receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
 		})
 	}
@@ -77,7 +77,7 @@ func newProtectEndCommand() *cobra.Command {
 		Example: "  risknet --profile hub.yaml protect end 57.0 --note 'no longer needed'", Args: cobra.MinimumNArgs(1)}
 	text := cmd.Flags().String("note", "", "reason for ending the protections, as free text")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ids, err := parseIDs(args)
+		ids, err := parseItemIDs(args)
 		if err != nil {
 			return err
 		}

@@ -28,8 +28,8 @@ type recoverJSON struct {
 	NodesRefused     int    `json:"refused"` // answering nodes that have no record of this node
 	IsNetworkRunning bool   `json:"live"`
 
-	ProvenExtraData  *recoverMoreJSON `json:"more,omitempty"`    // extra data on another node, with proof
-	ClaimedExtraData *recoverMoreJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
+	ProvenExtraData  *missingLedgerDataJSON `json:"more,omitempty"`    // extra data on another node, with proof
+	ClaimedExtraData *missingLedgerDataJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
 	// MoveCommand is the command that the hub must run to update the node's addresses once the node is up.
 	MoveCommand string `json:"moved,omitempty"`
 }
@@ -51,7 +51,7 @@ func moveCommand(name string, info *node.RecoverInfo) string {
 	return fmt.Sprintf("risknet --endpoint %s node move --node %s%s", info.Listen.API, name, flags)
 }
 
-type recoverMoreJSON struct {
+type missingLedgerDataJSON struct {
 	Node        string `json:"node"`
 	Institution string `json:"institution"`
 	Size        uint64 `json:"size"`
@@ -61,11 +61,11 @@ type recoverMoreJSON struct {
 	Forked      bool   `json:"forked"`
 }
 
-func recoverMoreOf(m *node.MissingData) *recoverMoreJSON {
+func newMissingLedgerDataJSON(m *node.MissingData) *missingLedgerDataJSON {
 	if m.Node == "" {
 		return nil
 	}
-	out := &recoverMoreJSON{Node: m.Node, Institution: m.Institution, Size: m.Size, Leaves: m.Leaves, Confirmed: m.Cosigners, Forked: m.Forked}
+	out := &missingLedgerDataJSON{Node: m.Node, Institution: m.Institution, Size: m.Size, Leaves: m.Leaves, Confirmed: m.Cosigners, Forked: m.Forked}
 	if !m.Since.IsZero() {
 		out.Since = m.Since.UTC().Format(time.RFC3339)
 	}
@@ -76,7 +76,7 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 	out := &recoverJSON{Server: info.Server, Size: info.Size, Root: info.Root.String(), Index: info.State.Index, Listings: info.Listings,
 		LastTerm: info.Last.Term, LastIndex: info.Last.Index, LogTerm: info.Log.Term, LogIndex: info.Log.Index, StateTerm: info.State.Term,
 		NodesAsked: info.Asked.Nodes, NodesAnswered: info.Asked.Answered, NodesRefused: info.Asked.Refused, IsNetworkRunning: info.Asked.Live,
-		ProvenExtraData: recoverMoreOf(&info.MissingData), ClaimedExtraData: recoverMoreOf(&info.ClaimedData), MoveCommand: moveCommand(name, info)}
+		ProvenExtraData: newMissingLedgerDataJSON(&info.MissingData), ClaimedExtraData: newMissingLedgerDataJSON(&info.ClaimedData), MoveCommand: moveCommand(name, info)}
 	return emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
@@ -124,7 +124,7 @@ func (out *recoverJSON) otherNodesText() string {
 }
 
 // missingRecoverFlagError explains which flag is still needed after a run without --yes.
-func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
+func missingRecoverFlagError(info *node.RecoverInfo, o node.RecoverOptions) error {
 	if o == (node.RecoverOptions{}) {
 		return info.MissingDataError()
 	}
@@ -188,7 +188,7 @@ Either copy that node's data first with --fetch-from, or give up the extra data 
 			if err := emitRecover(cmd, cfg.Name, yes, &info); err != nil {
 				return err
 			}
-			return missingDecisionError(&info, o)
+			return missingRecoverFlagError(&info, o)
 		},
 	}
 	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required)")

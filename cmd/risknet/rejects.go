@@ -50,17 +50,17 @@ func (r *rejectsFile) add(reject client.Reject) (err error) {
 			return fmt.Errorf("rejects: %w; use --rejects to specify a writable file", err)
 		}
 		r.out = csv.NewWriter(r.file)
-		if err := r.write(rejectsTitles, r.header); err != nil {
+		if err := r.writeRow(rejectsTitles, r.header); err != nil {
 			return err
 		}
 	}
 	if len(r.firstRejects) < maxShownRejects {
 		r.firstRejects = append(r.firstRejects, reject)
 	}
-	return r.write([]string{strconv.Itoa(reject.Line), listfile.Cell(reject.Reason), listfile.Cell(reject.Input)}, "")
+	return r.writeRow([]string{strconv.Itoa(reject.Line), listfile.Cell(reject.Reason), listfile.Cell(reject.Input)}, "")
 }
 
-func (r *rejectsFile) write(cells []string, fourthCell string) error {
+func (r *rejectsFile) writeRow(cells []string, fourthCell string) error {
 	if r.header != "" {
 		cells = append(slices.Clip(cells), listfile.Cell(fourthCell))
 	}

@@ -39,16 +39,16 @@ type policyTally struct {
 
 func simulationOf(r *replay.Result, o replay.Options, duration time.Duration) simulationJSON {
 	out := simulationJSON{Payments: r.Payments, Institutions: o.Institutions, DelayHours: o.Delay.Hours(), Frauds: r.Total(),
-		Scenarios: byName(r.Frauds), ByPolicy: map[string]policyTally{}, Seconds: duration.Seconds()}
+		Scenarios: countsByScenarioName(r.Frauds), ByPolicy: map[string]policyTally{}, Seconds: duration.Seconds()}
 	for name, t := range r.Policies {
-		out.ByPolicy[name] = policyTally{FraudsCaught: t.Caught(), GenuineStopped: t.Stopped, Scenarios: byName(t.Frauds),
+		out.ByPolicy[name] = policyTally{FraudsCaught: t.Caught(), GenuineStopped: t.Stopped, Scenarios: countsByScenarioName(t.Frauds),
 			ProtectedAfterHours: float64(t.ProtectedAfter()) / float64(time.Hour.Milliseconds())}
 	}
 	out.FraudsCaught, out.GenuineStopped = out.ByPolicy[replay.Default].FraudsCaught, out.ByPolicy[replay.Default].GenuineStopped
 	return out
 }
 
-func byName(scenarios map[uint8]int) map[string]int {
+func countsByScenarioName(scenarios map[uint8]int) map[string]int {
 	out := map[string]int{}
 	for scenario, n := range scenarios {
 		out[fmt.Sprint(scenario)] = n

@@ -24,7 +24,7 @@ import (
 )
 
 func newReportCommand() *cobra.Command {
-	return newNoun("report", "Submit daily payment totals, and create monthly reports", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
+	return newCommandGroup("report", "Submit daily payment totals, and create monthly reports", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
 }
 
 // reportCloseOptions holds the flags of `risknet report close`. An institution closes a day by
@@ -79,7 +79,7 @@ reversal. Days begin at midnight in this machine's time zone (TZ).`,
 		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
-	o.table = addTableFlags(cmd, tableFormats)
+	o.table = addTableFlags(cmd, tableFormatsHelp)
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the files: fen or yuan")
 	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not specify one")
 	f.StringVar(&o.rail, "rail", "", "clearing network to use for rows that do not specify one, such as unionpay")
@@ -381,7 +381,7 @@ func reportLanguage(langFlag, path string) (figures.Language, error) {
 	switch langFlag {
 	case "":
 		locale, _, _ := strings.Cut(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG"), "C"), ".")
-		if chinese() || path != "" && filepath.Ext(path) != ".csv" && (locale == "C" || locale == "POSIX") {
+		if isChineseLocale() || path != "" && filepath.Ext(path) != ".csv" && (locale == "C" || locale == "POSIX") {
 			return figures.Chinese, nil
 		}
 		return figures.English, nil

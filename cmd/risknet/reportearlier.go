@@ -51,7 +51,7 @@ wallet_name and currency. They have the same meaning as in "risknet report close
 		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "`file` of totals, with one row for each combination of rail and channel, and one for each foreign wallet (required)")
-	o.table = addTableFlags(cmd, tableFormats)
+	o.table = addTableFlags(cmd, tableFormatsHelp)
 	f.StringVar(&o.totals.Launched, "launched", "", "the first `date` that the totals include (required)")
 	f.StringVar(&o.totals.Until, "until", "", "the last `date` that the totals include (required)")
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the file: fen or yuan")
@@ -63,7 +63,7 @@ wallet_name and currency. They have the same meaning as in "risknet report close
 	return cmd
 }
 
-func openEarlierTotals(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+func newEarlierTotalsReader(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	return client.NewRowReader(in, client.EarlierTotalsRowOptions(options))
 }
 
@@ -80,7 +80,7 @@ func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, e
 		return nil, err
 	}
 	defer file.Close()
-	rows, err := o.table.open(cmd, file, openEarlierTotals)
+	rows, err := o.table.open(cmd, file, newEarlierTotalsReader)
 	if err != nil {
 		return nil, err
 	}

@@ -85,9 +85,9 @@ func explainArguments(cmd *cobra.Command) {
 	}
 }
 
-// newNoun returns a command that only has subcommands. This package calls such a command a noun, and its subcommands
+// newCommandGroup returns a command that only has subcommands. This package calls such a command a noun, and its subcommands
 // verbs, as in "risknet list import".
-func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
+func newCommandGroup(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	var names []string
 	for _, verb := range verbs {
 		names = append(names, verb.Name())
@@ -98,7 +98,7 @@ func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 		Example: verbs[0].Example,
 		Args:    cobra.ArbitraryArgs,
 
-		ValidArgsFunction: keepOrder,
+		ValidArgsFunction: completeInHelpOrder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return bilingualUsage("没有 %[2]q 这个子命令：请使用 %[4]s", "%[1]s: %[2]q is not a subcommand; use %[3]s", name, args[0], strings.Join(names, ", "), strings.Join(names, "、"))
@@ -112,7 +112,7 @@ func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 
 // trackCommandStarted returns a pointer to a bool that becomes true when a command begins to run.
 // Errors before that point concern flags or arguments.
-func watchStart(root *cobra.Command) *bool {
+func trackCommandStarted(root *cobra.Command) *bool {
 	started := new(bool)
 	var wrap func(*cobra.Command)
 	wrap = func(cmd *cobra.Command) {
@@ -141,7 +141,7 @@ func dial(cmd *cobra.Command) (*client.Client, error) {
 }
 
 // dialWithSigner returns a client and a signer (client.Author) that uses the profile's keys.
-func connectAuthor(cmd *cobra.Command) (*client.Client, *client.Author, error) {
+func dialWithSigner(cmd *cobra.Command) (*client.Client, *client.Author, error) {
 	c, err := dial(cmd)
 	if err != nil {
 		return nil, nil, err
@@ -177,7 +177,7 @@ func withNode(cmd *cobra.Command, call func(*client.Client) error) error {
 
 // withAuthor is like withNode, but also passes an Author for signing.
 func withAuthor(cmd *cobra.Command, call func(*client.Client, *client.Author) error) error {
-	c, signer, err := connectAuthor(cmd)
+	c, signer, err := dialWithSigner(cmd)
 	if err != nil {
 		return err
 	}
@@ -192,13 +192,13 @@ func enableRetries(cmd *cobra.Command, a *client.Author) {
 	a.Retrying = func(err error) { // several commands may fail at the same time
 		now, previous := time.Now().UnixNano(), lastNote.Load()
 		if now-previous > int64(retryNoteInterval) && lastNote.CompareAndSwap(previous, now) {
-			note(cmd, "%s; trying again for up to %s (it is safe to press Ctrl-C)", withoutProgramAdvice(err), a.Patience)
+			note(cmd, "%s; trying again for up to %s (it is safe to press Ctrl-C)", withoutAPIRetryHint(err), a.Patience)
 		}
 	}
 }
 
 // withoutAPIRetryHint returns err's message without the retry instructions meant for API clients.
-func withoutProgramAdvice(err error) string {
+func withoutAPIRetryHint(err error) string {
 	text, _, _ := strings.Cut(err.Error(), "; send the same bytes again")
 	return text
 }

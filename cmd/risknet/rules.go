@@ -17,9 +17,9 @@ import (
 )
 
 func newRulesCommand() *cobra.Command {
-	return newNoun("rules", "Write, test, publish and activate the rules that nodes apply to payments",
-		newRulesLintCommand(), newRulesTestCommand(), withDraft(newRulesPublishCommand()), withDraft(newRulesAddCommand()),
-		withDraft(newRulesActivateCommand()), withDraft(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(),
+	return newCommandGroup("rules", "Write, test, publish and activate the rules that nodes apply to payments",
+		newRulesLintCommand(), newRulesTestCommand(), withDraftFlag(newRulesPublishCommand()), withDraftFlag(newRulesAddCommand()),
+		withDraftFlag(newRulesActivateCommand()), withDraftFlag(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(),
 		newRulesDiffCommand(), newRulesFactsCommand(), newRulesTryCommand(), newRulesHitsCommand(), newRulesAskedCommand())
 }
 

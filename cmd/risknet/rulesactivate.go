@@ -57,7 +57,7 @@ protocol 8 or later.`,
 				return changeRulesStage(cmd, c, signer, sets, params, *yes)
 			}
 			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)
-			question := fmt.Sprintf("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, displacementWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
+			question := fmt.Sprintf("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
 			if err := confirmRules(cmd, c, sets, *yes, question); err != nil {
 				return err
 			}
@@ -68,10 +68,10 @@ protocol 8 or later.`,
 			if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == version {
 				noteRulesOff(cmd, current)
 			}
-			out := activationJSON{Version: version, Before: sets.Active, Ended: displacedVersion(sets, version), Size: receipt.Leaf + 1}
+			out := activationJSON{Version: version, Before: sets.Active, Ended: endedRolloutVersion(sets, version), Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "rule set %d is in force\n", version)
-				printDisplaced(w, out.Ended)
+				printEndedRollout(w, out.Ended)
 			})
 		})
 	}

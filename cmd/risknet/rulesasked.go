@@ -126,7 +126,7 @@ func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	}
 	text := fmt.Sprintf("trial of %s (%s) on payments since %s", oneLine(strconv.Quote(set.Name)), countText(len(set.Rules), "rule"), q.From)
 	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
-		text += newRulesText(oldSet, set)
+		text += describeAddedOrChangedRules(oldSet, set)
 	}
 	return text
 }
@@ -138,7 +138,7 @@ const (
 	maxConditionLength = 100
 )
 
-func newRulesText(oldSet, set *rules.Set) (text string) {
+func describeAddedOrChangedRules(oldSet, set *rules.Set) (text string) {
 	count := 0
 	for _, r := range set.Rules {
 		index := slices.IndexFunc(oldSet.Rules, func(o *rules.Rule) bool { return o.ID == r.ID })

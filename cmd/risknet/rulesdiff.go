@@ -38,7 +38,7 @@ version number of a published set. If you pass only A, the command compares the 
 			}
 			var sets [2]*rules.Set
 			for i, name := range args {
-				source, err := readAnySource(cmd, name)
+				source, err := readRulesFromFileOrVersion(cmd, name)
 				if err != nil {
 					return err
 				}
@@ -53,7 +53,7 @@ version number of a published set. If you pass only A, the command compares the 
 
 // readRulesFromFileOrVersion returns the source of a rule set. The name is a file path or a version
 // number. An empty name selects the active set.
-func readAnySource(cmd *cobra.Command, name string) ([]byte, error) {
+func readRulesFromFileOrVersion(cmd *cobra.Command, name string) ([]byte, error) {
 	version, err := strconv.ParseUint(name, 10, 32)
 	if name != "" && err != nil {
 		return ruleSource(name)

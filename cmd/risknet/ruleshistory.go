@@ -63,7 +63,7 @@ func newRulesHistoryCommand() *cobra.Command {
 						row.addStageDetails(sets.Staged)
 					}
 					out = append(out, row)
-					rows = append(rows, table.Row{row.Version, paint(row.State), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
+					rows = append(rows, table.Row{row.Version, colourize(row.State), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
 				}
 				return emit(cmd, out, func(w io.Writer) {
 					printTable(w, table.Row{"version", "state", "author", "published", "hash"}, rows)

@@ -106,7 +106,7 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 	var rulesWithFewHits, rulesWithoutHits []string
 	for _, r := range h.Rules {
 		if r.Live.Payments > 0 {
-			rows = append(rows, append(tallyRow(r.Rule, &r.Live), advisedText(r.ByAdvice)))
+			rows = append(rows, append(tallyRow(r.Rule, &r.Live), adviceCountsText(r.ByAdvice)))
 		}
 		if r.Shadow.Payments > 0 {
 			rows = append(rows, append(tallyRow(r.Rule+" (shadow)", &r.Shadow), ""))
@@ -165,7 +165,7 @@ func (h *ruleMatchesJSON) printStaged(w io.Writer) {
 	}
 }
 
-func advisedText(tallies []tallyJSON) string {
+func adviceCountsText(tallies []tallyJSON) string {
 	var parts []string
 	for _, t := range tallies {
 		if t.Payments > 0 {

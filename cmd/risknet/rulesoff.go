@@ -55,7 +55,7 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 		}
 		return switchRule(cmd, args[0], duration, *yes)
 	}
-	return withDraft(cmd)
+	return withDraftFlag(cmd)
 }
 
 // switchRule turns a rule off for the given duration, or back on if the duration is zero.

@@ -115,7 +115,7 @@ func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Autho
 	if err != nil {
 		return err
 	}
-	out := ruleStageJSON{Version: params.Version, Stage: params.Stage.String(), Institutions: params.Institutions, MayStop: float64(params.StopLimitPPM) / 10_000, InForce: sets.Active, Ended: displacedVersion(sets, params.Version), Size: receipt.Leaf + 1}
+	out := ruleStageJSON{Version: params.Version, Stage: params.Stage.String(), Institutions: params.Institutions, MayStop: float64(params.StopLimitPPM) / 10_000, InForce: sets.Active, Ended: endedRolloutVersion(sets, params.Version), Size: receipt.Leaf + 1}
 	if params.Stage == risk.RulesEverywhere {
 		out.InForce = params.Version
 		if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == params.Version {
@@ -147,7 +147,7 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 // stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
 // set at any institution, stageQuestion first prints what would change.
 func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage) (string, error) {
-	stopLimit, warning := percentage(params.StopLimitPPM), displacementWarning(sets, params.Version)
+	stopLimit, warning := percentage(params.StopLimitPPM), endedRolloutWarning(sets, params.Version)
 	switch {
 	case params.Stage == risk.RulesNotStaged:
 		return fmt.Sprintf("Stop running rule set %d, on every node?", params.Version), nil
@@ -176,12 +176,12 @@ func (s ruleStageJSON) print(w io.Writer) {
 	default:
 		fmt.Fprintf(w, "rule set %d is in force\n", s.Version)
 	}
-	printDisplaced(w, s.Ended)
+	printEndedRollout(w, s.Ended)
 }
 
 // endedRolloutVersion returns the version whose staged rollout would end if nextVersion were staged
 // or activated, or zero if there is none. Only one set can be staged at a time.
-func displacedVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
+func endedRolloutVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
 	if staged := sets.Staged.GetVersion(); staged != nextVersion && nextVersion != sets.Active {
 		return staged
 	}
@@ -190,14 +190,14 @@ func displacedVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
 
 // endedRolloutWarning returns a sentence for the prompt if another set's rollout would end, and ""
 // otherwise.
-func displacementWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
-	if displaced := displacedVersion(sets, nextVersion); displaced != 0 {
+func endedRolloutWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
+	if displaced := endedRolloutVersion(sets, nextVersion); displaced != 0 {
 		return fmt.Sprintf(" This ends the rollout of rule set %d.", displaced)
 	}
 	return ""
 }
 
-func printDisplaced(w io.Writer, displaced uint32) {
+func printEndedRollout(w io.Writer, displaced uint32) {
 	if displaced != 0 {
 		fmt.Fprintf(w, "this ended the rollout of rule set %d\n", displaced)
 	}

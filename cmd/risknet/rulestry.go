@@ -77,7 +77,7 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 // the differences from the active set, because a rule omitted by accident would let more payments
 // through.
 func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
-	read := readAnySource
+	read := readRulesFromFileOrVersion
 	if arg == "-" {
 		read = readRulesToAdd
 	}
@@ -106,7 +106,7 @@ func parseTrialPeriod(since, until string, now time.Time) (start, end int64, err
 	if since == "" {
 		return 0, 0, usagef("since: the value is empty; specify a time such as 7d, or omit the flag to use the last 24 hours")
 	}
-	if start, end, err = parsePeriodFlags("until", since, until, now); err == nil && start > now.UnixMilli() {
+	if start, end, err = parsePastPeriodWithEndFlag("until", since, until, now); err == nil && start > now.UnixMilli() {
 		err = usagef("since: %s is in the future; specify a time in the past", since)
 	}
 	return start, end, err

@@ -46,7 +46,7 @@ only after the draft is sent.`,
 }
 
 func newDraftCommand() *cobra.Command {
-	return newNoun("draft", "Manage drafts: commands that wait for the signatures of several people", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
+	return newCommandGroup("draft", "Manage drafts: commands that wait for the signatures of several people", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
 }
 
 func newDraftShowCommand() *cobra.Command {
@@ -100,7 +100,7 @@ type openedDraft struct {
 	file       string
 	draft      *client.CommandDraft
 	client     *client.Client
-	nodeDrafts *client.DraftStore // the node's store that holds the draft; nil for a file
+	draftStore *client.DraftStore // the node's store that holds the draft; nil for a file
 	out        draftJSON
 }
 
@@ -287,8 +287,8 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if d.nodeDrafts != nil {
-		if err := d.nodeDrafts.Remove(cmd.Context(), d.draft.ID().String()); err != nil {
+	if d.draftStore != nil {
+		if err := d.draftStore.Remove(cmd.Context(), d.draft.ID().String()); err != nil {
 			note(cmd, "the draft was sent, but could not be removed from the node: %v", err)
 		}
 	}

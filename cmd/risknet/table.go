@@ -27,15 +27,15 @@ type tableFlags struct {
 }
 
 const (
-	columnHelp    = "map a column to a field, written as `name=field`, where name is the column's title; may be repeated"
-	tableFormats  = "format of the file: csv or ndjson (default: detected from the content)"
-	listFormats   = "format of the file: csv, ndjson, values (one identifier per line) or ipsum (the IPsum list of IP addresses) (default: detected from the content)"
-	importFormats = "format of the file: values (one identifier per line), csv, ndjson, ipsum (the IPsum list of IP addresses), un-xml or ofac-sdn (default: detected from the content)"
+	columnHelp        = "map a column to a field, written as `name=field`, where name is the column's title; may be repeated"
+	tableFormatsHelp  = "format of the file: csv or ndjson (default: detected from the content)"
+	listFormatsHelp   = "format of the file: csv, ndjson, values (one identifier per line) or ipsum (the IPsum list of IP addresses) (default: detected from the content)"
+	importFormatsHelp = "format of the file: values (one identifier per line), csv, ndjson, ipsum (the IPsum list of IP addresses), un-xml or ofac-sdn (default: detected from the content)"
 )
 
 // addTableFlags adds the common table flags. The formats string is the usage text of --format.
 func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
-	f := &tableFlags{acceptsLists: formats != tableFormats}
+	f := &tableFlags{acceptsLists: formats != tableFormatsHelp}
 	cmd.Flags().StringArrayVar(&f.columns, "column", nil, columnHelp)
 	cmd.Flags().StringVar(&f.format, "format", "", formats)
 	cmd.Flags().StringVar(&f.sheet, "sheet", "", "`name` of the spreadsheet's sheet to read, or \"all\" for every sheet (default: the first sheet with a table)")

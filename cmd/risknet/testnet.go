@@ -25,13 +25,13 @@ func newTestnetCommand() *cobra.Command {
 		{"stop", "Shut down a node cleanly (SIGTERM)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Stop(n) }},
 		{"pause", "Freeze a node's process until you resume it (SIGSTOP)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Pause(n) }},
 		{"resume", "Resume a paused node (SIGCONT)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Resume(n) }},
-		{"restart", "Restart a node and wait until it is ready; without --node, restart all nodes", restart},
+		{"restart", "Restart a node and wait until it is ready; without --node, restart all nodes", restartTestNodes},
 		{"cut", "Disconnect a node from the other nodes; clients can still reach it", func(_ context.Context, p *testnet.Processes, n string) error { return p.Cut(n) }},
 		{"heal", "Reconnect a node that was disconnected with \"risknet testnet cut\"", func(_ context.Context, p *testnet.Processes, n string) error { return p.Heal(n) }},
 	} {
 		verbs = append(verbs, newTestnetFaultCommand(fault.verb, fault.short, fault.inject))
 	}
-	return newNoun("testnet", "Run a whole network on this machine, for tests", verbs...)
+	return newCommandGroup("testnet", "Run a whole network on this machine, for tests", verbs...)
 }
 
 func newTestnetUpCommand() *cobra.Command {
@@ -77,7 +77,7 @@ func newTestnetUpCommand() *cobra.Command {
 	return cmd
 }
 
-type addedJSON struct {
+type addedTestNodeJSON struct {
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
 	API         string `json:"api"`
@@ -111,7 +111,7 @@ func newTestnetAddCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			out := addedJSON{a.Node.Name, a.Node.Institution, a.Node.API, a.Node.HTTP, a.Node.Config, a.Profile}
+			out := addedTestNodeJSON{a.Node.Name, a.Node.Institution, a.Node.API, a.Node.HTTP, a.Node.Config, a.Profile}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, inLocale("%s of %s has joined and is ready at %s\nprofile: %s\n", "%s（%s）已加入并就绪，地址 %s\n配置文件：%s\n"), out.Name, out.Institution, out.API, out.Profile)
 			})
@@ -194,7 +194,7 @@ func newTestnetFaultCommand(verb, short string, inject func(context.Context, *te
 	return cmd
 }
 
-func restart(ctx context.Context, p *testnet.Processes, name string) error {
+func restartTestNodes(ctx context.Context, p *testnet.Processes, name string) error {
 	if name == "" {
 		return p.RestartAll(ctx)
 	}

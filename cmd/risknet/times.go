@@ -14,12 +14,12 @@ import (
 // 23:00 to 01:00 spans midnight, and the period from 10:02 to 10:02 lasts one minute. If the end is
 // a date, the period includes that day.
 func parsePastPeriod(from, to string, now time.Time) (start, end int64, err error) {
-	return parsePeriodFlags("to", from, to, now)
+	return parsePastPeriodWithEndFlag("to", from, to, now)
 }
 
 // parsePastPeriodWithEndFlag is like parsePastPeriod, but errors about the end of the period refer
 // to endFlag.
-func parsePeriodFlags(endFlag, from, to string, now time.Time) (start, end int64, err error) {
+func parsePastPeriodWithEndFlag(endFlag, from, to string, now time.Time) (start, end int64, err error) {
 	if start, _, err = parsePastTime(from, now); err != nil {
 		return 0, 0, timeError("since", err)
 	}

@@ -17,20 +17,20 @@ import (
 // coverageJSON describes which past payments a trial or `rules hits` examined. A trial replays past
 // payments against a rule set.
 type coverageJSON struct {
-	From             string        `json:"from"`
-	To               string        `json:"to"`
-	Payments         countJSON     `json:"payments"`
-	LeftOut          uint64        `json:"left_out"` // checks that a node failed to store
-	Institutions     uint32        `json:"institutions"`
-	QuietMembers     uint32        `json:"quiet,omitempty"` // members with few or no payments
-	Missing          []missingJSON `json:"missing"`
-	WhyShortened     string        `json:"cut,omitempty"` // empty if the whole period was examined
-	OutcomesTimedOut bool          `json:"outcomes_cut,omitempty"`
+	From             string                  `json:"from"`
+	To               string                  `json:"to"`
+	Payments         countJSON               `json:"payments"`
+	LeftOut          uint64                  `json:"left_out"` // checks that a node failed to store
+	Institutions     uint32                  `json:"institutions"`
+	QuietMembers     uint32                  `json:"quiet,omitempty"` // members with few or no payments
+	Missing          []missingRespondentJSON `json:"missing"`
+	WhyShortened     string                  `json:"cut,omitempty"` // empty if the whole period was examined
+	OutcomesTimedOut bool                    `json:"outcomes_cut,omitempty"`
 
 	reach *apiv1.Reach
 }
 
-type missingJSON struct {
+type missingRespondentJSON struct {
 	Name string `json:"name"`
 	Why  string `json:"why"`
 }
@@ -54,7 +54,7 @@ type tallyJSON struct {
 	ConfirmedGood  countJSON `json:"confirmed_good"`
 }
 
-type changeJSON struct {
+type changedPaymentsJSON struct {
 	tallyJSON
 	ByRule    []tallyJSON `json:"by_rule"`
 	ByAdvice  []tallyJSON `json:"by_advice"`
@@ -77,14 +77,14 @@ type trialExampleJSON struct {
 
 type trialJSON struct {
 	coverageJSON
-	InForce          uint32             `json:"in_force"` // version of the active rule set
-	Hash             string             `json:"hash"`
-	CurrentlyAllowed countJSON          `json:"passing"`           // payments that the active set lets through
-	Stopped          changeJSON         `json:"stopped"`           // payments that only the new set stops
-	NewlyAllowed     changeJSON         `json:"released"`          // payments that only the active set stops
-	MissingCounters  []tallyJSON        `json:"blind"`             // per rule: payments for which counters were missing
-	Unknown          *countJSON         `json:"unknown,omitempty"` // for `policy try`: payments without a result
-	Examples         []trialExampleJSON `json:"examples"`
+	InForce          uint32              `json:"in_force"` // version of the active rule set
+	Hash             string              `json:"hash"`
+	CurrentlyAllowed countJSON           `json:"passing"`           // payments that the active set lets through
+	Stopped          changedPaymentsJSON `json:"stopped"`           // payments that only the new set stops
+	NewlyAllowed     changedPaymentsJSON `json:"released"`          // payments that only the active set stops
+	MissingCounters  []tallyJSON         `json:"blind"`             // per rule: payments for which counters were missing
+	Unknown          *countJSON          `json:"unknown,omitempty"` // for `policy try`: payments without a result
+	Examples         []trialExampleJSON  `json:"examples"`
 
 	result *apiv1.TrialResult
 }
@@ -105,14 +105,14 @@ func sortedTallies(tallies []*apiv1.Tally) []tallyJSON {
 	return out
 }
 
-func newChangeJSON(c *apiv1.Change) changeJSON {
-	return changeJSON{newTallyJSON(c.GetAll()), sortedTallies(c.GetByRule()), sortedTallies(c.GetByAdvice()), sortedTallies(c.GetByChannel()), sortedTallies(c.GetByAmount())}
+func newChangeJSON(c *apiv1.Change) changedPaymentsJSON {
+	return changedPaymentsJSON{newTallyJSON(c.GetAll()), sortedTallies(c.GetByRule()), sortedTallies(c.GetByAdvice()), sortedTallies(c.GetByChannel()), sortedTallies(c.GetByAmount())}
 }
 
 func newCoverageJSON(r *apiv1.Reach) coverageJSON {
-	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: newCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), QuietMembers: r.GetQuiet(), Missing: []missingJSON{}, WhyShortened: r.GetCut(), OutcomesTimedOut: r.GetOutcomesCut(), reach: r}
+	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: newCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), QuietMembers: r.GetQuiet(), Missing: []missingRespondentJSON{}, WhyShortened: r.GetCut(), OutcomesTimedOut: r.GetOutcomesCut(), reach: r}
 	for _, m := range r.GetMissing() {
-		out.Missing = append(out.Missing, missingJSON{m.Name, m.Why})
+		out.Missing = append(out.Missing, missingRespondentJSON{m.Name, m.Why})
 	}
 	return out
 }
@@ -168,14 +168,14 @@ func (t *trialJSON) print(w io.Writer) {
 	fmt.Fprintln(w, "\nexamples of payments that would be stopped:")
 	var rows []table.Row
 	for _, e := range t.Examples {
-		rows = append(rows, table.Row{localTime(e.atMs), paint(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.Decision})
+		rows = append(rows, table.Row{localTime(e.atMs), colourize(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.Decision})
 	}
 	printTable(w, table.Row{"time", "advice", "transaction", "amount", "rules", "outcome", "id"}, rows)
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
 // count is zero or known only as "few".
-func (c *changeJSON) printBreakdown(w io.Writer, title string) {
+func (c *changedPaymentsJSON) printBreakdown(w io.Writer, title string) {
 	var rows []table.Row
 	for _, group := range []struct {
 		name    string

@@ -65,7 +65,7 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 		}
 		fmt.Fprintf(w, inLocale("%s of these listings "+verb+" reported again by another import, at %s; if that import was correct, repeat it after the undo\n", "其中 %s 条在 %s 又被另一次导入报送；如果那份名单无误，请在撤回后重新导入\n"), formatCount(plan.RepeatedReports), timeWithZone(plan.LastRepeatedAt))
 	}
-	if plan.PrecisionAfter < plan.Precision && !o.isAbuse && !o.liftsAsFalseReports {
+	if plan.PrecisionAfter < plan.Precision && !o.isAbuse && !o.shouldEndAsErrors {
 		fmt.Fprintf(w, inLocale("lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", "报送机构的准确率将从千分之 %d 降至千分之 %d，其报送的权重随之降低\n"), plan.Precision, plan.PrecisionAfter)
 	}
 }

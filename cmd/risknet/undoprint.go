@@ -67,7 +67,7 @@ var unchangedReasons = []struct{ reason, english, chinese string }{
 }
 
 // printPlan prints the planned changes, with the number of listings and their codes.
-func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
+func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 	printLine := func(n int, noun, english, chinese string, counts client.CodeCount) {
 		if n > 0 {
 			fmt.Fprintf(w, "%s%s\n", inLocale(fmt.Sprintf(english, countText(n, noun)), fmt.Sprintf(chinese, formatCount(n))), codesText(counts))
@@ -81,7 +81,7 @@ func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
 		printLine(plan.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
 	default:
 		printLine(plan.NewListings.Total(), "new listing", "ends %s", "终止 %s 条新增名单记录", plan.NewListings)
-		if o.liftsAsFalseReports {
+		if o.shouldEndAsErrors {
 			break
 		}
 		printLine(plan.RevisedListings.Total(), "listing", "restores the earlier contents of %s", "恢复 %s 条记录的原内容", plan.RevisedListings)
@@ -167,7 +167,7 @@ func translateUndoError(err error) error {
 }
 
 // printUndoCommand prints the command that undoes an import.
-func printUndo(w io.Writer, result client.ImportResult) {
+func printUndoCommand(w io.Writer, result client.ImportResult) {
 	if result.CanUndo {
 		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), result.UndoCommand())
 	}
@@ -175,4 +175,6 @@ func printUndo(w io.Writer, result client.ImportResult) {
 
 // noteUndoCommand is like printUndoCommand, but writes to standard error. It is used after an
 // interrupted import.
-func noteUndo(cmd *cobra.Command, result client.ImportResult) { printUndo(cmd.ErrOrStderr(), result) }
+func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
+	printUndoCommand(cmd.ErrOrStderr(), result)
+}

@@ -84,7 +84,7 @@ func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int
 		case len(names) > 0 && !slices.Contains(names, r.Name):
 		case r.Role == "down":
 			unmet = append(unmet, r.Name+" is down")
-		case r.AgeMs > neverFresh:
+		case r.AgeMs > unknownAgeThresholdMs:
 			unmet = append(unmet, r.Name+" has not yet confirmed with a leader that it is up to date")
 		case r.Size < size:
 			unmet = append(unmet, fmt.Sprintf("%s is %d leaves behind", r.Name, size-r.Size))

@@ -24,12 +24,12 @@ var errRevoked = errors.New("certificate: the hub has revoked this certificate; 
 // connRegistry tracks the authenticated open connections with their peer certificates, so that
 // revoking a certificate can close its connections.
 type connRegistry struct {
-	mu       sync.Mutex
-	limit    int // inbound connections per certificate; 0 means no limit
-	revoked  map[Fingerprint]bool
-	programs *programCAs // CAs that certify the institution's own client programs
-	open     map[*trackedConn]bool
-	inbound  map[Fingerprint]int
+	mu         sync.Mutex
+	limit      int // inbound connections per certificate; 0 means no limit
+	revoked    map[Fingerprint]bool
+	programCAs *programCAs // CAs that certify the institution's own client programs
+	open       map[*trackedConn]bool
+	inbound    map[Fingerprint]int
 }
 
 // trackedConn is an inbound or outbound connection. It enters the registry during its handshake and
@@ -66,7 +66,7 @@ func (r *connRegistry) register(conn net.Conn, cert *x509.Certificate, chains []
 	if err := r.checkRevoked(fingerprint); err != nil {
 		return err
 	}
-	if chains != nil && !slices.ContainsFunc(chains, r.programs.isAdmitted) {
+	if chains != nil && !slices.ContainsFunc(chains, r.programCAs.trustsChain) {
 		return errProgramRevoked
 	}
 	c, tracked := conn.(*trackedConn)
@@ -141,7 +141,7 @@ func (r *connRegistry) revoke(set map[Fingerprint]bool) int {
 // setProgramCAs replaces the CAs that the institution uses for its client programs. It closes the
 // connections whose certificates are no longer trusted, and returns how many it closed.
 func (r *connRegistry) setProgramCAs(next *programCAs) int {
-	return r.updateAndCloseRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
+	return r.updateAndCloseRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.trustsChain) }, func() { r.programCAs = next })
 }
 
 // updateAndCloseRefused calls update under the lock, then closes the connections for which

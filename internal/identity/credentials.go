@@ -42,7 +42,7 @@ func Load(files Files, roles func(Listener) []string) (*Credentials, error) {
 		return nil, err
 	}
 	c.current.Store(bundle)
-	c.conns.setProgramCAs(bundle.programs)
+	c.conns.setProgramCAs(bundle.programCAs)
 	return c, nil
 }
 

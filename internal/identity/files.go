@@ -25,9 +25,9 @@ type Bundle struct {
 	CAs         *x509.CertPool
 	Certificate tls.Certificate
 
-	programs *programCAs    // nil if Files.ProgramCAs is empty
-	allCAs   *x509.CertPool // CAs plus programCAs
-	versions [4]fileVersion
+	programCAs *programCAs    // nil if Files.ProgramCAs is empty
+	allCAs     *x509.CertPool // CAs plus programCAs
+	versions   [4]fileVersion
 }
 
 type fileVersion struct {
@@ -60,23 +60,23 @@ func (f *Files) Read() (*Bundle, error) {
 	if b.Certificate, err = f.ReadPair(); err != nil {
 		return nil, err
 	}
-	return b, f.readPrograms(b, ca)
+	return b, f.loadProgramCAs(b, ca)
 }
 
-func (f *Files) readPrograms(b *Bundle, ca []byte) error {
+func (f *Files) loadProgramCAs(b *Bundle, ca []byte) error {
 	b.allCAs = b.CAs
 	if f.ProgramCAs == "" {
 		return nil
 	}
 	networkCAs, err := parseCertificates(ca)
 	if err == nil {
-		b.programs, err = readProgramCAs(f.ProgramCAs, networkCAs)
+		b.programCAs, err = readProgramCAs(f.ProgramCAs, networkCAs)
 	}
 	if err != nil {
 		return fmt.Errorf("%sprograms: %w", f.Prefix, err)
 	}
 	b.allCAs = b.CAs.Clone()
-	for _, programCA := range b.programs.cas {
+	for _, programCA := range b.programCAs.cas {
 		b.allCAs.AddCert(programCA)
 	}
 	return nil

@@ -86,7 +86,7 @@ func (p *programCAs) hasIssued(chain []*x509.Certificate) bool {
 }
 
 // trustsChain reports whether a chain ends in one of these CAs and contains no revoked certificate.
-func (p *programCAs) isAdmitted(chain []*x509.Certificate) bool {
+func (p *programCAs) trustsChain(chain []*x509.Certificate) bool {
 	if !p.hasIssued(chain) {
 		return false
 	}
@@ -108,7 +108,7 @@ func acceptsPrograms(roles []string) bool {
 // identifyCaller returns the identity of the peer of an inbound connection. programChains contains
 // the verified chains if the institution's own CA issued the certificate, and is nil otherwise.
 func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer Identity, programChains [][]*x509.Certificate, err error) {
-	if len(state.VerifiedChains) == 0 || slices.ContainsFunc(state.VerifiedChains, func(chain []*x509.Certificate) bool { return !b.programs.hasIssued(chain) }) {
+	if len(state.VerifiedChains) == 0 || slices.ContainsFunc(state.VerifiedChains, func(chain []*x509.Certificate) bool { return !b.programCAs.hasIssued(chain) }) {
 		peer, err = c.identityInNetwork(state)
 		return peer, nil, err
 	}

@@ -24,7 +24,7 @@ func (c *Credentials) Reload() (changed bool, err error) {
 		return false, err
 	}
 	c.current.Store(b)
-	c.conns.setProgramCAs(b.programs)
+	c.conns.setProgramCAs(b.programCAs)
 	return true, nil
 }
 

@@ -19,7 +19,7 @@ const benchRecordBytes = 600
 func BenchmarkAppend(b *testing.B) {
 	for _, callers := range []int{1, 2} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
-			q := newQueue(defaultQueue)
+			q := newQueue(defaultQueueBytes)
 			var refused atomic.Int64
 			appendAll(b, callers, func(i int64, data []byte) {
 				for !q.add(i, [2]uint64{hash(i), hash(-i)}, data) {

@@ -56,18 +56,18 @@ func frameBytes(frame []byte) int { return headerBytes + int(byteOrder.Uint32(fr
 
 // header is the decoded header of a record.
 type header struct {
-	timeMillis int64
-	keys       [2]uint64
-	length     int
-	sum        uint32
+	timeMillis   int64
+	keys         [2]uint64
+	length       int
+	dataChecksum uint32
 }
 
 func readHeader(b []byte) header {
 	return header{
-		timeMillis: int64(byteOrder.Uint64(b[8:])),
-		keys:       [2]uint64{byteOrder.Uint64(b[16:]), byteOrder.Uint64(b[24:])},
-		length:     frameBytes(b) - headerBytes,
-		sum:        byteOrder.Uint32(b[32:]),
+		timeMillis:   int64(byteOrder.Uint64(b[8:])),
+		keys:         [2]uint64{byteOrder.Uint64(b[16:]), byteOrder.Uint64(b[24:])},
+		length:       frameBytes(b) - headerBytes,
+		dataChecksum: byteOrder.Uint32(b[32:]),
 	}
 }
 

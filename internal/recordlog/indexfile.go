@@ -27,7 +27,7 @@ var (
 )
 
 // fileBytes returns the length of the index file.
-func (x *index) bytes() int64 { return indexFileBytes(len(x.keys), len(x.blocks)) }
+func (x *index) fileBytes() int64 { return indexFileBytes(len(x.keys), len(x.blocks)) }
 
 func indexFileBytes(entries, blocks int) int64 {
 	pages := (entries + pageEntries - 1) / pageEntries
@@ -36,7 +36,7 @@ func indexFileBytes(entries, blocks int) int64 {
 
 // encode returns the content of the index file for a segment of this size.
 func (x *index) encode(size int64) []byte {
-	b := make([]byte, 0, x.bytes())
+	b := make([]byte, 0, x.fileBytes())
 	b = append(b, indexMagic...)
 	b = byteOrder.AppendUint32(b, indexVersion)
 	b = byteOrder.AppendUint64(b, uint64(size))
@@ -87,7 +87,7 @@ func readWithChecksum(r io.ReaderAt, offset int64, buf []byte) ([]byte, error) {
 // indexFile finds keys in the index file of a sealed segment without reading the whole file.
 type indexFile struct {
 	summary
-	from            io.ReaderAt
+	source          io.ReaderAt
 	entries, blocks int
 
 	page [pageBytes]byte
@@ -95,7 +95,7 @@ type indexFile struct {
 
 // openIndex reads the header of an index and verifies that it matches a segment of this size.
 func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
-	f := &indexFile{from: r}
+	f := &indexFile{source: r}
 	b, err := readWithChecksum(r, 0, f.page[:indexHeaderBytes])
 	if err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func openIndex(r io.ReaderAt, size int64) (*indexFile, error) {
 }
 
 func (f *indexFile) allBlocks() ([]block, error) {
-	b, err := readWithChecksum(f.from, indexHeaderBytes, make([]byte, f.blocks*blockEntryBytes+checksumBytes))
+	b, err := readWithChecksum(f.source, indexHeaderBytes, make([]byte, f.blocks*blockEntryBytes+checksumBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func (f *indexFile) allBlocks() ([]block, error) {
 func (f *indexFile) read(page int) (entries, error) {
 	n := min(pageEntries, f.entries-page*pageEntries)
 	offset := int64(indexHeaderBytes+f.blocks*blockEntryBytes+checksumBytes) + int64(page)*pageBytes
-	return readWithChecksum(f.from, offset, f.page[:n*entryBytes+checksumBytes])
+	return readWithChecksum(f.source, offset, f.page[:n*entryBytes+checksumBytes])
 }
 
 // entries are the encoded entries of a page.

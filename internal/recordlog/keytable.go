@@ -17,7 +17,7 @@ type keyTable struct {
 	buckets      []uint32 // 1 + index of each bucket's last entry; 0 if empty
 	previous     []uint32 // 1 + index of the previous entry in the bucket, or 0
 	comparedKeys int      // keys scanned linearly since the last insertion
-	work         int      // total cost of comparisons and insertions, for tests
+	totalCost    int      // total cost of comparisons and insertions, for tests
 }
 
 // find returns the indexes at which key occurs in keys[:insertedCount], the part of keys that is in
@@ -30,7 +30,7 @@ func (t *keyTable) find(keys []uint64, key uint64) (indexes []uint32, insertedCo
 	}
 	if len(t.buckets) > 0 {
 		for next := t.buckets[t.slot(key)]; next != 0; next = t.previous[next-1] {
-			t.work++
+			t.totalCost++
 			if i := next - 1; int(i) < len(keys) && keys[i] == key { // i can be out of range if a newer snapshot filled the table
 				indexes = append(indexes, i)
 			}
@@ -39,7 +39,7 @@ func (t *keyTable) find(keys []uint64, key uint64) (indexes []uint32, insertedCo
 	slices.Reverse(indexes)
 	insertedCount = min(len(t.previous), len(keys))
 	t.comparedKeys += len(keys) - insertedCount
-	t.work += len(keys) - insertedCount
+	t.totalCost += len(keys) - insertedCount
 	return indexes, insertedCount
 }
 
@@ -48,7 +48,7 @@ func (t *keyTable) add(keys []uint64) {
 	if len(keys) > len(t.buckets) {
 		t.buckets, t.previous = make([]uint32, 1<<bits.Len(uint(len(keys)))), t.previous[:0]
 	}
-	t.work += insertCost * (len(keys) - len(t.previous))
+	t.totalCost += insertCost * (len(keys) - len(t.previous))
 	t.previous = slices.Grow(t.previous, len(keys)-len(t.previous))
 	for _, key := range keys[len(t.previous):] {
 		last := &t.buckets[t.slot(key)]

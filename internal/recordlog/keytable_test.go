@@ -17,7 +17,7 @@ func TestLookupCostIsLinear(t *testing.T) {
 			}
 			fill(t, l, records+i-1, records+i)
 		}
-		return l.index.keyTable.work
+		return l.index.keyTable.totalCost
 	}
 	if smallWork, largeWork := measureWork(500), measureWork(4000); largeWork > 2*8*smallWork {
 		t.Errorf("500 lookups cost %d, and 4,000 cost %d; want linear growth", smallWork, largeWork)

@@ -143,7 +143,7 @@ func (l *Log) addSealed(number uint32) error {
 		if err != nil {
 			return err
 		}
-		s.summary, s.indexBytes = x.summary, x.bytes()
+		s.summary, s.indexBytes = x.summary, x.fileBytes()
 	}
 	if s.records == 0 {
 		// No record is readable, but that may be temporary, so keep the file. Its modification time

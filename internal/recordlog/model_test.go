@@ -91,7 +91,7 @@ func (m *model) forgetDeletedSegments(t *rapid.T) {
 		if _, err := os.Stat(m.log.path(number, recordsSuffix)); err == nil {
 			continue
 		}
-		if timeMillis >= m.log.oldestReadable() && bytes < m.options.MaxBytes/2 {
+		if timeMillis >= m.log.retentionCutoff() && bytes < m.options.MaxBytes/2 {
 			t.Fatalf("segment %d was removed while the log uses %d bytes with a limit of %d", number, bytes, m.options.MaxBytes)
 		}
 		m.records = slices.DeleteFunc(m.records, func(r modelRecord) bool { return r.p.segment() == number })
@@ -101,7 +101,7 @@ func (m *model) forgetDeletedSegments(t *rapid.T) {
 // expected returns the records that a read must return, newest first.
 func (m *model) expected(matches func(modelRecord) bool) (matching []modelRecord) {
 	for _, r := range slices.Backward(m.records) {
-		if r.timeMillis >= m.log.oldestReadable() && matches(r) {
+		if r.timeMillis >= m.log.retentionCutoff() && matches(r) {
 			matching = append(matching, r)
 		}
 	}

@@ -64,11 +64,11 @@ func (q *queue) nextChunk(frameLength int) bool {
 	if len(q.chunk) > 0 {
 		q.full = append(q.full, q.chunk)
 	}
-	q.chunk = q.freeChunk()
+	q.chunk = q.takeEmptyChunk()
 	return true
 }
 
-func (q *queue) freeChunk() []byte {
+func (q *queue) takeEmptyChunk() []byte {
 	last := len(q.free) - 1
 	if last < 0 {
 		q.chunkCount++

@@ -31,7 +31,7 @@ func (l *Log) FindBetween(ctx context.Context, key uint64, from, to int64, yield
 	if key == 0 {
 		return nil
 	}
-	from = max(from, l.oldestReadable())
+	from = max(from, l.retentionCutoff())
 	return l.eachSegment(ctx, from, to, func(s *segment) (bool, error) {
 		var starts []uint32
 		err := l.withIndex(s, func(x segmentIndex) (err error) {
@@ -70,7 +70,7 @@ func (l *Log) Scan(ctx context.Context, from, to int64, before Position, yield f
 	if before == 0 {
 		before = math.MaxUint64
 	}
-	from = max(from, l.oldestReadable())
+	from = max(from, l.retentionCutoff())
 	return l.eachSegment(ctx, from, to, func(s *segment) (bool, error) {
 		if newPosition(s.number, 0) >= before {
 			return true, nil
@@ -158,7 +158,7 @@ func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segme
 func (l *Log) allSegments() []*segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	openSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.bytes(), summary: l.index.summary, segmentFlags: l.segmentFlags, index: l.index.snapshot()}
+	openSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags, index: l.index.snapshot()}
 	return append(l.sealed[:len(l.sealed):len(l.sealed)], openSegment)
 }
 

@@ -39,7 +39,7 @@ func (r *reader) record(start int64) (rec record, ok bool) {
 	}
 	h := readHeader(b)
 	rec = record{start: start, end: start + headerBytes + int64(h.length), timeMillis: h.timeMillis, keys: h.keys}
-	if b = r.bytes(start, headerBytes+h.length); b == nil || crc32.Checksum(b[headerBytes:], castagnoli) != h.sum {
+	if b = r.bytes(start, headerBytes+h.length); b == nil || crc32.Checksum(b[headerBytes:], castagnoli) != h.dataChecksum {
 		return rec, false
 	}
 	rec.data = b[headerBytes:]

@@ -33,7 +33,7 @@ type Options struct {
 }
 
 const (
-	defaultQueue = 16 << 20
+	defaultQueueBytes = 16 << 20
 	// maxSegmentBytes is the maximum size of a segment and its index. It limits the loss from one bad
 	// file, and the data that Open must verify after a crash.
 	maxSegmentBytes = 64 << 20
@@ -95,7 +95,7 @@ type Stats struct {
 // has no index. It also removes any record that a crash left incomplete.
 func Open(dir string, o Options) (*Log, error) {
 	o.Logger = cmp.Or(o.Logger, slog.Default())
-	o.QueueBytes = cmp.Or(o.QueueBytes, defaultQueue)
+	o.QueueBytes = cmp.Or(o.QueueBytes, defaultQueueBytes)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -172,9 +172,9 @@ func (l *Log) Flush() error {
 func (l *Log) Stats() Stats {
 	s := Stats{Lost: l.queue.lostRecords()}
 	if limit := l.maxBytes(); limit > 0 {
-		s.FullBytes = limit - l.segmentBytes() // each removal frees a whole segment
+		s.FullBytes = limit - l.segmentSizeLimit() // each removal frees a whole segment
 	}
-	cutoff := l.oldestReadable()
+	cutoff := l.retentionCutoff()
 	add := func(x summary, bytes int64) {
 		s.HasRemoved = s.HasRemoved || x.records > 0 && x.oldest < cutoff
 		s.Bytes += bytes
@@ -192,7 +192,7 @@ func (l *Log) Stats() Stats {
 	for _, sealed := range l.sealed {
 		add(sealed.summary, sealed.size+sealed.indexBytes)
 	}
-	add(l.index.summary, l.size+l.index.bytes())
+	add(l.index.summary, l.size+l.index.fileBytes())
 	l.mu.Unlock()
 	return s
 }

@@ -36,7 +36,7 @@ func (l *Log) flush() error {
 		}
 		l.queue.returnChunk(chunk)
 	}
-	l.report(firstErr)
+	l.raiseAlarmIfDue(firstErr)
 	return firstErr
 }
 
@@ -59,7 +59,7 @@ func (l *Log) write(frames []byte) error {
 }
 
 // segmentSizeLimit returns the maximum size of a segment and its index.
-func (l *Log) segmentBytes() int64 {
+func (l *Log) segmentSizeLimit() int64 {
 	if l.opts.MaxBytes == 0 {
 		return maxSegmentBytes
 	}
@@ -69,7 +69,7 @@ func (l *Log) segmentBytes() int64 {
 // bytesThatFit returns the total size of the leading frames that fit into the open segment. An empty
 // segment accepts at least one frame.
 func (l *Log) bytesThatFit(frames []byte) (n int) {
-	available := l.segmentBytes() - l.size - l.index.bytes()
+	available := l.segmentSizeLimit() - l.size - l.index.fileBytes()
 	for n < len(frames) {
 		frameLength := frameBytes(frames[n:])
 		if available -= int64(frameLength + 2*entryBytes); available < 0 && (n > 0 || l.index.records > 0) {
@@ -155,7 +155,7 @@ func (l *Log) seal() {
 		l.saveError(err)
 	}
 	l.file = nil
-	sealedSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.bytes(), summary: l.index.summary, segmentFlags: l.segmentFlags}
+	sealedSegment := &segment{number: l.number, size: l.size, indexBytes: l.index.fileBytes(), summary: l.index.summary, segmentFlags: l.segmentFlags}
 	entries := len(l.index.keys)
 	l.mu.Lock()
 	l.sealed = append(slices.Clip(l.sealed), sealedSegment)
@@ -184,10 +184,10 @@ func (l *Log) maintain() {
 	if l.closed {
 		return
 	}
-	if l.index.records > 0 && (l.size+l.index.bytes() >= l.segmentBytes() || l.isOld()) {
+	if l.index.records > 0 && (l.size+l.index.fileBytes() >= l.segmentSizeLimit() || l.isOld()) {
 		l.seal()
 	}
-	cutoff := l.oldestReadable()
+	cutoff := l.retentionCutoff()
 	for _, s := range l.sealed {
 		if s.newest < cutoff && l.canRemove(s) {
 			if err := l.remove(s); err != nil {
@@ -196,7 +196,7 @@ func (l *Log) maintain() {
 			}
 		}
 	}
-	l.report(l.removeSegmentsToFit(0))
+	l.raiseAlarmIfDue(l.removeSegmentsToFit(0))
 }
 
 // isOld reports whether the open segment should be sealed because of its age. Segments are removed
@@ -208,7 +208,7 @@ func (l *Log) isOld() bool {
 }
 
 // retentionCutoff returns the time before which records have expired, in Unix milliseconds.
-func (l *Log) oldestReadable() int64 {
+func (l *Log) retentionCutoff() int64 {
 	if l.opts.Retention == 0 {
 		return math.MinInt64
 	}
@@ -272,7 +272,7 @@ func (l *Log) saveError(err error) { l.pendingError = err }
 
 // raiseAlarmIfDue logs an alarm about lost records and file errors, at most once a minute. While the
 // cause stays the same, the alarms become less frequent.
-func (l *Log) report(err error) {
+func (l *Log) raiseAlarmIfDue(err error) {
 	if err != nil {
 		l.saveError(err)
 	}

@@ -113,7 +113,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 		return nil, err
 	}
 	req = proto.CloneOf(req)
-	if err := s.tokenizeSubject(ctx, req); err != nil {
+	if err := s.validateAndTokenize(ctx, req); err != nil {
 		return nil, err
 	}
 	filter, err := decisions.ParseFilter(req, caller.Institution)
@@ -156,7 +156,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 
 // validateAndTokenize rejects unknown fields and replaces the request's identifier with its keyed
 // hashes (tokens). The identifier itself must not leave this node.
-func (s *Service) tokenizeSubject(ctx context.Context, req *apiv1.ListDecisionsRequest) error {
+func (s *Service) validateAndTokenize(ctx context.Context, req *apiv1.ListDecisionsRequest) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return wire.Refuse(codes.InvalidArgument, err)
 	}

@@ -58,7 +58,7 @@ func (k *Keeper) reportToHub(ctx context.Context) {
 		}
 		timer := time.NewTimer(backoff)
 		select {
-		case <-k.hubSignal:
+		case <-k.reportQueued:
 		case <-timer.C:
 		case <-ctx.Done():
 		}
@@ -167,7 +167,7 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 			return status.Errorf(codes.InvalidArgument, "rules: rule set %d has no rule %q", report.RulesVersion, id)
 		}
 	}
-	idPrefix := fmt.Sprint(memberPrefix, report.RulesVersion, "/")
+	idPrefix := fmt.Sprint(receivedReportPrefix, report.RulesVersion, "/")
 	record, err := encodeRecord(idPrefix+institution, report, k.Now().Add(reportRetention).UnixMilli())
 	if err != nil {
 		return err

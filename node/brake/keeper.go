@@ -52,11 +52,11 @@ type Keeper struct {
 	state   State
 	inbox   Inbox
 
-	payers     payers
-	records    *shared.Set
-	watched    atomic.Pointer[watchedSet] // never nil
-	wakeSignal chan struct{}              // capacity 1; wakes Run
-	hubSignal  chan struct{}              // capacity 1; wakes reportToHub
+	payers       payers
+	records      *shared.Set
+	watched      atomic.Pointer[watchedSet] // never nil
+	wakeSignal   chan struct{}              // capacity 1; wakes Run
+	reportQueued chan struct{}              // capacity 1; wakes reportToHub
 
 	mu      sync.Mutex
 	pending []brakeRequest     // queued by CountPayment
@@ -73,7 +73,7 @@ type brakeRequest struct {
 
 // New returns a Keeper. The checker must not have loaded any rules yet.
 func New(e *env.Env, records *shared.Store, checker *check.Checker, state State, inbox Inbox) (*Keeper, error) {
-	k := &Keeper{Env: e, checker: checker, state: state, inbox: inbox, wakeSignal: make(chan struct{}, 1), hubSignal: make(chan struct{}, 1)}
+	k := &Keeper{Env: e, checker: checker, state: state, inbox: inbox, wakeSignal: make(chan struct{}, 1), reportQueued: make(chan struct{}, 1)}
 	k.watched.Store(&watchedSet{counter: brake.NewDayCounter(0)})
 	if err := k.openRecords(records); err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (k *Keeper) Follow(batch *check.Batch) {
 		return
 	}
 	previous := k.watched.Load()
-	next := previous.next(batch, k.checker.Load().Program)
+	next := previous.afterBatch(batch, k.checker.Load().Program)
 	if next == previous {
 		return
 	}

@@ -57,7 +57,7 @@ type payers struct {
 
 	// The following fields are owned by the saving goroutine.
 	savedAt        time.Time
-	forgottenUntil int64 // in days since 1970; each day, one part of the table is cleared
+	nextDayToClear int64 // in days since 1970; each day, one part of the table is cleared
 }
 
 // subjectKey returns the table key of a payer or payee. It is derived from the subject's first
@@ -161,8 +161,8 @@ func (p *payers) mergeFirstDay() {
 // forget clears one part of the table for each day that has passed.
 func (p *payers) forget(now time.Time) {
 	today := now.UnixMilli() / dayMillis
-	for p.forgottenUntil = max(p.forgottenUntil, today-forgetCycleDays); p.forgottenUntil < today; p.forgottenUntil++ {
-		p.known.Load().ClearPart(int(p.forgottenUntil%forgetCycleDays), int(forgetCycleDays))
+	for p.nextDayToClear = max(p.nextDayToClear, today-forgetCycleDays); p.nextDayToClear < today; p.nextDayToClear++ {
+		p.known.Load().ClearPart(int(p.nextDayToClear%forgetCycleDays), int(forgetCycleDays))
 		p.hasUnsaved.Store(true)
 	}
 }
@@ -170,7 +170,7 @@ func (p *payers) forget(now time.Time) {
 // open loads the payers from their file. If the file is missing or unreadable, the table starts
 // empty.
 func (p *payers) open(e *env.Env) {
-	p.path, p.log, p.savedAt, p.forgottenUntil = filepath.Join(e.Config.Data, "payers"), e.Log, e.Now().Add(firstSaveDelay-saveInterval), e.Now().UnixMilli()/dayMillis
+	p.path, p.log, p.savedAt, p.nextDayToClear = filepath.Join(e.Config.Data, "payers"), e.Log, e.Now().Add(firstSaveDelay-saveInterval), e.Now().UnixMilli()/dayMillis
 	p.known.Store(brake.NewPayers(maxPayers))
 	if err := p.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.log.Warn("the brake starts without known payers, because their file cannot be read", "file", p.path, "error", err)
@@ -209,7 +209,7 @@ func (p *payers) read() error {
 		}
 		p.firstDay.Store(firstDay)
 	}
-	p.rulesHash, p.forgottenUntil = risk.Hash(header[:len(p.rulesHash)]), int64(binary.LittleEndian.Uint64(header[len(p.rulesHash):]))
+	p.rulesHash, p.nextDayToClear = risk.Hash(header[:len(p.rulesHash)]), int64(binary.LittleEndian.Uint64(header[len(p.rulesHash):]))
 	p.known.Store(known)
 	return nil
 }
@@ -233,7 +233,7 @@ func (p *payers) save(now time.Time) error {
 	p.mu.Lock()
 	rulesHash, known, firstDay := p.rulesHash, p.known.Load(), p.firstDay.Load()
 	p.mu.Unlock()
-	data, err := encodePayers(binary.LittleEndian.AppendUint64(rulesHash[:], uint64(p.forgottenUntil)), known, firstDay)
+	data, err := encodePayers(binary.LittleEndian.AppendUint64(rulesHash[:], uint64(p.nextDayToClear)), known, firstDay)
 	if err == nil {
 		err = env.WriteFile(p.path, data)
 	}

@@ -19,10 +19,10 @@ import (
 // Prefixes of record IDs. HASH and VERSION identify a rule set. A report (NoteBrakedRequest) tells
 // the hub which rules a node has braked, that is, reverted to their previous version.
 const (
-	brakedPrefix = "braked/"   // braked/NODE/HASH holds a BrakeRecord
-	offPrefix    = "off/"      // off/HASH exists if the brake is switched off for this set
-	unsentPrefix = "untold/"   // untold/VERSION holds a report queued for the hub
-	memberPrefix = "reported/" // reported/VERSION/INSTITUTION holds a report received by a hub node
+	brakedPrefix         = "braked/"   // braked/NODE/HASH holds a BrakeRecord
+	offPrefix            = "off/"      // off/HASH exists if the brake is switched off for this set
+	unsentPrefix         = "untold/"   // untold/VERSION holds a report queued for the hub
+	receivedReportPrefix = "reported/" // reported/VERSION/INSTITUTION holds a report received by a hub node
 )
 
 // offRecordRetention is how long nodes remember that the brake was switched off. It exceeds the
@@ -181,7 +181,7 @@ func (k *Keeper) publishRecord(record *apiv1.BrakeRecord) error {
 	if err := k.records.Put(encoded); err != nil {
 		return err
 	}
-	signal(k.hubSignal)
+	signal(k.reportQueued)
 	return k.updateEntry(localEntryID, report, k.Now().UnixMilli(), 0)
 }
 

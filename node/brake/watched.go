@@ -27,7 +27,7 @@ type watchedSet struct {
 
 // afterBatch returns the watchedSet to use after b. activeRules holds the rules that the checker now
 // evaluates. If nothing has changed, afterBatch returns w itself.
-func (w *watchedSet) next(b *check.Batch, activeRules *rules.Program) *watchedSet {
+func (w *watchedSet) afterBatch(b *check.Batch, activeRules *rules.Program) *watchedSet {
 	next := &watchedSet{hash: sha256.Sum256(nil)}
 	if activeRules != nil {
 		next.version, next.hash = activeRules.Version, activeRules.Hash()

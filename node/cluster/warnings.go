@@ -41,13 +41,13 @@ func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 // its suspension and the last certificate revocation. The state does not preserve this order, so it
 // is read incrementally from the ledger. Positions are leaf indexes in the ledger.
 type departureIndex struct {
-	mu             sync.Mutex
-	firstLeaf      uint64
-	nextLeaf       uint64
-	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
-	openedAt       map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
-	lastRevocation uint64
-	lastExpiry     map[risk.ID]int64 // when each reporter's last listing expires, even if it was lifted early
+	mu                 sync.Mutex
+	firstLeaf          uint64
+	nextLeaf           uint64
+	suspensionLeaves   map[risk.ID]uint64    // by the institution's reporter ID
+	epochOpeningLeaves map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
+	lastRevocation     uint64
+	lastExpiry         map[risk.ID]int64 // when each reporter's last listing expires, even if it was lifted early
 }
 
 // ledgerScanTimeout limits how long one call scans the ledger. The next call resumes the scan.
@@ -81,7 +81,7 @@ func (s *Service) departureWarnings(ctx context.Context, institutions []*risk.In
 
 // remainingTasks returns the cleanup still needed for one departed institution.
 func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.OpenEpoch, now time.Time) (tasks []string) {
-	suspendedLeaf, hasLeft := d.suspendedAt[reporter]
+	suspendedLeaf, hasLeft := d.suspensionLeaves[reporter]
 	if !hasLeft {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 	}
 	var oldEpochs []string
 	for _, epoch := range openEpochs {
-		if d.openedAt[epoch.Epoch] < suspendedLeaf {
+		if d.epochOpeningLeaves[epoch.Epoch] < suspendedLeaf {
 			oldEpochs = append(oldEpochs, fmt.Sprint(epoch.Epoch))
 		}
 	}
@@ -110,9 +110,9 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 // readNewLeaves indexes the leaves added since the last call.
 func (d *departureIndex) readNewLeaves(ctx context.Context, state *store.Store) error {
 	from := state.LedgerFrom()
-	if d.suspendedAt == nil || from < d.firstLeaf {
+	if d.suspensionLeaves == nil || from < d.firstLeaf {
 		d.firstLeaf, d.nextLeaf, d.lastRevocation = from, from, 0
-		d.suspendedAt, d.openedAt, d.lastExpiry = map[risk.ID]uint64{}, map[risk.Epoch]uint64{}, map[risk.ID]int64{}
+		d.suspensionLeaves, d.epochOpeningLeaves, d.lastExpiry = map[risk.ID]uint64{}, map[risk.Epoch]uint64{}, map[risk.ID]int64{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, ledgerScanTimeout)
 	defer cancel()
@@ -143,10 +143,10 @@ func (d *departureIndex) recordLeaf(index uint64, data []byte) error {
 	switch params := command.Params.(type) {
 	case *risk.ChangeStage:
 		if params.To == risk.StageSuspended {
-			d.suspendedAt[params.Reporter] = index
+			d.suspensionLeaves[params.Reporter] = index
 		}
 	case *risk.OpenEpoch:
-		d.openedAt[params.Epoch] = index
+		d.epochOpeningLeaves[params.Epoch] = index
 	case *risk.RevokeCertificate:
 		d.lastRevocation = index
 	case *risk.Extend:

@@ -42,13 +42,13 @@ const (
 	maxRequestsPerInstitution = 50
 	sendTimeout               = 10 * time.Second
 	// deletedIDRetention is how long hub nodes remember the id of a deleted request.
-	requestRetention = 180 * 24 * time.Hour
+	deletedIDRetention = 180 * 24 * time.Hour
 )
 
 // openHubRequests opens the set of pending requests. It also migrates requests from older versions,
 // which stored one file per request.
 func (s *Service) openHubRequests(records *shared.Store) (err error) {
-	if s.hubRequests, err = records.Open(shared.Kind{Name: "complaints", MaxRecords: maxRequests, MaxBytes: 2 * maxTotalBytes, TombstoneRetention: requestRetention}); err != nil {
+	if s.hubRequests, err = records.Open(shared.Kind{Name: "complaints", MaxRecords: maxRequests, MaxBytes: 2 * maxTotalBytes, TombstoneRetention: deletedIDRetention}); err != nil {
 		return err
 	}
 	return s.hubRequests.Import(filepath.Join(s.Config.Data, "complaints"), func(id string, data []byte) (shared.Record, error) {

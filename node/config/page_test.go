@@ -147,10 +147,10 @@ func settingRanges() map[string]valueRange {
 		"limits.message":      {strconv.Itoa(minMessageBytes), strconv.Itoa(math.MaxInt32), false},
 		"raft.trailing_bytes": {"", strconv.Itoa(maxTrailingBytes), false},
 	}
-	for _, d := range c.durations() {
+	for _, d := range c.durationRanges() {
 		allRanges[d.key] = valueRange{shortDuration(d.min), shortDuration(d.max), false}
 	}
-	for _, n := range c.Limits.counts() {
+	for _, n := range c.Limits.countRanges() {
 		allRanges["limits."+n.key] = valueRange{strconv.Itoa(n.min), strconv.Itoa(n.max), false}
 	}
 	return allRanges

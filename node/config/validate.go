@@ -106,7 +106,7 @@ type durationRange struct {
 
 const day, year = 24 * time.Hour, 365 * 24 * time.Hour
 
-func (c *Config) durations() []durationRange {
+func (c *Config) durationRanges() []durationRange {
 	return []durationRange{
 		{"stale.ask_every", c.Stale.AskEvery, 10 * time.Millisecond, time.Hour},
 		{"stale.max_age", c.Stale.MaxAge, time.Second, 7 * day},
@@ -126,7 +126,7 @@ func (c *Config) durations() []durationRange {
 // submit_wait of 5 ns would fail every command, and a max_age of a year would hide a lost
 // connection.
 func (c *Config) validateDurations() error {
-	for _, d := range c.durations() {
+	for _, d := range c.durationRanges() {
 		switch {
 		case d.value < d.min:
 			return fmt.Errorf("%s: %s is too short; use %s or more", d.key, shortDuration(d.value), shortDuration(d.min))
@@ -239,7 +239,7 @@ type countRange struct {
 	value, min, max int
 }
 
-func (l *Limits) counts() []countRange {
+func (l *Limits) countRanges() []countRange {
 	return []countRange{{"streams", int(l.Streams), 1, 1 << 20}, {"connections", l.Connections, 1, math.MaxInt32},
 		{"connections_each", l.ConnectionsEach, 1, math.MaxInt32}}
 }
@@ -248,7 +248,7 @@ func (l *Limits) counts() []countRange {
 const minMessageBytes = risk.MaxEntryBytes + 1<<10
 
 func (l *Limits) validate() error {
-	for _, limit := range l.counts() {
+	for _, limit := range l.countRanges() {
 		if limit.value < limit.min || limit.value > limit.max {
 			return fmt.Errorf("limits.%s: %d is not a number from %d to %d; omit this setting to use the default", limit.key, limit.value, limit.min, limit.max)
 		}

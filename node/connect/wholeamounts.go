@@ -13,9 +13,9 @@ import (
 // any amount with a decimal point. Other services reject an amount only if it has two or more
 // decimal places, because Python and Java may write the integer 50 as 50.0.
 var (
-	amountWithPoint    = regexp.MustCompile(`"(amount|orderAmount|order_amount)"\s*:\s*"?([0-9]+\.[0-9]+)`)
-	amountInMajorUnits = regexp.MustCompile(`"\w*[aA]mount"\s*:\s*("?-?[0-9]+\.[0-9]{2,}"?)(?:[^0-9eE"]|$)`)
-	strictServices     = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
+	decimalPointPattern = regexp.MustCompile(`"(amount|orderAmount|order_amount)"\s*:\s*"?([0-9]+\.[0-9]+)`)
+	twoDecimalsPattern  = regexp.MustCompile(`"\w*[aA]mount"\s*:\s*("?-?[0-9]+\.[0-9]{2,}"?)(?:[^0-9eE"]|$)`)
+	strictServices      = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
 )
 
 // rejectMajorUnits rejects amounts that appear to be in yuan instead of fen.
@@ -24,14 +24,14 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 		if !strings.HasPrefix(path, service) {
 			continue
 		}
-		if match := amountWithPoint.FindSubmatch(body); match != nil {
+		if match := decimalPointPattern.FindSubmatch(body); match != nil {
 			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; use minor units, such as 5000 for 50 yuan")
 		}
 	}
 	if !bytes.Contains(body, []byte(".")) { // fast path
 		return nil
 	}
-	match := amountInMajorUnits.FindSubmatchIndex(body)
+	match := twoDecimalsPattern.FindSubmatchIndex(body)
 	if match == nil {
 		return nil
 	}
@@ -42,10 +42,10 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 }
 
 // placeholderIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
-var missingIDPattern = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
+var placeholderIDPattern = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
 
 // clearPlaceholderTransactionIDs replaces transaction IDs of 0 or -1 with null. protojson would
 // otherwise reject them, because the field is a string.
 func clearPlaceholderTransactionIDs(body []byte) []byte {
-	return missingIDPattern.ReplaceAll(body, []byte("${1}null${2}"))
+	return placeholderIDPattern.ReplaceAll(body, []byte("${1}null${2}"))
 }

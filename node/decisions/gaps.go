@@ -15,10 +15,10 @@ const gapInterval = 10 * time.Second
 
 // gapRecorder writes the gaps of one log.
 type gapRecorder struct {
-	log         *recordlog.Log
-	from        int64  // start of the next gap, in Unix ms
-	unrecorded  uint64 // missing answers not yet covered by a gap
-	countedLost uint64 // lost records that are already accounted for
+	log               *recordlog.Log
+	from              int64  // start of the next gap, in Unix ms
+	unrecorded        uint64 // missing answers not yet covered by a gap
+	previousLostCount uint64 // lost records that are already accounted for
 }
 
 // record writes a gap for the period up to end, if any answers are missing. The skipped argument is
@@ -26,12 +26,12 @@ type gapRecorder struct {
 // written, a later call retries.
 func (r *gapRecorder) record(end int64, skipped uint64) {
 	lost := r.log.Stats().Lost
-	r.unrecorded += skipped + lost - r.countedLost
-	if r.countedLost = lost; r.unrecorded > 0 {
+	r.unrecorded += skipped + lost - r.previousLostCount
+	if r.previousLostCount = lost; r.unrecorded > 0 {
 		written := r.log.Append(end, [2]uint64{gapKey}, RecordingGap{r.from, end, r.unrecorded}.append(nil))
 		_ = r.log.Flush() // if this fails, the log counts a lost record
 		if !written || r.log.Stats().Lost > lost {
-			r.countedLost++ // the lost record was the gap itself, not an answer
+			r.previousLostCount++ // the lost record was the gap itself, not an answer
 			return
 		}
 		r.unrecorded = 0

@@ -33,15 +33,15 @@ type Archive struct {
 	// called if d already has a more recent finding.
 	OnFinding func(d *apiv1.Decision, result string)
 
-	reportLock sync.Mutex    // prevents recording an outcome twice
-	searches   chan struct{} // semaphore that limits concurrent searches
-	walks      chan struct{} // semaphore that allows one Walk at a time
+	reportLock  sync.Mutex    // prevents recording an outcome twice
+	searchSlots chan struct{} // semaphore that limits concurrent searches
+	walkSlot    chan struct{} // semaphore that allows one Walk at a time
 }
 
 // NewArchive returns an archive for the logs of a node. now returns the time in Unix milliseconds.
 func NewArchive(logs *Logs, node string, now func() int64, containsPersonalData func(string) bool) *Archive {
-	return &Archive{logs: logs, node: node, now: now, containsPersonalData: containsPersonalData, walks: make(chan struct{}, 1),
-		searches: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leave half of the CPUs free for checks
+	return &Archive{logs: logs, node: node, now: now, containsPersonalData: containsPersonalData, walkSlot: make(chan struct{}, 1),
+		searchSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leave half of the CPUs free for checks
 }
 
 // NotFoundError reports that a decision was not found. Its text includes the likely reason.
@@ -56,8 +56,8 @@ const (
 	// decodeCost is the cost of decoding a record.
 	decodeCost = 20
 	// A search by time proceeds in short windows. maxWindowWork is the work budget of one window.
-	maxSliceWork     = 20_000
-	firstSliceMillis = int64(16)
+	maxWindowWork           = 20_000
+	firstSearchWindowMillis = int64(16)
 	// maxRecordsPerKey is the maximum number of records to read for one key. Beyond that, the
 	// search falls back to scanning by time.
 	maxRecordsPerKey = 2_000
@@ -146,8 +146,8 @@ func (a *Archive) countMissing(ctx context.Context, log *recordlog.Log, from, to
 // List returns a page of an institution's decisions.
 func (a *Archive) List(ctx context.Context, f *Filter) (*apiv1.ListDecisionsResponse, error) {
 	select {
-	case a.searches <- struct{}{}:
-		defer func() { <-a.searches }()
+	case a.searchSlots <- struct{}{}:
+		defer func() { <-a.searchSlots }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -264,9 +264,9 @@ func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error)
 				ids[o.DecisionId] = id
 			}
 		}
-		return recordCount < maxSliceWork
+		return recordCount < maxWindowWork
 	})
-	if err != nil || recordCount == maxSliceWork {
+	if err != nil || recordCount == maxWindowWork {
 		return false, err
 	}
 	newestIDs := make([]string, 0, len(ids))
@@ -293,9 +293,9 @@ func (s *search) findNewestFirst(ctx context.Context) error {
 	// Look up to a day into the future, in case the clock was set back.
 	now, oldest := s.archive.now()+1, s.oldestTime()
 	to := min(s.to, now+dayMillis)
-	for windowMillis := max(firstSliceMillis, to-now); to > oldest; {
+	for windowMillis := max(firstSearchWindowMillis, to-now); to > oldest; {
 		from := max(oldest, to-windowMillis)
-		window, stoppedAt, err := s.readSlice(ctx, from, to)
+		window, stoppedAt, err := s.readWindow(ctx, from, to)
 		if err != nil {
 			return err
 		}
@@ -312,8 +312,8 @@ func (s *search) findNewestFirst(ctx context.Context) error {
 			s.next = firstIDAt(to)
 			return nil
 		case to == now:
-			windowMillis = firstSliceMillis
-		case window.budget > maxSliceWork*9/10:
+			windowMillis = firstSearchWindowMillis
+		case window.budget > maxWindowWork*9/10:
 			windowMillis *= 4
 		}
 	}
@@ -338,8 +338,8 @@ func (s *search) oldestTime() int64 {
 // readWindow reads and sorts the matching answers in [from, to). It reads backwards, so on success
 // stoppedAt equals from. If the work budget runs out, stoppedAt is later than from, and the window
 // must be discarded.
-func (s *search) readSlice(ctx context.Context, from, to int64) (window *search, stoppedAt int64, err error) {
-	window = &search{Filter: s.Filter, archive: s.archive, budget: maxSliceWork}
+func (s *search) readWindow(ctx context.Context, from, to int64) (window *search, stoppedAt int64, err error) {
+	window = &search{Filter: s.Filter, archive: s.archive, budget: maxWindowWork}
 	stoppedAt = from
 	for _, log := range s.logs {
 		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
@@ -353,7 +353,7 @@ func (s *search) readSlice(ctx context.Context, from, to int64) (window *search,
 			return window, stoppedAt, err
 		}
 	}
-	s.budget -= maxSliceWork - window.budget
+	s.budget -= maxWindowWork - window.budget
 	window.sort()
 	return window, stoppedAt, nil
 }

@@ -237,7 +237,7 @@ func TestListRespectsWorkBudget(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if minCalls := 30_000 * decodeCost / (maxWork + maxSliceWork); calls < minCalls {
+	if minCalls := 30_000 * decodeCost / (maxWork + maxWindowWork); calls < minCalls {
 		t.Errorf("only %d calls read all records, despite a budget of %d each", calls, maxWork)
 	}
 }

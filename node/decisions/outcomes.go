@@ -158,7 +158,9 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	}
 	// A payment can be checked several times, but its finding must be counted only once. Attribute
 	// it to the last answer given before the payment was authorized.
-	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int { return cmp.Compare(preAuthorizationTime(a), preAuthorizationTime(b)) })
+	last := slices.MaxFunc(answers, func(a, b *apiv1.Decision) int {
+		return cmp.Compare(answerTimeIfBeforePayment(a), answerTimeIfBeforePayment(b))
+	})
 	if latestFinding := last.LastFinding(); latestFinding == nil || o.AtMs == 0 || o.AtMs >= latestFinding.AtMs {
 		a.OnFinding(last, o.Result)
 	}
@@ -167,7 +169,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 
 // answerTimeIfBeforePayment returns the time of an answer, or zero if the check was made after the
 // payment.
-func preAuthorizationTime(d *apiv1.Decision) int64 {
+func answerTimeIfBeforePayment(d *apiv1.Decision) int64 {
 	if d.Payment.GetPhase() == risk.PhasePost.String() {
 		return 0
 	}

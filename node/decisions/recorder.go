@@ -47,15 +47,15 @@ func (r *Recorder) IsEnabled() bool { return r.logs != nil }
 // RequestState is a [Recorder]'s per-request state. A request can contain many checks. A goroutine can
 // reuse its RequestState for the next request.
 type RequestState struct {
-	now         time.Time
-	nowMillis   int64  // now in Unix ms; 0 until an answer has an id
-	idText      IDText // the newest id
-	number      uint64 // the counter in that id
-	numbersLeft int    // reserved counter values not yet used
-	allowedLeft int    // "allow" answers that the current grant still covers
-	isOverLimit bool   // the rate limit was hit during this request
-	skipped     uint64 // "allow" answers not stored
-	encoder     encoder
+	now                time.Time
+	nowMillis          int64  // now in Unix ms; 0 until an answer has an id
+	idText             IDText // the newest id
+	idCounter          uint64 // the counter in that id
+	reservedIDsLeft    int    // reserved counter values not yet used
+	grantedAnswersLeft int    // "allow" answers that the current grant still covers
+	isOverLimit        bool   // the rate limit was hit during this request
+	skipped            uint64 // "allow" answers not stored
+	encoder            encoder
 }
 
 // grantSize is the batch size in which a RequestState reserves id counter values and permission to
@@ -74,12 +74,12 @@ type IDText [32]byte
 
 // AssignID assigns an id to answer. The id's string points into buffer.
 func (r *Recorder) AssignID(req *RequestState, answer *apiv1.CheckResponse, buffer *IDText) {
-	if req.number++; req.numbersLeft == 0 || req.nowMillis == 0 || req.number&0xff == 0 {
+	if req.idCounter++; req.reservedIDsLeft == 0 || req.nowMillis == 0 || req.idCounter&0xff == 0 {
 		req.formatID(r)
 	}
-	req.numbersLeft--
+	req.reservedIDsLeft--
 	const digits = "0123456789abcdef"
-	req.idText[30], req.idText[31] = digits[req.number>>4&0xf], digits[req.number&0xf]
+	req.idText[30], req.idText[31] = digits[req.idCounter>>4&0xf], digits[req.idCounter&0xf]
 	*buffer = req.idText
 	answer.DecisionId = unsafe.String(&buffer[0], len(buffer)) // see IDText
 }
@@ -87,12 +87,12 @@ func (r *Recorder) AssignID(req *RequestState, answer *apiv1.CheckResponse, buff
 // formatID writes a complete id to req.idText. For subsequent answers, AssignID updates only the
 // last two digits.
 func (req *RequestState) formatID(r *Recorder) {
-	if req.numbersLeft == 0 {
-		req.numbersLeft, req.number = grantSize, r.lastCounter.Add(grantSize)-grantSize
+	if req.reservedIDsLeft == 0 {
+		req.reservedIDsLeft, req.idCounter = grantSize, r.lastCounter.Add(grantSize)-grantSize
 	}
 	req.nowMillis = req.now.UnixMilli()
 	var id ID
-	binary.BigEndian.PutUint64(id[8:], req.number)
+	binary.BigEndian.PutUint64(id[8:], req.idCounter)
 	binary.BigEndian.PutUint16(id[:2], uint16(req.nowMillis>>32))
 	binary.BigEndian.PutUint32(id[2:6], uint32(req.nowMillis))
 	copy(id[6:10], r.node[:])
@@ -123,8 +123,8 @@ func (r *Recorder) Record(req *RequestState, caller *identity.Identity, q *check
 
 // reserve reports whether the rate limit permits storing one more "allow" answer.
 func (r *Recorder) reserve(req *RequestState) bool {
-	if req.allowedLeft > 0 {
-		req.allowedLeft--
+	if req.grantedAnswersLeft > 0 {
+		req.grantedAnswersLeft--
 		return true
 	}
 	if req.isOverLimit {
@@ -139,7 +139,7 @@ func (r *Recorder) reserve(req *RequestState) bool {
 			return false
 		}
 		if r.reservedUntil.CompareAndSwap(reservedUntil, next) {
-			req.allowedLeft = grantSize - 1
+			req.grantedAnswersLeft = grantSize - 1
 			return true
 		}
 	}

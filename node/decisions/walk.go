@@ -40,8 +40,8 @@ const (
 // call unlock.
 func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 	select {
-	case a.walks <- struct{}{}:
-		return func() { <-a.walks }, nil
+	case a.walkSlot <- struct{}{}:
+		return func() { <-a.walkSlot }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -21,30 +21,30 @@ import (
 // events and from the holds, which are other institutions' requests not to pay out an order. The
 // states and views that the book returns are immutable, so a caller can keep using them after
 // releasing the lock.
-type book struct {
+type escrowBook struct {
 	holds Holds
 	// Each change to an order gets a sequence number, called a cursor. The sequence starts at
 	// firstCursor, which is random so that the book can detect cursors from another node or from
 	// before a restart.
 	firstCursor uint64
 
-	mu             sync.Mutex
-	byRecord       map[string]*escrow.Event
-	escrows        map[string]*storedEscrow // by id
-	orders         map[string]*storedOrder  // by order number; each order is in at most one escrow
-	staleOrders    map[string]bool          // orders whose state must be recomputed
-	unsaved        map[string]bool          // by order number; see saveRefundEvents
-	lastHoldChange uint64                   // most recently processed hold change
-	cursor         uint64
-	changed        chan struct{} // closed when an order next changes
+	mu                       sync.Mutex
+	eventsByRecordID         map[string]*escrow.Event
+	escrows                  map[string]*storedEscrow // by id
+	orders                   map[string]*storedOrder  // by order number; each order is in at most one escrow
+	staleOrders              map[string]bool          // orders whose state must be recomputed
+	ordersWithUnsavedRefunds map[string]bool          // by order number; see saveRefundEvents
+	lastHoldChange           uint64                   // most recently processed hold change
+	cursor                   uint64
+	changed                  chan struct{} // closed when an order next changes
 }
 
 type storedEscrow struct {
-	events []*escrow.Event
-	state  *escrow.State            // nil until the start event has arrived from another node
-	orders map[string]*escrow.Order // by number
-	view   *apiv1.Escrow            // nil if it must be recomputed
-	lastAt int64                    // time of the last event of the escrow or one of its orders
+	events      []*escrow.Event
+	state       *escrow.State            // nil until the start event has arrived from another node
+	orders      map[string]*escrow.Order // by number
+	view        *apiv1.Escrow            // nil if it must be recomputed
+	lastEventAt int64                    // time of the last event of the escrow or one of its orders
 }
 
 type storedOrder struct {
@@ -56,23 +56,23 @@ type storedOrder struct {
 // random. A cursor thus has 52 bits and fits in a float64, so every JSON parser reads it exactly.
 const cursorBits = 32
 
-func newBook(holds Holds) *book {
+func newBook(holds Holds) *escrowBook {
 	first := (1 + rand.Uint64N(1<<20-1)) << cursorBits
-	return &book{holds: holds, firstCursor: first, cursor: first, byRecord: map[string]*escrow.Event{}, escrows: map[string]*storedEscrow{}, orders: map[string]*storedOrder{},
-		staleOrders: map[string]bool{}, unsaved: map[string]bool{}, changed: make(chan struct{})}
+	return &escrowBook{holds: holds, firstCursor: first, cursor: first, eventsByRecordID: map[string]*escrow.Event{}, escrows: map[string]*storedEscrow{}, orders: map[string]*storedOrder{},
+		staleOrders: map[string]bool{}, ordersWithUnsavedRefunds: map[string]bool{}, changed: make(chan struct{})}
 }
 
 // applyRecords updates the book with records that add or remove events. The records may come from
 // another node, and in any order.
-func (b *book) applyRecords(records []shared.Record) {
+func (b *escrowBook) applyRecords(records []shared.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := range records {
 		r := &records[i]
-		e, isKnown := b.byRecord[r.ID]
+		e, isKnown := b.eventsByRecordID[r.ID]
 		switch {
 		case r.IsRemoved && isKnown:
-			delete(b.byRecord, r.ID)
+			delete(b.eventsByRecordID, r.ID)
 			b.changeEvents(e, func(list []*escrow.Event) []*escrow.Event {
 				return slices.DeleteFunc(list, func(other *escrow.Event) bool { return other == e })
 			})
@@ -80,7 +80,7 @@ func (b *book) applyRecords(records []shared.Record) {
 			if e = (&escrow.Event{}); e.UnmarshalVT([]byte(r.Value)) != nil {
 				continue // written by a newer release
 			}
-			b.byRecord[r.ID] = e
+			b.eventsByRecordID[r.ID] = e
 			b.changeEvents(e, func(list []*escrow.Event) []*escrow.Event {
 				pos, _ := slices.BinarySearchFunc(list, e, escrow.Compare)
 				return slices.Insert(list, pos, e)
@@ -90,13 +90,13 @@ func (b *book) applyRecords(records []shared.Record) {
 	b.wakeReaders()
 }
 
-func (b *book) wakeReaders() {
+func (b *escrowBook) wakeReaders() {
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
 
 // changeEvents applies change to the event list of e's order or escrow.
-func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*escrow.Event) {
+func (b *escrowBook) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*escrow.Event) {
 	if e.Order != "" {
 		if b.orders[e.Order] == nil {
 			b.orders[e.Order] = &storedOrder{}
@@ -108,7 +108,7 @@ func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*esc
 	oldState := stored.state
 	stored.events = change(stored.events)
 	stored.state, stored.view = escrow.StateOf(stored.events), nil
-	if stored.lastAt = max(stored.lastAt, e.AtMs); oldState == nil || stored.state == nil || oldState.End != stored.state.End {
+	if stored.lastEventAt = max(stored.lastEventAt, e.AtMs); oldState == nil || stored.state == nil || oldState.End != stored.state.End {
 		for number := range stored.orders {
 			b.staleOrders[number] = true
 		}
@@ -116,21 +116,21 @@ func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*esc
 	b.dropIfEmpty(e.Escrow)
 }
 
-func (b *book) getOrCreateEscrow(id string) *storedEscrow {
+func (b *escrowBook) getOrCreateEscrow(id string) *storedEscrow {
 	if b.escrows[id] == nil {
 		b.escrows[id] = &storedEscrow{orders: map[string]*escrow.Order{}}
 	}
 	return b.escrows[id]
 }
 
-func (b *book) dropIfEmpty(id string) {
+func (b *escrowBook) dropIfEmpty(id string) {
 	if stored := b.escrows[id]; len(stored.events) == 0 && len(stored.orders) == 0 {
 		delete(b.escrows, id)
 	}
 }
 
 // lock acquires b.mu and brings the book up to date.
-func (b *book) lock() {
+func (b *escrowBook) lock() {
 	b.mu.Lock()
 	if len(b.orders) == 0 {
 		return
@@ -155,12 +155,12 @@ func (b *book) lock() {
 }
 
 // update recomputes the orders whose holds have changed, and wakes waiting readers.
-func (b *book) update() {
+func (b *escrowBook) update() {
 	b.lock()
 	defer b.mu.Unlock()
 }
 
-func (b *book) computeOrder(number string) {
+func (b *escrowBook) computeOrder(number string) {
 	order := b.orders[number]
 	oldState := order.state
 	if oldState != nil {
@@ -169,7 +169,7 @@ func (b *book) computeOrder(number string) {
 		b.dropIfEmpty(oldState.Escrow)
 	}
 	order.state = nil
-	delete(b.unsaved, number)
+	delete(b.ordersWithUnsavedRefunds, number)
 	if len(order.events) == 0 {
 		delete(b.orders, number)
 	}
@@ -189,9 +189,9 @@ func (b *book) computeOrder(number string) {
 		b.cursor++
 		o.Cursor = b.cursor
 	}
-	order.state, stored.orders[number], stored.view, stored.lastAt = o, o, nil, max(stored.lastAt, o.LastAt)
+	order.state, stored.orders[number], stored.view, stored.lastEventAt = o, o, nil, max(stored.lastEventAt, o.LastAt)
 	if len(o.Unsaved) > 0 {
-		b.unsaved[number] = true
+		b.ordersWithUnsavedRefunds[number] = true
 	}
 }
 
@@ -199,9 +199,9 @@ func (b *book) computeOrder(number string) {
 
 // latestEventTime returns the time of the latest event that concerns the same escrow or order as e.
 // A new event must get a later time.
-func (b *book) lastAt(e *escrow.Event) (latest int64) {
+func (b *escrowBook) latestEventTime(e *escrow.Event) (latest int64) {
 	if stored := b.escrows[e.Escrow]; stored != nil && e.Order == "" {
-		latest = stored.lastAt
+		latest = stored.lastEventAt
 	} else if stored != nil && stored.state != nil {
 		latest = stored.state.LastAt
 	}
@@ -211,7 +211,7 @@ func (b *book) lastAt(e *escrow.Event) (latest int64) {
 	return latest
 }
 
-func (b *book) findEscrow(id string) (*storedEscrow, error) {
+func (b *escrowBook) findEscrow(id string) (*storedEscrow, error) {
 	if stored := b.escrows[id]; stored != nil && stored.state != nil {
 		return stored, nil
 	}
@@ -219,7 +219,7 @@ func (b *book) findEscrow(id string) (*storedEscrow, error) {
 }
 
 // order returns an order, or nil if it is in no escrow.
-func (b *book) order(number string) *escrow.Order {
+func (b *escrowBook) order(number string) *escrow.Order {
 	if order := b.orders[number]; order != nil {
 		return order.state
 	}
@@ -231,7 +231,7 @@ func unknownOrderError(number string) error {
 }
 
 // list returns the escrows, the newest first.
-func (b *book) list() (list []*storedEscrow) {
+func (b *escrowBook) list() (list []*storedEscrow) {
 	for _, stored := range b.escrows {
 		if stored.state != nil {
 			list = append(list, stored)
@@ -243,7 +243,7 @@ func (b *book) list() (list []*storedEscrow) {
 
 // ordersAfter returns the orders that have changed after cursor and satisfy isWanted, in cursor
 // order.
-func (b *book) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (list []*apiv1.EscrowOrder) {
+func (b *escrowBook) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (list []*apiv1.EscrowOrder) {
 	if cursor < b.firstCursor || cursor > b.cursor {
 		cursor = 0
 	}
@@ -257,7 +257,7 @@ func (b *book) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (li
 }
 
 // cachedView returns the escrow in its API form, with the totals of its orders.
-func (stored *storedEscrow) currentView() *apiv1.Escrow {
+func (stored *storedEscrow) cachedView() *apiv1.Escrow {
 	if stored.view == nil {
 		stored.view = stored.state.View(slices.Collect(maps.Values(stored.orders)))
 	}

@@ -57,7 +57,7 @@ func (s *Service) confirmation(id string) *apiv1.DeliveryConfirmation {
 }
 
 // updatePendingIDs brings s.pendingIDs up to date with the changed records.
-func (s *Service) indexPending(records []shared.Record) {
+func (s *Service) updatePendingIDs(records []shared.Record) {
 	for i := range records {
 		if decodeConfirmation(records[i].Value).GetState() == escrow.Waiting {
 			s.pendingIDs.Store(records[i].ID, nil)
@@ -92,7 +92,7 @@ func (s *Service) findAcquirer(input string) (string, error) {
 	if name := findName(names, input); name != "" {
 		return name, nil
 	}
-	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", input, joinNames(names)))
+	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", input, joinNamesTruncated(names)))
 }
 
 // ConfirmDeliveries records that customers of the institution received their orders, and informs the acquirer.

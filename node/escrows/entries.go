@@ -14,7 +14,7 @@ import (
 
 // endNoticePeriod keeps old escrows out of the inbox. An escrow that ended longer ago than this gets
 // no entry about its end.
-const maxEndedAge = 7 * 24 * time.Hour
+const endNoticePeriod = 7 * 24 * time.Hour
 
 // updateEntries creates, updates and closes the inbox entries of all escrows. Each call compares
 // the entries with the current state of the escrows, so an update missed because of a crash is made
@@ -88,7 +88,7 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 // ended. A person closes the entry after informing the merchant.
 func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	id := "escrow-ended-" + v.Id
-	if v.State != escrow.Ended || v.EndReason == escrow.ByManualDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
+	if v.State != escrow.Ended || v.EndReason == escrow.ByManualDecision || now-v.EndedAtMs > endNoticePeriod.Milliseconds() || s.Inbox.Get(id) != nil {
 		return nil
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
@@ -110,19 +110,19 @@ type candidate struct {
 // over time without any command, for example by expiring.
 const evaluationInterval = time.Minute
 
-// updateSuggestions suggests an escrow in the inbox when one of the institution's merchants becomes
+// updateEscrowSuggestions suggests an escrow in the inbox when one of the institution's merchants becomes
 // eligible. Every new listing of such a merchant updates the merchant's inbox entry, so only
 // changed entries need to be read.
-func (s *Service) updateSuggestions() error {
+func (s *Service) updateEscrowSuggestions() error {
 	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.MaxEntries, nil)
 	for _, e := range changed {
 		s.inboxCursor = max(s.inboxCursor, e.Cursor)
-		if e.Kind == risk.KindMerchant.String() && e.Token != nil && isAboutWatchedSubject(e) {
-			s.candidates[fmt.Sprintf("escrow-possible-%x", e.Token.Token)] = &candidate{token: e.Token}
+		if e.Kind == risk.KindMerchant.String() && e.Token != nil && isAboutOwnSubject(e) {
+			s.escrowCandidates[fmt.Sprintf("escrow-possible-%x", e.Token.Token)] = &candidate{token: e.Token}
 		}
 	}
 	var errs []error
-	for id, c := range s.candidates {
+	for id, c := range s.escrowCandidates {
 		errs = append(errs, s.updateSuggestion(id, c))
 	}
 	return errors.Join(errs...)
@@ -130,7 +130,7 @@ func (s *Service) updateSuggestions() error {
 
 // isAboutOwnSubject reports whether e concerns a merchant or customer of this institution.
 // Entries about payments do not qualify, because the payee may be another institution's merchant.
-func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
+func isAboutOwnSubject(e *apiv1.InboxEntry) bool {
 	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"
 }
 
@@ -150,12 +150,12 @@ func (s *Service) updateSuggestion(id string, c *candidate) error {
 		if err := s.closeEntry(old); err != nil {
 			return err
 		}
-		delete(s.candidates, id) // added again when the merchant's entry changes
+		delete(s.escrowCandidates, id) // added again when the merchant's entry changes
 		return nil
 	}
 	if old.GetSinceMs() != 0 {
 		if old.State == inbox.StateDone { // a person has decided against an escrow
-			delete(s.candidates, id)
+			delete(s.escrowCandidates, id)
 		}
 		return nil
 	}

@@ -34,12 +34,12 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 	if clause == "" {
 		return nil, withStatus(bilingual.Errorf("请填写收单协议中允许资金监管的条款", "clause: a contract clause is required; specify which clause of your merchant agreement permits an escrow"))
 	}
-	event, err := s.identify(ctx, req.Merchant, req.ScopesVersion)
+	event, err := s.newMerchantEvent(ctx, req.Merchant, req.ScopesVersion)
 	if err != nil {
 		return nil, err
 	}
 	s.events.Refresh(ctx)
-	err = s.change(func() ([]*escrow.Event, error) {
+	err = s.saveEvents(func() ([]*escrow.Event, error) {
 		existing := s.merchantEscrows(event.Tokens)
 		if i := slices.IndexFunc(existing, func(stored *storedEscrow) bool { return stored.state.End == nil }); i >= 0 {
 			event.Escrow = existing[i].state.Start.Escrow
@@ -63,7 +63,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 	if err != nil {
 		return nil, err
 	}
-	return s.viewEscrow(event.Escrow)
+	return s.viewByID(event.Escrow)
 }
 
 // newID returns the id of a merchant's next escrow. The id is deterministic, so if two colleagues
@@ -132,19 +132,19 @@ func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowReque
 	event := &escrow.Event{By: s.Caller(ctx).Name, Words: mask.Text(strings.TrimSpace(req.Words)), UntilMs: req.UntilMs}
 	if req.Change == escrow.Rekey {
 		var err error
-		if event, err = s.identify(ctx, req.Merchant, req.ScopesVersion); err != nil {
+		if event, err = s.newMerchantEvent(ctx, req.Merchant, req.ScopesVersion); err != nil {
 			return nil, err
 		}
 	}
 	event.Escrow, event.What = req.Id, req.Change
 	s.refresh(ctx)
-	if err := s.updateFromListings(req.Id); err != nil {
+	if err := s.syncWithListingsByID(req.Id); err != nil {
 		return nil, err
 	}
-	if err := s.change(func() ([]*escrow.Event, error) { return s.decide(event, req.Orders) }); err != nil {
+	if err := s.saveEvents(func() ([]*escrow.Event, error) { return s.decide(event, req.Orders) }); err != nil {
 		return nil, err
 	}
-	return s.viewEscrow(req.Id)
+	return s.viewByID(req.Id)
 }
 
 func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
@@ -229,7 +229,7 @@ func (s *Service) ListEscrows(ctx context.Context, req *apiv1.ListEscrowsRequest
 
 // view returns the API representation of an escrow. The book must be locked.
 func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
-	v := stored.currentView()
+	v := stored.cachedView()
 	if v.State == escrow.Ended {
 		return v
 	}
@@ -242,7 +242,7 @@ func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	return v
 }
 
-func (s *Service) viewEscrow(id string) (*apiv1.Escrow, error) {
+func (s *Service) viewByID(id string) (*apiv1.Escrow, error) {
 	s.book.lock()
 	defer s.book.mu.Unlock()
 	stored, err := s.book.findEscrow(id)
@@ -261,7 +261,7 @@ func (s *Service) GetEscrowNotice(ctx context.Context, req *apiv1.GetEscrowNotic
 		return nil, withStatus(bilingual.Errorf("语言 %.20q 有误，只能是 zh 或 en", "language: %.20q is not supported; use zh or en", req.Language))
 	}
 	s.refresh(ctx)
-	v, err := s.viewEscrow(req.Id)
+	v, err := s.viewByID(req.Id)
 	if err != nil {
 		return nil, err
 	}

@@ -159,7 +159,7 @@ func (n *testNode) advanceAndExpect(d time.Duration, want string) {
 	n.clock = n.clock.Add(d)
 	n.must(n.tick())
 	got := []string{"deleted"}
-	if v, err := n.viewEscrow(n.id); err == nil {
+	if v, err := n.viewByID(n.id); err == nil {
 		got = []string{v.State, fmt.Sprint(v.Sums[0].Open)}
 	}
 	entries, _ := n.box.After(0, 100, []string{inbox.StateNew, inbox.StateClaimed})

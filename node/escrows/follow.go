@@ -20,17 +20,17 @@ func (s *Service) states() (list []*escrow.State) {
 
 // syncAllWithListings suspends, resumes and ends escrows as their merchants' listings change. Each
 // node does this independently.
-func (s *Service) followListings() error {
+func (s *Service) syncAllWithListings() error {
 	var errs []error
 	for _, state := range s.states() {
-		errs = append(errs, s.applyListings(state))
+		errs = append(errs, s.syncWithListings(state))
 	}
 	return errors.Join(errs...)
 }
 
 // syncWithListingsByID is like syncAllWithListings, but for a single escrow. It prevents an API call
 // from acting on an escrow whose listing has just ended.
-func (s *Service) updateFromListings(id string) error {
+func (s *Service) syncWithListingsByID(id string) error {
 	s.book.lock()
 	stored, err := s.book.findEscrow(id)
 	if err != nil {
@@ -42,10 +42,10 @@ func (s *Service) updateFromListings(id string) error {
 	if s.Ready() != nil {
 		return nil
 	}
-	return s.applyListings(state)
+	return s.syncWithListings(state)
 }
 
-func (s *Service) applyListings(state *escrow.State) error {
+func (s *Service) syncWithListings(state *escrow.State) error {
 	if state.End != nil {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (s *Service) applyListings(state *escrow.State) error {
 	if err != nil || event == nil {
 		return err
 	}
-	return s.change(func() ([]*escrow.Event, error) {
+	return s.saveEvents(func() ([]*escrow.Event, error) {
 		if stored := s.book.escrows[event.Escrow]; stored == nil || stored.state != state { // the escrow has changed meanwhile
 			return nil, nil
 		}
@@ -94,8 +94,8 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 // saveRefundEvents stores events for the refunds that result from holds. A hold is a request from the
 // buyer's institution not to pay out an order. A hold can end in a refund to the buyer.
 func (s *Service) saveRefundEvents() error {
-	return s.change(func() (events []*escrow.Event, err error) {
-		for number := range s.book.unsaved {
+	return s.saveEvents(func() (events []*escrow.Event, err error) {
+		for number := range s.book.ordersWithUnsavedRefunds {
 			for _, e := range s.book.order(number).Unsaved {
 				events = append(events, proto.CloneOf(e))
 			}
@@ -118,7 +118,7 @@ func (s *Service) expiredRecords() (ids []string) {
 	defer s.book.mu.Unlock()
 	isExpired, cutoff := map[string]bool{}, s.now()-escrow.Retention.Milliseconds()
 	for id, stored := range s.book.escrows {
-		if stored.lastAt > cutoff || stored.state != nil && stored.state.End == nil {
+		if stored.lastEventAt > cutoff || stored.state != nil && stored.state.End == nil {
 			continue
 		}
 		isExpired[id] = true
@@ -136,7 +136,7 @@ func (s *Service) expiredRecords() (ids []string) {
 	// Delete the events of the escrows before those of their orders, so that no order becomes due
 	// again if a crash interrupts the deletion.
 	var orderEventIDs []string
-	for id, e := range s.book.byRecord {
+	for id, e := range s.book.eventsByRecordID {
 		if isExpired[e.Escrow] && e.Order == "" {
 			ids = append(ids, id)
 		} else if isExpired[e.Escrow] {

@@ -60,7 +60,7 @@ func (s *Service) acceptConfirmations(ctx context.Context, sender string, req *a
 	}
 	s.events.Refresh(ctx)
 	response := &apiv1.SendConfirmationsResponse{}
-	err = s.change(func() (events []*escrow.Event, err error) {
+	err = s.saveEvents(func() (events []*escrow.Event, err error) {
 		for i, number := range numbers {
 			o, state := s.book.order(number), escrow.UnknownOrder
 			if isPaidBy(o, sender) {

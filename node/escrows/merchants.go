@@ -141,7 +141,7 @@ func (n *Network) AcquirerCode(acquirer string) string {
 // newMerchantEvent returns an event with the tokens of one of the institution's own merchants.
 // Ownership cannot be fully verified, so a merchant is rejected only if its acquirer code belongs
 // to another institution that runs a node.
-func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
+func (s *Service) newMerchantEvent(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
 	tokens, acquirer, err := s.Merchants.Identify(ctx, merchant, scopesVersion)
 	if err != nil {
 		return nil, err

@@ -26,11 +26,11 @@ func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrder
 		return nil, withStatus(err)
 	}
 	s.events.Refresh(ctx)
-	if err := s.updateFromListings(req.Id); err != nil {
+	if err := s.syncWithListingsByID(req.Id); err != nil {
 		return nil, err
 	}
 	response := &apiv1.AddEscrowOrdersResponse{}
-	err = s.change(func() ([]*escrow.Event, error) {
+	err = s.saveEvents(func() ([]*escrow.Event, error) {
 		added, err := s.filterNewOrders(req.Id, events)
 		if response.Added, response.Known = uint32(len(added)), uint32(len(events)-len(added)); req.DryRun {
 			return nil, err
@@ -64,7 +64,7 @@ func (s *Service) parseNewOrders(ctx context.Context, req *apiv1.AddEscrowOrders
 		paidBy := findName(validNames, o.PaidBy)
 		if paidBy == "" { // with a misspelled name, the buyer's institution could never confirm the delivery
 			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
-				"paid_by: order %s was paid through %.40q, which has no node in this network; use \"other\" or one of these institutions: %s", o.Order, o.PaidBy, joinNames(names))
+				"paid_by: order %s was paid through %.40q, which has no node in this network; use \"other\" or one of these institutions: %s", o.Order, o.PaidBy, joinNamesTruncated(names))
 		}
 		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: callerName, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
 	}
@@ -115,7 +115,7 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 		return nil, withStatus(bilingual.Errorf("编号看起来是个人信息，不能保存；请填写运单号或退款单号", "reference: the value looks like a phone number or other personal data and cannot be stored; use the tracking number or refund number"))
 	}
 	s.refresh(ctx)
-	if err := s.change(func() ([]*escrow.Event, error) { return s.eventsForOrders(event, req.Orders) }); err != nil {
+	if err := s.saveEvents(func() ([]*escrow.Event, error) { return s.eventsForOrders(event, req.Orders) }); err != nil {
 		return nil, err
 	}
 	s.book.lock()

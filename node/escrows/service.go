@@ -97,7 +97,7 @@ type Service struct {
 	Dependencies
 
 	events *shared.Set
-	book   *book
+	book   *escrowBook
 
 	confirmations *shared.Set
 	pendingIDs    sync.Map // ids of the confirmations that no acquirer has answered
@@ -107,22 +107,22 @@ type Service struct {
 	inboxCursor uint64
 	// escrowCandidates holds the institution's listed merchants, which may need an escrow.
 	// The key is the id of the merchant's "escrow_possible" inbox entry.
-	candidates map[string]*candidate
+	escrowCandidates map[string]*candidate
 }
 
 // Open reads the escrows and confirmations in the node's data directory.
 func Open(e *env.Env, records *shared.Store, deps Dependencies) (s *Service, err error) {
-	s = &Service{Env: e, Dependencies: deps, book: newBook(deps.Holds), candidates: map[string]*candidate{}}
+	s = &Service{Env: e, Dependencies: deps, book: newBook(deps.Holds), escrowCandidates: map[string]*candidate{}}
 	// These limits are deliberately too high to reach, because recording a payment must never fail for lack of space.
 	// maxOrders and the limits in package escrow bound the real size.
 	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, TombstoneRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
 		return nil, err
 	}
 	s.book.applyRecords(slices.Collect(s.events.All()))
-	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, TombstoneRetention: escrow.Retention, OnChange: s.indexPending}); err != nil {
+	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, TombstoneRetention: escrow.Retention, OnChange: s.updatePendingIDs}); err != nil {
 		return nil, err
 	}
-	s.indexPending(slices.Collect(s.confirmations.All()))
+	s.updatePendingIDs(slices.Collect(s.confirmations.All()))
 	return s, nil
 }
 
@@ -149,7 +149,7 @@ func (s *Service) tick() error {
 	if s.Ready() != nil { // stale listings or a wrong clock must not end an escrow
 		return nil
 	}
-	return errors.Join(s.followListings(), s.saveRefundEvents(), s.removeExpired(), s.updateEntries(), s.updateSuggestions())
+	return errors.Join(s.syncAllWithListings(), s.saveRefundEvents(), s.removeExpired(), s.updateEntries(), s.updateEscrowSuggestions())
 }
 
 func (s *Service) now() int64 { return s.Now().UnixMilli() }
@@ -164,7 +164,7 @@ func (s *Service) refresh(ctx context.Context) {
 
 // saveEvents calls decide, then timestamps and saves the returned events. Changes on this node are
 // serialized. While decide runs, s.book is locked and up to date.
-func (s *Service) change(decide func() ([]*escrow.Event, error)) error {
+func (s *Service) saveEvents(decide func() ([]*escrow.Event, error)) error {
 	return s.events.Change(func() (records []shared.Record, err error) {
 		s.book.lock()
 		defer s.book.mu.Unlock()
@@ -174,7 +174,7 @@ func (s *Service) change(decide func() ([]*escrow.Event, error)) error {
 		}
 		now := s.now()
 		for _, e := range events {
-			e.AtMs = max(now, s.book.lastAt(e)+1) // another node's clock may be ahead
+			e.AtMs = max(now, s.book.latestEventTime(e)+1) // another node's clock may be ahead
 			data, err := e.MarshalVT()
 			if err != nil {
 				return nil, env.InternalError(err)
@@ -232,7 +232,9 @@ func findName(names []string, input string) string {
 	return ""
 }
 
-func joinNames(names []string) string { return strings.Join(names[:min(len(names), 20)], ", ") }
+func joinNamesTruncated(names []string) string {
+	return strings.Join(names[:min(len(names), 20)], ", ")
+}
 
 // isPersonal reports whether text as a whole is a phone number, an e-mail address or a personal ID
 // number. It does not look for card and account numbers, because many order numbers resemble them.

@@ -89,12 +89,12 @@ func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, erro
 	switch {
 	case req.Result != "passed" && req.Result != "failed":
 		return 0, status.Errorf(codes.InvalidArgument, "result: %q is invalid; use \"passed\" or \"failed\"", req.Result)
-	case req.ValidMs < 0 || req.ValidMs > maxIdentityMillis:
-		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: %d is out of range; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityMillis)
+	case req.ValidMs < 0 || req.ValidMs > maxIdentityValidityMillis:
+		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: %d is out of range; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityValidityMillis)
 	case req.Result == "failed":
 		return 0, nil
 	case req.ValidMs == 0:
-		req.ValidMs = maxIdentityMillis
+		req.ValidMs = maxIdentityValidityMillis
 	}
 	return checks.Now().UnixMilli() + req.ValidMs, nil
 }

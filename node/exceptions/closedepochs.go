@@ -64,7 +64,7 @@ func (o *orphanedExceptions) update(k *Keeper, epochs *risk.Epochs) error {
 	}
 	var scan closedEpochScan
 	if _, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		scan = scanClosedEpochs(set, openEpochs, now, k.nodeNumber())
+		scan = scanClosedEpochs(set, openEpochs, now, k.nodeTiebreaker())
 		return scan.removals
 	}); err != nil {
 		return err

@@ -44,7 +44,7 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 }
 
 // maxIdentityValidityMillis is the longest time for which an identity check is valid.
-const maxIdentityMillis = int64(24 * time.Hour / time.Millisecond)
+const maxIdentityValidityMillis = int64(24 * time.Hour / time.Millisecond)
 
 // cancel revokes a payer's identity checks. It also records a failed check under deviceKeys, which
 // invalidates all earlier identity checks made on the same device.
@@ -53,7 +53,7 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 		return nil, false, err
 	}
 	hadValidCheck = len(changes) > 0
-	deviceChanges, err := checks.add(deviceKeys, 0, checks.Now().UnixMilli()+maxIdentityMillis)
+	deviceChanges, err := checks.add(deviceKeys, 0, checks.Now().UnixMilli()+maxIdentityValidityMillis)
 	return append(changes, deviceChanges...), hadValidCheck, err
 }
 
@@ -63,7 +63,7 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 // If expiresAt is zero, the identity checks stored under keys are revoked instead.
 func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expiresAt int64) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
-		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expiresAt, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
+		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expiresAt, Changed: now, By: checks.nodeTiebreaker(), Keep: now + maxIdentityValidityMillis}
 		if expiresAt != 0 {
 			entry.Advice = risk.Allow
 		}

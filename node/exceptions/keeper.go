@@ -35,9 +35,9 @@ type State interface {
 type Keeper struct {
 	apiv1.UnimplementedOverridesServer
 	*replicatedSet
-	state   State
-	contact peerContact // owned by Run, except for awaitsFirstResponse
-	orphans orphanedExceptions
+	state         State
+	peerResponses peerContact // owned by Run, except for awaitsFirstResponse
+	orphans       orphanedExceptions
 }
 
 // New loads the exceptions from the node's data directory. A damaged file is an error, because
@@ -126,7 +126,7 @@ func (k *Keeper) readLegacyOverrides() ([]check.ExceptionChange, error) {
 // startup, because the exceptions may then be out of date. It returns nil if there are no other
 // nodes.
 func (k *Keeper) OutdatedAlarm() error {
-	if k.contact.awaitsFirstResponse.Load() {
+	if k.peerResponses.awaitsFirstResponse.Load() {
 		return errMayBeOutdated
 	}
 	return nil

@@ -307,12 +307,12 @@ func TestAlarmIsRaisedUntilPeerResponds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
 			for _, r := range c.rounds {
-				node.contact.update(node.env, r.contacted, r.answered)
+				node.peerResponses.update(node.env, r.contacted, r.answered)
 				node.now = node.now.Add(time.Second)
 			}
 			// The alarm says that this node's exceptions may be out of date.
-			if gotAlarms := strings.Count(node.log.String(), "the own exceptions may be old"); gotAlarms != c.wantAlarms || node.contact.awaitsFirstResponse.Load() != c.awaitsFirstResponse {
-				t.Errorf("got %d alarms and awaitsFirstResponse = %t", gotAlarms, node.contact.awaitsFirstResponse.Load())
+			if gotAlarms := strings.Count(node.log.String(), "the own exceptions may be old"); gotAlarms != c.wantAlarms || node.peerResponses.awaitsFirstResponse.Load() != c.awaitsFirstResponse {
+				t.Errorf("got %d alarms and awaitsFirstResponse = %t", gotAlarms, node.peerResponses.awaitsFirstResponse.Load())
 			}
 		})
 	}

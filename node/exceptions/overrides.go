@@ -64,7 +64,7 @@ func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse,
 			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
-	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
+	return k.applyOverrides(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) bool {
 		e.Advice, _ = risk.ParseAdvice(override.Advice) // checked by validateOverride
 		e.Scope, e.Expires, e.Comment = wire.ScopeOf(override.Scope), override.ExpiresAtMs, override.Comment
 		e.Reporter, _ = parseReporter(override)
@@ -132,7 +132,7 @@ func tokenKey(kind risk.Kind, t *apiv1.AskedListing) check.Key {
 // applyOverrides calls edit for each override and applies the result atomically. edit receives a
 // template exception with the kind, time and node already set. It appends to changes and reports
 // whether it changed anything. The response counts the overrides for which edit returned true.
-func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(set *check.Exceptions, now int64, override *apiv1.Override, template check.Exception, changes *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
+func (k *Keeper) applyOverrides(overrides []*apiv1.Override, edit func(set *check.Exceptions, now int64, override *apiv1.Override, template check.Exception, changes *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
 	response := &apiv1.OverrideBatchResponse{}
 	_, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		changes, changedAt := changeList{indexes: map[check.Exception]int{}}, now
@@ -148,7 +148,7 @@ func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(set *check.Ex
 		}
 		for _, override := range overrides {
 			kind, _ := risk.ParseKind(override.Kind)
-			if edit(set, now, override, check.Exception{Kind: kind, Changed: changedAt, By: k.nodeNumber()}, &changes) {
+			if edit(set, now, override, check.Exception{Kind: kind, Changed: changedAt, By: k.nodeTiebreaker()}, &changes) {
 				response.Changed++
 			}
 		}
@@ -246,7 +246,7 @@ func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchRespon
 			return nil, invalidOverrideError(overrides, i, err)
 		}
 	}
-	return k.changeEach(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
+	return k.applyOverrides(overrides, func(set *check.Exceptions, now int64, override *apiv1.Override, e check.Exception, changes *changeList) (changed bool) {
 		e.Keep = now + risk.RetentionMillis
 		for _, t := range override.Tokens {
 			old := set.Lookup(tokenKey(e.Kind, t))

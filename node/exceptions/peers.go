@@ -84,7 +84,7 @@ func (s *replicatedSet) currentWithSums() (*check.Exceptions, []uint64) {
 // AnswerPeer sends another node of the institution the exceptions that it may be missing.
 func (s *replicatedSet) AnswerPeer(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
 	isRetained := func(e *check.Exception, now int64) bool { return e.Keep > now }
-	lastPart, _, err := s.sendDiffering(req, newPartBuilder(s.scopesInUse()), isRetained, stream.Send)
+	lastPart, _, err := s.sendDifferingBuckets(req, newPartBuilder(s.scopesInUse()), isRetained, stream.Send)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (s *replicatedSet) AnswerPeer(req *apiv1.ExceptionsRequest, stream grpc.Ser
 // because the client replaces whole buckets. Checksums are the same on all nodes, so the client can
 // fail over to another node.
 func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
-	lastPart, sums, err := k.sendDiffering(req, newPartBuilder(nil), (*check.Exception).InForce, stream.Send)
+	lastPart, sums, err := k.sendDifferingBuckets(req, newPartBuilder(nil), (*check.Exception).InForce, stream.Send)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerS
 // sendDifferingBuckets sends the exceptions that satisfy isWanted and whose bucket checksum differs from
 // the checksum in req. It returns the last part for the caller to send. That part contains no
 // exceptions if all checksums match.
-func (s *replicatedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
+func (s *replicatedSet) sendDifferingBuckets(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -150,7 +150,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			}
 			err = errors.Join(err, fetchErr)
 		}
-		k.contact.update(k.Env, len(siblings), responded)
+		k.peerResponses.update(k.Env, len(siblings), responded)
 		k.orphans.refresh(k) // finds exceptions whose hash key was retired
 		pause = max(exchangeInterval, pauseFactor*time.Since(started))
 		// Don't warn about an unavailable node. Its exceptions are fetched once it is back.

@@ -40,7 +40,7 @@ func newReplicatedSet(e *env.Env, checker *check.Checker, fileName string) *repl
 
 // maxExceptionTokens is the maximum number of tokens. It allows for a million identifiers with two
 // tokens each during a key rotation, plus another million tombstones and changed tokens.
-const maxExceptions = 3 << 20
+const maxExceptionTokens = 3 << 20
 
 // loadFile loads the set from its file. It returns the scopes in use, and the number of bytes
 // ignored because the last write to the file was incomplete.
@@ -65,11 +65,11 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	if len(applied) == 0 {
 		return nil, nil
 	}
-	if newSet.Len() > maxExceptions {
+	if newSet.Len() > maxExceptionTokens {
 		newSet = newSet.Pruned(now)
 	}
-	if newSet.Len() > maxExceptions && newSet.Len() > s.set.Len() {
-		return nil, status.Errorf(codes.ResourceExhausted, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptions)
+	if newSet.Len() > maxExceptionTokens && newSet.Len() > s.set.Len() {
+		return nil, status.Errorf(codes.ResourceExhausted, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptionTokens)
 	}
 	scopes := requiredScopes(applied)
 	for part := range encodeParts(applied, scopes) {
@@ -91,7 +91,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 }
 
 // nodeTiebreaker returns this node's tiebreaker for changes with the same timestamp.
-func (s *replicatedSet) nodeNumber() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }
+func (s *replicatedSet) nodeTiebreaker() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }
 
 func (s *replicatedSet) currentSet() *check.Exceptions {
 	s.mu.Lock()

@@ -54,7 +54,7 @@ type CommandSummary struct {
 	ReportedListings []risk.ListingID // created, revised, renewed or resumed
 
 	liftedListings   []risk.ListingID
-	hasLiftedMistake bool // a listing was removed because it was wrong
+	citesWrongReport bool // a listing was removed because it was wrong
 }
 
 // SummarizeCommand summarizes the command at a leaf. The result is empty if the command was refused or
@@ -73,7 +73,7 @@ func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *Com
 			summary.ReportedListings = append(summary.ReportedListings, outcome.Target)
 		case risk.Lifted:
 			summary.liftedListings = append(summary.liftedListings, outcome.Target)
-			summary.hasLiftedMistake = summary.hasLiftedMistake || command.Items[i].Reason == risk.LiftWrongReport
+			summary.citesWrongReport = summary.citesWrongReport || command.Items[i].Reason == risk.LiftWrongReport
 		}
 	}
 	return summary
@@ -104,7 +104,7 @@ func (imp *Import) Add(index uint64, summary *CommandSummary) bool {
 		if summary.At-imp.End > MaxPause {
 			return false
 		}
-	case len(summary.liftedListings) == 0 || summary.hasLiftedMistake || summary.At-imp.End > MaxPauseBeforeRemovals ||
+	case len(summary.liftedListings) == 0 || summary.citesWrongReport || summary.At-imp.End > MaxPauseBeforeRemovals ||
 		slices.ContainsFunc(summary.liftedListings, func(id risk.ListingID) bool { return id.Leaf >= imp.From }):
 		return false
 	}

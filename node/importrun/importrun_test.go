@@ -17,7 +17,7 @@ func TestImportAdd(t *testing.T) {
 		"lifting listings dropped from the list": {CommandSummary{At: 60_000, liftedListings: []risk.ListingID{oldListing}}, true},
 		"older listings are lifted much later":   {CommandSummary{At: 60_001, liftedListings: []risk.ListingID{oldListing}}, false},
 		"manually lifting an imported listing":   {CommandSummary{At: 1, liftedListings: []risk.ListingID{oldListing, importedListing}}, false},
-		"manually lifting a mistake":             {CommandSummary{At: 1, liftedListings: []risk.ListingID{oldListing}, hasLiftedMistake: true}, false},
+		"manually lifting a mistake":             {CommandSummary{At: 1, liftedListings: []risk.ListingID{oldListing}, citesWrongReport: true}, false},
 		"a command that changes no listing":      {CommandSummary{At: 1}, false},
 	} {
 		run := NewImport(20, &CommandSummary{ReportedListings: []risk.ListingID{importedListing}})
@@ -33,7 +33,7 @@ func TestSummarizeCommand(t *testing.T) {
 		{Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemLift, Reason: risk.LiftWrongReport}}}
 	leaf := &risk.Leaf{At: 5, Outcomes: []risk.Outcome{{Status: risk.Created}, {Status: risk.Revised, Target: target}, {Status: risk.WasRenewed, Target: target}, {Status: risk.Extended, Target: target}, {Status: risk.Lifted, Target: target}}}
 	summary := SummarizeCommand(9, leaf, command)
-	if summary.Author != author || summary.At != 5 || len(summary.ReportedListings) != 3 || summary.ReportedListings[0] != (risk.ListingID{Leaf: 9}) || summary.ReportedListings[1] != target || summary.ReportedListings[2] != target || len(summary.liftedListings) != 1 || !summary.hasLiftedMistake {
+	if summary.Author != author || summary.At != 5 || len(summary.ReportedListings) != 3 || summary.ReportedListings[0] != (risk.ListingID{Leaf: 9}) || summary.ReportedListings[1] != target || summary.ReportedListings[2] != target || len(summary.liftedListings) != 1 || !summary.citesWrongReport {
 		t.Errorf("got %+v", summary)
 	}
 	leaf.Refusal = risk.NotPermitted

@@ -12,7 +12,7 @@ import (
 
 // permittedUseEvents returns an event if the hub has changed this institution's permitted uses of the
 // shared data.
-func (k *Keeper) purposesEvents(change *risk.SetPurposes, cause ledgerRange) []event {
+func (k *Keeper) permittedUseEvents(change *risk.SetPurposes, cause ledgerRange) []event {
 	if change.Reporter != k.reporterID() {
 		return nil
 	}
@@ -37,7 +37,7 @@ func purposeNames(purposes risk.Purpose) []string {
 // newKeyNoticePeriod is how long an auditor's key counts as new and gets an inbox entry. It must
 // not exceed DoneRetention. Otherwise a closed entry would be deleted while the key still counts as
 // new, and would then be created again.
-const maxKeyAge = 30 * 24 * time.Hour
+const newKeyNoticePeriod = 30 * 24 * time.Hour
 
 // auditorKeyEvents returns an event for each active auditor with a new encryption key. The
 // institution encrypts complaints and daily payment totals for that key.
@@ -51,7 +51,7 @@ func (k *Keeper) auditorKeyEvents(view *check.View) (events []event, err error) 
 	}
 	for _, key := range keys {
 		id := "auditor-key-" + key.Reporter.String()
-		if max(k.Now().UnixMilli(), view.Time)-key.Since >= maxKeyAge.Milliseconds() || key.Reporter == k.reporterID() || k.Get(id).GetSinceMs() >= key.Since {
+		if max(k.Now().UnixMilli(), view.Time)-key.Since >= newKeyNoticePeriod.Milliseconds() || key.Reporter == k.reporterID() || k.Get(id).GetSinceMs() >= key.Since {
 			continue
 		}
 		owner, err := k.state.Institution(key.Reporter)

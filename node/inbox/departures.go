@@ -60,7 +60,7 @@ func (k *Keeper) watchDepartures(ctx context.Context) {
 			delay = updateInterval
 		}
 		select {
-		case <-k.membersSignal:
+		case <-k.membershipChanged:
 			delay = firstStatusRetry
 		case <-time.After(delay):
 			delay = min(2*delay, updateInterval)
@@ -149,7 +149,7 @@ func (r ledgerRange) newDepartureEvent(partner, stage string) event {
 			return stage != previousStage
 		case previousStage != "":
 			e.What = "partner_resumed"
-			return closeUnlessActed(e, false)
+			return closeOrRequestReopen(e, false)
 		}
 		return false
 	})

@@ -20,8 +20,8 @@ type knownImport struct {
 	//
 	// The hub can resume suspended listings at any time. So the position is valid for only one
 	// inbox update, while cachedInUpdate equals Keeper.updateCount.
-	endedFrom      uint64
-	cachedInUpdate int
+	firstInactiveLeaf uint64
+	cachedInUpdate    int
 	// subjects holds the institution's customers that are listed by this import and no other. It is
 	// nil until addSubjects is first called.
 	subjects map[store.Key]bool
@@ -109,11 +109,11 @@ func (k *Keeper) extendImport(imp *knownImport) error {
 // as inactive.
 func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error) {
 	if imp.cachedInUpdate != k.updateCount {
-		imp.endedFrom, imp.cachedInUpdate = imp.To, k.updateCount
+		imp.firstInactiveLeaf, imp.cachedInUpdate = imp.To, k.updateCount
 	}
 	now, reader := max(k.Now().UnixMilli(), view.Time), k.state.Reader()
-	for ; imp.endedFrom > imp.From; imp.endedFrom-- {
-		summary, err := k.readSummary(imp.endedFrom - 1)
+	for ; imp.firstInactiveLeaf > imp.From; imp.firstInactiveLeaf-- {
+		summary, err := k.readSummary(imp.firstInactiveLeaf - 1)
 		if err != nil {
 			return false, err
 		}
@@ -132,7 +132,7 @@ func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error
 
 // expireImportCache runs at the start of each update of the inbox. It invalidates the results of
 // hasImportEnded, and clears the import cache if it is too large.
-func (k *Keeper) prepareImports() {
+func (k *Keeper) expireImportCache() {
 	k.updateCount++
 	if len(k.imports) > maxImportLeaves {
 		clear(k.imports)

@@ -220,7 +220,7 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 		r := b.entryRecord(stored)
 		r.IsDerived = event.isDerived
 		if entryPayments > 0 {
-			records = append(records, b.countRecord(event.id, b.paymentsByNode[event.id][b.node]+entryPayments, r.EndsAt))
+			records = append(records, b.paymentCountRecord(event.id, b.paymentsByNode[event.id][b.node]+entryPayments, r.EndsAt))
 		}
 		records = append(records, r)
 	}

@@ -56,7 +56,7 @@ type Keeper struct {
 	wakeSignal chan struct{}  // makes Run update the inbox now; has capacity 1
 	// membershipChanged notifies watchDepartures that institutions or nodes have changed. It has
 	// capacity 1.
-	membersSignal chan struct{}
+	membershipChanged chan struct{}
 
 	watchedSet         *shared.Set // the watched subjects, replicated across the institution's nodes
 	mu                 sync.Mutex
@@ -90,7 +90,7 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 }
 
 func newKeeper(e *env.Env) *Keeper {
-	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membersSignal: make(chan struct{}, 1),
+	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1),
 		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
@@ -115,7 +115,7 @@ func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 	k.wakeUp()
 	if transaction.InstitutionsChanged || transaction.NodesChanged {
 		select {
-		case k.membersSignal <- struct{}{}:
+		case k.membershipChanged <- struct{}{}:
 		default: // a signal is pending
 		}
 	}
@@ -147,7 +147,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		case <-k.wakeSignal:
 		case <-moreAlerts:
 		case <-ticker.C:
-			k.scheduleListedSubjects()
+			k.scheduleSubjectRecheck()
 		case <-ctx.Done():
 			return nil
 		}
@@ -156,7 +156,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 
 // updateEntries updates the inbox with everything that happened since the last call.
 func (k *Keeper) updateEntries(ctx context.Context) error {
-	k.prepareImports()
+	k.expireImportCache()
 	size, alertCursor := k.ReadPosition()
 	changes := k.takeChangedSubjects()
 	size, view, err := k.readLedger(ctx, size)

@@ -50,7 +50,7 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 	case *risk.Undo:
 		return k.undoEvents(command.Author, params, leaf.Outcomes, cause)
 	case *risk.SetPurposes:
-		return k.purposesEvents(params, cause), nil
+		return k.permittedUseEvents(params, cause), nil
 	case *risk.Permits:
 		return k.productEvents(params.Changes, cause), nil
 	case *risk.SetRulesStage:
@@ -112,13 +112,13 @@ func (k *Keeper) ownListingEvents(outcomes []risk.Outcome, ownID risk.ID, comman
 		}
 		var separateIDs []risk.ListingID
 		for _, imp := range slices.SortedFunc(maps.Keys(idsByImport), func(a, b *knownImport) int { return cmp.Compare(a.From, b.From) }) {
-			ids, entry := idsByImport[imp], k.Get(importReportsEntryID(imp))
+			ids, entry := idsByImport[imp], k.Get(ownImportEntryID(imp))
 			isContinued := entry.GetWhat() == entryKind && commandTime-entry.GetSinceMs() <= importrun.MaxPauseBeforeRemovals
 			if len(ids) <= maxSeparateEntries && !isContinued {
 				separateIDs = append(separateIDs, ids...)
 				continue
 			}
-			importEvent, err := k.importReportsEvent(entryKind, ids, imp, commandTime, cause)
+			importEvent, err := k.ownImportEvent(entryKind, ids, imp, commandTime, cause)
 			if err != nil {
 				return nil, err
 			}
@@ -152,12 +152,12 @@ func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.Li
 
 // ownImportEntryID returns the id of the entry shared by an import's listings. The entry is
 // used when another institution suspends or lifts many of them.
-func importReportsEntryID(imp *knownImport) string { return fmt.Sprint("reports-", imp.From) }
+func ownImportEntryID(imp *knownImport) string { return fmt.Sprint("reports-", imp.From) }
 
 // ownImportEvent returns an event that adds the listings in ids to the import's shared entry.
 // The entry suggests undoing the import only after the hub has suspended all remaining listings.
 // Before that, an undo would also end listings that are still in force.
-func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, cause ledgerRange) (event, error) {
+func (k *Keeper) ownImportEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, cause ledgerRange) (event, error) {
 	canUndo := false
 	if entryKind == "report_suspended" {
 		var err error
@@ -166,7 +166,7 @@ func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp 
 		}
 	}
 	from, to := imp.From, imp.To
-	return cause.newEvent(importReportsEntryID(imp), func(e *apiv1.InboxEntry) bool {
+	return cause.newEvent(ownImportEntryID(imp), func(e *apiv1.InboxEntry) bool {
 		if e.What != entryKind || commandTime-e.SinceMs > importrun.MaxPauseBeforeRemovals {
 			e.What, e.Count, e.Listing = entryKind, 0, ids[0].String()
 		}

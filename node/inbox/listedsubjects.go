@@ -23,7 +23,7 @@ func importSubjectsEntryID(imp *knownImport) string {
 
 // isImportSubjectsEntry reports whether e is an import's shared entry. Such an entry lets the user undo
 // the import, so UndoFrom and UndoTo hold the import's range in the ledger.
-func isSharedByImport(e *apiv1.InboxEntry) bool {
+func isImportSubjectsEntry(e *apiv1.InboxEntry) bool {
 	return e.UndoTo > 0 && (e.What == "subject_listed" || e.What == "subject_suspended" || e.What == "subject_cleared")
 }
 
@@ -32,12 +32,12 @@ type importedSubjects struct {
 	keys       []store.Key
 	newest     *risk.ListingDetail // the newest listing of any of these subjects
 	advice     risk.Advice         // the strictest advice about any of them
-	settlement settlement          // the strictest settlement advice for any of them
+	settlement settlementAdvice    // the strictest settlement advice for any of them
 }
 
 // mergeIntoImportEntries updates the shared entries of imports that list many watched subjects. It returns
 // the subjects that those entries cover. These subjects need no separate entry.
-func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
+func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
 	byImport, reader := map[*knownImport]*importedSubjects{}, k.state.Reader()
 	for key := range changedSubjects {
 		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
@@ -125,7 +125,7 @@ func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Ke
 	if imp.subjects == nil {
 		imp.subjects = map[store.Key]bool{}
 		if k.Get(importSubjectsEntryID(imp)) != nil {
-			if err := k.readSubjects(view, imp); err != nil {
+			if err := k.rebuildImportSubjects(view, imp); err != nil {
 				imp.subjects = nil
 				return err
 			}
@@ -138,7 +138,7 @@ func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Ke
 }
 
 // rebuildImportSubjects adds to imp.subjects every watched subject that the import still lists.
-func (k *Keeper) readSubjects(view *check.View, imp *knownImport) error {
+func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport) error {
 	reader := k.state.Reader()
 	for index := imp.From; index < imp.To; index++ {
 		summary, err := k.readSummary(index)
@@ -188,7 +188,7 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 		}
 		clearUndone(e)
 		e.What, e.Kind, e.Code, e.Reason, e.Advice = entryKind, kind, uint32(subjects.newest.Listing.Item.Code), "", ""
-		newSettlement := settlement{}
+		newSettlement := settlementAdvice{}
 		if subjects.advice != 0 {
 			e.Advice, newSettlement = max(previousAdvice, subjects.advice).String(), entrySettlement(e).stricter(subjects.settlement)
 		}
@@ -207,7 +207,7 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 	entries, _ := k.After(0, MaxEntries, nil)
 	var events []event
 	for _, entry := range entries {
-		if !isSharedByImport(entry) || entry.What == "subject_cleared" {
+		if !isImportSubjectsEntry(entry) || entry.What == "subject_cleared" {
 			continue
 		}
 		imp, err := k.findImport(entry.UndoFrom)
@@ -230,12 +230,12 @@ func (k *Keeper) clearImportEntries(view *check.View, now int64) error {
 			}
 		}
 		events = append(events, ledgerRange{view.Head.Size, view.Head.Size}.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
-			settlement{}.writeTo(e)
+			settlementAdvice{}.writeTo(e)
 			if e.What, e.Advice = "subject_cleared", ""; undone == nil {
 				return true
 			}
 			undone.writeTo(e) // undoEvents has already set e.Action
-			return closeUnlessActed(e, false)
+			return closeOrRequestReopen(e, false)
 		}))
 	}
 	return k.putEvents(events...)

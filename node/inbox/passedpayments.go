@@ -19,10 +19,10 @@ import (
 
 type passedPayment struct {
 	*store.Alert
-	reporter   string
-	reportedAt int64 // when the payee was listed; zero unless listed in bulk
-	epoch      risk.Epoch
-	token      risk.Token // the payee's token; zero if the listing is gone
+	reporter     string
+	bulkListedAt int64 // when the payee was listed; zero unless listed in bulk
+	epoch        risk.Epoch
+	token        risk.Token // the payee's token; zero if the listing is gone
 }
 
 func (p passedPayment) payee() store.Key { return store.Key{Kind: p.Kind, Token: p.token} }
@@ -57,7 +57,7 @@ func (k *Keeper) readAlerts(after uint64) (uint64, error) {
 			return after, err
 		}
 		events, mergedIDs := k.passedPaymentEvents(payments, payees)
-		events = append(events, releasedEvents(alerts)...)
+		events = append(events, releasedPaymentEvents(alerts)...)
 		if err := k.putEvents(events...); err != nil {
 			return after, err
 		}
@@ -100,7 +100,7 @@ func (k *Keeper) passedPayments(alerts []store.Alert) (payments []passedPayment,
 			}
 		}
 		if isBulk[alert.Listing.Leaf] {
-			p.reportedAt = detail.Listing.ReportedAt
+			p.bulkListedAt = detail.Listing.ReportedAt
 		}
 		payments = append(payments, p)
 	}
@@ -120,8 +120,8 @@ func (k *Keeper) isBulkCommand(index uint64) (bool, error) {
 func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.Key]*payeeEntry) (events []event, mergedIDs []string) {
 	listingsByImport, payeeEntriesByImport := map[string]map[string]bool{}, map[string][]*apiv1.InboxEntry{} // keyed by importPaymentsEntryID
 	for _, p := range payments {
-		if p.reportedAt != 0 {
-			id := importPaymentsEntryID(p.reporter, p.reportedAt)
+		if p.bulkListedAt != 0 {
+			id := importPaymentsEntryID(p.reporter, p.bulkListedAt)
 			if listingsByImport[id] == nil {
 				listingsByImport[id] = map[string]bool{}
 			}
@@ -137,8 +137,8 @@ func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.
 		}
 	}
 	for _, p := range payments {
-		listingEntryID, importEntryID := "payments-"+p.Listing.String(), importPaymentsEntryID(p.reporter, p.reportedAt)
-		inImportEntry := p.reportedAt != 0 && (k.Get(importEntryID) != nil || len(listingsByImport[importEntryID]) > maxSeparateEntries)
+		listingEntryID, importEntryID := "payments-"+p.Listing.String(), importPaymentsEntryID(p.reporter, p.bulkListedAt)
+		inImportEntry := p.bulkListedAt != 0 && (k.Get(importEntryID) != nil || len(listingsByImport[importEntryID]) > maxSeparateEntries)
 		payee := payees[p.payee()]
 		hasOtherListing := payee != nil && slices.ContainsFunc(payee.listings, func(id string) bool { return id != p.Listing.String() })
 		if e := k.Get(listingEntryID); !inImportEntry || hasOtherListing || e != nil && isHandled(e) {
@@ -218,8 +218,8 @@ func (p passedPayment) newEvent(id string, paymentCount uint32, inImportEntry bo
 				e.Listings = append(e.Listings, p.Listing.String())
 			}
 		}
-		if p.reportedAt != 0 {
-			e.Reporter, e.SinceMs = p.reporter, p.reportedAt
+		if p.bulkListedAt != 0 {
+			e.Reporter, e.SinceMs = p.reporter, p.bulkListedAt
 		}
 		if leaf := p.Listing.Leaf; inImportEntry && e.UndoTo == 0 {
 			e.UndoFrom, e.UndoTo = leaf, leaf+1

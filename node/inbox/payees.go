@@ -95,7 +95,7 @@ func (k *Keeper) undonePaymentsEvent(view *check.View, entry *apiv1.InboxEntry, 
 			}
 			e.What, e.Advice = "payments_cleared", ""
 			undone.writeTo(e)
-			return closeUnlessActed(e, undone.needsReversal())
+			return closeOrRequestReopen(e, undone.needsReversal())
 		}), err
 	}
 	mostSevere := slices.MinFunc(otherListings, func(a, b *risk.ListingDetail) int { return cmp.Compare(a.Listing.Item.Level, b.Listing.Item.Level) })

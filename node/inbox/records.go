@@ -26,7 +26,7 @@ type storedEntry struct {
 const nodeSeparator = "@"
 
 // paymentCountRecord returns the record that holds this node's payment count for an entry.
-func (b *Box) countRecord(id string, payments uint32, endsAt int64) shared.Record {
+func (b *Box) paymentCountRecord(id string, payments uint32, endsAt int64) shared.Record {
 	return shared.Record{ID: id + nodeSeparator + b.node, Value: encode(&apiv1.InboxRecord{Payments: payments}), EndsAt: endsAt}
 }
 
@@ -111,7 +111,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 			r.ChangedAt = e.AtMs
 		}
 		if e.Payments > 0 {
-			count := b.countRecord(id, e.Payments, r.EndsAt)
+			count := b.paymentCountRecord(id, e.Payments, r.EndsAt)
 			count.Cursor = e.Cursor
 			records = append(records, count)
 		}

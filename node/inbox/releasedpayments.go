@@ -8,7 +8,7 @@ import (
 // releasedPaymentEvents returns inbox events for stopped payments that may proceed after a rule
 // change. All payments released by one rule change share an entry, even if
 // different nodes found them.
-func releasedEvents(alerts []store.Alert) (events []event) {
+func releasedPaymentEvents(alerts []store.Alert) (events []event) {
 	for i := range alerts {
 		alert := &alerts[i]
 		if alert.What != store.PaymentCanGoOn {

@@ -166,7 +166,7 @@ func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymen
 // imports. That entry exists if another institution suspended or lifted many of the imported
 // listings. The result is nil while any imported listing is still in force.
 func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone undoneReport, cause ledgerRange) ([]event, error) {
-	e := k.Get(importReportsEntryID(imp))
+	e := k.Get(ownImportEntryID(imp))
 	if e == nil || e.State == StateDone {
 		return nil, nil
 	}
@@ -183,7 +183,7 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 
 // closeOrRequestReopen closes an entry if nobody has acted on it. It reports whether the entry must be
 // reopened instead. needsReversal is true if the institution has reported taking a measure.
-func closeUnlessActed(e *apiv1.InboxEntry, needsReversal bool) bool {
+func closeOrRequestReopen(e *apiv1.InboxEntry, needsReversal bool) bool {
 	if e.Acted || e.State == StateClaimed || e.State == StateDone || needsReversal {
 		return true
 	}
@@ -229,7 +229,7 @@ func updateAfterUndo(e *apiv1.InboxEntry, undone undoneReport, hasOtherChange bo
 		return hasOtherChange // other institutions have listed the subject, too
 	}
 	undone.writeTo(e)
-	return closeUnlessActed(e, undone.needsReversal())
+	return closeOrRequestReopen(e, undone.needsReversal())
 }
 
 // closeUndoSuggestions returns events that close the entries that recommended this undo, such as a
@@ -238,7 +238,7 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, ca
 	entries, _ := k.After(0, MaxEntries, nil)
 	for _, entry := range entries {
 		hasPayments := entry.What == "payments_passed"
-		suggestsUndo := (entry.State != StateDone || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && !isSharedByImport(entry)
+		suggestsUndo := (entry.State != StateDone || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && !isImportSubjectsEntry(entry)
 		if reporter := entry.Reporter; !suggestsUndo || reporter != params.Reporter.String() && (reporter != "" || params.Reporter != k.reporterID()) {
 			continue
 		}
@@ -250,7 +250,7 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, ca
 		events = append(events, cause.newEvent(entry.Id, func(e *apiv1.InboxEntry) bool {
 			if undone.writeTo(e); hasPayments {
 				e.What, e.Advice = "payments_cleared", ""
-				return closeUnlessActed(e, false)
+				return closeOrRequestReopen(e, false)
 			}
 			e.State = StateDone
 			return false

@@ -50,7 +50,7 @@ func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount 
 		if err != nil {
 			return 0, err
 		}
-		if lastEarlyEnd(listings, now) > exception.Changed {
+		if latestEarlyRemovalTime(listings, now) > exception.Changed {
 			counts[exception.Epoch]++
 			maxCount = max(maxCount, counts[exception.Epoch])
 		}
@@ -60,7 +60,7 @@ func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount 
 
 // latestEarlyRemovalTime returns the latest time at which one of a subject's listings ended before its
 // expiry. It returns zero if none ended early, or if the subject is still listed.
-func lastEarlyEnd(listings []risk.ListingDetail, now int64) (endedAt int64) {
+func latestEarlyRemovalTime(listings []risk.ListingDetail, now int64) (endedAt int64) {
 	for i := range listings {
 		switch l := &listings[i].Listing; l.StateAt(now) {
 		case risk.Withdrawn, risk.LiftedError, risk.Undone:

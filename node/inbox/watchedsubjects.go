@@ -50,18 +50,18 @@ type watchList struct {
 }
 
 // watchRecordID is the parsed form of KIND/TIME/NODE/NUMBER.
-type recordID struct {
+type watchRecordID struct {
 	kind     risk.Kind
 	listTime int64
 	node     string
 	number   int
 }
 
-func (id recordID) String() string {
+func (id watchRecordID) String() string {
 	return fmt.Sprintf("%s/%d/%s/%d", id.kind, id.listTime, id.node, id.number)
 }
 
-func parseRecordID(text string) (parsed recordID, err error) {
+func parseRecordID(text string) (parsed watchRecordID, err error) {
 	var kind string
 	if _, err = fmt.Sscanf(strings.ReplaceAll(text, "/", " "), "%s %d %s %d", &kind, &parsed.listTime, &parsed.node, &parsed.number); err == nil {
 		parsed.kind, err = risk.ParseKind(kind)
@@ -103,7 +103,7 @@ func (k *Keeper) migrateWatchedFile(path string) error {
 	}
 	var records []shared.Record
 	for kind, subjects := range subjectsByKind {
-		records = append(records, k.splitSubjects(recordID{kind, 1, k.ID.String(), 0}, subjects)...)
+		records = append(records, k.splitSubjects(watchRecordID{kind, 1, k.ID.String(), 0}, subjects)...)
 	}
 	if err := k.watchedSet.Put(records...); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (k *Keeper) migrateWatchedFile(path string) error {
 }
 
 // splitSubjects splits encoded subjects into records. id is the id of the first record.
-func (k *Keeper) splitSubjects(id recordID, subjects []byte) (records []shared.Record) {
+func (k *Keeper) splitSubjects(id watchRecordID, subjects []byte) (records []shared.Record) {
 	for part := range slices.Chunk(subjects, maxRecordSubjects*subjectBytes) {
 		records = append(records, shared.Record{ID: id.String(), Value: string(part)})
 		id.number++
@@ -165,7 +165,7 @@ func (k *Keeper) watch(req *apiv1.WatchSubjectsRequest, kind risk.Kind) (int, er
 		if len(k.watched)+len(req.Tokens) > maxWatched {
 			return nil, errTooManyWatched
 		}
-		nextID := recordID{kind, max(1, k.watchLists[kind].createdAt), k.ID.String(), k.watchLists[kind].localRecordCount}
+		nextID := watchRecordID{kind, max(1, k.watchLists[kind].createdAt), k.ID.String(), k.watchLists[kind].localRecordCount}
 		lastID := nextID
 		lastID.number--
 		if r, ok := k.watchedSet.Get(lastID.String()); ok && len(r.Value) < minRecordSubjects*subjectBytes {
@@ -187,7 +187,7 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 	for listKind, list := range k.watchLists {
 		switch {
 		case kind == 0:
-			changes = append(changes, shared.Record{ID: recordID{listKind, k.nextListTime(list), k.ID.String(), 0}.String()})
+			changes = append(changes, shared.Record{ID: watchRecordID{listKind, k.nextListTime(list), k.ID.String(), 0}.String()})
 		case kind != listKind:
 			otherKindsCount += list.subjectCount
 		}
@@ -201,7 +201,7 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 		}
 	}
 	if kind != 0 {
-		newID := recordID{kind, k.nextListTime(k.watchLists[kind]), k.ID.String(), 0}
+		newID := watchRecordID{kind, k.nextListTime(k.watchLists[kind]), k.ID.String(), 0}
 		// Write an empty record with the new TIME, so that even an empty list supersedes the old
 		// one.
 		changes = append(changes, shared.Record{ID: newID.String()})
@@ -227,7 +227,7 @@ func (k *Keeper) wakeUp() {
 
 // scheduleSubjectRecheck makes the next update recheck all listed subjects, because listings can
 // expire without any command.
-func (k *Keeper) scheduleListedSubjects() {
+func (k *Keeper) scheduleSubjectRecheck() {
 	entries, _ := k.After(0, MaxEntries, nil)
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -277,7 +277,7 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 		}
 		return err
 	}
-	mergedSubjects, err := k.mergeSubjects(view, changedSubjects, now)
+	mergedSubjects, err := k.mergeIntoImportEntries(view, changedSubjects, now)
 	if err != nil {
 		return retryLater(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 // weightDropNoticePeriod is the age beyond which a drop in weight produces no inbox entry.
 // It keeps a new node from announcing old drops.
-const maxLossAge = 30 * 24 * time.Hour
+const weightDropNoticePeriod = 30 * 24 * time.Hour
 
 // credibilityEvents returns an event if the institution's weight has dropped. Further drops on
 // the same day and for the same reason do not reopen the entry.
@@ -26,7 +26,7 @@ func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 		return nil, err
 	}
 	weightBefore, weightNow, hasLost := policy.LostWeight(reputation)
-	if !hasLost || view.Time-reputation.WeightLoss.At > maxLossAge.Milliseconds() {
+	if !hasLost || view.Time-reputation.WeightLoss.At > weightDropNoticePeriod.Milliseconds() {
 		return nil, nil
 	}
 	// The ledger range is empty, because the event is not tied to a command.

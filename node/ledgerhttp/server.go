@@ -34,7 +34,7 @@ type Server struct {
 	// WriteError returns an error while writes are disabled, for example because the disk is full.
 	WriteError func() error
 
-	verifying   sync.Mutex // held while serveVerify runs
+	verifyMu    sync.Mutex // held while serveVerify runs
 	chunkSource int        // the index of the node that sent the last chunk; only Backfill uses it
 }
 
@@ -198,11 +198,11 @@ func (o *recordWriter) end(err error) {
 // serveVerify verifies the whole state and ledger. This includes data that serveRecords omits: indexes, bodies and the
 // Merkle tree on disk. Only one verification runs at a time. The last line of the response begins with "ok" or "wrong".
 func (s *Server) serveVerify(w http.ResponseWriter, r *http.Request) {
-	if !s.verifying.TryLock() {
+	if !s.verifyMu.TryLock() {
 		http.Error(w, "another verification is running; try again when it finishes", http.StatusConflict)
 		return
 	}
-	defer s.verifying.Unlock()
+	defer s.verifyMu.Unlock()
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Time{}) // no deadline, because a large state takes a long time
 	fmt.Fprintln(w, "reading")

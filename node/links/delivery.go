@@ -39,7 +39,7 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 		wait := updateInterval
 		if answers := k.selectLinks(needsDelivery); len(answers) > 0 {
 			var err error
-			if hub, err = k.deliver(ctx, hub, answers); err == nil {
+			if hub, err = k.sendInBatches(ctx, hub, answers); err == nil {
 				lastErrText = ""
 			} else if err.Error() != lastErrText && ctx.Err() == nil {
 				lastErrText = err.Error()
@@ -61,7 +61,7 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 
 // sendInBatches sends answers to a node of the hub, and returns the node that it used. If hub is nil,
 // sendInBatches first searches for such a node.
-func (k *Keeper) deliver(ctx context.Context, hub *risk.NodeRecord, answers []*apiv1.MerchantLink) (_ *risk.NodeRecord, err error) {
+func (k *Keeper) sendInBatches(ctx context.Context, hub *risk.NodeRecord, answers []*apiv1.MerchantLink) (_ *risk.NodeRecord, err error) {
 	if hub == nil && !k.isHubNode() {
 		if hub, err = k.findHub(ctx); err != nil {
 			return nil, err
@@ -73,7 +73,7 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.NodeRecord, answers []*a
 			request.Links = append(request.Links, &apiv1.MerchantLink{Id: link.Id, State: link.State, Merchant: link.Merchant, Acquirer: link.Acquirer,
 				CaseListing: link.CaseListing, AnsweredMs: link.AnsweredMs})
 		}
-		results, err := k.send(ctx, hub, request)
+		results, err := k.sendBatch(ctx, hub, request)
 		if err == nil {
 			err = k.saveResults(results)
 		}
@@ -86,7 +86,7 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.NodeRecord, answers []*a
 
 // sendBatch sends answers to the given hub node. If hub is nil, the local node belongs to the hub and
 // receives them itself.
-func (k *Keeper) send(ctx context.Context, hub *risk.NodeRecord, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
+func (k *Keeper) sendBatch(ctx context.Context, hub *risk.NodeRecord, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 	if hub == nil {

@@ -56,8 +56,8 @@ type Keeper struct {
 	merchants *shared.Set
 	links     *shared.Set
 
-	onboarded chan merchant // merchants from onboarding checks; dropped if the channel is full
-	dropped   atomic.Uint64 // number of merchants dropped since the last warning
+	onboardingQueue  chan merchant // merchants from onboarding checks; dropped if the channel is full
+	droppedMerchants atomic.Uint64 // number of merchants dropped since the last warning
 
 	mustSearch     atomic.Bool   // listings of credit codes have changed since the last search
 	wakeSignal     chan struct{} // wakes Run; has capacity 1
@@ -82,9 +82,9 @@ const (
 // nodes share.
 func Open(e *env.Env, records *shared.Store, state State, checker *check.Checker, inbox Inbox) (k *Keeper, err error) {
 	k = &Keeper{Env: e, state: state, checker: checker, inbox: inbox,
-		onboarded: make(chan merchant, maxQueued), wakeSignal: make(chan struct{}, 1), deliverySignal: make(chan struct{}, 1)}
+		onboardingQueue: make(chan merchant, maxQueuedMerchants), wakeSignal: make(chan struct{}, 1), deliverySignal: make(chan struct{}, 1)}
 	k.mustSearch.Store(true)
-	k.merchants, err = records.Open(shared.Kind{Name: "creditcodes", MaxRecords: maxMerchantRecords, MaxBytes: maxMerchantBytes, TombstoneRetention: 30 * 24 * time.Hour})
+	k.merchants, err = records.Open(shared.Kind{Name: "creditcodes", MaxRecords: maxMerchantRecords, MaxBytes: maxTotalMerchantBytes, TombstoneRetention: 30 * 24 * time.Hour})
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil && !errors.Is(err, check.ErrEmpty) && !errors.Is(err, check.ErrGone) {
 			k.Log.Warn("failed to update questions about merchants that changed acquirer; will retry", "error", err)
 		}
-		if len(k.onboarded) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(start), updateInterval))) {
+		if len(k.onboardingQueue) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(start), updateInterval))) {
 			return nil
 		}
 		select {

@@ -166,7 +166,7 @@ func TestRecordOnboardingCreatesQuestionWithoutAllocating(t *testing.T) {
 	query := &check.Query{Subjects: []check.Subject{
 		{Kind: risk.KindMerchant, Asked: []risk.TokenLookup{{Kind: risk.KindMerchant, Epoch: 1, Token: risk.Token{2}}}},
 		{Kind: risk.KindCompany, Asked: []risk.TokenLookup{{Kind: risk.KindCompany, Epoch: 1, Token: risk.Token{1}}}}}}
-	if h.RecordOnboarding(&identity.Identity{Institution: "acme"}, query); len(h.onboarded) != 0 {
+	if h.RecordOnboarding(&identity.Identity{Institution: "acme"}, query); len(h.onboardingQueue) != 0 {
 		t.Fatal("the merchant of another institution's check was queued")
 	}
 	if n := testing.AllocsPerRun(100, func() { h.RecordOnboarding(&h.Identity, query) }); n != 0 {

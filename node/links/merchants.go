@@ -39,11 +39,11 @@ const (
 	// from an onboarding check.
 	watchedPrefix, onboardedPrefix = "watched/", "onboarded/"
 
-	merchantBytes      = 4 + 16 + 16 + 1 // without the acquirer's code
-	merchantsPerRecord = 4_000
-	maxMerchantRecords = 500_000
-	maxMerchantBytes   = 256 << 20
-	maxQueued          = 8_192
+	merchantHeaderBytes   = 4 + 16 + 16 + 1 // without the acquirer's code
+	merchantsPerRecord    = 4_000
+	maxMerchantRecords    = 500_000
+	maxTotalMerchantBytes = 256 << 20
+	maxQueuedMerchants    = 8_192
 	// OnboardedRetention is how long a merchant from an onboarding check is remembered.
 	OnboardedRetention = 180 * 24 * time.Hour
 )
@@ -75,10 +75,10 @@ func (m *merchant) appendTo(dst []byte) []byte {
 func (k *Keeper) allMerchants() iter.Seq[merchant] {
 	return func(yield func(merchant) bool) {
 		for r := range k.merchants.All() {
-			for data := []byte(r.Value); len(data) >= merchantBytes; {
+			for data := []byte(r.Value); len(data) >= merchantHeaderBytes; {
 				m := merchant{epoch: risk.Epoch(binary.BigEndian.Uint32(data)), number: risk.Token(data[4:20]), company: risk.Token(data[20:36])}
-				end := min(len(data), merchantBytes+int(data[merchantBytes-1]))
-				m.setAcquirer(string(data[merchantBytes:end]))
+				end := min(len(data), merchantHeaderBytes+int(data[merchantHeaderBytes-1]))
+				m.setAcquirer(string(data[merchantHeaderBytes:end]))
 				if data = data[end:]; !yield(m) {
 					return
 				}
@@ -127,9 +127,9 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 		}
 		m.epoch, m.number, m.company = code.Epoch, numbers[i].Token, code.Token
 		select {
-		case k.onboarded <- m:
+		case k.onboardingQueue <- m:
 		default:
-			k.dropped.Add(1)
+			k.droppedMerchants.Add(1)
 		}
 	}
 	signal(k.wakeSignal)
@@ -154,14 +154,14 @@ func onlySubject(q *check.Query, kind risk.Kind) int {
 // merchant may belong to a case, it creates a question for the institution's staff. The caller must
 // hold k.mu.
 func (k *Keeper) saveOnboarded() error {
-	if n := k.dropped.Swap(0); n > 0 {
+	if n := k.droppedMerchants.Swap(0); n > 0 {
 		k.Log.Warn("onboarding checks arrived too quickly, so some merchants were not compared with reported cases; add them with risknet inbox watch", "merchants", n)
 	}
 	var merchants []merchant
 	var records []shared.Record
 	endsAt := k.Now().Add(OnboardedRetention).UnixMilli()
-	for range len(k.onboarded) {
-		m := <-k.onboarded
+	for range len(k.onboardingQueue) {
+		m := <-k.onboardingQueue
 		m.setAcquirer(normaliseAcquirer(m.acquirerCode()))
 		merchants = append(merchants, m)
 		records = append(records, shared.Record{ID: fmt.Sprintf("%s%.8x%.8x", onboardedPrefix, m.number[:], m.company[:]), Value: string(m.appendTo(nil)), EndsAt: endsAt})

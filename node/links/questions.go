@@ -130,7 +130,7 @@ func (k *Keeper) newQuestion(m merchant, listing risk.ListingID) (*apiv1.Merchan
 	if link, isReported, err := snapshot.findMerchantListing(m.number[:], caseListing); err != nil || link != nil || isReported {
 		return nil, err
 	}
-	if owner, err := k.findOwner(m.acquirerCode(), k.Institution()); err != nil || owner == ownerOther {
+	if owner, err := k.findOwner(m.acquirerCode(), k.Institution()); err != nil || owner == ownerOtherInstitution {
 		return nil, err
 	}
 	return newLink(id, &apiv1.AskedToken{Epoch: uint32(m.epoch), Token: slices.Clone(m.number[:])}, m.acquirerCode(), caseListing), nil

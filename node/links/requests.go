@@ -105,12 +105,12 @@ func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (r
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "already_listed"}, false, err
 	}
 	owner, err := k.findOwner(answer.Acquirer, sender)
-	if err != nil || owner == ownerOther {
+	if err != nil || owner == ownerOtherInstitution {
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "not_your_merchant"}, false, err
 	}
 	request = newLink(id, &apiv1.AskedToken{Epoch: answer.Merchant.Epoch, Token: slices.Clone(answer.Merchant.Token)}, answer.Acquirer, caseListing)
 	request.State, request.AnsweredMs, request.Version = stateYes, answer.AnsweredMs, previous.GetVersion()
-	request.Institution, request.IsOwnCode, request.Reason = sender, owner == ownerSame, previousEndReason(previous)
+	request.Institution, request.IsOwnCode, request.Reason = sender, owner == ownerThisInstitution, previousEndReason(previous)
 	return request, true, nil
 }
 
@@ -128,9 +128,9 @@ func previousEndReason(previous *apiv1.MerchantLink) string {
 type codeOwner uint8
 
 const (
-	ownerUnknown codeOwner = iota
-	ownerSame              // the directory assigns the code to this institution
-	ownerOther             // the code belongs to another institution that runs a node
+	ownerUnknown          codeOwner = iota
+	ownerThisInstitution            // the directory assigns the code to this institution
+	ownerOtherInstitution           // the code belongs to another institution that runs a node
 )
 
 func (k *Keeper) findOwner(acquirer, institution string) (codeOwner, error) {
@@ -144,11 +144,11 @@ func (k *Keeper) findOwner(acquirer, institution string) (codeOwner, error) {
 	case entry < 0:
 		return ownerUnknown, nil
 	case entry == entryOf(institution):
-		return ownerSame, nil
+		return ownerThisInstitution, nil
 	}
 	nodes, err := k.Nodes()
 	if slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return entryOf(n.Institution) == entry }) {
-		return ownerOther, err
+		return ownerOtherInstitution, err
 	}
 	return ownerUnknown, err
 }

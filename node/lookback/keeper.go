@@ -221,7 +221,7 @@ func (k *Keeper) Flush() error {
 // write examines every note whose check used an outdated ledger. Journal.Write first rewinds the
 // cursor to the oldest ledger size that those checks used. If the node crashes before the notes are
 // examined, the rewound cursor triggers a full search at the next start.
-func (k *Keeper) write(batch []*store.PaymentNote, examiner *examiner) (err error) {
+func (k *Keeper) write(batch []*store.PaymentNote, examiner *noteExaminer) (err error) {
 	if k.writeError() != nil {
 		k.dropped.Add(uint64(len(batch)))
 		return nil

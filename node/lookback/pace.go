@@ -36,7 +36,7 @@ const (
 // classifyTransaction records a large transaction as import activity, and marks the tokens of a small
 // transaction as urgent. tx.Linked holds the tokens with a new or changed listing, and tx.Unlinked
 // holds the tokens that lost a listing.
-func (b *backlog) classify(tx *store.TransactionChanges, now time.Time) {
+func (b *backlog) classifyTransaction(tx *store.TransactionChanges, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(tx.Linked)+len(tx.Unlinked) > maxUrgentChanges {

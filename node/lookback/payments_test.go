@@ -102,7 +102,7 @@ func TestCaseSeenByTwoChecksCreatesOneAlert(t *testing.T) {
 		"the two listings are unrelated":          {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2}}, []store.Change{store.Listed, store.Lifted}},
 		"the note has neither listing":            {nil, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2, Case: sharedCase}}, []store.Change{store.Listed}},
 	} {
-		e := &examiner{verdict: risk.Verdict{Reasons: c.reasons}}
+		e := &noteExaminer{verdict: risk.Verdict{Reasons: c.reasons}}
 		e.current = appendListings(nil, &e.verdict)
 		// Told holds the listings that the institution already knows from an answer or an alert.
 		alerts := e.compare(&store.PaymentNote{Advice: risk.StepUp, Subjects: []store.NoteSubject{{Kind: risk.KindMerchant}}, Told: c.recorded}, 0)

@@ -79,7 +79,7 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 // protected subjects can affect any listing's advice, so they trigger a full search.
 func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 	if k != nil {
-		k.backlog.classify(tx, k.Now())
+		k.backlog.classifyTransaction(tx, k.Now())
 		k.backlog.add(tx.Head.Size, tx.PolicyChanged || tx.ProtectionsChanged, tx.Linked, tx.Unlinked)
 	}
 }
@@ -160,19 +160,19 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 
 // noteExaminer re-runs the check recorded in a note and compares the answers. It is not safe for
 // concurrent use.
-type examiner struct {
+type noteExaminer struct {
 	keeper  *Keeper
 	query   check.Query
 	verdict risk.Verdict
 	current []store.NotifiedListing // the listings in the new answer
 }
 
-func (k *Keeper) newExaminer() *examiner { return &examiner{keeper: k} }
+func (k *Keeper) newExaminer() *noteExaminer { return &noteExaminer{keeper: k} }
 
 // examine implements store.Examine. It compares the current listings with the listings in the note, and
 // returns alerts about the differences. It returns nothing if this node's data is older than the note, or
 // if a listing cannot be read.
-func (e *examiner) examine(note *store.PaymentNote) ([]store.Alert, bool) {
+func (e *noteExaminer) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	e.buildQuery(note)
 	if err := e.keeper.checker.Review(&e.query, &e.verdict); err != nil || e.verdict.Head.Size < note.Size || isDamaged(&e.verdict) {
 		return nil, false
@@ -190,7 +190,7 @@ func (e *examiner) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	return alerts, true
 }
 
-func (e *examiner) buildQuery(note *store.PaymentNote) {
+func (e *noteExaminer) buildQuery(note *store.PaymentNote) {
 	q := &e.query
 	q.Payment = risk.Payment{Phase: note.Phase, Purpose: note.Purpose}
 	q.Subjects = q.Subjects[:0]
@@ -209,11 +209,11 @@ func (e *examiner) buildQuery(note *store.PaymentNote) {
 // A listing that became milder produces no alert. Neither does an expired listing, because the
 // original answer included the expiry date. A listing counts as stricter if its risk level is more
 // severe, or if its advice exceeds both its previous advice and the original answer.
-func (e *examiner) compare(note *store.PaymentNote, now int64) []store.Alert {
+func (e *noteExaminer) compare(note *store.PaymentNote, now int64) []store.Alert {
 	var alerts []store.Alert
 	for i := range e.current {
 		current := &e.current[i]
-		old := e.mergeCase(note.Told, current.Listing)
+		old := e.mergeListingsOfCase(note.Told, current.Listing)
 		switch {
 		case current.Advice == risk.Allow:
 		case old == nil:
@@ -224,7 +224,7 @@ func (e *examiner) compare(note *store.PaymentNote, now int64) []store.Alert {
 	}
 	for i := range note.Told {
 		old := note.Told[i]
-		if old.Advice > risk.Allow && now < old.Expires && e.mergeCase(e.current, old.Listing) == nil {
+		if old.Advice > risk.Allow && now < old.Expires && e.mergeListingsOfCase(e.current, old.Listing) == nil {
 			old.Advice = risk.Allow
 			alerts = append(alerts, e.newAlert(note, store.Lifted, &old, now))
 		}
@@ -232,7 +232,7 @@ func (e *examiner) compare(note *store.PaymentNote, now int64) []store.Alert {
 	return alerts
 }
 
-func (e *examiner) newAlert(note *store.PaymentNote, change store.Change, listing *store.NotifiedListing, now int64) store.Alert {
+func (e *noteExaminer) newAlert(note *store.PaymentNote, change store.Change, listing *store.NotifiedListing, now int64) store.Alert {
 	return store.Alert{At: now, What: change, Kind: note.Subjects[listing.Subject].Kind, Listing: listing.Listing, Code: listing.Code, Level: listing.Level, List: listing.List,
 		Transaction: note.Transaction, CheckedAt: note.At, Amount: note.Amount, Currency: note.Currency,
 		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size}
@@ -257,7 +257,7 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 // mergeListingsOfCase merges the elements of listings that are in the same case as the given id.
 // A case is a group of listings created by one report. The result has their strictest advice and
 // most severe level. It is nil if no element matches.
-func (e *examiner) mergeCase(listings []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
+func (e *noteExaminer) mergeListingsOfCase(listings []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
 	var merged *store.NotifiedListing
 	for i := range listings {
 		entry := listings[i]
@@ -276,7 +276,7 @@ func (e *examiner) mergeCase(listings []store.NotifiedListing, id risk.ListingID
 }
 
 // inSameCase reports whether both listings belong to one case in the current verdict.
-func (e *examiner) inSameCase(a, b risk.ListingID) bool {
+func (e *noteExaminer) inSameCase(a, b risk.ListingID) bool {
 	return slices.ContainsFunc(e.verdict.Reasons, func(r risk.Reason) bool { return r.Case != nil && r.SameCase(a) && r.SameCase(b) })
 }
 

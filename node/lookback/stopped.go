@@ -27,11 +27,11 @@ type StoppedPayments struct {
 	answers  Answers
 	reviewer PaymentReviewer
 
-	lastRules   string // rulesFingerprint at the previous poll
-	rulesChange string // ID of the latest rule change
-	version     uint32
-	rulesOff    []string // rules that are switched off
-	rulesBraked []string // rules that the emergency brake reverted to their previous version
+	lastRules     string // rulesFingerprint at the previous poll
+	rulesChangeID string // ID of the latest rule change
+	rulesVersion  uint32
+	rulesOff      []string // rules that are switched off
+	rulesReverted []string // rules that the emergency brake reverted to their previous version
 }
 
 // Answers provides the answers recorded by the institution's nodes.
@@ -130,7 +130,7 @@ func (s *StoppedPayments) rulesFingerprint() (string, error) {
 		return "", err
 	}
 	view, offUntil := s.checker.Load(), []int64(nil)
-	s.version, s.rulesOff, s.rulesBraked = view.ProgramVersion, nil, s.checker.BrakedRules()
+	s.rulesVersion, s.rulesOff, s.rulesReverted = view.ProgramVersion, nil, s.checker.BrakedRules()
 	for _, off := range s.checker.RulesOff() {
 		s.rulesOff, offUntil = append(s.rulesOff, off.Rule), append(offUntil, off.Until)
 	}
@@ -138,14 +138,14 @@ func (s *StoppedPayments) rulesFingerprint() (string, error) {
 	if view.Program != nil {
 		hash = view.Program.Hash()
 	}
-	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.version, hash[:8], activation.Since, s.rulesOff, offUntil, s.rulesBraked)
+	rules := fmt.Sprintf("%d %x since %d off %v until %v braked %v", s.rulesVersion, hash[:8], activation.Since, s.rulesOff, offUntil, s.rulesReverted)
 	sum := sha256.Sum256([]byte(rules))
-	s.rulesChange = fmt.Sprintf("rules-%d-%x", s.version, sum[:4])
+	s.rulesChangeID = fmt.Sprintf("rules-%d-%x", s.rulesVersion, sum[:4])
 	return rules, nil
 }
 
 // releasablePayment is a stopped payment that would now pass.
-type candidate struct {
+type releasablePayment struct {
 	*apiv1.Decision
 	payment store.PaymentKey
 }
@@ -156,7 +156,7 @@ var errStale = errors.New("this node's data is stale")
 // is considered.
 func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 	endMillis, started := s.Now().UnixMilli()+1, time.Now()
-	seen, candidates, alertCount := map[uint64]struct{}{}, []candidate(nil), 0
+	seen, candidates, alertCount := map[uint64]struct{}{}, []releasablePayment(nil), 0
 	flushCandidates := func() {
 		var count int
 		count, err = s.createAlerts(ctx, candidates, endMillis)
@@ -175,7 +175,7 @@ func (s *StoppedPayments) searchStopped(ctx context.Context) (err error) {
 		}
 		seen[payment] = struct{}{}
 		if _, key, canProceed := s.reevaluate(d); canProceed {
-			candidates = append(candidates, candidate{d, key})
+			candidates = append(candidates, releasablePayment{d, key})
 		}
 		if len(candidates) == alertsPerBatch {
 			flushCandidates()
@@ -205,7 +205,7 @@ func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Aler
 	fillNote(note, q, v)
 	payment, canProceed = note.PaymentKey()
 	alert.What, alert.At, alert.Now, alert.Size = store.PaymentCanGoOn, max(s.Now().UnixMilli(), s.checker.Load().Time), v.Advice, v.Head.Size
-	alert.Decision, alert.RulesChange, alert.RulesVersion = decision.Id, s.rulesChange, v.RulesVersion
+	alert.Decision, alert.RulesChange, alert.RulesVersion = decision.Id, s.rulesChangeID, v.RulesVersion
 	return alert, payment, canProceed
 }
 
@@ -227,11 +227,11 @@ func (s *StoppedPayments) findCause(d *apiv1.Decision) (rules string, cause stor
 		switch ids = append(ids, r.Rule); {
 		case slices.Contains(s.rulesOff, r.Rule):
 			cause = store.RuleOff
-		case cause == "" && slices.Contains(s.rulesBraked, r.Rule):
+		case cause == "" && slices.Contains(s.rulesReverted, r.Rule):
 			cause = store.RuleBraked
 		}
 	}
-	if cause == "" && len(ids) > 0 && d.Answer.RulesVersion != s.version {
+	if cause == "" && len(ids) > 0 && d.Answer.RulesVersion != s.rulesVersion {
 		cause = store.RulesReplaced
 	}
 	return strings.Join(ids, " "), cause
@@ -260,7 +260,7 @@ func (s *StoppedPayments) hasSuspendedListing(q *check.Query) bool {
 
 // createAlerts creates an alert for each candidate, unless it already has an alert or a more recent
 // answer.
-func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []candidate, endMillis int64) (alertCount int, err error) {
+func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []releasablePayment, endMillis int64) (alertCount int, err error) {
 	if len(candidates) == 0 {
 		return 0, nil
 	}

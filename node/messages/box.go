@@ -30,18 +30,18 @@ type Box struct {
 	path string
 	now  func() time.Time
 
-	mu          sync.Mutex
-	file        *recordfile.File
-	threads     map[string]*thread
-	orders      map[string][]*thread // threads by the purchase orders in their first message
-	groups      map[string][]*thread // threads by hold group; see partner.GroupOf
-	byHash      map[Hash]*storedMessage
-	undelivered map[Hash]*storedMessage // messages that still need a receipt
-	byCursor    []*storedMessage        // ordered by cursor; includes replaced and deleted messages
-	bytes       map[string]int          // size of messages and receipts, by sender
-	cursor      uint64                  // number of the last change
-	incarnation uint64                  // see Open
-	isDamaged   bool                    // the file was damaged when it was opened
+	mu            sync.Mutex
+	file          *recordfile.File
+	threads       map[string]*thread
+	orders        map[string][]*thread // threads by the purchase orders in their first message
+	groups        map[string][]*thread // threads by hold group; see partner.GroupOf
+	byHash        map[Hash]*storedMessage
+	undelivered   map[Hash]*storedMessage // messages that still need a receipt
+	byCursor      []*storedMessage        // ordered by cursor; includes replaced and deleted messages
+	bytesBySender map[string]int          // size of messages and receipts, by sender
+	cursor        uint64                  // number of the last change
+	incarnation   uint64                  // see Open
+	isDamaged     bool                    // the file was damaged when it was opened
 
 	hasDeletedAcceptances bool // set by Open if the node's data was old or damaged
 
@@ -55,16 +55,16 @@ type Box struct {
 // thread contains the messages about one hold, warning or acceptance. A hold stops the payout for
 // a purchase order, and a warning flags orders that look fraudulent. For acceptances, see [Open].
 type thread struct {
-	threadID   string
-	orders     []string          // the thread's keys in Box.orders
-	group      string            // the thread's key in Box.groups
-	messages   []*storedMessage  // in the order of partner.Compare
-	list       []partner.Message // the same messages, decoded; replaced on change, never modified
-	cursor     uint64
-	state      string // the state when the thread's cursor last changed
-	endedAt    int64  // end of the hold or warning, Unix ms; 0 if open
-	nextChange int64  // when the state will next change if no message arrives
-	stateAt    int64  // the time for which state, endedAt and nextChange are valid
+	threadID        string
+	orders          []string          // the thread's keys in Box.orders
+	group           string            // the thread's key in Box.groups
+	messages        []*storedMessage  // in the order of partner.Compare
+	decodedMessages []partner.Message // the same messages, decoded; replaced on change, never modified
+	cursor          uint64
+	state           string // the state when the thread's cursor last changed
+	endedAt         int64  // end of the hold or warning, Unix ms; 0 if open
+	nextChange      int64  // when the state will next change if no message arrives
+	stateAt         int64  // the time for which state, endedAt and nextChange are valid
 }
 
 type storedMessage struct {
@@ -81,7 +81,7 @@ type storedMessage struct {
 // An acceptance approves a partner's holds automatically. Old or damaged data may contain an
 // acceptance that has since been withdrawn.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
-	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
+	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytesBySender: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
 		r := &apiv1.MessageRecord{}
 		if err := r.UnmarshalVT(data); err != nil {
@@ -91,7 +91,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	})
 	b.isDamaged = damage == recordfile.DamagedInside
 	for threadID, t := range b.threads {
-		if b.incarnation != 0 && b.incarnation != incarnation && t.list[0].What == partner.AllowInAdvance {
+		if b.incarnation != 0 && b.incarnation != incarnation && t.decodedMessages[0].What == partner.AllowInAdvance {
 			b.deleteThread(threadID)
 			b.hasDeletedAcceptances = true
 		}
@@ -103,7 +103,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	b.cursor = max(b.cursor, uint64(openedAt))
 	for _, t := range b.threads {
 		t.updateState(openedAt)
-		if last := t.list[len(t.list)-1]; !t.changedByTime() {
+		if last := t.decodedMessages[len(t.decodedMessages)-1]; !t.hasChangedSinceLastMessage() {
 			// Rewind to the last message, so that the first Tick reports any deadline that has passed since.
 			t.updateState(last.AtMs)
 		}
@@ -142,7 +142,7 @@ func (b *Box) deleteThread(threadID string) {
 		for _, stored := range t.messages {
 			delete(b.byHash, stored.hash)
 			delete(b.undelivered, stored.hash)
-			b.bytes[stored.message.From] -= stored.SizeVT()
+			b.bytesBySender[stored.message.From] -= stored.SizeVT()
 		}
 		b.indexByOrders(t, nil)
 		b.indexByGroup(t, "")
@@ -197,20 +197,20 @@ func (b *Box) addMessage(stored *storedMessage) *thread {
 		b.threads[t.threadID] = t
 	}
 	if previous := b.byHash[stored.hash]; previous != nil {
-		b.bytes[stored.message.From] -= previous.SizeVT()
+		b.bytesBySender[stored.message.From] -= previous.SizeVT()
 		t.messages = slices.DeleteFunc(t.messages, func(k *storedMessage) bool { return k == previous })
 	}
 	t.messages = append(t.messages, stored)
 	slices.SortFunc(t.messages, func(a, b *storedMessage) int { return partner.Compare(a.message, b.message) })
-	t.list = make([]partner.Message, len(t.messages))
+	t.decodedMessages = make([]partner.Message, len(t.messages))
 	for i, k := range t.messages {
-		t.list[i] = k.message
+		t.decodedMessages[i] = k.message
 	}
-	b.indexByOrders(t, t.list[0].Orders)
-	b.indexByGroup(t, partner.GroupOf(t.list[0].PartnerMessage))
+	b.indexByOrders(t, t.decodedMessages[0].Orders)
+	b.indexByGroup(t, partner.GroupOf(t.decodedMessages[0].PartnerMessage))
 	t.cursor = max(t.cursor, stored.cursor)
 	b.byHash[stored.hash], b.byCursor = stored, append(b.byCursor, stored)
-	b.bytes[stored.message.From] += stored.SizeVT()
+	b.bytesBySender[stored.message.From] += stored.SizeVT()
 	if delete(b.undelivered, stored.hash); stored.Receipt == nil && stored.message.From != stored.message.To {
 		b.undelivered[stored.hash] = stored
 	}
@@ -219,22 +219,22 @@ func (b *Box) addMessage(stored *storedMessage) *thread {
 
 // hasChangedSinceLastMessage reports whether a thread has changed without a new message, for example
 // because a hold has expired.
-func (t *thread) changedByTime() bool {
+func (t *thread) hasChangedSinceLastMessage() bool {
 	return !slices.ContainsFunc(t.messages, func(k *storedMessage) bool { return k.cursor == t.cursor })
 }
 
 // updateState recomputes t.state, t.endedAt and t.nextChange as of now.
 func (t *thread) updateState(now int64) {
 	t.state, t.endedAt, t.nextChange, t.stateAt = "", 0, 0, now
-	if h := partner.HoldOf(t.list, now); h != nil {
+	if h := partner.HoldOf(t.decodedMessages, now); h != nil {
 		t.state, t.endedAt, t.nextChange = h.State, h.EndedAtMs, h.OpenUntil()
-	} else if w := partner.WarningOf(t.list, now); w != nil {
+	} else if w := partner.WarningOf(t.decodedMessages, now); w != nil {
 		if t.state, t.endedAt = w.State, w.EndedAtMs; t.endedAt == 0 {
 			t.nextChange = w.OpenUntil()
 		}
-	} else if t.list[0].What != partner.AllowInAdvance {
+	} else if t.decodedMessages[0].What != partner.AllowInAdvance {
 		// The thread has answers but no request. Let it expire, because the request may never arrive.
-		t.endedAt = t.list[0].AtMs
+		t.endedAt = t.decodedMessages[0].AtMs
 	}
 	switch {
 	case t.nextChange != 0:
@@ -384,7 +384,7 @@ func (b *Box) records() iter.Seq[[]byte] {
 					return
 				}
 			}
-			if t.changedByTime() && !yieldRecord(&apiv1.MessageRecord{Cursor: t.cursor, Moved: t.threadID}) {
+			if t.hasChangedSinceLastMessage() && !yieldRecord(&apiv1.MessageRecord{Cursor: t.cursor, Moved: t.threadID}) {
 				return
 			}
 		}

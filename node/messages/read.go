@@ -22,7 +22,7 @@ type Thread struct {
 }
 
 func (t *thread) viewFor(institution string) Thread {
-	result := Thread{About: t.threadID, Cursor: t.cursor, Messages: t.list}
+	result := Thread{About: t.threadID, Cursor: t.cursor, Messages: t.decodedMessages}
 	for _, stored := range t.messages {
 		if stored.message.From == institution && stored.message.To != institution {
 			result.Waiting = stored.Receipt == nil
@@ -48,7 +48,7 @@ func (b *Box) Thread(threadID, institution string) Thread {
 func (b *Box) ThreadsAfter(cursor uint64, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return selectThreads(maps.Values(b.threads), institution, func(t *thread) bool { return t.cursor > cursor && isWanted(t.list[0].PartnerMessage) })
+	return selectThreads(maps.Values(b.threads), institution, func(t *thread) bool { return t.cursor > cursor && isWanted(t.decodedMessages[0].PartnerMessage) })
 }
 
 // ThreadsOfOrder returns the threads whose first message mentions order and satisfies isWanted, in
@@ -56,7 +56,7 @@ func (b *Box) ThreadsAfter(cursor uint64, institution string, isWanted func(firs
 func (b *Box) ThreadsOfOrder(order, institution string, isWanted func(first *apiv1.PartnerMessage) bool) []Thread {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return selectThreads(slices.Values(b.orders[order]), institution, func(t *thread) bool { return isWanted(t.list[0].PartnerMessage) })
+	return selectThreads(slices.Values(b.orders[order]), institution, func(t *thread) bool { return isWanted(t.decodedMessages[0].PartnerMessage) })
 }
 
 // ThreadsOfGroup returns the threads whose requests belong to a group, ordered by cursor; see [partner.GroupOf].
@@ -203,19 +203,19 @@ func (b *Box) Usage(from, institution string) (holds, warnings, bytes, total int
 	defer b.mu.Unlock()
 	for _, t := range b.threads {
 		switch {
-		case t.list[0].From != from:
+		case t.decodedMessages[0].From != from:
 		case t.state == partner.Asked:
 			holds++
 		case t.state == partner.Delivered && t.endedAt == 0:
 			warnings++
 		}
 	}
-	for sender, n := range b.bytes {
+	for sender, n := range b.bytesBySender {
 		if sender != institution {
 			total += n
 		}
 	}
-	return holds, warnings, b.bytes[from], total
+	return holds, warnings, b.bytesBySender[from], total
 }
 
 // WaitingSince returns the time of the oldest unanswered hold request to the institution, and the time of the
@@ -224,7 +224,7 @@ func (b *Box) WaitingSince(institution string) (oldestRequestMs, oldestUndeliver
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, t := range b.threads {
-		if first := t.list[0]; t.state == partner.Asked && first.To == institution && (oldestRequestMs == 0 || first.AtMs < oldestRequestMs) {
+		if first := t.decodedMessages[0]; t.state == partner.Asked && first.To == institution && (oldestRequestMs == 0 || first.AtMs < oldestRequestMs) {
 			oldestRequestMs = first.AtMs
 		}
 	}

@@ -15,12 +15,12 @@ const automaticApprover = "acceptance"
 
 // prepareAutomaticPermission prepares the permission for a newly requested hold that an acceptance covers.
 // The permission is stored together with the request, so the request never appears to need approval.
-func (d *delivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded []byte) error {
+func (d *incomingDelivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded []byte) error {
 	if m.What != partner.Ask || len(d.messageStore.Thread(m.About, d.Institution()).Messages) > 0 {
 		return nil
 	}
-	isOrderSeen := d.orders[m.Orders[0]]
-	d.orders[m.Orders[0]] = true
+	isOrderSeen := d.requestedOrders[m.Orders[0]]
+	d.requestedOrders[m.Orders[0]] = true
 	if isOrderSeen {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (s *Service) automaticPermission(thread []partner.Message) *apiv1.PartnerMe
 		return nil
 	}
 	acceptance := s.acceptance(h.Asker, h.Currency)
-	if !partner.Accepts(acceptance, h) || s.hasEarlierHold(h) {
+	if !partner.Accepts(acceptance, h) || s.hasCompetingRequest(h) {
 		return nil
 	}
 	m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: s.Institution(), What: partner.Allow, By: automaticApprover, Hours: acceptance.Hours}
@@ -68,7 +68,7 @@ func (s *Service) automaticPermission(thread []partner.Message) *apiv1.PartnerMe
 // hasCompetingRequest reports whether the partner has made another request about the same order, and
 // that request is either unanswered or has led to money being held. An acceptance covers only one
 // request per order.
-func (s *Service) hasEarlierHold(hold *partner.HoldState) bool {
+func (s *Service) hasCompetingRequest(hold *partner.HoldState) bool {
 	return slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && (other.Held > 0 || other.State == partner.Asked)
 	})

@@ -36,7 +36,7 @@ type complaintHolds struct {
 	merchant        *apiv1.AskedToken
 	code            uint32        // risk code of the listing
 	conceded        []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost the complaint
-	kept            []*apiv1.Hold // kept in force by a police or court order
+	keptByAuthority []*apiv1.Hold // kept in force by a police or court order
 	merchantUnknown []*apiv1.Hold // same risk code, but the merchant's tokens cannot be compared
 	toReview        []*apiv1.Hold // same merchant, but this institution did not lose the complaint
 }
@@ -117,7 +117,7 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 	var merchants []*apiv1.AskedToken
 	for _, l := range listings {
 		affected.merchant, affected.code = &apiv1.AskedToken{Epoch: uint32(l.Body.Epoch), Token: l.Body.Token[:]}, uint32(l.Listing.Item.Code)
-		tokens, err := s.addOtherEpochs(ctx, []*apiv1.AskedToken{affected.merchant}, holds)
+		tokens, err := s.addTokensUnderOtherKeys(ctx, []*apiv1.AskedToken{affected.merchant}, holds)
 		if err != nil {
 			return affected, err
 		}
@@ -134,7 +134,7 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 			affected.conceded = append(affected.conceded, h)
 		case !isOpen:
 		case hasLost && isSameMerchant:
-			affected.kept = append(affected.kept, h)
+			affected.keptByAuthority = append(affected.keptByAuthority, h)
 		case hasLost && !partner.HaveCommonEpoch(merchants, h.MerchantTokens):
 			affected.merchantUnknown = append(affected.merchantUnknown, h)
 		case isSameMerchant:
@@ -171,7 +171,7 @@ func (s *Service) holdIDsOfComplaint(ctx context.Context, id string) (map[string
 		return nil, env.InternalError(err)
 	}
 	ids := map[string]bool{}
-	for _, h := range slices.Concat(affected.conceded, affected.kept, affected.merchantUnknown, affected.toReview) {
+	for _, h := range slices.Concat(affected.conceded, affected.keptByAuthority, affected.merchantUnknown, affected.toReview) {
 		ids[h.Id] = true
 	}
 	return ids, nil

@@ -45,7 +45,7 @@ type successfulComplaint struct {
 }
 
 // handleNewComplaints handles the complaints that have ended a listing since the last call.
-func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) error {
+func (s *Service) handleNewComplaints(ctx context.Context, scan *complaintScan) error {
 	hasOwnHolds, earliestAdded := s.schedule.pollOwnHolds(s.Now().UnixMilli())
 	reporter := s.ReporterID()
 	for _, c := range scan.complaints {
@@ -109,7 +109,7 @@ func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.Withdraw
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: affected.conceded, Kept: affected.kept, Unmatched: affected.merchantUnknown}, nil
+	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: affected.conceded, Kept: affected.keptByAuthority, Unmatched: affected.merchantUnknown}, nil
 }
 
 // handleComplaint creates inbox entries for the holds that a complaint affects. If this institution
@@ -127,14 +127,14 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 		}
 	}
 	// A crash here loses no entries, because the next start finds the withdrawn holds again.
-	return affected, errors.Join(s.putComplaintEntry("holds_conceded", c, affected, affected.conceded), s.putComplaintEntry("holds_kept", c, affected, affected.kept),
+	return affected, errors.Join(s.putComplaintEntry("holds_conceded", c, affected, affected.conceded), s.putComplaintEntry("holds_kept", c, affected, affected.keptByAuthority),
 		s.putComplaintEntry("holds_unmatched", c, affected, affected.merchantUnknown), s.putComplaintEntry("holds_doubted", c, affected, affected.toReview))
 }
 
 // copyWithdrawals fetches any withdrawals that another node of the institution has already sent.
 // The partners' nodes have these withdrawals even if the sending node is now down.
 func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
-	if err := s.copyFrom(ctx, func(record *risk.NodeRecord) bool {
+	if err := s.copyMessagesFromNodes(ctx, func(record *risk.NodeRecord) bool {
 		return record.Institution == s.Institution() || slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
 	}); err != nil {
 		s.Log.Debug("failed to copy holds from another node, so a withdrawal may be sent twice", "error", err)
@@ -143,8 +143,8 @@ func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
 
 // withdrawConceded withdraws the conceded holds. It reads each hold again, because it may have changed meanwhile.
 func (s *Service) withdrawConceded(affected *complaintHolds) error {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	var withdrawals []*apiv1.PartnerMessage
 	for _, h := range affected.conceded {
 		thread := s.messageStore.Thread(h.Id, s.Institution()).Messages
@@ -152,7 +152,7 @@ func (s *Service) withdrawConceded(affected *complaintHolds) error {
 		switch {
 		case hold == nil || !hold.IsOpen() || hold.Withdrawn:
 		case hold.Longer != "": // the police or a court have asked to extend the hold
-			affected.kept = append(affected.kept, hold.ViewFor(s.Institution()))
+			affected.keptByAuthority = append(affected.keptByAuthority, hold.ViewFor(s.Institution()))
 		default:
 			m := &apiv1.PartnerMessage{About: h.Id, From: s.Institution(), To: hold.Holder, What: partner.Withdraw}
 			s.setTime(m, thread)

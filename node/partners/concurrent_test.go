@@ -131,7 +131,7 @@ func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 		t.Fatalf("requests %q are open, want two, and the held one first", openIDs)
 	}
 	// The later requester gets the hold that has frozen money, and the new request is withdrawn.
-	if h, err := member.keepOneRequest(member.messageStore.Thread(ownRequest.Id, "member").Messages[0].PartnerMessage); err != nil || h.Id != openIDs[0] {
+	if h, err := member.resolveConcurrentRequests(member.messageStore.Thread(ownRequest.Id, "member").Messages[0].PartnerMessage); err != nil || h.Id != openIDs[0] {
 		t.Errorf("the colleague gets the hold %s (%v), want %s", h.GetId(), err, openIDs[0])
 	}
 	if h, err := member.findHold(ownRequest.Id); err != nil || !h.Withdrawn {

@@ -88,7 +88,7 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 	response.Messages, response.Next, response.More = s.messageStore.MessagesAfter(req.After, maxCopiesPerCall, partnerName, "")
 	for i, stored := range response.Messages {
 		if m, err := partner.Read(stored.Signed.Message); partnerName != "" && err == nil && m.From == s.Institution() {
-			signed, err := s.currentSignature(stored.Signed)
+			signed, err := s.signAgainIfNeeded(stored.Signed)
 			if err != nil {
 				return nil, env.InternalError(err)
 			}
@@ -101,7 +101,7 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 // copyMessagesFromOwnNodes copies new messages from the institution's other nodes. Nodes that cannot be reached
 // are read later.
 func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
-	if err := s.copyFrom(ctx, func(node *risk.NodeRecord) bool { return node.Institution == s.Institution() }); err != nil {
+	if err := s.copyMessagesFromNodes(ctx, func(node *risk.NodeRecord) bool { return node.Institution == s.Institution() }); err != nil {
 		s.Log.Debug("failed to copy holds and warnings from another node", "error", err)
 	}
 }
@@ -109,7 +109,7 @@ func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
 // copyFromSiblingsAndPartners copies new messages from the institution's other nodes. Normally it reads each partner's
 // nodes only once after startup. While a node of this institution is down, it reads them on every
 // call, because that node may be the only one that received some of the partners' messages.
-func (s *Service) copyAll(ctx context.Context) error {
+func (s *Service) copyFromSiblingsAndPartners(ctx context.Context) error {
 	nodes, err := s.Nodes()
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (s *Service) copyAll(ctx context.Context) error {
 	isSiblingDown := slices.ContainsFunc(nodes, func(node *risk.NodeRecord) bool {
 		return node.Institution == s.Institution() && !s.failures.nextAttempt(node.Node.String()).IsZero()
 	})
-	return ignoreUnreachable(s.copyFrom(ctx, func(node *risk.NodeRecord) bool {
+	return ignoreUnreachable(s.copyMessagesFromNodes(ctx, func(node *risk.NodeRecord) bool {
 		s.copies.mu.Lock()
 		defer s.copies.mu.Unlock()
 		return node.Institution == s.Institution() || isSiblingDown || !s.copies.readToEnd[node.Node]
@@ -134,7 +134,7 @@ func ignoreUnreachable(err error) error {
 }
 
 // copyMessagesFromNodes copies new messages from the nodes that satisfy isWanted, in parallel.
-func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.NodeRecord) bool) error {
+func (s *Service) copyMessagesFromNodes(ctx context.Context, isWanted func(*risk.NodeRecord) bool) error {
 	nodes, err := s.Nodes()
 	if err != nil {
 		return err
@@ -246,7 +246,7 @@ func (s *Service) isValidCopy(copied *apiv1.KeptMessage, from string) bool {
 			copied.Receipt = nil
 		}
 	}
-	if _, signer, err := s.openMessage(copied.Signed); err == nil && signer != nil {
+	if _, signer, err := s.decodeAndVerify(copied.Signed); err == nil && signer != nil {
 		return signer.Institution == message.From
 	}
 	// The message was signed by a former node of this institution, whose key is no longer known

@@ -57,7 +57,7 @@ func (attempts *failedAttempts) reasonFor(threadID, institution string) error {
 // deliveryDelayReason returns the reason why a partner has not yet received the last message about a
 // hold or warning. It returns nil while the delivery is under way. At first, only the node that
 // signed the message knows the reason, because no other node has tried to deliver it.
-func (s *Service) reasonForWaiting(threadID, institution string, t messages.Thread) error {
+func (s *Service) deliveryDelayReason(threadID, institution string, t messages.Thread) error {
 	if !t.Waiting {
 		return nil
 	}
@@ -105,10 +105,10 @@ type deliveryProgress struct {
 
 // deliverPending sends the pending messages to each partner whose next attempt is due. It sends
 // them in the background, so that an unresponsive partner does not delay the others.
-func (s *Service) deliverWaiting(ctx context.Context) error {
-	undelivered, last := s.messageStore.UndeliveredSince(s.Institution(), s.sent.cursor)
-	if time.Since(s.sent.allSentAt) >= tickInterval {
-		undelivered, s.sent.allSentAt = s.messageStore.Undelivered(s.Institution()), time.Now()
+func (s *Service) deliverPending(ctx context.Context) error {
+	undelivered, last := s.messageStore.UndeliveredSince(s.Institution(), s.outgoingProgress.cursor)
+	if time.Since(s.outgoingProgress.allSentAt) >= tickInterval {
+		undelivered, s.outgoingProgress.allSentAt = s.messageStore.Undelivered(s.Institution()), time.Now()
 	}
 	if len(undelivered) == 0 {
 		return nil
@@ -133,7 +133,7 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 			hasSkippedPartner = true
 			continue
 		}
-		s.deliveries.Go(func() {
+		s.backgroundTasks.Go(func() {
 			err := s.deliverTo(ctx, to, nodes, pending)
 			if s.failures.record(to, s.Now(), err); err != nil && ctx.Err() == nil {
 				s.Log.Debug("cannot deliver holds and warnings to a partner yet", "institution", to, "error", err)
@@ -143,7 +143,7 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 		})
 	}
 	if !hasSkippedPartner {
-		s.sent.cursor = last
+		s.outgoingProgress.cursor = last
 	}
 	return nil
 }
@@ -217,7 +217,7 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 		if signed == nil {
 			return nil, errors.New("a message was deleted before it was delivered")
 		}
-		signed, err := s.currentSignature(signed)
+		signed, err := s.signAgainIfNeeded(signed)
 		if err != nil {
 			return nil, err
 		}
@@ -256,8 +256,8 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 // signAgainIfNeeded returns one of this institution's messages with a signature that a partner can
 // verify. If the node that signed the message has left the network or changed its key, this node
 // signs the message again.
-func (s *Service) currentSignature(signed *apiv1.SignedMessage) (*apiv1.SignedMessage, error) {
-	if _, signer, err := s.openMessage(signed); signer != nil && err == nil {
+func (s *Service) signAgainIfNeeded(signed *apiv1.SignedMessage) (*apiv1.SignedMessage, error) {
+	if _, signer, err := s.decodeAndVerify(signed); signer != nil && err == nil {
 		return signed, nil
 	}
 	return s.sign(signed.Message)

@@ -74,9 +74,9 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 
 // resolveConcurrentRequests withdraws the request m if a colleague's request takes precedence, and returns the
 // hold that remains.
-func (s *Service) keepOneRequest(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+func (s *Service) resolveConcurrentRequests(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	if err := s.withdrawDuplicates(m); err != nil {
 		return nil, err
 	}
@@ -96,8 +96,8 @@ func (s *Service) keepOneRequest(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 
 // withdrawCopiedDuplicates withdraws duplicates of requests that were copied from another node.
 func (s *Service) withdrawCopiedDuplicates(changedThreads []string) error {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	for _, threadID := range changedThreads {
 		thread := s.messageStore.Thread(threadID, s.Institution()).Messages
 		if len(thread) == 0 || thread[0].What != partner.Ask || thread[0].From != s.Institution() {

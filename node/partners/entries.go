@@ -34,14 +34,14 @@ func (s *Service) updateInboxEntries(changedThreads []string) error {
 		t := s.messageStore.Thread(threadID, s.Institution())
 		now := s.Now().UnixMilli()
 		if h := partner.HoldOf(t.Messages, now); h != nil {
-			errs = append(errs, s.updateHoldEntries(t, h))
+			errs = append(errs, s.updateHoldEntryAndReminder(t, h))
 			for _, relatedThread := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
 				other := partner.HoldOf(relatedThread.Messages, now)
 				groups[other.Group] = true
 				if other.Id != h.Id && other.IsOpen() && h.Held > 0 {
 					// Money was held for this order, so the other request may now need an entry
 					// separate from its group; see wasHeldBefore.
-					errs = append(errs, s.updateHoldEntries(relatedThread, other))
+					errs = append(errs, s.updateHoldEntryAndReminder(relatedThread, other))
 				}
 			}
 		} else if partner.WarningOf(t.Messages, now) != nil {
@@ -56,11 +56,11 @@ func (s *Service) updateInboxEntries(changedThreads []string) error {
 
 // updateHoldEntryAndReminder updates the inbox entries about a single hold, as opposed to those about its
 // group.
-func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) error {
+func (s *Service) updateHoldEntryAndReminder(t messages.Thread, h *partner.HoldState) error {
 	hold := s.viewHold(t)
 	s.schedule.record(hold, s.Now().UnixMilli())
 	err := s.updateHoldEntry(hold, h.WaitsForPerson())
-	if isInGroupEntry(hold) {
+	if usesGroupEntries(hold) {
 		return err
 	}
 	return errors.Join(err, s.updateExpiryReminder(hold.Id, []*apiv1.Hold{hold}, 0))
@@ -128,7 +128,7 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	if hold.Received && (hold.State == partner.Refused && partner.IsAskerError(hold.Reason) || s.Inbox.Get("not-theirs-"+hold.Partner) != nil) {
 		s.partnersToRecount.Store(hold.Partner, nil)
 	}
-	if (kind == "" || isInGroupEntry(hold)) && s.Inbox.Get(id) == nil {
+	if (kind == "" || usesGroupEntries(hold)) && s.Inbox.Get(id) == nil {
 		return nil
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
@@ -153,7 +153,7 @@ func (s *Service) updateMistakenRequestEntries() error {
 	var errs []error
 	for name := range s.partnersToRecount.Range {
 		s.partnersToRecount.Delete(name)
-		record := s.partnerRecord(name.(string))
+		record := s.partnerSummary(name.(string))
 		errs = append(errs, s.Inbox.Put("not-theirs-"+record.Institution, func(e *apiv1.InboxEntry) bool {
 			needsAction := record.Received.NotTheirs > e.Count && e.State != inbox.StateNew
 			if e.What, e.Partner, e.Count = "holds_not_theirs", record.Institution, record.Received.NotTheirs; e.Count == 0 { // the refusals were corrected

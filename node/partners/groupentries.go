@@ -16,7 +16,7 @@ import (
 // usesGroupEntries reports whether a hold is covered by the inbox entries of its group. A hold gets
 // separate entries once the police or a court request an extension. h.Longer is the state of that
 // request, and is empty if there is none.
-func isInGroupEntry(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
+func usesGroupEntries(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
 
 func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !isWanted(h) })
@@ -26,7 +26,7 @@ func selectHolds(holds []*apiv1.Hold, isWanted func(*apiv1.Hold) bool) []*apiv1.
 // holds ending soon.
 func (s *Service) updateGroupEntries(group string) error {
 	allHolds := s.holdsOfGroup(group)
-	holds := selectHolds(allHolds, isInGroupEntry)
+	holds := selectHolds(allHolds, usesGroupEntries)
 	kind, relevantHolds := groupEntryKind(holds)
 	id, now := "holds-"+group, s.Now().UnixMilli()
 	reminderErr := s.updateExpiryReminder(group, holds, len(allHolds))
@@ -41,7 +41,7 @@ func (s *Service) updateGroupEntries(group string) error {
 			return false
 		}
 		previousKind, previousCount, previousOutcome := e.What, e.Count, e.Outcome
-		describeHolds(e, kind, relevantHolds, len(allHolds))
+		fillEntryFromHolds(e, kind, relevantHolds, len(allHolds))
 		for _, h := range relevantHolds {
 			if due := entryDeadline(h, kind); due != 0 {
 				e.DueMs = min(cmp.Or(e.DueMs, due), due)
@@ -107,12 +107,12 @@ func commonState(holds []*apiv1.Hold) (state, reason string) {
 
 // fillEntryFromHolds fills in an entry about a single hold or part of a group. groupSize is the size of
 // the whole group.
-func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupSize int) {
+func fillEntryFromHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupSize int) {
 	first := holds[0]
 	e.What, e.Partner, e.Code, e.DueMs = kind, first.Partner, first.Code, 0
 	e.Amount, e.Currency = partner.Sum(holds)
 	e.Outcome, e.Reason = commonState(holds)
-	if !isInGroupEntry(first) {
+	if !usesGroupEntries(first) {
 		e.Hold, e.Order = first.Id, first.Order
 		return
 	}
@@ -143,7 +143,7 @@ func (s *Service) updateExpiryReminder(holdOrGroupID string, holds []*apiv1.Hold
 			return false
 		}
 		isFirstNotice := e.DueMs == 0
-		describeHolds(e, "hold_ending", endingHolds, groupSize)
+		fillEntryFromHolds(e, "hold_ending", endingHolds, groupSize)
 		e.DueMs = slices.MinFunc(endingHolds, func(a, b *apiv1.Hold) int { return cmp.Compare(a.HeldUntilMs, b.HeldUntilMs) }).HeldUntilMs
 		return isFirstNotice
 	})

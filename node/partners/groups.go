@@ -31,7 +31,7 @@ func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*ap
 		if holds[i] != nil {
 			continue
 		}
-		if holds[i], err = s.keepOneRequest(m); err != nil {
+		if holds[i], err = s.resolveConcurrentRequests(m); err != nil {
 			return nil, err
 		}
 	}
@@ -63,8 +63,8 @@ func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequ
 // requestHolds sends requests for holds. If requests[i] repeats an open request, it is not sent,
 // and existing[i] is that request's hold. Otherwise existing[i] is nil.
 func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (existing []*apiv1.Hold, err error) {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	existing = make([]*apiv1.Hold, len(requests))
 	var newRequests []*apiv1.PartnerMessage
 	for i, m := range requests {
@@ -140,8 +140,8 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("整批请求只能批准或拒绝", "answer: %q must be allow or refused; other answers must be sent for one order at a time", req.Answer))
 	}
 	s.copyMessagesFromOwnNodes(ctx) // a colleague may have answered at another node
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	group := s.holdsOfGroup(req.Group)
 	holds := partner.Answerable(group, req.Answer)
 	if len(holds) == 0 {
@@ -158,7 +158,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 		s.addressMessage(ctx, m, hold)
 		s.setTime(m, t.Messages)
 		if err := s.validateHoldMessage(hold, m, len(t.Messages)); err != nil {
-			return nil, withStatus(err)
+			return nil, partnerErrorToStatus(err)
 		}
 		answers[i] = m
 	}

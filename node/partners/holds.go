@@ -80,7 +80,7 @@ func (s *Service) addToHold(ctx context.Context, id string, seenMessages uint32,
 	}
 	t := s.messageStore.Thread(id, s.Institution())
 	if err := partner.ValidateEffect(t.Messages, encoded); err != nil {
-		return nil, withStatus(err)
+		return nil, partnerErrorToStatus(err)
 	}
 	return s.viewHold(t), nil
 }
@@ -88,8 +88,8 @@ func (s *Service) addToHold(ctx context.Context, id string, seenMessages uint32,
 // addUnlessRepeated adds a message to a hold, and returns nil, nil on success. If the message
 // repeats an earlier one, it adds nothing and returns the hold.
 func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages uint32, message *apiv1.PartnerMessage) (*apiv1.Hold, error) {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	t := s.messageStore.Thread(id, s.Institution())
 	hold := partner.HoldOf(t.Messages, s.Now().UnixMilli())
 	if hold == nil {
@@ -118,7 +118,7 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 			"id: a colleague or %s has just changed the hold; its state is now %s, so review it again", s.viewHold(t).Partner, partner.StateLabel(state)))
 	}
 	if err := s.validateHoldMessage(hold, message, len(t.Messages)); err != nil {
-		return nil, withStatus(err)
+		return nil, partnerErrorToStatus(err)
 	}
 	return nil, s.signAndStore(message)
 }
@@ -300,7 +300,7 @@ func (s *Service) viewHold(t messages.Thread) *apiv1.Hold {
 	if h.Received && h.Group != "" && h.Held == 0 && s.wasHeldBefore(t.Messages[0].PartnerMessage) {
 		h.Group = "" // a repeated hold on an order must be answered separately from its group
 	}
-	if reason := s.reasonForWaiting(h.Id, h.Partner, t); reason != nil {
+	if reason := s.deliveryDelayReason(h.Id, h.Partner, t); reason != nil {
 		h.Waits, h.WaitsInChinese = reason.Error(), bilingual.Chinese(reason)
 	}
 	return h
@@ -361,7 +361,7 @@ func (s *Service) ListHolds(ctx context.Context, req *apiv1.ListHoldsRequest) (*
 func (s *Service) listHolds(req *apiv1.ListHoldsRequest, complaintHoldIDs map[string]bool) *apiv1.ListHoldsResponse {
 	ownName, limit := s.Institution(), responseLimit(req.Limit)
 	response := &apiv1.ListHoldsResponse{}
-	for _, t := range s.threads(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
+	for _, t := range s.threadsFromCursor(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && (req.Id == "" || first.About == req.Id) && (req.Order == "" || first.Orders[0] == req.Order) && matchesPartner(first, ownName, req.Partner, req.Direction) &&
 			(req.Group == "" || first.Group != "") && (req.Complaint == "" || complaintHoldIDs[first.About])
 	}) {
@@ -381,7 +381,7 @@ func (s *Service) listHolds(req *apiv1.ListHoldsRequest, complaintHoldIDs map[st
 // threadsFromCursor returns the threads that changed after cursor. A thread consists of all messages about
 // one hold or warning. If newestFirst is set, it instead returns the threads that changed before
 // cursor, newest first.
-func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {
+func (s *Service) threadsFromCursor(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {
 	position := s.positionOf(cursor)
 	if !newestFirst {
 		return s.messageStore.ThreadsAfter(position, s.Institution(), isWanted)
@@ -430,7 +430,7 @@ func (s *Service) GetHoldNotice(_ context.Context, req *apiv1.GetHoldNoticeReque
 	}
 	text, err := partner.Notice(h, s.Institution(), req.Contact, s.Now(), req.Language == "zh")
 	if err != nil {
-		return nil, withStatus(err)
+		return nil, partnerErrorToStatus(err)
 	}
 	return &apiv1.HoldNotice{Text: text}, nil
 }

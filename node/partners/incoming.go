@@ -35,14 +35,14 @@ type tryLaterError struct{ error }
 func tryLater(format string, args ...any) error { return tryLaterError{fmt.Errorf(format, args...)} }
 
 // incomingDelivery is the state of one DeliverMessages call from a partner's node.
-type delivery struct {
+type incomingDelivery struct {
 	*Service
-	from                          string
-	newThreads                    map[string]bool      // ids of the holds and warnings opened in this call
-	orders                        map[string]bool      // purchase orders with a hold request in this call
-	automaticApprovals            []*apiv1.KeptMessage // approvals of new holds that need no manual review
-	holds, warnings, partnerBytes int                  // the partner's unanswered holds and warnings, and its stored bytes
-	allBytes                      int                  // stored bytes of all partners
+	from                                              string
+	newThreads                                        map[string]bool      // ids of the holds and warnings opened in this call
+	requestedOrders                                   map[string]bool      // purchase orders with a hold request in this call
+	automaticApprovals                                []*apiv1.KeptMessage // approvals of new holds that need no manual review
+	unansweredHolds, unansweredWarnings, partnerBytes int                  // the partner's unanswered holds and warnings, and its stored bytes
+	allBytes                                          int                  // stored bytes of all partners
 }
 
 // DeliverMessages stores messages from another institution and returns signed receipts.
@@ -55,8 +55,8 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	cancel()
 	s.deliveryLock.Lock()
 	defer s.deliveryLock.Unlock()
-	call := &delivery{Service: s, from: s.Caller(ctx).Institution, newThreads: map[string]bool{}, orders: map[string]bool{}}
-	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.messageStore.Usage(call.from, s.Institution())
+	call := &incomingDelivery{Service: s, from: s.Caller(ctx).Institution, newThreads: map[string]bool{}, requestedOrders: map[string]bool{}}
+	call.unansweredHolds, call.unansweredWarnings, call.partnerBytes, call.allBytes = s.messageStore.Usage(call.from, s.Institution())
 	response := &apiv1.DeliverMessagesResponse{}
 	var accepted []*apiv1.KeptMessage
 	var threadIDs []string // includes resent messages, in case a crash interrupted the first delivery
@@ -88,7 +88,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 }
 
 // accept verifies a message, and returns a receipt if the message is accepted.
-func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *apiv1.MessageReceipt, error) {
+func (d *incomingDelivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *apiv1.MessageReceipt, error) {
 	hash := sha256.Sum256(signed.GetMessage())
 	if d.messageStore.Has(hash) {
 		m, err := partner.Read(signed.Message)
@@ -116,7 +116,7 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 // validateStorable returns an error if m cannot be stored. Once a partner's messages take up as
 // much space as remains free, the partner cannot open new holds or warnings. This always leaves some
 // space for other partners.
-func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
+func (d *incomingDelivery) validateStorable(m *apiv1.PartnerMessage) error {
 	now, storedMessages := d.Now().UnixMilli(), d.messageStore.Thread(m.About, d.Institution()).Messages
 	switch {
 	case m.AtMs > now+risk.MaxAheadMillis:
@@ -139,9 +139,9 @@ func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	case d.partnerBytes >= messages.MaxBytes-d.allBytes:
 		return tryLater("the recipient has no space for more holds and warnings from %s", d.from)
 	}
-	unanswered, kind := &d.holds, "holds"
+	unanswered, kind := &d.unansweredHolds, "holds"
 	if m.What == partner.Warn {
-		unanswered, kind = &d.warnings, "warnings"
+		unanswered, kind = &d.unansweredWarnings, "warnings"
 	}
 	if *unanswered >= maxUnanswered {
 		return tryLater("the recipient already has %d unanswered %s from %s; contact the recipient", *unanswered, kind, d.from)
@@ -152,8 +152,8 @@ func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 }
 
 // verify reads a message, and refuses it unless the calling partner has signed it for this institution.
-func (d *delivery) verify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, error) {
-	m, signer, err := d.openMessage(signed)
+func (d *incomingDelivery) verify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, error) {
+	m, signer, err := d.decodeAndVerify(signed)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (d *delivery) verify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, e
 
 // decodeAndVerify reads a message, and verifies its signature with the signer's node record. If the
 // signer has no record, it returns only the message, without verifying the signature.
-func (s *Service) openMessage(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *risk.NodeRecord, error) {
+func (s *Service) decodeAndVerify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *risk.NodeRecord, error) {
 	m, err := partner.Read(signed.GetMessage())
 	if err != nil {
 		return nil, nil, err

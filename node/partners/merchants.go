@@ -93,7 +93,7 @@ func (s *Service) reachableSiblings() ([]*risk.NodeRecord, error) {
 // addTokensUnderOtherKeys adds the tokens (keyed hashes) that a merchant has under other token keys. A token
 // cannot be converted from one key to another. However, checks and holds made while two keys were
 // in use contain both tokens, which shows that the tokens belong together.
-func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {
+func (s *Service) addTokensUnderOtherKeys(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {
 	add := func(tokens []*apiv1.AskedToken) {
 		if partner.SameMerchant(merchant, tokens) {
 			merchant = partner.MerchantTokens(slices.Concat(merchant, tokens))

@@ -29,18 +29,18 @@ func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	return &apiv1.ListPartnersResponse{Partners: s.partnerRecords(names, "")}, nil
+	return &apiv1.ListPartnersResponse{Partners: s.partnerSummaries(names, "")}, nil
 }
 
 // partnerSummary returns the summary of one partner. It contains the partner's acceptances,
 // and the results of the holds and warnings exchanged with the partner.
-func (s *Service) partnerRecord(name string) *apiv1.Partner {
-	return s.partnerRecords([]string{name}, name)[0]
+func (s *Service) partnerSummary(name string) *apiv1.Partner {
+	return s.partnerSummaries([]string{name}, name)[0]
 }
 
 // partnerSummaries returns a summary for each partner that appears in names or in a stored message.
 // If onlyPartner is not empty, only that partner's messages are read.
-func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Partner {
+func (s *Service) partnerSummaries(names []string, onlyPartner string) []*apiv1.Partner {
 	byName := map[string]*apiv1.Partner{}
 	findOrAdd := func(name string) *apiv1.Partner {
 		if byName[name] == nil {
@@ -98,13 +98,13 @@ func (s *Service) SetAcceptance(ctx context.Context, req *apiv1.SetAcceptanceReq
 	}
 	m.About = partner.AcceptanceID(m.Partner, m.Currency)
 	s.copyMessagesFromOwnNodes(ctx)
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	s.setTime(m, s.messageStore.Thread(m.About, s.Institution()).Messages)
 	if err := s.signAndStore(m); err != nil {
 		return nil, err
 	}
-	return s.partnerRecord(req.Partner), nil
+	return s.partnerSummary(req.Partner), nil
 }
 
 // acceptance returns the newest acceptance for a partner and a currency, or nil if there is none.

@@ -99,7 +99,7 @@ type Service struct {
 	Dependencies
 
 	messageStore *messages.Box
-	addLock      sync.Mutex // held while a request or answer is checked and added
+	outgoingLock sync.Mutex // held while a request or answer is checked and added
 	deliveryLock sync.Mutex // serializes incoming messages and automatic approvals
 	entryLock    sync.Mutex // held while entries are computed and written
 	schedule     holdSchedule
@@ -110,8 +110,8 @@ type Service struct {
 	partnersToRecount sync.Map
 	failures          failedAttempts
 	delivering        sync.Map // institutions with a delivery under way
-	deliveries        sync.WaitGroup
-	sent              deliveryProgress
+	backgroundTasks   sync.WaitGroup
+	outgoingProgress  deliveryProgress
 }
 
 // Open reads the messages in the node's data directory. incarnation is a number that increases each
@@ -135,23 +135,23 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 // Run delivers messages, copies messages from the institution's other nodes and ends expired holds.
 // It returns when ctx is done.
 func (s *Service) Run(ctx context.Context) error {
-	s.deliveries.Go(func() { s.repeat(ctx, nil, func() error { return s.copyAll(ctx) }) })
-	defer s.deliveries.Wait()
+	s.backgroundTasks.Go(func() { s.repeat(ctx, nil, func() error { return s.copyFromSiblingsAndPartners(ctx) }) })
+	defer s.backgroundTasks.Wait()
 	if err := s.updateOpenEntries(); err != nil {
 		s.Log.Warn("open holds and warnings may be missing from the inbox", "error", err)
 	}
-	s.deliveries.Go(func() {
+	s.backgroundTasks.Go(func() {
 		s.repeat(ctx, nil, func() error {
 			changedThreads, err := s.messageStore.Tick(s.IsClockConfirmed())
 			changedThreads = append(changedThreads, s.schedule.takeDueNotices(s.Now().UnixMilli())...)
 			return errors.Join(err, s.updateInboxEntries(changedThreads), s.updateMistakenRequestEntries())
 		})
 	})
-	s.deliveries.Go(func() {
+	s.backgroundTasks.Go(func() {
 		scan := &complaintScan{complaints: map[risk.ID]*successfulComplaint{}}
-		s.repeat(ctx, nil, func() error { return s.followComplaints(ctx, scan) })
+		s.repeat(ctx, nil, func() error { return s.handleNewComplaints(ctx, scan) })
 	})
-	s.repeat(ctx, s.wakeSignal, func() error { return s.deliverWaiting(ctx) })
+	s.repeat(ctx, s.wakeSignal, func() error { return s.deliverPending(ctx) })
 	return nil
 }
 
@@ -345,7 +345,7 @@ func (s *Service) findNode(node string) (*risk.NodeRecord, error) {
 
 // partnerErrorToStatus adds a status code to an error of package partner. An error about the
 // field id means that the state of the hold or warning forbids the request.
-func withStatus(err error) error {
+func partnerErrorToStatus(err error) error {
 	if strings.HasPrefix(err.Error(), "id: ") {
 		return wire.Refuse(codes.FailedPrecondition, err)
 	}

@@ -213,7 +213,7 @@ func TestPartnerCannotExceedItsLimits(t *testing.T) {
 		t.Errorf("a hold with the maximum number of messages cannot be withdrawn: %s", got)
 	}
 
-	fullDelivery := &delivery{Service: member.Service, from: "acquirer", newThreads: map[string]bool{}, partnerBytes: messages.MaxBytes / 2, allBytes: messages.MaxBytes / 2}
+	fullDelivery := &incomingDelivery{Service: member.Service, from: "acquirer", newThreads: map[string]bool{}, partnerBytes: messages.MaxBytes / 2, allBytes: messages.MaxBytes / 2}
 	if err := fullDelivery.validateStorable(member.newMessage(5_000, "acquirer", partner.Ask)); err == nil {
 		t.Error("a partner that uses half of the space can begin a new hold")
 	}
@@ -349,7 +349,7 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 		t.Fatalf("%v, %v", response, err)
 	}
 	for _, k := range response.Messages {
-		if _, author, err := member.openMessage(k.Signed); err != nil || author == nil {
+		if _, author, err := member.decodeAndVerify(k.Signed); err != nil || author == nil {
 			t.Errorf("the partner cannot verify %v: %v", k, err)
 		}
 	}

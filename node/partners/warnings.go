@@ -29,8 +29,8 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	warningID, note := newThreadID(), req.Words
 	m := &apiv1.PartnerMessage{About: warningID, From: s.Institution(), To: req.Partner, What: partner.Warn, Orders: req.Orders, Code: req.Code, Words: note}
 	s.copyMessagesFromOwnNodes(ctx)
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	maskFreeText(m)
 	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		hasSameNote := first.Words == m.Words
@@ -65,8 +65,8 @@ func (s *Service) AnswerWarning(ctx context.Context, req *apiv1.AnswerWarningReq
 }
 
 func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
-	s.addLock.Lock()
-	defer s.addLock.Unlock()
+	s.outgoingLock.Lock()
+	defer s.outgoingLock.Unlock()
 	t := s.messageStore.Thread(req.Id, s.Institution())
 	w := partner.WarningOf(t.Messages, s.Now().UnixMilli())
 	if w == nil {
@@ -79,7 +79,7 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 	}
 	s.setTime(m, t.Messages)
 	if err := w.Apply(m); err != nil {
-		return withStatus(err)
+		return partnerErrorToStatus(err)
 	}
 	return s.signAndStore(m)
 }
@@ -88,7 +88,7 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 func (s *Service) viewWarning(t messages.Thread) *apiv1.OrderWarning {
 	w := partner.WarningOf(t.Messages, s.Now().UnixMilli()).ViewFor(s.Institution())
 	w.Cursor, w.Delivered = s.cursorFor(t.Cursor), !t.Waiting
-	if delayReason := s.reasonForWaiting(w.Id, w.Partner, t); delayReason != nil {
+	if delayReason := s.deliveryDelayReason(w.Id, w.Partner, t); delayReason != nil {
 		// The field Waits explains why the partner has not received the last message yet.
 		w.Waits, w.WaitsInChinese = delayReason.Error(), bilingual.Chinese(delayReason)
 	}
@@ -105,7 +105,7 @@ func (s *Service) ListWarnings(ctx context.Context, req *apiv1.ListWarningsReque
 	response := &apiv1.ListWarningsResponse{}
 	return response, s.waitFor(ctx, req.WaitMs, func() bool {
 		response.Warnings, response.More = nil, false
-		for _, t := range s.threads(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
+		for _, t := range s.threadsFromCursor(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
 			warningID := first.About
 			return first.What == partner.Warn && (req.Id == "" || warningID == req.Id) && matchesPartner(first, s.Institution(), req.Partner, req.Direction)
 		}) {

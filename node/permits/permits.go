@@ -39,15 +39,15 @@ type Checks interface {
 type Service struct {
 	apiv1.UnimplementedPermitsServer
 	*env.Env
-	state         State
-	checker       *check.Checker
-	acquirerCodes *serving.Permits
-	checks        Checks
+	state           State
+	checker         *check.Checker
+	acquirerPermits *serving.Permits
+	listingAdviser  Checks
 }
 
 // New returns a Service.
 func New(e *env.Env, state State, checker *check.Checker, acquirerPermits *serving.Permits, listingAdviser Checks) *Service {
-	return &Service{Env: e, state: state, checker: checker, acquirerCodes: acquirerPermits, checks: listingAdviser}
+	return &Service{Env: e, state: state, checker: checker, acquirerPermits: acquirerPermits, listingAdviser: listingAdviser}
 }
 
 // currentTime returns the time in Unix ms. It is never before the ledger's time, even if this
@@ -72,7 +72,7 @@ func (s *Service) ListPermits(_ context.Context, req *apiv1.ListPermitsRequest) 
 		return nil, unknownProductError(products, req.Product)
 	}
 	code := req.Acquirer
-	if registeredCode, _ := s.acquirerCodes.Acquirer(code); registeredCode != "" {
+	if registeredCode, _ := s.acquirerPermits.Acquirer(code); registeredCode != "" {
 		code = registeredCode
 	}
 	resp, now := &apiv1.ListPermitsResponse{}, s.currentTime()
@@ -120,7 +120,7 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 	}
 	// Look up the listings first. That call waits until the ledger reaches req.MinSize, so the
 	// permit read below is equally fresh.
-	advice, size, err := s.checks.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{subject}, ScopesVersion: req.ScopesVersion, MinSize: req.MinSize}, s.Caller(ctx))
+	advice, size, err := s.listingAdviser.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{subject}, ScopesVersion: req.ScopesVersion, MinSize: req.MinSize}, s.Caller(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ var adviceZH = map[risk.Advice]string{risk.HoldFunds: "冻结资金", risk.Deny:
 
 // fillResponse looks up the acquirer's permit and fills in the response.
 func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
-	code, retired := s.acquirerCodes.Acquirer(acquirer)
+	code, retired := s.acquirerPermits.Acquirer(acquirer)
 	switch b.resp.Acquirer = code; {
 	case acquirer == "":
 		b.refuse("no_acquirer", "the merchant has no acquirer code", "商户标识中没有收单机构代码",

@@ -212,7 +212,7 @@ func (reader *changeReader) describeListings(command *risk.Command, ids []risk.L
 			if err := reader.describeState(change, listing); err != nil {
 				return nil, err
 			}
-			reader.recordForUndo(change, listing)
+			reader.addToUndoPreview(change, listing)
 		}
 		changes = append(changes, change)
 	}

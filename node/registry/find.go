@@ -131,7 +131,7 @@ type pageBuilder struct {
 	maxReads int
 
 	resp           apiv1.FindListingsResponse // resp.Read counts the reads toward maxReads
-	size           int
+	responseBytes  int
 	weighedSubject store.Key   // the subject for which weight was computed
 	weight         risk.Weight // combined weight of weighedSubject's listings
 }
@@ -177,12 +177,12 @@ func (p *pageBuilder) add(pos *store.ListingCursor) (isFull bool, err error) {
 	if err != nil || len(p.states) > 0 && !slices.Contains(p.states, state) {
 		return false, err
 	}
-	if len(p.resp.Listings) >= p.limit || p.size >= maxPageBytes {
+	if len(p.resp.Listings) >= p.limit || p.responseBytes >= maxPageBytes {
 		return true, nil
 	}
 	message := wire.Listing(record, p.now)
 	message.State = state.String()
-	p.size += message.SizeVT()
+	p.responseBytes += message.SizeVT()
 	p.resp.Listings = append(p.resp.Listings, message)
 	return false, nil
 }

@@ -51,7 +51,7 @@ func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend 
 
 // addToUndoPreview accounts for one changed listing. A listing that predates the range goes into
 // olderListings. Undoing a newer listing may affect the reporter's reputation.
-func (reader *changeReader) recordForUndo(change *apiv1.ListingChange, listing *risk.Listing) {
+func (reader *changeReader) addToUndoPreview(change *apiv1.ListingChange, listing *risk.Listing) {
 	switch isFirstOfCase := listing.Case == nil || len(listing.Case.Members) == 0 || listing.Case.ID() == listing.ID; {
 	case listing.ID.Leaf < reader.from:
 		reader.olderListings[listing.ID] = true

@@ -149,7 +149,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 	switch {
 	case subject.unreadable:
 		return nil, errors.New("value: " + strings.ToValidUTF8(subject.value, "?"))
-	case subject.value == "" && subject.to == subject.from && (decoded.scopesVersion == 0 || !keys.mayHaveNoTokens(subject.kind)):
+	case subject.value == "" && subject.tokenEnd == subject.tokenStart && (decoded.scopesVersion == 0 || !keys.mayHaveNoTokens(subject.kind)):
 		return nil, errEmptySubject
 	case subject.value != "":
 		if !scratch.mayUseRaw {
@@ -162,10 +162,10 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 		var err error
 		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.Scopes)
 		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
-	case decoded.scopesVersion != keys.ScopesVersion && !keys.covers(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
+	case decoded.scopesVersion != keys.ScopesVersion && !keys.coversAllScopes(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:
-		return decoded.tokens[subject.from:subject.to:subject.to], nil
+		return decoded.tokens[subject.tokenStart:subject.tokenEnd:subject.tokenEnd], nil
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 // countError counts a failed check by error code and request field, and returns err.
 func (m *Metrics) countError(err error) error {
-	m.failed.Inc()
-	m.errors.WithLabelValues(status.Code(err).String(), fieldInError(status.Convert(err).Message())).Inc()
+	m.failedChecks.Inc()
+	m.failedChecksByCause.WithLabelValues(status.Code(err).String(), fieldInError(status.Convert(err).Message())).Inc()
 	return err
 }
 

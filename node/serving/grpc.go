@@ -86,7 +86,7 @@ func (s *Service) checkBatch(ctx context.Context, request []byte) (any, error) {
 
 // CheckStream answers each batch of checks that arrives on the stream.
 func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRequest, apiv1.CheckBatchResponse]) error {
-	return s.serve(stream)
+	return s.answerStream(stream)
 }
 
 // Batch answers the checks of a CheckBatchRequest and returns the count. An invalid or forbidden
@@ -116,7 +116,7 @@ func (s *Service) answerBatch(ctx context.Context, scratch *checkScratch, reques
 		if count++; count > maxBatch {
 			return count, s.metrics.countError(errTooManyChecks)
 		}
-		if count%callerCheckInterval == 0 && ctx.Err() != nil {
+		if count%cancellationPollInterval == 0 && ctx.Err() != nil {
 			s.shedder.expired.Inc()
 			return count, status.FromContextError(ctx.Err()).Err()
 		}

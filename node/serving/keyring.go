@@ -34,19 +34,19 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	if state.codes != nil {
 		keyring.InstitutionCodes = wire.InstitutionCodes(state.directory)
 	}
-	state.completeKeyring(isOwn, keyring)
+	state.adaptKeyringToClient(isOwn, keyring)
 	return keyring, nil
 }
 
 // adaptKeyringToClient adapts a keyring to its client. A client of this node's institution also gets the scopes
 // that only the institution's local overrides use. The upper bits of the keyring's ScopesVersion count
 // those scopes. For other clients, these bits are cleared.
-func (s *KeyState) completeKeyring(isOwn bool, keyring *apiv1.KeyringResponse) {
+func (s *KeyState) adaptKeyringToClient(isOwn bool, keyring *apiv1.KeyringResponse) {
 	if !isOwn {
-		keyring.ScopesVersion &= 1<<ownScopesShift - 1
+		keyring.ScopesVersion &= 1<<overrideScopesShift - 1
 		return
 	}
-	for _, scope := range s.ownScopes {
+	for _, scope := range s.overrideScopes {
 		if !slices.ContainsFunc(keyring.Scopes, func(existing *apiv1.Scope) bool { return wire.ScopeOf(existing) == scope }) {
 			keyring.Scopes = append(keyring.Scopes, wire.Scope(scope))
 		}

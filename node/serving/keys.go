@@ -25,12 +25,12 @@ type Keys struct {
 	// merchants.
 	Permits Permits
 
-	secrets   []TokenKey
-	ownScopes func() []risk.Scope
+	secrets        []TokenKey
+	overrideScopes func() []risk.Scope
 
-	mu      sync.Mutex // serializes Refresh
-	current atomic.Pointer[KeyState]
-	missing atomic.Pointer[error] // see Err
+	mu         sync.Mutex // serializes Refresh
+	current    atomic.Pointer[KeyState]
+	refreshErr atomic.Pointer[error] // see Err
 }
 
 // KeyState is the snapshot that one Refresh loaded.
@@ -42,7 +42,7 @@ type KeyState struct {
 	keys                 []TokenKey
 	codes                *token.Codes // built from directory; nil if directory is empty
 	directory            *risk.InstitutionCodes
-	ownScopes            []risk.Scope          // scopes used by the institution's local overrides
+	overrideScopes       []risk.Scope          // scopes used by the institution's local overrides
 	nonIdentifyingTokens *nonIdentifyingTokens // tokens of values such as "unknown"
 }
 
@@ -50,7 +50,7 @@ type KeyState struct {
 // at the last change of the network's scopes, keys or institution codes. The upper bits count the
 // scopes that the institution's local overrides (exceptions) have ever used. The version stays
 // below 2^53, so that clients in any language can represent it.
-const ownScopesShift = 44
+const overrideScopesShift = 44
 
 // NewKeys returns a Keys for the node's token keys. Call Refresh before using it. overrideScopes, which
 // may be nil, returns the scopes that the institution's local overrides have ever used.
@@ -58,7 +58,7 @@ func NewKeys(secrets []TokenKey, overrideScopes func() []risk.Scope) *Keys {
 	if overrideScopes == nil {
 		overrideScopes = func() []risk.Scope { return nil }
 	}
-	return &Keys{secrets: secrets, ownScopes: overrideScopes}
+	return &Keys{secrets: secrets, overrideScopes: overrideScopes}
 }
 
 // Secrets returns the token keys of the node.
@@ -70,7 +70,7 @@ func (k *Keys) Current() *KeyState { return k.current.Load() }
 // Err returns an error if the node lacks a token key that is in use. The node must then refuse
 // checks, because it would miss the listings made with that key.
 func (k *Keys) Err() error {
-	if err := k.missing.Load(); err != nil {
+	if err := k.refreshErr.Load(); err != nil {
 		return *err
 	}
 	return nil
@@ -83,11 +83,11 @@ func (k *Keys) Refresh(st *store.Store) error {
 	defer k.mu.Unlock()
 	state, err := k.load(st)
 	if err != nil {
-		k.missing.Store(&err)
+		k.refreshErr.Store(&err)
 		return err
 	}
 	k.current.Store(state)
-	k.missing.Store(nil)
+	k.refreshErr.Store(nil)
 	return nil
 }
 
@@ -120,7 +120,7 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 	for _, count := range scopes.Counts {
 		state.Scopes.Set(count.Scope)
 	}
-	state.addOwnScopes(k.ownScopes())
+	state.addOverrideScopes(k.overrideScopes())
 	return state, nil
 }
 
@@ -170,20 +170,20 @@ func (s *KeyState) loadCodes(st *store.Store, previous *KeyState) error {
 	return nil
 }
 
-func (s *KeyState) addOwnScopes(overrideScopes []risk.Scope) {
+func (s *KeyState) addOverrideScopes(overrideScopes []risk.Scope) {
 	for _, scope := range overrideScopes {
 		s.Scopes.Set(scope)
 	}
-	s.ownScopes = overrideScopes
-	s.ScopesVersion |= uint64(len(overrideScopes)) << ownScopesShift
+	s.overrideScopes = overrideScopes
+	s.ScopesVersion |= uint64(len(overrideScopes)) << overrideScopesShift
 }
 
 // coversAllScopes reports whether tokens computed at the given ScopesVersion cover all scopes in use. isOwn
 // is true if the caller belongs to the institution that runs this node. The tokens of other callers
 // need not cover the scopes of that institution's local overrides.
-func (s *KeyState) covers(version uint64, isOwn bool) bool {
-	const networkBits = 1<<ownScopesShift - 1
-	return version&networkBits >= s.ScopesVersion&networkBits && (!isOwn || version>>ownScopesShift >= s.ScopesVersion>>ownScopesShift)
+func (s *KeyState) coversAllScopes(version uint64, isOwn bool) bool {
+	const networkBits = 1<<overrideScopesShift - 1
+	return version&networkBits >= s.ScopesVersion&networkBits && (!isOwn || version>>overrideScopesShift >= s.ScopesVersion>>overrideScopesShift)
 }
 
 // mayHaveNoTokens reports whether a valid identifier of this kind can yield no tokens. Addresses

@@ -34,10 +34,10 @@ type loadShedder struct {
 	maxWait time.Duration // limits.check_wait; zero means that no check is refused
 	clock   func() int64  // monotonic, in nanoseconds
 
-	arrived   atomic.Int64 // serial number of the last accepted call
-	started   atomic.Int64 // serial number of the last started call
-	lastStart atomic.Int64 // time when the last call started
-	callCost  atomic.Int64 // estimated delay per queued call, in ns
+	lastAcceptedSerial atomic.Int64 // serial number of the last accepted call
+	lastStartedSerial  atomic.Int64 // serial number of the last started call
+	lastStart          atomic.Int64 // time when the last call started
+	callCost           atomic.Int64 // estimated delay per queued call, in ns
 
 	queuedBytes atomic.Int64 // bytes of queued messages on all streams
 
@@ -57,7 +57,7 @@ const (
 	// refused later, when it is dequeued.
 	maxTimeLeftForEarlyRefusal = 5 * time.Second
 	// cancellationPollInterval is the number of checks in a batch between tests for cancellation.
-	callerCheckInterval = 8
+	cancellationPollInterval = 8
 )
 
 func newLoadShedder(maxWait time.Duration, clock func() int64, counters *prometheus.CounterVec) *loadShedder {
@@ -106,7 +106,7 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 		return ctx, nil
 	}
 	now := l.clock()
-	ahead := l.arrived.Load() - l.started.Load()
+	ahead := l.lastAcceptedSerial.Load() - l.lastStartedSerial.Load()
 	if l.isOverloaded(now, ahead) {
 		l.refusedOnArrival.Inc()
 		if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) > maxTimeLeftForEarlyRefusal {
@@ -114,7 +114,7 @@ func (l *loadShedder) arrive(ctx context.Context, call *tap.Info) (context.Conte
 		}
 		return ctx, l.errOverloaded
 	}
-	return &arrival{Context: ctx, arrivedAt: now, serial: l.arrived.Add(1), ahead: ahead}, nil
+	return &arrival{Context: ctx, arrivedAt: now, serial: l.lastAcceptedSerial.Add(1), ahead: ahead}, nil
 }
 
 // isOverloaded reports whether an arriving call must be refused. That is the case if the calls
@@ -140,8 +140,8 @@ func (l *loadShedder) start(ctx context.Context) error {
 	now := l.clock()
 	waited := now - call.arrivedAt
 	l.lastStart.Store(now)
-	if call.serial > l.started.Load() {
-		l.started.Store(call.serial)
+	if call.serial > l.lastStartedSerial.Load() {
+		l.lastStartedSerial.Store(call.serial)
 	}
 	if call.ahead >= minQueueToShed/8 { // a short queue says little about the cost per call
 		cost := l.callCost.Load()
@@ -151,7 +151,7 @@ func (l *loadShedder) start(ctx context.Context) error {
 	case ctx.Err() != nil:
 		l.expired.Inc()
 		return status.FromContextError(ctx.Err()).Err()
-	case l.maxWait > 0 && waited > int64(l.maxWait) && l.arrived.Load()-call.serial >= minQueueToShed:
+	case l.maxWait > 0 && waited > int64(l.maxWait) && l.lastAcceptedSerial.Load()-call.serial >= minQueueToShed:
 		l.refusedLate.Inc()
 		return l.errOverloaded
 	}

@@ -128,7 +128,7 @@ func TestCallsAreRefusedOnArrivalOnlyUnderOverload(t *testing.T) {
 func TestCallsThatNeverStartDoNotBlockOthers(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
-	shedder.arrived.Add(10_000)
+	shedder.lastAcceptedSerial.Add(10_000)
 	if _, err := shedder.arrive(context.Background(), checkCallInfo); status.Code(err) != codes.ResourceExhausted {
 		t.Fatalf("a call is accepted although 10,000 calls seem to wait (%v)", err)
 	}
@@ -141,7 +141,7 @@ func TestCallsThatNeverStartDoNotBlockOthers(t *testing.T) {
 func TestLongDeadlineCallsAreRefusedWhenDequeued(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
-	shedder.arrived.Add(10_000)
+	shedder.lastAcceptedSerial.Add(10_000)
 	for timeout, isRefusedOnArrival := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
@@ -162,7 +162,7 @@ func TestLongDeadlineCallsAreRefusedWhenDequeued(t *testing.T) {
 func TestOnlyChecksAreRefusedUnderLoad(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
-	shedder.arrived.Add(10_000)
+	shedder.lastAcceptedSerial.Add(10_000)
 	for _, method := range []string{apiv1.Checks_Check_FullMethodName, apiv1.Checks_CheckBatch_FullMethodName, apiv1.Checks_CheckStream_FullMethodName,
 		apiv1.Commands_Submit_FullMethodName, apiv1.Registry_Network_FullMethodName, apiv1.Peers_ReadIndex_FullMethodName, healthpb.Health_Check_FullMethodName} {
 		call := &tap.Info{FullMethodName: method}
@@ -178,7 +178,7 @@ func TestOverloadErrorHasRetryDelay(t *testing.T) {
 	shedder := checks.shedder
 	shedder.clock = func() int64 { return int64(time.Hour) }
 	shedder.lastStart.Store(int64(time.Hour))
-	shedder.arrived.Store(1000)
+	shedder.lastAcceptedSerial.Store(1000)
 	shedder.callCost.Store(int64(time.Millisecond))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -272,7 +272,7 @@ func TestStreamRefusesMessagesThatWaitedTooLong(t *testing.T) {
 	for range messageCount {
 		stream.messages = append(stream.messages, data)
 	}
-	if err := s.serve(stream); err != nil {
+	if err := s.answerStream(stream); err != nil {
 		t.Fatal(err)
 	}
 	refused := 0
@@ -333,13 +333,13 @@ func TestBatchStopsWhenCanceled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 5 * callerCheckInterval {
+	for range 5 * cancellationPollInterval {
 		request = append(request, singleCheck...)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	count, err := s.Batch(ctx, request, nodeCaller, &wire.RawResponse{})
-	if status.Code(err) != codes.Canceled || count > callerCheckInterval {
+	if status.Code(err) != codes.Canceled || count > cancellationPollInterval {
 		t.Errorf("%d checks were answered (%v)", count, err)
 	}
 	if _, err := s.Batch(t.Context(), request, nodeCaller, &wire.RawResponse{}); err != nil {

@@ -11,16 +11,16 @@ import (
 
 // Metrics holds the Prometheus metrics for checks.
 type Metrics struct {
-	answersByAdvice [risk.Deny + 1]prometheus.Counter
-	answersByPhase  [risk.Phases][risk.Deny + 1]prometheus.Counter
-	answersByCause  [len(causeNames)]prometheus.Counter // indexed like causeNames
-	stale           prometheus.Counter                  // answers based on stale data
-	rules           atomic.Pointer[ruleCounts]
-	failed          prometheus.Counter     // checks without an answer
-	errors          *prometheus.CounterVec // checks without an answer, by code and field
-	badFields       *prometheus.CounterVec // unreadable or ignored fields of checks, by field
-	refused         *prometheus.CounterVec // calls refused by loadShedder, by reason
-	latency         prometheus.Histogram
+	answersByAdvice     [risk.Deny + 1]prometheus.Counter
+	answersByPhase      [risk.Phases][risk.Deny + 1]prometheus.Counter
+	answersByCause      [len(causeNames)]prometheus.Counter // indexed like causeNames
+	stale               prometheus.Counter                  // answers based on stale data
+	rules               atomic.Pointer[ruleCounts]
+	failedChecks        prometheus.Counter     // checks without an answer
+	failedChecksByCause *prometheus.CounterVec // checks without an answer, by code and field
+	badFields           *prometheus.CounterVec // unreadable or ignored fields of checks, by field
+	refused             *prometheus.CounterVec // calls refused by loadShedder, by reason
+	latency             prometheus.Histogram
 
 	redis        [redisAnswerKinds]prometheus.Counter
 	redisLatency prometheus.Histogram
@@ -43,8 +43,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		return c
 	}
 	m.registerAnswers(newCounter)
-	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
-	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by invalid field. The field label is empty if the error is not about a field.", "code", "field")
+	m.failedChecks = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
+	m.failedChecksByCause = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by invalid field. The field label is empty if the error is not about a field.", "code", "field")
 	m.badFields = newCounter("risknet_check_notes_total", "Unreadable or ignored fields in checks, by field name. These fields are also reported in the answers.", "field")
 	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label gives the cause: door (the queue was full), late (the call had waited too long) or expired (the caller had stopped waiting).", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{

@@ -142,9 +142,9 @@ func TestErrorsAreCountedByCodeAndField(t *testing.T) {
 	expectError(&apiv1.CheckRequest{})
 	f.config.SizeWait = 1 // wait only 1 ns for the ledger to reach MinSize
 	expectError(&apiv1.CheckRequest{Subjects: phone, MinSize: 1 << 40})
-	expectCounts(t, "errors", counterValues(t, newGatherer(f.metrics.errors), "risknet_check_errors_total"), map[string]float64{
+	expectCounts(t, "errors", counterValues(t, newGatherer(f.metrics.failedChecksByCause), "risknet_check_errors_total"), map[string]float64{
 		"InvalidArgument payment.phase": 1, "InvalidArgument subjects.kind": 2, "InvalidArgument request": 1, "Unavailable min_size": 1})
-	if failed := testutil.ToFloat64(f.metrics.failed); failed != 5 {
+	if failed := testutil.ToFloat64(f.metrics.failedChecks); failed != 5 {
 		t.Errorf("%v checks failed, want 5", failed)
 	}
 }

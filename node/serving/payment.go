@@ -127,7 +127,7 @@ func (req *decodedRequest) readAmount() error {
 // codes. It converts lower case to upper case instead of refusing it, because a refused check
 // protects nobody. If matchesLastValidCodes is true, the currency and the countries were already validated
 // for an earlier payment.
-func validateCodes(p *risk.Payment, matchesLastValidCodes bool) error {
+func validateAmountAndCodes(p *risk.Payment, matchesLastValidCodes bool) error {
 	switch {
 	case p.Amount < 0:
 		return newFieldError("payment.amount", "金额 %d 为负数，请填写 0 或正数（以分等最小货币单位计）", "%d is negative; specify 0 or more, in minor units", p.Amount)

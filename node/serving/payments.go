@@ -26,13 +26,13 @@ func (s *Service) countPayment(scratch *checkScratch) {
 		return
 	}
 	if v.Stale || v.Advice > risk.Observe && !hasCertainCause(v) {
-		scratch.uncertain[v.Advice]++
+		scratch.uncertainCounts[v.Advice]++
 		return
 	}
 	if v.Advice > risk.Observe {
 		s.config.Payments.RecordStoppedPayment(q, v)
 	}
-	scratch.payments[v.Advice]++
+	scratch.certainCounts[v.Advice]++
 }
 
 // hasCertainCause reports whether the advice comes from a listing, a rule or the institution's
@@ -54,9 +54,9 @@ func hasCertainCause(v *risk.Verdict) bool {
 
 // flushPayments passes the counts of a request to the PaymentCounter.
 func (s *Service) flushPayments(scratch *checkScratch) {
-	if empty := [risk.Deny + 1]uint32{}; scratch.payments != empty || scratch.uncertain != empty {
-		s.config.Payments.Count(scratch.caller.Institution, &scratch.payments, &scratch.uncertain)
-		clear(scratch.payments[:])
-		clear(scratch.uncertain[:])
+	if empty := [risk.Deny + 1]uint32{}; scratch.certainCounts != empty || scratch.uncertainCounts != empty {
+		s.config.Payments.Count(scratch.caller.Institution, &scratch.certainCounts, &scratch.uncertainCounts)
+		clear(scratch.certainCounts[:])
+		clear(scratch.uncertainCounts[:])
 	}
 }

@@ -16,8 +16,8 @@ import (
 // offer to its merchants. Lookups run during checks, so they do not lock, allocate or read from
 // disk.
 type Permits struct {
-	acquirers atomic.Pointer[map[string]*acquirer] // keyed by every name and code
-	lastEnd   atomic.Int64                         // latest expiry of any permit, in Unix ms
+	acquirers    atomic.Pointer[map[string]*acquirer] // keyed by every name and code
+	latestExpiry atomic.Int64                         // latest expiry of any permit, in Unix ms
 }
 
 // acquirer holds one acquirer's permitted products over time.
@@ -60,12 +60,12 @@ func (p *Permits) Load(st *store.Store) error {
 		}
 	}
 	p.acquirers.Store(&byName)
-	p.lastEnd.Store(lastEnd)
+	p.latestExpiry.Store(lastEnd)
 	return nil
 }
 
 // hasPermitAt reports whether any acquirer has a permit at the time now.
-func (p *Permits) hasPermitAt(now int64) bool { return now < p.lastEnd.Load() }
+func (p *Permits) hasPermitAt(now int64) bool { return now < p.latestExpiry.Load() }
 
 // computePeriods converts an acquirer's permits to periods, in chronological order.
 func computePeriods(granted []*risk.Permit) (periods []permitPeriod) {

@@ -127,19 +127,19 @@ type nonIdentifyingTokens struct {
 	reasons map[risk.TokenLookup]token.NonIdentifyingReason
 	// missing is a bitmap, indexed by bitmapIndex, that has a bit set for each token that counts as
 	// missing. If a token's bit is clear, the map lookup can be skipped.
-	missing [1 << missingBits / 64]uint64
+	missing [1 << bitmapIndexBits / 64]uint64
 }
 
 // bitmapIndexBits is the width of an index into the bitmap. It keeps the bitmap at 8 KiB, so that it
 // stays in the processor's cache.
-const missingBits = 16
+const bitmapIndexBits = 16
 
-func missingBit(t *risk.Token) uint32 {
+func bitmapIndex(t *risk.Token) uint32 {
 	return uint32(t[0])<<8 | uint32(t[1])
 }
 
 func (set *nonIdentifyingTokens) isValueMissing(lookup *risk.TokenLookup) bool {
-	bit := missingBit(&lookup.Token)
+	bit := bitmapIndex(&lookup.Token)
 	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*lookup])
 }
 
@@ -152,7 +152,7 @@ func loadNonIdentifyingTokens(ring *token.Keyring, previous *KeyState) *nonIdent
 	set := &nonIdentifyingTokens{reasons: ring.NonIdentifyingTokens()}
 	for lookup, reason := range set.reasons {
 		if countsAsMissing(reason) {
-			bit := missingBit(&lookup.Token)
+			bit := bitmapIndex(&lookup.Token)
 			set.missing[bit/64] |= 1 << (bit % 64)
 		}
 	}

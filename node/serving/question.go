@@ -42,17 +42,17 @@ type requestContent struct {
 // the caller sent tokens (keyed hashes) instead, they are requestContent.tokens[tokenStart:tokenEnd].
 // If unreadable is true, the caller could not parse the identifier, and value holds the explanation.
 type requestSubject struct {
-	kind       risk.Kind
-	role       risk.Role
-	unreadable bool
-	value      string
-	acquirer   string // code of the acquirer, if a merchant was sent as tokens
-	from, to   int
+	kind                 risk.Kind
+	role                 risk.Role
+	unreadable           bool
+	value                string
+	acquirer             string // code of the acquirer, if a merchant was sent as tokens
+	tokenStart, tokenEnd int
 }
 
 // maxUnreadableReasonBytes is the maximum length of the field "unread", in which a caller explains why it
 // could not parse an identifier.
-const maxUnreadBytes = 255
+const maxUnreadableReasonBytes = 255
 
 // The field numbers below come from check.proto and common.proto.
 
@@ -170,11 +170,11 @@ func (q *decodedRequest) completePayment() (err error) {
 		}
 	}
 	q.matchesLastValidCodes = q.lastValidCodes.Matches(p)
-	return validateCodes(p, q.matchesLastValidCodes)
+	return validateAmountAndCodes(p, q.matchesLastValidCodes)
 }
 
 func (q *decodedRequest) readSubject(data []byte) error {
-	subject := requestSubject{role: risk.RoleOther, from: len(q.tokens)}
+	subject := requestSubject{role: risk.RoleOther, tokenStart: len(q.tokens)}
 	var unreadReason string
 	kind, data := shortText(data, 1) // most clients write these two fields first
 	role, data := shortText(data, 2)
@@ -191,7 +191,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 			subject.value = fields.text()
 		case 4:
 			if err := q.readToken(fields.bytes()); err != nil {
-				return fmt.Errorf("tokens[%d].%w", len(q.tokens)-subject.from, err)
+				return fmt.Errorf("tokens[%d].%w", len(q.tokens)-subject.tokenStart, err)
 			}
 		case 5:
 			unreadReason = fields.text()
@@ -219,17 +219,17 @@ func (q *decodedRequest) readSubject(data []byte) error {
 			return err
 		}
 	}
-	subject.to = len(q.tokens)
+	subject.tokenEnd = len(q.tokens)
 	if err := subject.validate(unreadReason); err != nil {
 		return err
 	}
-	for i := subject.from; i < subject.to; i++ {
+	for i := subject.tokenStart; i < subject.tokenEnd; i++ {
 		t := &q.tokens[i]
 		if t.Kind == 0 {
 			t.Kind = subject.kind
 		}
 		if !t.Scope.FitsKind(t.Kind) {
-			return fmt.Errorf("tokens[%d].scope: %s is not valid for kind %s", i-subject.from, t.Scope, t.Kind)
+			return fmt.Errorf("tokens[%d].scope: %s is not valid for kind %s", i-subject.tokenStart, t.Scope, t.Kind)
 		}
 	}
 	q.subjects = append(q.subjects, subject)
@@ -239,7 +239,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 // validate returns an error if the subject has more than one of the fields value, tokens and
 // unread. It stores a non-empty unreadReason in s.value.
 func (s *requestSubject) validate(unreadReason string) error {
-	hasTokens := s.to > s.from
+	hasTokens := s.tokenEnd > s.tokenStart
 	switch {
 	case s.acquirer != "" && (s.kind != risk.KindMerchant || len(s.acquirer) > risk.MaxInstitutionNameBytes):
 		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: this field is only for merchants; specify the code before the slash, such as 0102 in 0102/4711")
@@ -249,8 +249,8 @@ func (s *requestSubject) validate(unreadReason string) error {
 		return nil
 	case s.value != "" || hasTokens:
 		return bilingual.Errorf("已提供标识，请去掉 unread", "unread: specify either unread or the identifier, not both")
-	case len(unreadReason) > maxUnreadBytes:
-		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: the text has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadBytes)
+	case len(unreadReason) > maxUnreadableReasonBytes:
+		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: the text has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadableReasonBytes)
 	}
 	s.unreadable, s.value = true, unreadReason
 	return nil

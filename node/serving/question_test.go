@@ -60,12 +60,12 @@ func compareRequest(t *testing.T, q *decodedRequest, m *apiv1.CheckRequest) {
 	}
 	for i, s := range m.Subjects {
 		subject := q.subjects[i]
-		if subject.kind.String() != s.Kind || subject.value != s.Value || subject.acquirer != s.Acquirer || s.Role != "" && subject.role.String() != s.Role || subject.to-subject.from != len(s.Tokens) {
+		if subject.kind.String() != s.Kind || subject.value != s.Value || subject.acquirer != s.Acquirer || s.Role != "" && subject.role.String() != s.Role || subject.tokenEnd-subject.tokenStart != len(s.Tokens) {
 			t.Errorf("subject %d is %+v, not %v", i, subject, s)
 			continue
 		}
 		for j, wantToken := range s.Tokens {
-			got := q.tokens[subject.from+j]
+			got := q.tokens[subject.tokenStart+j]
 			kind := s.Kind
 			if wantToken.Kind != "" {
 				kind = wantToken.Kind

@@ -64,7 +64,7 @@ func (c *respConn) answerSetupCommand(name string, args [][]byte) {
 		c.out = redcon.AppendInt(c.out, 0)
 		c.appendArray(0)
 	case name == "COMMAND" && subcommand == "COUNT":
-		c.out = redcon.AppendInt(c.out, int64(len(redisCommands)))
+		c.out = redcon.AppendInt(c.out, int64(len(queueableCommands)))
 	case name == "COMMAND" && subcommand != "DOCS":
 		c.appendArray(0)
 	case name == "COMMAND", name == "CONFIG" && subcommand == "GET" && len(args) > 1: // reply with an empty map
@@ -158,7 +158,7 @@ func (r *Redis) answerTransaction(c *respConn, name string, args [][]byte) bool 
 // queue adds a command to a transaction. It copies the arguments, because the connection's input
 // buffer is reused.
 func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
-	if !redisCommands[name] {
+	if !queueableCommands[name] {
 		txn.failed = true
 		c.appendError(unknownCommand(name))
 		return
@@ -178,7 +178,7 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 }
 
 // queueableCommands is the set of commands that a transaction can contain.
-var redisCommands = map[string]bool{"PING": true, "ECHO": true, "SELECT": true, "CLIENT": true, "HELLO": true, "AUTH": true, "INFO": true,
+var queueableCommands = map[string]bool{"PING": true, "ECHO": true, "SELECT": true, "CLIENT": true, "HELLO": true, "AUTH": true, "INFO": true,
 	"ROLE": true, "COMMAND": true, "CONFIG": true, "SISMEMBER": true, "SMISMEMBER": true, "RISK.CHECK": true}
 
 func unknownCommand(name string) string {

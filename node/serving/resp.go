@@ -18,14 +18,14 @@ import (
 // batch and writes all answers at once. It is used by a single goroutine.
 type respConn struct {
 	net.Conn
-	data     []byte // input buffer
-	answered int    // offset of the first unanswered byte in data
-	out      []byte // output buffer
-	minSize  int    // minimum size of the next command, if it is incomplete
-	args     [][]byte
-	lookups  []memberLookup
-	closing  bool
-	deadline time.Time // an idle connection is closed at this time
+	data             []byte // input buffer
+	unansweredOffset int    // offset of the first unanswered byte in data
+	out              []byte // output buffer
+	minCommandSize   int    // minimum size of the next command, if it is incomplete
+	args             [][]byte
+	lookups          []memberLookup
+	closing          bool
+	deadline         time.Time // an idle connection is closed at this time
 
 	resp3        bool
 	transaction  *transaction // nil outside a transaction
@@ -102,7 +102,7 @@ var errLongCommand = fmt.Errorf("the command has more than %d bytes", maxRedisCo
 // fill reads more data from the connection. It limits the size of a command, because the protocol
 // itself would allow half a gigabyte.
 func (c *respConn) fill() error {
-	rest := c.data[c.answered:]
+	rest := c.data[c.unansweredOffset:]
 	switch {
 	case len(rest) >= maxRedisCommandBytes:
 		return errLongCommand
@@ -113,7 +113,7 @@ func (c *respConn) fill() error {
 	default:
 		c.data = append(c.data[:0], rest...)
 	}
-	c.answered = 0
+	c.unansweredOffset = 0
 	if now := time.Now(); c.deadline.Sub(now) < redisIdleTimeout-redisIdleTimeout/16 {
 		c.deadline = now.Add(redisIdleTimeout)
 		if err := c.SetDeadline(c.deadline); err != nil {
@@ -131,29 +131,29 @@ func (c *respConn) fill() error {
 // answer answers all complete commands in c.data. It uses c.minCommandSize to avoid re-parsing an
 // incomplete command after every read.
 func (c *respConn) answer(r *Redis) error {
-	if len(c.data)-c.answered < c.minSize {
+	if len(c.data)-c.unansweredOffset < c.minCommandSize {
 		return nil
 	}
-	c.minSize = 0
+	c.minCommandSize = 0
 	for !c.closing {
-		kind, value, size := r.readFastSISMEMBER(c.data[c.answered:])
+		kind, value, size := r.readFastSISMEMBER(c.data[c.unansweredOffset:])
 		if size > 0 && c.transaction == nil {
-			c.answered += size
+			c.unansweredOffset += size
 			if c.lookups = append(c.lookups, memberLookup{kind: kind, value: value}); len(c.lookups) == maxMemberLookups {
 				r.answerPendingLookups(c)
 			}
 			continue
 		}
-		args, size, err := readCommand(c.data[c.answered:], c.args[:0])
+		args, size, err := readCommand(c.data[c.unansweredOffset:], c.args[:0])
 		r.answerPendingLookups(c)
 		if err != nil {
 			return err
 		}
-		if size > len(c.data)-c.answered {
-			c.minSize = size
+		if size > len(c.data)-c.unansweredOffset {
+			c.minCommandSize = size
 			return nil
 		}
-		c.args, c.answered = args, c.answered+size
+		c.args, c.unansweredOffset = args, c.unansweredOffset+size
 		if len(args) > 0 {
 			r.answer(c, args)
 		}

@@ -184,7 +184,7 @@ func BenchmarkPipeline(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		c.data, c.answered, c.out = pipeline, 0, c.out[:0]
+		c.data, c.unansweredOffset, c.out = pipeline, 0, c.out[:0]
 		if err := c.answer(server); err != nil {
 			b.Fatal(err)
 		}

@@ -58,14 +58,14 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 	// TookBack is the version that a rollback removed, or zero. A set that was restored by a rollback
 	// is never reverted automatically, so it needs no previous set.
 	if activation.Since != 0 && activation.TookBack == 0 {
-		setPreviousSet(b, activation.Since)
+		fillFormerSet(b, activation.Since)
 	}
 	if staged.Version != 0 {
 		if err := fillStaged(b, st, &staged, institution); err != nil {
 			return err
 		}
 	}
-	b.Off, b.FormerRulesOff = rulesOff(&activation, b.Rules[0], clock.Time), rulesOff(&activation, b.FormerSet, clock.Time)
+	b.Off, b.FormerRulesOff = disabledRules(&activation, b.Rules[0], clock.Time), disabledRules(&activation, b.FormerSet, clock.Time)
 	return nil
 }
 
@@ -86,13 +86,13 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 		sets = append(sets, b.Rules...)
 	}
 	b.Rules, b.StopLimitPPM = sets, staged.StopLimitPPM
-	setPreviousSet(b, staged.Since)
+	fillFormerSet(b, staged.Since)
 	return nil
 }
 
 // fillFormerSet stores the previous rule set in b.FormerSet. It skips versions that have the same
 // text as the active set, because the same rules may have been published twice.
-func setPreviousSet(b *check.Batch, since int64) {
+func fillFormerSet(b *check.Batch, since int64) {
 	b.FormerSet, b.ActiveSince = check.RuleSet{}, 0
 	for _, set := range b.Rules {
 		if !bytes.Equal(set.Text, b.Rules[0].Text) {
@@ -103,7 +103,7 @@ func setPreviousSet(b *check.Batch, since int64) {
 }
 
 // disabledRules returns the set's rules that are disabled at the given time.
-func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
+func disabledRules(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
 	off := []check.RuleOff{}
 	for _, rule := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {
 		off = append(off, check.RuleOff{Rule: rule.Rule, Until: rule.Until})

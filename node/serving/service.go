@@ -70,18 +70,18 @@ type checkScratch struct {
 	// stream is nil for a unary call. Before a check blocks, it must flush the stream's responses.
 	stream *streamHandler
 
-	decoded       decodedRequest
-	query         check.Query
-	verdict       risk.Verdict
-	foreign       check.ForeignDetails // data for the answer to another institution
-	tokens        []risk.TokenLookup
-	tokenStates   []check.TokenStatus // which tokens are listed, for Redis clients
-	reply         reply
-	recorderState decisions.RequestState // per-request state of Config.Decisions
-	tally         tally                  // answers that are not in the metrics yet
-	unrecorded    uint64                 // answers that Config.Record has dropped
-	payments      [risk.Deny + 1]uint32  // answers by advice; see PaymentCounter.Count
-	uncertain     [risk.Deny + 1]uint32  // the same, for answers based on bad data
+	decoded         decodedRequest
+	query           check.Query
+	verdict         risk.Verdict
+	foreign         check.ForeignDetails // data for the answer to another institution
+	tokens          []risk.TokenLookup
+	tokenStates     []check.TokenStatus // which tokens are listed, for Redis clients
+	reply           reply
+	recorderState   decisions.RequestState // per-request state of Config.Decisions
+	tally           tally                  // answers that are not in the metrics yet
+	unrecorded      uint64                 // answers that Config.Record has dropped
+	certainCounts   [risk.Deny + 1]uint32  // answers by advice; see PaymentCounter.Count
+	uncertainCounts [risk.Deny + 1]uint32  // the same, for answers based on bad data
 }
 
 // New returns a service.

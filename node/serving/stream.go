@@ -136,7 +136,7 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 //
 // It returns false if few checks are queued, because the machine may only have stalled briefly. It
 // also returns false if only one message is behind m, because clients normally send one ahead.
-func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
+func (q *streamQueue) hasWaitedTooLong(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
 	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-m.arrivedAt > int64(q.maxWait)
 }

@@ -39,8 +39,8 @@ type streamHandler struct {
 	outgoing       wire.RawResponse // the response that is being sent
 }
 
-// serve answers the messages of a stream in order.
-func (s *Service) serve(stream checkStream) error {
+// answerStream answers the messages of a stream in order.
+func (s *Service) answerStream(stream checkStream) error {
 	ctx := stream.Context()
 	h := &streamHandler{service: s, stream: stream, queue: newStreamQueue(stream, s.shedder), caller: s.config.CallerOf(ctx),
 		shortener: newAnswerShortener(ctx), lastCheckCount: 1}
@@ -73,7 +73,7 @@ func (h *streamHandler) answerBurst(ctx context.Context, m *queuedMessage) (err 
 	for {
 		// This message has not been decoded yet, so use the previous message's number of checks as
 		// an estimate.
-		if h.queue.isTooLate(m, h.lastCheckCount) {
+		if h.queue.hasWaitedTooLong(m, h.lastCheckCount) {
 			err = s.shedder.refuse(m.Data, &h.response)
 		} else if h.lastCheckCount, err = s.answerBatch(ctx, scratch, m.Data, h.shortener, &h.response); err == nil && h.lastCheckCount > 0 {
 			answeredMessages, checks = answeredMessages+1, checks+h.lastCheckCount

@@ -56,7 +56,7 @@ func wantResponsesInOrder(t *testing.T, stream *messageStream, want int) {
 
 func TestStreamAnswersQueuedMessagesInOrder(t *testing.T) {
 	stream := newBurstStream(t, make([]uint64, 3*maxBurstMessages)...)
-	if err := newFixture(t).serve(stream); err != nil {
+	if err := newFixture(t).answerStream(stream); err != nil {
 		t.Fatal(err)
 	}
 	wantResponsesInOrder(t, stream, len(stream.messages))
@@ -65,7 +65,7 @@ func TestStreamAnswersQueuedMessagesInOrder(t *testing.T) {
 func TestStreamSendsEarlierResponsesBeforeItFails(t *testing.T) {
 	stream := newBurstStream(t, 0, 0, 0)
 	stream.messages = append(stream.messages, []byte{0xff})
-	if err := newFixture(t).serve(stream); status.Code(err) != codes.InvalidArgument {
+	if err := newFixture(t).answerStream(stream); status.Code(err) != codes.InvalidArgument {
 		t.Errorf("got %v, want InvalidArgument", err)
 	}
 	wantResponsesInOrder(t, stream, 3)
@@ -75,7 +75,7 @@ func TestStreamSendsEarlierResponsesBeforeItFails(t *testing.T) {
 func TestStreamSendsEarlierResponsesBeforeItWaits(t *testing.T) {
 	f := newFixture(t, func(c *Config, _ *check.Config) { c.SizeWait = 10 * time.Second })
 	stream := newBurstStream(t, 0, 0, 0, f.Store.Head().Size+1, 0)
-	err := f.serve(hookedStream{stream, func() {
+	err := f.answerStream(hookedStream{stream, func() {
 		if len(stream.answers) == 3 {
 			f.addListing(f.Hub, 1, risk.KindDevice, "device-1")
 			f.At = f.At.Add(24 * time.Hour)

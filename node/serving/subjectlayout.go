@@ -47,7 +47,7 @@ func (q *decodedRequest) addSubject(data []byte) error {
 	}
 	q.subjects = append(q.subjects, requestSubject{})
 	subject := &q.subjects[position]
-	subject.kind, subject.role, subject.from, subject.to = layout.kind, layout.role, from, len(q.tokens)
+	subject.kind, subject.role, subject.tokenStart, subject.tokenEnd = layout.kind, layout.role, from, len(q.tokens)
 	return nil
 }
 

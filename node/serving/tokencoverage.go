@@ -17,7 +17,7 @@ func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bo
 	state := k.Current()
 	// Tokens are complete if they were computed after the token scheme last changed. The low bits of
 	// ScopesVersion hold the ledger size at that change.
-	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
+	return ledgerSize >= state.ScopesVersion&(1<<overrideScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
 }
 
 // mayNeedMoreTokens reports whether the subject's tokens could miss a listing.

@@ -39,7 +39,7 @@ func TestCoversAllListings(t *testing.T) {
 	} {
 		k := NewKeys(nil, nil)
 		// The low bits of ScopesVersion hold the ledger size. The 3 in the high bits must be ignored.
-		k.current.Store(&KeyState{ScopesVersion: 3<<ownScopesShift | 100, Scopes: c.scopes, keys: []TokenKey{{Epoch: 1}, {Epoch: 2}},
+		k.current.Store(&KeyState{ScopesVersion: 3<<overrideScopesShift | 100, Scopes: c.scopes, keys: []TokenKey{{Epoch: 1}, {Epoch: 2}},
 			directory: &risk.InstitutionCodes{List: c.codes}})
 		if got := k.CoversAllListings([]check.Subject{c.subject}, c.ledgerSize); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

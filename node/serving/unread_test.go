@@ -65,7 +65,7 @@ func (f *fixture) grpcMethods() map[string]func(*apiv1.CheckRequest) (*apiv1.Che
 		}),
 		"CheckStream": answerAsBatch(func(data []byte) (*apiv1.CheckBatchResponse, error) {
 			stream := &messageStream{ctx: ctx, messages: [][]byte{data}, allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() {}}
-			if err := f.serve(stream); err != nil {
+			if err := f.answerStream(stream); err != nil {
 				return nil, err
 			}
 			return stream.answers[0], nil
@@ -156,7 +156,7 @@ func TestInvalidSubjectsAreRefused(t *testing.T) {
 			"value and tokens":               {Kind: "phone", Value: cleanPhone, Tokens: token},
 			"unreadable, with tokens":        {Kind: "phone", Unread: "is empty", Tokens: token},
 			"unreadable, with a value":       {Kind: "phone", Unread: "is empty", Value: cleanPhone},
-			"unreadable, with a long reason": {Kind: "phone", Unread: strings.Repeat("x", maxUnreadBytes+1)},
+			"unreadable, with a long reason": {Kind: "phone", Unread: strings.Repeat("x", maxUnreadableReasonBytes+1)},
 		} {
 			req := &apiv1.CheckRequest{ScopesVersion: 1 << 40, Subjects: append(newPhonePayees(listedPhone), invalidSubject)}
 			if resp, err := check(req); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "subjects[1].") {
@@ -210,7 +210,7 @@ func TestEmptyBatchHasNoAnswers(t *testing.T) {
 		t.Errorf("got %d checks, data %x, error %v; want none", count, response.Data, err)
 	}
 	stream := &messageStream{ctx: t.Context(), messages: [][]byte{{}}, allRead: make(chan struct{}), isSending: make(chan struct{}), onFirstAnswer: func() {}}
-	if err := s.serve(stream); err != nil || len(stream.answers) != 1 || len(stream.answers[0].Checks) != 0 {
+	if err := s.answerStream(stream); err != nil || len(stream.answers) != 1 || len(stream.answers[0].Checks) != 0 {
 		t.Errorf("%v, %v", stream.answers, err)
 	}
 }

@@ -48,7 +48,7 @@ type Anonymizer struct{ Secret []byte }
 // requested period.
 func (a Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) {
 	result.Examples = nil
-	a.blurReach(result.Reach, fromMillis)
+	a.blurCoverage(result.Reach, fromMillis)
 	a.blurCount(result.Passing)
 	a.blurChange(result.Stopped)
 	a.blurChange(result.Released)
@@ -58,7 +58,7 @@ func (a Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) 
 
 // AnonymizeHits blurs all counts in result. fromMillis is the start of the requested period.
 func (a Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
-	a.blurReach(result.Reach, fromMillis)
+	a.blurCoverage(result.Reach, fromMillis)
 	for _, rule := range result.Rules {
 		a.blurTally(rule.Live)
 		a.blurTally(rule.Shadow)
@@ -68,7 +68,7 @@ func (a Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
 
 // blurCoverage anonymizes the description of which payments a result covers. It hides node names
 // and the exact time of the oldest payment.
-func (a Anonymizer) blurReach(coverage *apiv1.Reach, fromMillis int64) {
+func (a Anonymizer) blurCoverage(coverage *apiv1.Reach, fromMillis int64) {
 	a.blurCount(coverage.Payments)
 	coverage.LeftOut = coverage.LeftOut / roundTo * roundTo // answers in the period that are not stored
 	if coverage.Cut == "" {                                 // the requested period was not cut short

@@ -24,14 +24,14 @@ import (
 
 // signaturePrefix precedes the signed bytes of a question, so that its signature cannot be replayed
 // as a ledger command.
-const hubDomain = "risknet/v1 trials\x00"
+const signaturePrefix = "risknet/v1 trials\x00"
 
 // verifyHubQuestion verifies that the hub signed a question recently, and returns the decoded
 // question. The hub is the institution that publishes the rules.
 func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
 	// The string literal is the start of the error message for a bad signature.
-	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", question, call); err != nil {
+	if err := hubcall.Read(s.state, s.Now(), signaturePrefix, "questions to members are", question, call); err != nil {
 		return nil, err
 	}
 	if err := wire.KnownFieldsOnly(call); err != nil {
@@ -118,7 +118,7 @@ func (s *Service) loadNoiseSecret() ([]byte, error) {
 // maxQuestions is the maximum page size of ListQuestions.
 const maxQuestions = 100
 
-var errNoQuestions = status.Error(codes.FailedPrecondition, "this node keeps no decisions, so it does not answer the hub's questions; to read earlier questions, set decisions.keep and decisions.bytes to positive values in node.yaml")
+var errQuestionsNotRecorded = status.Error(codes.FailedPrecondition, "this node keeps no decisions, so it does not answer the hub's questions; to read earlier questions, set decisions.keep and decisions.bytes to positive values in node.yaml")
 
 func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsRequest) (*apiv1.ListQuestionsResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
@@ -154,7 +154,7 @@ func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsReq
 	if s.answers.Archive == nil && len(resp.Questions)+len(resp.Unreachable) == 0 && !req.ThisNode {
 		// An empty list would suggest that the hub never asked. But this node may have answered
 		// before recording was switched off.
-		return nil, errNoQuestions
+		return nil, errQuestionsNotRecorded
 	}
 	slices.SortStableFunc(resp.Questions, func(a, b *apiv1.AskedQuestion) int { return int(b.AtMs - a.AtMs) })
 	resp.Questions = resp.Questions[:min(len(resp.Questions), limit)]

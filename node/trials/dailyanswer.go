@@ -31,7 +31,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	call := &apiv1.HubCall{}
 	// Verify the hub's signature on the earlier question. On failure, the error reads "members'
 	// refusal counts are only for holders of …".
-	if err := hubcall.ReadAsCredential(s.state, s.Now(), maxProofAge, hubDomain, "members' refusal counts are", question, call); err != nil {
+	if err := hubcall.ReadAsCredential(s.state, s.Now(), maxProofAge, signaturePrefix, "members' refusal counts are", question, call); err != nil {
 		return nil, err
 	}
 	caller := s.Caller(ctx)
@@ -59,7 +59,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	if err != nil {
 		return nil, err
 	}
-	filterRefusals(result, s.currentRowFilter())
+	filterRefusals(result, s.activeRulesFilter())
 	s.addEmptyRows(result)
 	Anonymizer{Secret: secret}.blurRefusals(result)
 	// result.Reach describes the period that the counts cover.
@@ -92,7 +92,7 @@ func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
 // "few". Codes without refusals have no row, so keeping the row would reveal that the count is not
 // zero.
 func (a Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
-	a.blurReach(result.Reach, result.Reach.FromMs/minuteMillis*minuteMillis)
+	a.blurCoverage(result.Reach, result.Reach.FromMs/minuteMillis*minuteMillis)
 	for _, row := range result.Refusals {
 		if a.blurCount(row.Payments); row.Payments.Few > 0 {
 			row.Fraud, row.Good = nil, nil

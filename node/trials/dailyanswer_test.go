@@ -27,7 +27,7 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	signedQuestion := func(key ed25519.PrivateKey) *apiv1.HubQuestion {
-		return &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(hubDomain), data...))}
+		return &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(signaturePrefix), data...))}
 	}
 	hubCtx, otherCtx := callerContext(t, "hub", identity.RoleNode), callerContext(t, "other", identity.RoleNode)
 	node.now = node.now.Add(30 * 24 * time.Hour) // an old signed question still identifies the hub

@@ -12,12 +12,12 @@ import (
 // RuleHitCounter counts how many recorded payments each rule of a set has matched. It is not safe for
 // concurrent use.
 type RuleHitCounter struct {
-	payments
+	paymentSet
 	program            *rules.Program
 	unchangedRules     func(version uint32) map[string]bool // see NewHits
 	unchangedByVersion map[uint32]map[string]bool           // cached results of unchangedRules
 	ruleIndex          map[string]uint16                    // maps a rule ID to its index in the rules field
-	rules              []countedRule
+	rules              []ruleRow
 	hitCodes           []uint16 // scratch space for Add; see hitCodesPerRule
 
 	stagedVersion   uint32            // the set being rolled out to some institutions
@@ -25,7 +25,7 @@ type RuleHitCounter struct {
 }
 
 // ruleRow identifies the rule in one row of the result.
-type countedRule struct {
+type ruleRow struct {
 	name string
 	mode rules.Mode
 }
@@ -34,10 +34,10 @@ type countedRule struct {
 // version is counted only for rules whose condition has not changed since. unchanged returns the IDs
 // of those rules for a given version.
 func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *RuleHitCounter {
-	h := &RuleHitCounter{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
+	h := &RuleHitCounter{paymentSet: newPaymentSet(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
 	for i, r := range program.Rules() {
 		h.ruleIndex[r.ID] = uint16(i)
-		h.rules = append(h.rules, countedRule{r.ID, r.Mode})
+		h.rules = append(h.rules, ruleRow{r.ID, r.Mode})
 	}
 	return h
 }

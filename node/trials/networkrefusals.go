@@ -29,7 +29,7 @@ type Inbox interface {
 
 // memberRefusalCollector collects the member institutions' counts of refused payments. It is used
 // at the hub, which publishes the rules. Its records are shared among the hub's nodes.
-type networkRefusals struct {
+type memberRefusalCollector struct {
 	inbox    Inbox
 	records  *shared.Set
 	requests chan chan struct{} // one channel per waiting caller; closed after the update
@@ -48,13 +48,13 @@ const (
 	// questionRecordID identifies the record that holds the hub's latest signed question.
 	questionRecordID = "question"
 	// memberAnswerPrefix is the ID prefix of the records that hold each member's latest answer.
-	memberPrefix = "member/"
+	memberAnswerPrefix = "member/"
 
 	// memberPollInterval is how often each member is polled.
-	memberInterval   = 24 * time.Hour
-	memberRetryDelay = time.Hour
+	memberPollInterval = 24 * time.Hour
+	memberRetryDelay   = time.Hour
 	// memberAnswerRetention is how long a member's latest answer stays in the sum.
-	memberRetention = 7 * 24 * time.Hour
+	memberAnswerRetention = 7 * 24 * time.Hour
 	// pollCheckInterval is how often a hub node looks for members that are due to be polled.
 	pollCheckInterval = 10 * time.Minute
 	// maxUpdateWait is how long refreshAndSumMembers waits for an update to finish.
@@ -67,8 +67,8 @@ const (
 // OpenMemberRefusals opens the shared records that store the members' refusal counts. The records are
 // empty except on hub nodes. Call it before [Service.Run].
 func (s *Service) OpenMemberRefusals(records *shared.Store, inbox Inbox) (err error) {
-	collector := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
-	if collector.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, TombstoneRetention: 2 * memberRetention}); err == nil {
+	collector := &memberRefusalCollector{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
+	if collector.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, TombstoneRetention: 2 * memberAnswerRetention}); err == nil {
 		s.memberRefusals = collector
 	}
 	return err
@@ -130,7 +130,7 @@ func (s *Service) pollMembers(ctx context.Context) {
 
 // retryUnreachable makes the next update retry unreachable members immediately. It is called when a
 // user is waiting for the sum.
-func (collector *networkRefusals) retryUnreachable() {
+func (collector *memberRefusalCollector) retryUnreachable() {
 	collector.mu.Lock()
 	defer collector.mu.Unlock()
 	for name, failure := range collector.failures {
@@ -165,10 +165,10 @@ func (s *Service) pollDueMembers(ctx context.Context) error {
 
 // isDue reports whether a member should be polled now.
 func (s *Service) isDue(institution string) bool {
-	record, ok := s.memberRefusals.records.Get(memberPrefix + institution)
+	record, ok := s.memberRefusals.records.Get(memberAnswerPrefix + institution)
 	s.memberRefusals.mu.Lock()
 	defer s.memberRefusals.mu.Unlock()
-	isFresh := ok && s.Now().Sub(time.UnixMilli(record.ChangedAt)) < memberInterval
+	isFresh := ok && s.Now().Sub(time.UnixMilli(record.ChangedAt)) < memberPollInterval
 	return !isFresh && !s.Now().Before(s.memberRefusals.failures[institution].retryAt)
 }
 
@@ -192,12 +192,12 @@ func (s *Service) updateMember(ctx context.Context, nodes []*risk.NodeRecord, qu
 	if err != nil {
 		return env.InternalError(err)
 	}
-	return collector.records.Put(shared.Record{ID: memberPrefix + name, Value: string(data), EndsAt: s.Now().Add(memberRetention).UnixMilli()})
+	return collector.records.Put(shared.Record{ID: memberAnswerPrefix + name, Value: string(data), EndsAt: s.Now().Add(memberAnswerRetention).UnixMilli()})
 }
 
 // refreshAndSumMembers returns the refusal counts summed over all members, or nil if there is no
 // saved question. It first triggers an update and waits up to maxUpdateWait for it.
-func (s *Service) networkSum(ctx context.Context) (*apiv1.RefusalsResult, error) {
+func (s *Service) refreshAndSumMembers(ctx context.Context) (*apiv1.RefusalsResult, error) {
 	if s.savedQuestion() == nil {
 		return nil, nil
 	}
@@ -225,7 +225,7 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 	membersByCode := map[uint32]uint32{} // number of members that reported each risk code
 	for _, nodes := range members {
 		name, memberResult := nodes[0].Institution, &apiv1.RefusalsResult{}
-		r, ok := s.memberRefusals.records.Get(memberPrefix + name)
+		r, ok := s.memberRefusals.records.Get(memberAnswerPrefix + name)
 		if !ok || memberResult.UnmarshalVT([]byte(r.Value)) != nil {
 			s.memberRefusals.mu.Lock()
 			reason := cmp.Or(s.memberRefusals.failures[name].reason, "has not answered yet")
@@ -253,7 +253,7 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 			row.Payments.Few += sum.Reach.Institutions - membersByCode[row.Code]
 		}
 	}
-	filterRefusals(sum, s.currentRowFilter())
+	filterRefusals(sum, s.activeRulesFilter())
 	formatRefusalsForUsers(sum)
 	return sum
 }
@@ -278,7 +278,7 @@ func (s *Service) updateInbox(sum *apiv1.RefusalsResult) error {
 			return err
 		}
 	}
-	entries, _ := s.memberRefusals.inbox.After(0, maxEntries, nil)
+	entries, _ := s.memberRefusals.inbox.After(0, inboxPageSize, nil)
 	for _, e := range entries {
 		if e.What != refusesGoodCustomersKind || e.Outcome == endedOutcome || flaggedIDs[e.Id] {
 			continue
@@ -297,7 +297,7 @@ const (
 	// endedOutcome marks an entry whose rule has been changed or has become accurate again.
 	endedOutcome = "ended"
 	// inboxPageSize is a page size large enough to list the whole inbox.
-	maxEntries = 1 << 20
+	inboxPageSize = 1 << 20
 )
 
 // askMember tries an institution's nodes in turn until a call succeeds. It gives up early if the

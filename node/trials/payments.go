@@ -14,7 +14,7 @@ const MaxPayments = 1 << 20
 
 // paymentSet holds the payments found in recorded answers. A payment that was answered several
 // times counts once.
-type payments struct {
+type paymentSet struct {
 	// positions maps a payment's key to its index in entries. To save memory, payments that need no
 	// details get no entry. For them the map holds ^payeeGroup, which is always negative.
 	positions map[uint64]int32
@@ -30,7 +30,7 @@ type payments struct {
 
 type payment struct {
 	key                           uint64
-	payee                         uint8       // see the function payeeGroup
+	payeeGroup                    uint8       // see the function payeeGroup
 	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
 	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
 	candidateRuleListIndex        uint32      // the same for the candidate rules
@@ -48,14 +48,14 @@ type outcome struct {
 	result   uint8 // index in outcomeNames; zero if nothing is known
 }
 
-func newPayments() payments {
-	return payments{positions: map[uint64]int32{}, keysByDecision: map[uint64]uint64{}, total: &apiv1.Count{}, ruleLists: [][]uint16{nil}, ruleListIndexes: map[string]uint32{"": 0}}
+func newPaymentSet() paymentSet {
+	return paymentSet{positions: map[uint64]int32{}, keysByDecision: map[uint64]uint64{}, total: &apiv1.Count{}, ruleLists: [][]uint16{nil}, ruleListIndexes: map[string]uint32{"": 0}}
 }
 
 // paymentKey returns the key of a payment. The key is a hash of the transaction ID, or of the
 // decision ID if the payment has no usable transaction ID. If the transaction ID was already seen
 // with a different payee, the payee is mixed into the key.
-func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
+func (p *paymentSet) paymentKey(d *apiv1.Decision) uint64 {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId()) // a hash of the transaction ID
 	if key == 0 {
 		return idKey(d.Id)
@@ -66,7 +66,7 @@ func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
 	}
 	firstPayee := uint8(^position)
 	if position >= 0 {
-		firstPayee = p.entries[position].payee
+		firstPayee = p.entries[position].payeeGroup
 	}
 	if payee := payeeGroup(d); payee != 0 && firstPayee != 0 && payee != firstPayee {
 		key ^= uint64(payee) << 56
@@ -77,7 +77,7 @@ func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
 
 // countPayment counts the payment of a decision, unless it was counted before. It returns the
 // payment's entry. A missing entry is created only if needsEntry is set; otherwise entry is nil.
-func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entry *payment, isFirst bool) {
+func (p *paymentSet) countPayment(decision *apiv1.Decision, needsEntry bool) (entry *payment, isFirst bool) {
 	key := p.paymentKey(decision)
 	index, ok := p.positions[key]
 	payee := payeeGroup(decision)
@@ -86,7 +86,7 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 		index = ^int32(payee)
 	}
 	if index < 0 && needsEntry {
-		p.entries = append(p.entries, payment{key: key, payee: uint8(^index), channel: channelIndex(decision.Payment), amountBandIndex: amountBand(decision.Payment)})
+		p.entries = append(p.entries, payment{key: key, payeeGroup: uint8(^index), channel: channelIndex(decision.Payment), amountBandIndex: amountBand(decision.Payment)})
 		index = int32(len(p.entries) - 1)
 	}
 	p.positions[key] = index
@@ -103,11 +103,11 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 	return entry, !ok
 }
 
-func (p *payments) isFull() bool { return len(p.positions) >= MaxPayments }
+func (p *paymentSet) isFull() bool { return len(p.positions) >= MaxPayments }
 
 // addRules adds the rule indexes in extra to the set p.ruleLists[listIndex], and returns the
 // index of the resulting set.
-func (p *payments) addRules(listIndex uint32, extra []uint16) uint32 {
+func (p *paymentSet) addRules(listIndex uint32, extra []uint16) uint32 {
 	if len(extra) == 0 {
 		return listIndex
 	}
@@ -130,7 +130,7 @@ func (p *payments) addRules(listIndex uint32, extra []uint16) uint32 {
 var outcomeNames = [...]string{"", "approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
 
 // outcomeKey returns the key of the payment that o refers to.
-func (p *payments) outcomeKey(o *apiv1.PaymentOutcome) uint64 {
+func (p *paymentSet) outcomeKey(o *apiv1.PaymentOutcome) uint64 {
 	if len(p.keysByDecision) > 0 {
 		if key := p.keysByDecision[idKey(o.DecisionId)]; key != 0 {
 			return key
@@ -148,14 +148,14 @@ func idKey(decisionID string) uint64 {
 }
 
 // WantsOutcome reports whether o refers to a payment that has an entry.
-func (p *payments) WantsOutcome(o *apiv1.PaymentOutcome) bool {
+func (p *paymentSet) WantsOutcome(o *apiv1.PaymentOutcome) bool {
 	position, ok := p.positions[p.outcomeKey(o)]
 	return ok && position >= 0
 }
 
 // SeeOutcome records an outcome on its payment. A payment keeps only its latest authorization
 // result and its latest finding.
-func (p *payments) SeeOutcome(o *apiv1.PaymentOutcome) {
+func (p *paymentSet) SeeOutcome(o *apiv1.PaymentOutcome) {
 	position, ok := p.positions[p.outcomeKey(o)]
 	if !ok || position < 0 {
 		return

@@ -18,10 +18,10 @@ import (
 // current state. They may have changed since the answer was given. As a safeguard, the listings are
 // used only if they reproduce the recorded answer under the original policy.
 type policyComparison struct {
-	past      *check.PastListings
-	byVersion map[uint32]*risk.Policy // policies that earlier answers may have used
-	active    *risk.Policy
-	candidate *risk.Policy
+	pastListings *check.PastListings
+	byVersion    map[uint32]*risk.Policy // policies that earlier answers may have used
+	active       *risk.Policy
+	candidate    *risk.Policy
 
 	query check.Query
 }
@@ -30,7 +30,7 @@ type policyComparison struct {
 // the policies that earlier answers may have used, starting with the active policy.
 func NewPolicyTrial(active *rules.Program, candidate *risk.Policy, examples int, past *check.PastListings, knownPolicies ...*risk.Policy) *Trial {
 	t := New(active, active, examples, nil)
-	t.policies = &policyComparison{past: past, byVersion: map[uint32]*risk.Policy{}, active: knownPolicies[0], candidate: candidate}
+	t.policies = &policyComparison{pastListings: past, byVersion: map[uint32]*risk.Policy{}, active: knownPolicies[0], candidate: candidate}
 	for _, p := range slices.Backward(knownPolicies) {
 		t.policies.byVersion[p.Version] = p
 	}
@@ -56,7 +56,7 @@ func (t *Trial) adviceUnderPolicies(decision *apiv1.Decision) (activeAdvice, can
 // readListings loads the listings for a recorded payment, and reports whether they reproduce the
 // recorded answer.
 func (p *policyComparison) readListings(decision *apiv1.Decision, facts *rules.Facts) bool {
-	if !restoreQuery(decision, facts, &p.query) || p.past.Read(&p.query, decision.AtMs, decision.Answer.Size) != nil {
+	if !restoreQuery(decision, facts, &p.query) || p.pastListings.Read(&p.query, decision.AtMs, decision.Answer.Size) != nil {
 		return false
 	}
 	version := p.active.Version
@@ -76,7 +76,7 @@ func (p *policyComparison) readListings(decision *apiv1.Decision, facts *rules.F
 
 // reproduces reports whether the loaded listings yield answer under policy.
 func (p *policyComparison) reproduces(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) bool {
-	verdict, weighedFacts := p.past.Weigh(policy)
+	verdict, weighedFacts := p.pastListings.Weigh(policy)
 	return p.verdictAdvice(verdict) == listingsAdvice(answer) && sameWeights(verdict.Weights, answer.Weights) && sameFacts(weighedFacts, facts)
 }
 
@@ -119,7 +119,7 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 // apply weighs the loaded listings under policy and updates facts accordingly. It returns the
 // strictest advice that does not come from a rule.
 func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
-	verdict, weighedFacts := p.past.Weigh(policy)
+	verdict, weighedFacts := p.pastListings.Weigh(policy)
 	zipFacts(weighedFacts, facts, func(src, dst *rules.SubjectFacts) bool {
 		// Preserve the subject's payment counters (Moves), which do not depend on the policy.
 		codes, counters, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present

@@ -21,7 +21,7 @@ type Rechecker struct {
 	// lookupRecordedCounters returns the payment counters, such as payee.count_1h, that were
 	// recorded while a rule set was active. These are the counters that its rules read. It returns
 	// nil if the set is no longer stored.
-	lookupCountedFacts func(version uint32) *rules.NeededFacts
+	lookupRecordedCounters func(version uint32) *rules.NeededFacts
 
 	facts            rules.Facts
 	query            check.Query
@@ -37,12 +37,12 @@ type Rechecker struct {
 
 // NewRechecker returns a [Rechecker] for the answers of this node.
 func (s *Service) NewRechecker(coversAllListings func([]check.Subject, uint64) bool) *Rechecker {
-	return NewRechecker(s.checker, coversAllListings, s.lookupCountedFacts)
+	return NewRechecker(s.checker, coversAllListings, s.lookupRecordedCounters)
 }
 
 // NewRechecker returns a [Rechecker] that uses the checker's current state.
 func NewRechecker(checker *check.Checker, coversAllListings func([]check.Subject, uint64) bool, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Rechecker {
-	return &Rechecker{checker: checker, coversAllListings: coversAllListings, lookupCountedFacts: lookupRecordedCounters}
+	return &Rechecker{checker: checker, coversAllListings: coversAllListings, lookupRecordedCounters: lookupRecordedCounters}
 }
 
 // PaymentKey returns a hash of the transaction ID and the payee, which is the same for all answers
@@ -82,7 +82,7 @@ func (r *Rechecker) dependsOnMissingFacts(version uint32) bool {
 	}
 	affectedRules, ok := r.missingFactRules[version]
 	if !ok {
-		countedFacts := r.lookupCountedFacts(version)
+		countedFacts := r.lookupRecordedCounters(version)
 		if countedFacts == nil {
 			countedFacts = &rules.NeededFacts{}
 		}
@@ -112,7 +112,7 @@ func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 
 // lookupRecordedCounters returns the counters that a rule set reads, or nil if the set cannot be
 // loaded.
-func (s *Service) lookupCountedFacts(version uint32) *rules.NeededFacts {
+func (s *Service) lookupRecordedCounters(version uint32) *rules.NeededFacts {
 	source, _, err := s.state.RuleSource(version)
 	if err != nil || source == nil {
 		return nil

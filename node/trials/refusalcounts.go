@@ -40,7 +40,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 	}
 	var networkTotal *apiv1.RefusalsResult
 	if asker.Institution == s.Institution() {
-		if networkTotal, err = s.networkSum(ctx); err != nil {
+		if networkTotal, err = s.refreshAndSumMembers(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -51,7 +51,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 	if err != nil {
 		return nil, err
 	}
-	filterRefusals(result, s.currentRowFilter())
+	filterRefusals(result, s.activeRulesFilter())
 	formatRefusalsForUsers(result)
 	result.Network = networkTotal
 	return result, nil
@@ -83,7 +83,7 @@ func filterRefusals(r *apiv1.RefusalsResult, isWanted func(*apiv1.Refusals) bool
 
 // activeRulesFilter returns a filter that accepts rows about listings, and rows about rules that
 // still have the same condition in the active set.
-func (s *Service) currentRowFilter() func(*apiv1.Refusals) bool {
+func (s *Service) activeRulesFilter() func(*apiv1.Refusals) bool {
 	conditions := map[string]string{}
 	if program := s.checker.Load().Program; program != nil {
 		for _, r := range program.Rules() {
@@ -134,7 +134,7 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Requester) (*
 			return apiv1.NewTrialsClient(conn).CountRefusals(ctx, &apiv1.CountRefusalsRequest{ThisNode: true, Institution: asker.Institution})
 		})
 	})
-	result, err := s.refusals.get(ctx, s, asker.Institution)
+	result, err := s.refusalJobs.get(ctx, s, asker.Institution)
 	wg.Wait()
 	if err != nil && (!errors.Is(err, answers.ErrDecisionsOff) || !slices.Contains(errs, nil)) {
 		return nil, err
@@ -155,7 +155,7 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Requester) (*
 
 // refusalJobQueue counts this node's refusals in the background, because counting millions takes
 // seconds. The result of a slow count is cached for a while.
-type refusalCounter struct {
+type refusalJobQueue struct {
 	mu     sync.Mutex
 	latest map[string]*refusalJob // by institution; may still be running
 	queue  chan string            // institutions waiting to be counted
@@ -191,7 +191,7 @@ var errStillCounting = status.Error(codes.FailedPrecondition, "this node is stil
 
 // get returns this node's refusal counts. If ctx expires first, the count continues in the
 // background and a later call picks up the result.
-func (r *refusalCounter) get(ctx context.Context, s *Service, institution string) (*apiv1.RefusalsResult, error) {
+func (r *refusalJobQueue) get(ctx context.Context, s *Service, institution string) (*apiv1.RefusalsResult, error) {
 	if s.answers.Archive == nil {
 		return nil, answers.ErrDecisionsOff
 	}
@@ -220,8 +220,8 @@ func (r *refusalCounter) get(ctx context.Context, s *Service, institution string
 // serves.
 const maxWaitingCounts = 1_000
 
-func newRefusalCounter() *refusalCounter {
-	return &refusalCounter{latest: map[string]*refusalJob{}, queue: make(chan string, maxWaitingCounts)}
+func newRefusalJobQueue() *refusalJobQueue {
+	return &refusalJobQueue{latest: map[string]*refusalJob{}, queue: make(chan string, maxWaitingCounts)}
 }
 
 // Run processes queued counts until ctx is done. At the hub, it also polls the members for their
@@ -232,10 +232,10 @@ func (s *Service) Run(ctx context.Context) error {
 	wg.Go(func() { s.pollMembers(ctx) })
 	for {
 		select {
-		case institution := <-s.refusals.queue:
-			s.refusals.mu.Lock()
-			job := s.refusals.latest[institution]
-			s.refusals.mu.Unlock()
+		case institution := <-s.refusalJobs.queue:
+			s.refusalJobs.mu.Lock()
+			job := s.refusalJobs.latest[institution]
+			s.refusalJobs.mu.Unlock()
 			started := time.Now()
 			job.result, job.err = s.countLocalRefusals(ctx, institution)
 			job.finishedAt, job.duration = time.Now(), time.Since(started)
@@ -252,7 +252,7 @@ var errMemoryLimit = errors.New("too many refusals to count")
 // countLocalRefusals counts an institution's refusals from the answers and outcomes stored on this
 // node.
 func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*apiv1.RefusalsResult, error) {
-	archive, counter, throttle := s.answers.Archive, newRefusals(s.newRuleConditions()), pacer{ctx: ctx, workStart: time.Now()}
+	archive, counter, throttle := s.answers.Archive, newRefusalTally(s.newRuleConditions()), pacer{ctx: ctx, workStart: time.Now()}
 	release, err := archive.LockWalk(ctx)
 	if err != nil {
 		return nil, errBusy

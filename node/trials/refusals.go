@@ -52,23 +52,23 @@ func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (gr
 }
 
 // refusalTally counts refused payments by group. It is not safe for concurrent use.
-type refusals struct {
-	payments
+type refusalTally struct {
+	paymentSet
 	conditions               ruleConditions
 	groups                   []refusalGroup
 	groupIndex               map[refusalGroup]uint16
 	allowedAfterVerification map[uint64]bool // payments refused at first, then allowed after identity verification
 }
 
-func newRefusals(conditions ruleConditions) *refusals {
-	return &refusals{payments: newPayments(), conditions: conditions, groupIndex: map[refusalGroup]uint16{}, allowedAfterVerification: map[uint64]bool{}}
+func newRefusalTally(conditions ruleConditions) *refusalTally {
+	return &refusalTally{paymentSet: newPaymentSet(), conditions: conditions, groupIndex: map[refusalGroup]uint16{}, allowedAfterVerification: map[uint64]bool{}}
 }
 
 // maxRefusalGroups is limited by the uint16 indexes in groupIndex.
 const maxRefusalGroups = 1 << 16
 
 // Add counts an answer if it is a refusal.
-func (r *refusals) Add(d *apiv1.Decision) error {
+func (r *refusalTally) Add(d *apiv1.Decision) error {
 	group, ok := classifyRefusal(d.Answer, r.conditions)
 	if !ok {
 		return nil
@@ -89,14 +89,14 @@ func (r *refusals) Add(d *apiv1.Decision) error {
 
 // addVerifiedAnswer processes an answer given after the payer's identity was verified. If the payment
 // was refused earlier and passes now, it counts as legitimate.
-func (r *refusals) addVerifiedAnswer(d *apiv1.Decision) error {
+func (r *refusalTally) addVerifiedAnswer(d *apiv1.Decision) error {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId())
 	if key == 0 || isStopping(parseAdvice(d.Answer.GetAdvice())) || !isPayerVerified(d.Answer) {
 		return nil
 	}
 	payee := payeeGroup(d)
 	for _, key := range []uint64{key, key ^ uint64(payee)<<56} { // see paymentKey
-		if index, ok := r.positions[key]; ok && (payee == 0 || r.entries[index].payee == 0 || r.entries[index].payee == payee) {
+		if index, ok := r.positions[key]; ok && (payee == 0 || r.entries[index].payeeGroup == 0 || r.entries[index].payeeGroup == payee) {
 			r.allowedAfterVerification[key] = true
 		}
 	}
@@ -105,14 +105,14 @@ func (r *refusals) addVerifiedAnswer(d *apiv1.Decision) error {
 
 // SeeOutcome attaches an outcome to its payment. Chargebacks are ignored, because they do not prove
 // fraud.
-func (r *refusals) SeeOutcome(o *apiv1.PaymentOutcome) {
+func (r *refusalTally) SeeOutcome(o *apiv1.PaymentOutcome) {
 	if o.Result != "charged_back" {
-		r.payments.SeeOutcome(o)
+		r.paymentSet.SeeOutcome(o)
 	}
 }
 
 // result returns the counts of each group.
-func (r *refusals) result() *apiv1.RefusalsResult {
+func (r *refusalTally) result() *apiv1.RefusalsResult {
 	result := &apiv1.RefusalsResult{Reach: &apiv1.Reach{Payments: r.total}} // Reach describes what the result covers
 	for _, g := range r.groups {
 		result.Refusals = append(result.Refusals, &apiv1.Refusals{Rule: g.rule, Code: g.code, Condition: []byte(g.condition), Payments: &apiv1.Count{}, Fraud: &apiv1.Count{}, Good: &apiv1.Count{}})
@@ -121,12 +121,12 @@ func (r *refusals) result() *apiv1.RefusalsResult {
 		p := &r.entries[i]
 		for _, index := range r.ruleLists[p.ruleListIndex] {
 			group := result.Refusals[index]
-			addPayment(group.Payments, p.key, p.payee)
+			addPayment(group.Payments, p.key, p.payeeGroup)
 			switch result := outcomeNames[p.finding.result]; {
 			case result == "confirmed_fraud":
-				addPayment(group.Fraud, p.key, p.payee)
+				addPayment(group.Fraud, p.key, p.payeeGroup)
 			case result == "confirmed_good" || r.allowedAfterVerification[p.key]:
-				addPayment(group.Good, p.key, p.payee)
+				addPayment(group.Good, p.key, p.payeeGroup)
 			}
 		}
 	}

@@ -41,8 +41,8 @@ type Service struct {
 	checker *check.Checker
 	state   State
 
-	refusals       *refusalCounter
-	memberRefusals *networkRefusals // nil until OpenMemberRefusals
+	refusalJobs    *refusalJobQueue
+	memberRefusals *memberRefusalCollector // nil until OpenMemberRefusals
 
 	// The numbers of hub requests in progress. An answer is recorded only when it is complete, so
 	// the daily limits must include these requests too.
@@ -51,7 +51,7 @@ type Service struct {
 
 // NewService returns a Service that reads recorded answers from answerService.
 func NewService(e *env.Env, answerService *answers.Service, checker *check.Checker, state State) *Service {
-	return &Service{Env: e, answers: answerService, checker: checker, state: state, refusals: newRefusalCounter()}
+	return &Service{Env: e, answers: answerService, checker: checker, state: state, refusalJobs: newRefusalJobQueue()}
 }
 
 const (
@@ -61,8 +61,8 @@ const (
 	// resultDeliveryTime is the extra time allowed for other nodes' results to arrive.
 	resultDeliveryTime = 5 * time.Second
 	// A trial alternates between running and pausing, to leave CPU time for checks.
-	trialWork = 5 * time.Millisecond
-	trialRest = trialWork
+	trialRunDuration   = 5 * time.Millisecond
+	trialPauseDuration = trialRunDuration
 )
 
 // capToDeadline shortens limit so that it ends before ctx's deadline. If one node hangs, the caller
@@ -151,10 +151,10 @@ type pacer struct {
 }
 
 func (p *pacer) step() error {
-	if p.steps++; p.steps%64 != 0 || time.Since(p.workStart) < trialWork {
+	if p.steps++; p.steps%64 != 0 || time.Since(p.workStart) < trialRunDuration {
 		return nil
 	}
-	if !env.Pause(p.ctx, trialRest) {
+	if !env.Pause(p.ctx, trialPauseDuration) {
 		return p.ctx.Err()
 	}
 	p.workStart = time.Now()

@@ -108,7 +108,7 @@ func (node *memberNode) askAsHub(key ed25519.PrivateKey, change func(*apiv1.HubC
 	if err != nil {
 		node.t.Fatal(err)
 	}
-	return node.service.AnswerHub(callerContext(node.t, "hub", identity.RoleNode), &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(hubDomain), data...))})
+	return node.service.AnswerHub(callerContext(node.t, "hub", identity.RoleNode), &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(signaturePrefix), data...))})
 }
 
 func TestMemberAnswersHubWithCountsAndRecordsQuestion(t *testing.T) {

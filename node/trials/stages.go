@@ -53,7 +53,7 @@ func (h *RuleHitCounter) AddStaged(staged *rules.Program) {
 			continue
 		}
 		name, index := stagedID(r.ID, staged.Version), uint16(len(h.rules))
-		h.rules = append(h.rules, countedRule{name, r.Mode})
+		h.rules = append(h.rules, ruleRow{name, r.Mode})
 		h.stagedRuleIndex[r.ID], h.stagedRuleIndex[name] = index, index
 	}
 }

@@ -32,10 +32,10 @@ func subtractCount(c *apiv1.Count, other *apiv1.Count) {
 // addTo adds the payment to a tally's total and to the counts for its outcomes, such as approved or
 // charged_back.
 func (p *payment) addTo(t *apiv1.Tally) {
-	addPayment(t.All, p.key, p.payee)
+	addPayment(t.All, p.key, p.payeeGroup)
 	for _, paymentOutcome := range []outcome{p.authorization, p.finding} {
 		if paymentOutcome.result != 0 {
-			addPayment(outcomeCounts(t)[paymentOutcome.result-1], p.key, p.payee)
+			addPayment(outcomeCounts(t)[paymentOutcome.result-1], p.key, p.payeeGroup)
 		}
 	}
 }

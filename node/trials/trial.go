@@ -15,14 +15,14 @@ import (
 //
 // A Trial can also compare two policies. A policy determines how much weight each listing carries.
 type Trial struct {
-	payments
-	active, candidate  evaluator
-	lookupCountedFacts func(version uint32) *rules.NeededFacts
-	facts              rules.Facts
-	untestable         map[uint32]*untestableRules // by the rule set version of the original answer
-	examples           []example
-	maxExamples        int
-	policies           *policyComparison // nil unless a policy is being tried
+	paymentSet
+	active, candidate      evaluator
+	lookupRecordedCounters func(version uint32) *rules.NeededFacts
+	facts                  rules.Facts
+	untestable             map[uint32]*untestableRules // by the rule set version of the original answer
+	examples               []example
+	maxExamples            int
+	policies               *policyComparison // nil unless a policy is being tried
 }
 
 // evaluator applies a rule set to payments.
@@ -49,7 +49,7 @@ type example struct {
 // New returns a trial of a candidate rule set. active may be nil. lookupRecordedCounters returns
 // the counters used by a rule set version, or nil if that version is no longer stored.
 func New(active, candidate *rules.Program, examples int, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Trial {
-	return &Trial{payments: newPayments(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupCountedFacts: lookupRecordedCounters, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
+	return &Trial{paymentSet: newPaymentSet(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupRecordedCounters: lookupRecordedCounters, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
 }
 
 func newEvaluator(p *rules.Program) evaluator {
@@ -149,7 +149,7 @@ func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
 	version := d.Answer.GetRulesVersion()
 	untestable := t.untestable[version]
 	if untestable == nil {
-		countedFacts := t.lookupCountedFacts(version)
+		countedFacts := t.lookupRecordedCounters(version)
 		if countedFacts == nil {
 			countedFacts = &rules.NeededFacts{}
 		}
@@ -179,12 +179,12 @@ func (t *Trial) Result() *apiv1.TrialResult {
 	for i := range t.entries {
 		payment := &t.entries[i]
 		if payment.hasUnknownListings {
-			addPayment(result.Unknown, payment.key, payment.payee)
+			addPayment(result.Unknown, payment.key, payment.payeeGroup)
 			payment.candidateAdvice = payment.activeAdvice
 		}
 		switch {
 		case isStopping(payment.activeAdvice):
-			addPayment(&stopped, payment.key, payment.payee)
+			addPayment(&stopped, payment.key, payment.payeeGroup)
 			if !isStopping(payment.candidateAdvice) {
 				payment.addToChange(result.Released, payment.activeAdvice, t.ruleLists[payment.ruleListIndex])
 			}

@@ -73,10 +73,10 @@ func (c *ledgerChanges) add(index uint64, r *importrun.CommandSummary) {
 
 // cause is the reason why payments were stopped.
 type cause struct {
-	reason      string
-	importRun   *importrun.Import
-	tenths      uint32 // share of the stopped payments with this cause, in tenths
-	firstStopAt int64  // time of the first such payment, in Unix seconds
+	reason        string
+	importRun     *importrun.Import
+	shareInTenths uint32 // share of the stopped payments with this cause, in tenths
+	firstStopAt   int64  // time of the first such payment, in Unix seconds
 }
 
 // findCause returns the cause that explains the most stopped payments. It considers only ledger
@@ -136,9 +136,9 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share:
 		return false
 	case firstLeaf(c.importRun) > period.Import:
-		return c.tenths >= 5
+		return c.shareInTenths >= 5
 	}
-	return c.tenths >= 9
+	return c.shareInTenths >= 9
 }
 
 // firstLeaf returns the ledger index at which an import starts, or 0 if run is nil.

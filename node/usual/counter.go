@@ -17,21 +17,21 @@ import (
 // when looking for an unusual share of stopped payments.
 //
 // Nodes of older releases use only the first half of the array.
-type answerCounts [2 * firstUncertain]uint64
+type answerCounts [2 * uncertainOffset]uint64
 
-const firstUncertain = risk.Deny + 1
+const uncertainOffset = risk.Deny + 1
 
 // stopped returns the number of answers stricter than "observe", excluding uncertain answers.
 func (a *answerCounts) stopped() (n uint64) {
-	for _, count := range a[risk.Observe+1 : firstUncertain] {
+	for _, count := range a[risk.Observe+1 : uncertainOffset] {
 		n += count
 	}
 	return n
 }
 
 // certainTotal returns the number of answers, without the uncertain ones.
-func (a *answerCounts) reliableTotal() (n uint64) {
-	for _, count := range a[:firstUncertain] {
+func (a *answerCounts) certainTotal() (n uint64) {
+	for _, count := range a[:uncertainOffset] {
 		n += count
 	}
 	return n
@@ -39,12 +39,12 @@ func (a *answerCounts) reliableTotal() (n uint64) {
 
 // withAdvice returns the number of answers, certain or uncertain, with the given advice.
 func (a *answerCounts) withAdvice(advice risk.Advice) uint64 {
-	return a[advice] + a[firstUncertain+advice]
+	return a[advice] + a[uncertainOffset+advice]
 }
 
 // counter counts the payments of one institution. Checks update it without locking.
 type counter struct {
-	answers [2 * firstUncertain]atomic.Uint64
+	answers [2 * uncertainOffset]atomic.Uint64
 	sample  atomic.Pointer[sample]
 }
 
@@ -144,12 +144,12 @@ func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]ui
 	if c == nil {
 		return
 	}
-	for advice := range firstUncertain {
+	for advice := range uncertainOffset {
 		if n := certain[advice]; n > 0 {
 			c.answers[advice].Add(uint64(n))
 		}
 		if n := uncertain[advice]; n > 0 {
-			c.answers[firstUncertain+advice].Add(uint64(n))
+			c.answers[uncertainOffset+advice].Add(uint64(n))
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (k *Keeper) updatePeriod(institution string, now int64, hist *history) erro
 		if err := k.records.Put(encodeRecord(periodsPrefix+institution, hist.periods, now, weekSeconds)); err != nil {
 			return err
 		}
-	} else if spike.startedAt = k.staleEntryStart(institution, period, &mainCause, hist.recent); spike.startedAt == 0 {
+	} else if spike.startedAt = k.entryStartIfOutdated(institution, period, &mainCause, hist.recent); spike.startedAt == 0 {
 		return nil
 	}
 	spike.counts = hist.recent.sumSince(spike.startedAt)
@@ -66,7 +66,7 @@ func (k *Keeper) updatePeriod(institution string, now int64, hist *history) erro
 // entryStartIfOutdated returns the inbox entry's start time in Unix seconds if the entry is out of
 // date, and zero otherwise. An entry is out of date if its import has grown, or if the share of
 // stopped payments is now at least 1.5 times the share in the entry.
-func (k *Keeper) staleEntryStart(institution string, period *unusualPeriod, mainCause *cause, recent lastHour) int64 {
+func (k *Keeper) entryStartIfOutdated(institution string, period *unusualPeriod, mainCause *cause, recent recentBuckets) int64 {
 	e := k.inbox.Get(stoppedEntryID)
 	if institution != k.Institution() || e == nil || e.State == "done" || mainCause.reason != period.Reason || firstLeaf(mainCause.importRun) != period.Import {
 		return 0
@@ -133,7 +133,7 @@ func (k *Keeper) fillEntry(e *apiv1.InboxEntry, spike rise, mainCause *cause, ru
 	causeFields := func() any { return [...]any{e.Reason, e.Reporter, e.UndoFrom, e.RulesVersion} }
 	oldFields := causeFields()
 	e.What, e.SinceMs, e.Share, e.UsualShare = "payments_stopped", 1000*spike.startedAt, hundredthsOfPercent(spike.share()), hundredthsOfPercent(spike.usualShare)
-	e.Reason, e.Tenths = mainCause.reason, mainCause.tenths // the cause's share of the stopped payments, in tenths
+	e.Reason, e.Tenths = mainCause.reason, mainCause.shareInTenths // the cause's share of the stopped payments, in tenths
 	e.Reporter, e.Count, e.UndoFrom, e.UndoTo, e.RulesVersion = "", 0, 0, 0, 0
 	switch mainCause.reason {
 	case causeListings:

@@ -72,8 +72,8 @@ func (k *Keeper) save(institution string, now int64) error {
 // history holds an institution's counts for the last week and the last hour, summed over all its
 // nodes.
 type history struct {
-	week
-	recent         lastHour
+	weekHistory
+	recent         recentBuckets
 	stoppedByPayee map[uint64]stoppedPayment
 }
 
@@ -87,12 +87,12 @@ func (hist *history) addStoppedPayments(stoppedPayments []stoppedPayment) {
 
 // addHour adds one node's counts for the hour that starts at hourStart.
 func (hist *history) addHour(hourStart int64, a *answerCounts) {
-	i, exists := slices.BinarySearchFunc(hist.hours, hourStart, func(h hour, hourStart int64) int { return cmp.Compare(h.start, hourStart) })
+	i, exists := slices.BinarySearchFunc(hist.hours, hourStart, func(h hourBucket, hourStart int64) int { return cmp.Compare(h.start, hourStart) })
 	if !exists {
-		hist.hours = slices.Insert(hist.hours, i, hour{start: hourStart})
+		hist.hours = slices.Insert(hist.hours, i, hourBucket{start: hourStart})
 	}
 	// Leave out the answers that were strict only because of stale or unreadable data.
-	hist.hours[i].add(counts{a.reliableTotal(), a.stopped()})
+	hist.hours[i].add(counts{a.certainTotal(), a.stopped()})
 }
 
 // lastUsualTime returns a time before riseStart at which the share of stopped payments was still
@@ -123,7 +123,7 @@ func (k *Keeper) readHistory() (map[string]*history, error) {
 		var err error
 		switch kind + "/" {
 		case recentPrefix:
-			var h lastHour
+			var h recentBuckets
 			err = decode(&r, &h)
 			hist.recent.merge(h)
 		case periodsPrefix:

@@ -57,12 +57,12 @@ type Keeper struct {
 
 	counters              map[string]*counter // by institution; read-only after New
 	records               *shared.Set         // shared among the institution's nodes
-	year                  *shared.Set         // long-term counts, also shared; see dayRecordsKind
+	dayRecords            *shared.Set         // long-term counts, also shared; see dayRecordsKind
 	yearUpdatedAt         int64               // start of the hour in which updateYear last ran
-	lastHourByInstitution map[string]lastHour
+	lastHourByInstitution map[string]recentBuckets
 	countsLock            sync.Mutex // guards unsaved
 	unsaved               map[string]answerCounts
-	stops                 map[string][]stoppedPayment // this node's sample, one per payee
+	stoppedPayments       map[string][]stoppedPayment // this node's sample, one per payee
 	causeSearchedAt       map[string]int64            // by institution, in Unix seconds
 	hasUnusualStops       atomic.Bool
 	compareErrors         errorLogger
@@ -91,12 +91,12 @@ const (
 	// countsPerComparison is the number of count intervals between two comparisons.
 	countsPerComparison = 5
 	// maxStoppedPayments is the maximum number of stopped payments kept per institution.
-	maxStops = 200
+	maxStoppedPayments = 200
 )
 
 // New returns a Keeper. The state must already be open.
 func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint64, inbox Inbox, reporterID func() risk.ID) (*Keeper, error) {
-	k := &Keeper{Env: e, state: state, ledgerSize: ledgerSize, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHourByInstitution: map[string]lastHour{}, unsaved: map[string]answerCounts{}, stops: map[string][]stoppedPayment{}, causeSearchedAt: map[string]int64{}}
+	k := &Keeper{Env: e, state: state, ledgerSize: ledgerSize, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHourByInstitution: map[string]recentBuckets{}, unsaved: map[string]answerCounts{}, stoppedPayments: map[string][]stoppedPayment{}, causeSearchedAt: map[string]int64{}}
 	for _, institution := range append([]string{e.Institution()}, e.Config.Serves...) {
 		c := &counter{}
 		c.sample.Store(&sample{})
@@ -106,11 +106,11 @@ func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint6
 	if k.records, err = records.Open(shared.Kind{Name: "usual", MaxRecords: 100_000, MaxBytes: 64 << 20, TombstoneRetention: 8 * 24 * time.Hour}); err != nil {
 		return nil, err
 	}
-	if k.year, err = records.Open(dayRecordsKind); err != nil {
+	if k.dayRecords, err = records.Open(dayRecordsKind); err != nil {
 		return nil, err
 	}
 	for institution := range k.counters {
-		var recent lastHour
+		var recent recentBuckets
 		if err := k.readRecord(recentPrefix+institution+"/"+e.ID.String(), &recent); err != nil {
 			return nil, err
 		}
@@ -157,7 +157,7 @@ func (k *Keeper) collectCounts() {
 		}
 		recent, unsaved := k.lastHourByInstitution[institution], k.unsaved[institution]
 		// Exclude payments that were stopped only because of stale or unreadable data.
-		recent.add(now, counts{newCounts.reliableTotal(), newCounts.stopped()})
+		recent.add(now, counts{newCounts.certainTotal(), newCounts.stopped()})
 		for advice, n := range newCounts {
 			unsaved[advice] += n
 		}
@@ -197,12 +197,12 @@ func (k *Keeper) saveAndCompare() error {
 
 // recordStops adds stops to the sample, keeping only the newest per payee.
 func (k *Keeper) recordStops(institution string, now int64, stops []stoppedPayment) {
-	merged := k.stops[institution]
+	merged := k.stoppedPayments[institution]
 	for _, s := range stops {
 		s.At = now
 		merged = append(slices.DeleteFunc(merged, func(old stoppedPayment) bool { return old.Payee == s.Payee }), s)
 	}
-	k.stops[institution] = slices.Clone(merged[max(0, len(merged)-maxStops):])
+	k.stoppedPayments[institution] = slices.Clone(merged[max(0, len(merged)-maxStoppedPayments):])
 }
 
 // compare updates the current unusual period if there is one. Otherwise it looks for an unusual
@@ -229,7 +229,7 @@ func (k *Keeper) compare(institution string, now int64, hist *history) error {
 // also shares this node's sample with the other nodes, because each node sees only some of the
 // payees.
 func (k *Keeper) stopsSince(institution string, since, now int64, hist *history) ([]stoppedPayment, error) {
-	if localStops := k.stops[institution]; len(localStops) > 0 {
+	if localStops := k.stoppedPayments[institution]; len(localStops) > 0 {
 		if err := k.records.Put(encodeRecord(stopsPrefix+institution+"/"+k.ID.String(), localStops, now, hourSeconds)); err != nil {
 			return nil, err
 		}

@@ -61,12 +61,12 @@ type bucket struct {
 }
 
 // recentBuckets holds the buckets of the last hour, oldest first.
-type lastHour []bucket
+type recentBuckets []bucket
 
 // add appends the counts of the current second. It merges buckets older than two minutes into
 // minute buckets, and drops buckets older than an hour.
-func (h *lastHour) add(now int64, other counts) {
-	var buckets lastHour
+func (h *recentBuckets) add(now int64, other counts) {
+	var buckets recentBuckets
 	for _, b := range append(*h, bucket{now, other}) {
 		if b.At < now-2*minuteSeconds {
 			b.At -= b.At % minuteSeconds
@@ -82,13 +82,13 @@ func (h *lastHour) add(now int64, other counts) {
 }
 
 // merge adds the buckets of another node.
-func (h *lastHour) merge(other lastHour) {
+func (h *recentBuckets) merge(other recentBuckets) {
 	*h = append(*h, other...)
 	slices.SortStableFunc(*h, func(a, b bucket) int { return cmp.Compare(a.At, b.At) })
 }
 
 // sumSince sums the buckets at or after from.
-func (h lastHour) sumSince(from int64) (sum counts) {
+func (h recentBuckets) sumSince(from int64) (sum counts) {
 	for _, b := range h {
 		if b.At >= from {
 			sum.add(b.counts)
@@ -97,7 +97,7 @@ func (h lastHour) sumSince(from int64) (sum counts) {
 	return sum
 }
 
-type hour struct {
+type hourBucket struct {
 	start int64
 	counts
 }
@@ -130,13 +130,13 @@ func (period *unusualPeriod) isNewNormal() bool { return period.To-period.From >
 
 // weekHistory holds an institution's hourly counts and unusual periods of the last week, oldest
 // first.
-type week struct {
-	hours   []hour
+type weekHistory struct {
+	hours   []hourBucket
 	periods []unusualPeriod
 }
 
 // newestPeriod returns the newest unusual period, or nil if there was none.
-func (w *week) newestPeriod() *unusualPeriod {
+func (w *weekHistory) newestPeriod() *unusualPeriod {
 	if len(w.periods) == 0 {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (w *week) newestPeriod() *unusualPeriod {
 
 // usualCounts sums the hours that ended by cutoff, skipping hours in unusual periods. maxShare is
 // the highest share among the summed hours, or zero if they had too few payments.
-func (w *week) usualCounts(cutoff int64) (total counts, maxShare float64) {
+func (w *weekHistory) usualCounts(cutoff int64) (total counts, maxShare float64) {
 	var group counts
 	for _, h := range slices.Backward(w.hours) {
 		if h.start+hourSeconds > cutoff || slices.ContainsFunc(w.periods, func(period unusualPeriod) bool {
@@ -173,7 +173,7 @@ type rise struct {
 
 // findRise looks for a point in the last hour after which the share is unusual. If there are
 // several, it picks the point where the shares before and after differ most clearly.
-func (w *week) findRise(buckets lastHour, now int64) (best rise, ok bool) {
+func (w *weekHistory) findRise(buckets recentBuckets, now int64) (best rise, ok bool) {
 	from := now - hourSeconds + 1
 	baseline, maxShare := w.usualCounts(from)
 	if period := w.newestPeriod(); period != nil {

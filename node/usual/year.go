@@ -59,7 +59,7 @@ func (k *Keeper) updateYear(now int64) error {
 		id := institution + "/" + node + "/" + strconv.FormatInt(day, 10)
 		if days[id] == nil {
 			days[id] = &dayHours{}
-			if saved, ok := k.year.Get(id); ok {
+			if saved, ok := k.dayRecords.Get(id); ok {
 				if err := decode(&saved, days[id]); err != nil {
 					return err
 				}
@@ -72,7 +72,7 @@ func (k *Keeper) updateYear(now int64) error {
 		_, dayStart, _ := cutTime(id)
 		changed = append(changed, encodeRecord(id, day, dayStart, yearSeconds))
 	}
-	if err := k.year.Put(changed...); err != nil {
+	if err := k.dayRecords.Put(changed...); err != nil {
 		return err
 	}
 	k.yearUpdatedAt = now - now%hourSeconds
@@ -129,7 +129,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 			byNodeHour[key].mergeMax(a)
 		}
 	}
-	for r := range k.year.All() {
+	for r := range k.dayRecords.All() {
 		node, ok := strings.CutPrefix(r.ID, institution+"/")
 		if !ok {
 			continue

@@ -122,7 +122,7 @@ func TestCountsOfAllNodesAreAdded(t *testing.T) {
 	if err := wallet.records.Put(encodeRecord(hourPrefix+"wallet/"+otherNodeID+"/"+strconv.FormatInt(now-now%hourSeconds, 10), hour, now, weekSeconds)); err != nil {
 		t.Fatal(err)
 	}
-	if err := wallet.year.Put(encodeRecord("wallet/"+otherNodeID+"/"+strconv.FormatInt(now-now%daySeconds, 10), day, now, yearSeconds)); err != nil {
+	if err := wallet.dayRecords.Put(encodeRecord("wallet/"+otherNodeID+"/"+strconv.FormatInt(now-now%daySeconds, 10), day, now, yearSeconds)); err != nil {
 		t.Fatal(err)
 	}
 	wallet.wantHours("wallet", network.At.Add(-time.Hour), network.At.UTC().Format("01-02 15")+" allow 109 deny 6")

@@ -42,7 +42,7 @@ func BenchmarkStart(b *testing.B) {
 			checkPayments(b, node, rand.New(rand.NewPCG(1, 1)), subjects, 3*subjects, 20*24*time.Hour)
 			node.log.Save()
 			// Each save also writes some unchanged counters. Save until the file holds all of them.
-			for range savesPerFullCopy {
+			for range maxSavesPerPass {
 				node.log.Save()
 			}
 			node.checker = nil
@@ -73,7 +73,7 @@ func BenchmarkMinute(b *testing.B) {
 		b.Run(fmt.Sprintf("subjects=%d", subjects), func(b *testing.B) {
 			node, random := newTestNode(b, subjects), rand.New(rand.NewPCG(1, 1))
 			checkPayments(b, node, random, subjects, 3*subjects, 20*24*time.Hour)
-			for range savesPerFullCopy + 1 {
+			for range maxSavesPerPass + 1 {
 				node.log.Save()
 			}
 			written := int64(0)

@@ -58,7 +58,7 @@ func TestProcessStartedByKillTest(t *testing.T) {
 	node := newTestNode(t, 400)
 	node.dir = dir
 	node.restart()
-	for id := range 20 * savesPerFullCopy {
+	for id := range 20 * maxSavesPerPass {
 		node.checkPayment(1, 1+id)
 		node.log.Save()
 		fmt.Println("saved")

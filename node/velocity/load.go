@@ -15,10 +15,10 @@ import (
 // recently counted payments, so that a payment retried during loading is not counted twice. Load
 // blocks until it finishes or ctx is done.
 func (l *Log) Load(ctx context.Context) {
-	if l.restoring == nil {
+	if l.restorer == nil {
 		return
 	}
-	start, restorer := time.Now(), l.restoring
+	start, restorer := time.Now(), l.restorer
 	var skipped skippedPages
 	files, totalBytes := l.openOlderFiles(&skipped)
 	defer func() {
@@ -43,7 +43,7 @@ func (l *Log) Load(ctx context.Context) {
 		}
 	}
 	restorer.Done()
-	l.restoring, l.savedAt = nil, l.opts.Now().Round(0)
+	l.restorer, l.savedAt = nil, l.opts.Now().Round(0)
 	l.logResult(restorer, skipped, totalBytes, time.Since(start))
 }
 

@@ -47,7 +47,7 @@ const (
 	syncBytes = 1 << 20
 	// The counters are divided into groups. A pass writes every group once, whether changed or not,
 	// and is spread over at most maxSavesPerPass saves.
-	savesPerFullCopy = 64
+	maxSavesPerPass = 64
 	// groupsPerStep is the number of groups by which a pass advances at a time.
 	groupsPerStep = 16
 	// minFileSize is the smallest size at which a file is rotated, unless [Options.Bytes] requires
@@ -68,7 +68,7 @@ type Log struct {
 	counters *check.VelocityCounters
 	opts     Options
 
-	restoring *check.Restorer // nil once loading is complete
+	restorer *check.Restorer // nil once loading is complete
 
 	olderFiles   []uint32 // file numbers, oldest first
 	olderBytes   int64    // total size of the older files
@@ -105,7 +105,7 @@ func Open(dir string, counters *check.VelocityCounters, opts Options) (*Log, err
 	l.fileNumber = 1
 	if n := len(l.olderFiles); n > 0 {
 		l.fileNumber = l.olderFiles[n-1] + 1
-		l.restoring = counters.Restore(opts.Now().UnixMilli())
+		l.restorer = counters.Restore(opts.Now().UnixMilli())
 	}
 	counters.TrackChanges()
 	return l, nil
@@ -158,7 +158,7 @@ func (l *Log) Close() error {
 func (l *Log) save(continuePass bool) int64 {
 	// Until loading is complete, the records in memory may be partial. Saving them would supersede
 	// the complete records on disk.
-	if l.restoring != nil || l.opts.Hold != nil && l.opts.Hold() != nil {
+	if l.restorer != nil || l.opts.Hold != nil && l.opts.Hold() != nil {
 		return 0
 	}
 	now := l.opts.Now().Round(0)
@@ -185,7 +185,7 @@ func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err 
 	if written, err = l.appendChanges(0, groups, now); err != nil {
 		return written, err
 	}
-	minGroups := groups / savesPerFullCopy
+	minGroups := groups / maxSavesPerPass
 	if writeAll || len(l.olderFiles) > maxOlderFiles || l.opts.Bytes > 0 && l.olderBytes+l.size > l.opts.Bytes/2 {
 		minGroups = groups
 	}

@@ -304,7 +304,7 @@ func TestFileSizeIsBounded(t *testing.T) {
 		t.Error("nothing was written")
 	}
 	// Each save also writes some unchanged counters. Save until the file holds all of them.
-	for range savesPerFullCopy + 1 {
+	for range maxSavesPerPass + 1 {
 		node.log.Save()
 	}
 	if written := node.log.Save(); written != 0 {

@@ -92,7 +92,7 @@ func (w *Writer) flushTable() {
 		if n := done.Copy(data); n != len(data) {
 			return fmt.Errorf("table %d has %d bytes, not %d", id, n, len(data))
 		}
-		return writeNew(table.NewFilename(id, w.dir), data)
+		return createSyncedFile(table.NewFilename(id, w.dir), data)
 	})
 }
 
@@ -133,7 +133,7 @@ func (w *Writer) Finish() error {
 
 // createSyncedFile creates a file and syncs its content. The directory is synced later, when the manifest
 // is written.
-func writeNew(path string, data []byte) error {
+func createSyncedFile(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err

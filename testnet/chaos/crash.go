@@ -26,7 +26,7 @@ type way struct {
 }
 
 // crashScenarios lists the scenarios, from the cheapest.
-var ways = []way{
+var crashScenarios = []way{
 	{"under load", crashLive},
 	{"in an election", crashElecting},
 	{"at a start", crashAtStart},
@@ -59,12 +59,12 @@ var hints = []struct{ word, way string }{
 
 // firstWay is the one that reached the point before, or that its name suggests.
 func (r *rig) firstWay(point string) int {
-	if known, ok := r.wayByPoint[point]; ok {
+	if known, ok := r.scenarioByPoint[point]; ok {
 		return known
 	}
 	for _, h := range hints {
 		if strings.Contains(point, h.word) {
-			return slices.IndexFunc(ways, func(w way) bool { return w.name == h.way })
+			return slices.IndexFunc(crashScenarios, func(w way) bool { return w.name == h.way })
 		}
 	}
 	return 0
@@ -72,7 +72,7 @@ func (r *rig) firstWay(point string) int {
 
 // hitCrashPoints hits the points that were hit least so far, each in the way that
 // was found to reach it.
-func crashPoints(ctx context.Context, r *rig) error {
+func hitCrashPoints(ctx context.Context, r *rig) error {
 	if len(r.points) == 0 {
 		return fmt.Errorf("the source has no crash points")
 	}
@@ -90,7 +90,7 @@ func crashPoints(ctx context.Context, r *rig) error {
 		if err := r.settled(ctx); err != nil {
 			return fmt.Errorf("%s: the network does not heal: %w", point, err)
 		}
-		r.logf("%s: %d hits, the last %s, in %s, whole after %s", point, r.hitCounts[point], ways[r.firstWay(point)].name, struck.Sub(began).Round(time.Millisecond), time.Since(struck).Round(time.Millisecond))
+		r.logf("%s: %d hits, the last %s, in %s, whole after %s", point, r.hitCounts[point], crashScenarios[r.firstWay(point)].name, struck.Sub(began).Round(time.Millisecond), time.Since(struck).Round(time.Millisecond))
 	}
 	r.replaceNetwork = r.run%runsANetwork == 0
 	return nil
@@ -104,7 +104,7 @@ func (n *network) settled(ctx context.Context) error {
 }
 
 // crashPointsNeedHits reports whether a crash point lacks hits.
-func pointsLeft(r *rig) bool {
+func crashPointsNeedHits(r *rig) bool {
 	_, more := r.leastHit()
 	return more
 }
@@ -127,19 +127,19 @@ func (r *rig) leastHit() (string, bool) {
 func (r *rig) hit(ctx context.Context, point string) error {
 	r.attempts[point]++
 	first := r.firstWay(point)
-	for i := range ways {
-		w := ways[(first+i)%len(ways)]
+	for i := range crashScenarios {
+		w := crashScenarios[(first+i)%len(crashScenarios)]
 		before := r.hitsOf(point)
 		if err := w.try(ctx, r, point); err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
 		if r.hitsOf(point) > before {
-			r.wayByPoint[point] = (first + i) % len(ways)
+			r.scenarioByPoint[point] = (first + i) % len(crashScenarios)
 			r.hitCounts[point]++
 			return nil
 		}
 	}
-	if _, known := r.wayByPoint[point]; r.attempts[point] >= 2 && !known {
+	if _, known := r.scenarioByPoint[point]; r.attempts[point] >= 2 && !known {
 		r.result.Unreached[point] = "no scenario of this harness passes it"
 	}
 	return nil

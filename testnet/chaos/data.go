@@ -54,7 +54,7 @@ func crashDamaged(ctx context.Context, r *rig, point string) error {
 // restoreOldData copies a voter's data while it is stopped, lets the network go on,
 // and puts the copy back: the node's past is lost, and it must not answer from
 // it as if it were fresh. The anchor stays where it is.
-func oldBackup(ctx context.Context, r *rig) error {
+func restoreOldData(ctx context.Context, r *rig) error {
 	name := r.randomNode()
 	r.expectFailures(name)
 	data, backup := r.data(name), filepath.Join(r.dir, "backup")
@@ -104,7 +104,7 @@ func lostData(ctx context.Context, r *rig) error {
 
 // swapDataDirs exchanges the data directories of two nodes. Both must see it and end;
 // then the mistake is undone.
-func swapped(ctx context.Context, r *rig) error {
+func swapDataDirs(ctx context.Context, r *rig) error {
 	pick := r.random.Perm(len(r.Nodes))
 	a, b := r.names()[pick[0]], r.names()[pick[1]]
 	if err := r.kill(a, b); err != nil {
@@ -143,7 +143,7 @@ func (r *rig) swap(a, b string) error {
 
 // damageFewNodes flips bits in the files of stopped nodes: of one or two, which must
 // come back by themselves.
-func damaged(_ context.Context, r *rig) error {
+func damageFewNodes(_ context.Context, r *rig) error {
 	pick := r.random.Perm(len(r.Nodes))[:1+r.random.IntN(2)]
 	for _, i := range pick {
 		name := r.names()[i]
@@ -165,7 +165,7 @@ func damaged(_ context.Context, r *rig) error {
 // damageMostNodes turns bits in the files of all nodes but one. What comes back by
 // itself is fine; what does not waits for a person, so the network is given up,
 // after it was seen that it does not answer wrong.
-func damagedMost(ctx context.Context, r *rig) error {
+func damageMostNodes(ctx context.Context, r *rig) error {
 	pick := r.random.Perm(len(r.Nodes))[1:]
 	for _, i := range pick {
 		name := r.names()[i]

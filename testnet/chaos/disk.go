@@ -84,7 +84,7 @@ func fullDisk(ctx context.Context, r *rig) error {
 
 // fillDiskCompletely lets somebody else take the reserve too. The node may end, and is
 // started again when there is room; badger may end it by SIGBUS.
-func lastByte(ctx context.Context, r *rig) error {
+func fillDiskCompletely(ctx context.Context, r *rig) error {
 	if err := r.leadInTurn(ctx); err != nil {
 		return err
 	}

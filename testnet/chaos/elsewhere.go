@@ -17,7 +17,7 @@ const (
 )
 
 // isFromOtherTest reports whether a row was measured in another room.
-func (r *Result) elsewhere() bool {
+func (r *Result) isFromOtherTest() bool {
 	return strings.HasPrefix(r.Row, simulated) || strings.HasPrefix(r.Row, damage)
 }
 
@@ -82,7 +82,7 @@ func readLines(file string, read func([]byte) (Result, error)) ([]Result, error)
 	return Merge(all), lines.Err()
 }
 
-func simulatedTable(page *strings.Builder, rows []Result) {
+func writeSimulationTable(page *strings.Builder, rows []Result) {
 	judged := []Invariant{"I1", "I2", "I3", "I4", "I5", "I6", "I7", "I8", "I9", "I10", "LIN"}
 	head, days, violations := false, 0.0, 0
 	for i := range rows {
@@ -115,7 +115,7 @@ func simulatedTable(page *strings.Builder, rows []Result) {
 var outcomes = []string{"refused at open", "refused when asked", "refused when installed", "the same answers",
 	"goes on from what was synced, or later", "violation"}
 
-func damageTable(page *strings.Builder, rows []Result) {
+func writeDamageTable(page *strings.Builder, rows []Result) {
 	head, total, violations := false, 0, 0
 	for i := range rows {
 		r := &rows[i]

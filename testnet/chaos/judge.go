@@ -26,7 +26,7 @@ func (n *network) healthy(ctx context.Context, l *load) error {
 	if err := retryUntilOK(ctx, 50*time.Millisecond, func() error { return n.agreed(ctx) }); err != nil {
 		return err
 	}
-	_, err := l.awaitBegunAfter(ctx, began)
+	_, err := l.awaitWriteStartedAfter(ctx, began)
 	return err
 }
 

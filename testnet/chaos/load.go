@@ -55,8 +55,8 @@ const (
 
 // startLoad begins to write and to ask.
 func (n *network) startLoad(dice *rand.Rand) *load {
-	n.runs++
-	l := &load{n: n, run: n.runs, listings: map[string]string{}, retired: map[string]int{}}
+	n.runsStarted++
+	l := &load{n: n, run: n.runsStarted, listings: map[string]string{}, retired: map[string]int{}}
 	l.ctx, l.enough = context.WithCancel(context.Background())
 	l.sending, l.giveUp = context.WithCancel(context.Background())
 	n.history = NewHistory()
@@ -93,7 +93,7 @@ func (l *load) awaitAcks(ctx context.Context, more int64) error {
 
 // awaitWriteStartedAfter waits until a command was acknowledged that was begun after a
 // moment, and says when that was.
-func (l *load) awaitBegunAfter(ctx context.Context, moment time.Time) (time.Time, error) {
+func (l *load) awaitWriteStartedAfter(ctx context.Context, moment time.Time) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	err := retryUntilOK(ctx, 2*time.Millisecond, func() error {

@@ -21,7 +21,7 @@ import (
 // The package comment lists the environment variables.
 func TestMatrix(t *testing.T) {
 	root := moduleRoot(t)
-	m := &matrix{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 20),
+	m := &rowRunner{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 20),
 		seed: uint64(intFromEnv(t, "RISKNET_CHAOS_SEED", int(time.Now().Unix())))}
 	var err error
 	if m.points, err = CrashPoints(root); err != nil {

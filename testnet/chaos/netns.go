@@ -45,7 +45,7 @@ func tools(lines ...string) error {
 }
 
 // checkNamespaceSupport says why this machine cannot make network namespaces.
-func canNamespaces() error {
+func checkNamespaceSupport() error {
 	if os.Getuid() != 0 {
 		return errors.New("network namespaces need root")
 	}
@@ -60,7 +60,7 @@ func canNamespaces() error {
 }
 
 // createNamespaces puts each node of a row into a namespace.
-func inNamespaces(_ context.Context, _ *rig, s *networkOptions) (func(), error) {
+func createNamespaces(_ context.Context, _ *rig, s *networkOptions) (func(), error) {
 	undo := func() {
 		for i := range s.nodes {
 			_ = runProgram("ip", "netns", "del", namespace(i))
@@ -119,7 +119,7 @@ func silence(ctx context.Context, edges []edge, d time.Duration) error {
 }
 
 // partitionInKernel takes one or two nodes off the others, both ways, in the kernel.
-func cutReal(ctx context.Context, r *rig) error {
+func partitionInKernel(ctx context.Context, r *rig) error {
 	count := len(r.Nodes)
 	away := r.random.Perm(count)[:1+r.random.IntN(2)]
 	gone := map[int]bool{}

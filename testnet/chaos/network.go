@@ -47,7 +47,7 @@ type network struct {
 	programs       map[string]string         // by node: a different binary to use at its next start
 	authors        []*client.Author          // one per node; they sign and send the test's commands
 	httpClient     *http.Client
-	runs           int
+	runsStarted    int
 
 	mu              sync.Mutex
 	faultChanges    map[string]int  // by node: how often failureExpected was set or cleared
@@ -416,7 +416,7 @@ func (l *nodeLog) lastLines() string {
 }
 
 // crashPointHits counts how often nodes killed themselves at each crash point.
-func (n *network) hits() map[string]int {
+func (n *network) crashPointHits() map[string]int {
 	hits := map[string]int{}
 	for _, name := range n.names() {
 		for line := range strings.SplitSeq(n.logs[name].readAll(), "\n") {

@@ -17,12 +17,12 @@ import (
 
 // protocolByRelease maps the commit of each earlier release to the newest protocol version that it
 // supports.
-var releases = map[string]uint32{"13a3970": 2, "e40fe86b": 7}
+var protocolByRelease = map[string]uint32{"13a3970": 2, "e40fe86b": 7}
 
 // checkReleasesAvailable returns an error if neither the binaries nor the sources of the releases are
 // available.
 func checkReleasesAvailable() error {
-	for _, commit := range slices.Sorted(maps.Keys(releases)) {
+	for _, commit := range slices.Sorted(maps.Keys(protocolByRelease)) {
 		if dir := os.Getenv("RISKNET_CHAOS_RELEASES"); dir != "" {
 			if _, err := os.Stat(filepath.Join(dir, commit)); err != nil {
 				return fmt.Errorf("RISKNET_CHAOS_RELEASES: %w", err)
@@ -43,7 +43,7 @@ func buildReleases(ctx context.Context, r *rig, _ *networkOptions) (func(), erro
 	}
 	r.releasesDir = filepath.Join(r.dir, "releases")
 	cleanup := func() { _ = os.RemoveAll(r.releasesDir) }
-	for commit := range releases {
+	for commit := range protocolByRelease {
 		build := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c",
 			`mkdir -p "$1/src-$2" && git -C "$(git rev-parse --show-toplevel)" archive "$2" | tar -x -C "$1/src-$2"
 			go build -C "$1/src-$2" -buildvcs=false -o "$1/$2" ./cmd/risknet`, "build", r.releasesDir, commit)
@@ -61,7 +61,7 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	if err != nil {
 		return err
 	}
-	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(releases)), func(commit string) bool { return releases[commit] >= protocol })
+	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(protocolByRelease)), func(commit string) bool { return protocolByRelease[commit] >= protocol })
 	release, name := olderReleases[r.random.IntN(len(olderReleases))], r.randomNode()
 	r.expectFailures(name)
 	if err := r.Stop(name); err != nil {

@@ -42,7 +42,7 @@ The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated clus
 func Page(all []Result, points []string) string {
 	var rows, externalRows []Result
 	for _, r := range Merge(all) {
-		if r.elsewhere() {
+		if r.isFromOtherTest() {
 			externalRows = append(externalRows, r)
 		} else {
 			rows = append(rows, r)
@@ -55,8 +55,8 @@ func Page(all []Result, points []string) string {
 	writeMeasurementTable(&page, rows)
 	writeFailoverTimes(&page, rows)
 	writeCrashPointTable(&page, rows, points)
-	simulatedTable(&page, externalRows)
-	damageTable(&page, externalRows)
+	writeSimulationTable(&page, externalRows)
+	writeDamageTable(&page, externalRows)
 	writeNotes(&page, rows)
 	return page.String()
 }

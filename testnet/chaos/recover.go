@@ -27,7 +27,7 @@ func crashRecovering(ctx context.Context, r *rig, point string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.twice(point, "cluster", "recover", "--config", p.Config, "--yes"); err != nil {
+	if err := r.crashAndRerun(point, "cluster", "recover", "--config", p.Config, "--yes"); err != nil {
 		return err
 	}
 	return r.afterRecovery(ctx, leader)
@@ -48,7 +48,7 @@ func crashRestoring(ctx context.Context, r *rig, point string) error {
 	if err := os.RemoveAll(file); err != nil {
 		return err
 	}
-	if err := r.twice("", "node", "backup", "--profile", r.Profiles["hub"], file); err != nil {
+	if err := r.crashAndRerun("", "node", "backup", "--profile", r.Profiles["hub"], file); err != nil {
 		return err
 	}
 	if err := r.kill(name); err != nil {
@@ -57,7 +57,7 @@ func crashRestoring(ctx context.Context, r *rig, point string) error {
 	if err := os.RemoveAll(p.Data); err != nil {
 		return err
 	}
-	if err := r.twice(point, "node", "restore", "--config", p.Config, file); err != nil {
+	if err := r.crashAndRerun(point, "node", "restore", "--config", p.Config, file); err != nil {
 		return err
 	}
 	return r.startNodes(ctx, name)
@@ -65,7 +65,7 @@ func crashRestoring(ctx context.Context, r *rig, point string) error {
 
 // crashAndRerun runs a command of the program with a point armed, and again if it ended
 // there.
-func (r *rig) twice(point string, args ...string) error {
+func (r *rig) crashAndRerun(point string, args ...string) error {
 	for _, armed := range []string{point + "@1", ""} {
 		cmd := exec.Command(r.program, args...)
 		cmd.Env = append(os.Environ(), "RISKNET_CRASH_AT="+armed)
@@ -94,4 +94,4 @@ func (r *rig) afterRecovery(ctx context.Context, leader string) error {
 }
 
 // hitsOf counts how often a point was hit, by nodes and by tools.
-func (r *rig) hitsOf(point string) int { return r.hits()[point] + r.toolHits[point] }
+func (r *rig) hitsOf(point string) int { return r.crashPointHits()[point] + r.toolHits[point] }

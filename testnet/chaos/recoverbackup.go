@@ -46,7 +46,7 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	source, _, _ := strings.Cut(rest, " ")
 	// Crash the command while it replaces the state, and then run it again.
 	crashPoint := []string{"store: archive before CURRENT", "store: restore before CURRENT", "store: restore after CURRENT"}[r.random.IntN(3)]
-	if err := r.twice(crashPoint, "cluster", "recover", "--config", firstNode.Config, "--yes", "--fetch-from", source); err != nil {
+	if err := r.crashAndRerun(crashPoint, "cluster", "recover", "--config", firstNode.Config, "--yes", "--fetch-from", source); err != nil {
 		return err
 	}
 	if err := r.startNodes(ctx, firstNode.Name); err != nil {

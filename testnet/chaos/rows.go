@@ -23,20 +23,20 @@ func rows() []row {
 		{name: "pause", description: "SIGSTOP of a random node for 1 to 60 s", options: threeVoters, fault: pauseOne},
 		{name: "rolling", description: "rolling restart", options: threeVoters, fault: rollingRestart},
 		{name: "cut", description: "partition: a random node or two of five, both ways", options: fiveVoters, fault: partition},
-		{name: "cut-real", description: "partition in the kernel: a random node or two of five, both ways", options: fiveVoters, checkSupport: canNamespaces, prepare: inNamespaces, fault: cutReal},
-		{name: "cut-one-way", description: "partition in the kernel: single directions, also those of the leader", options: fiveVoters, checkSupport: canNamespaces, prepare: inNamespaces, fault: cutOneWay},
+		{name: "cut-real", description: "partition in the kernel: a random node or two of five, both ways", options: fiveVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: partitionInKernel},
+		{name: "cut-one-way", description: "partition in the kernel: single directions, also those of the leader", options: fiveVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: cutOneWay},
 		// An image is a Raft snapshot.
-		{name: "slow-image", description: "a slow link while an image is on its way", options: shortLog, checkSupport: canNamespaces, prepare: inNamespaces, fault: slowImage},
-		{name: "points", description: "SIGKILL at the named crash points", options: shortLog, needsMoreRuns: pointsLeft, fault: crashPoints},
-		{name: "old-backup", description: "an old copy of a voter's data is put back", options: threeVoters, fault: oldBackup},
+		{name: "slow-image", description: "a slow link while an image is on its way", options: shortLog, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: slowImage},
+		{name: "points", description: "SIGKILL at the named crash points", options: shortLog, needsMoreRuns: crashPointsNeedHits, fault: hitCrashPoints},
+		{name: "old-backup", description: "an old copy of a voter's data is put back", options: threeVoters, fault: restoreOldData},
 		{name: "recovered", description: "all nodes with a vote are lost, and an old backup is restored and recovered", options: networkOptions{nodes: 5, voters: 3}, fault: recoverOldBackup},
 		{name: "lost", description: "a voter's data is gone", options: threeVoters, fault: lostData},
-		{name: "swapped", description: "two nodes' data directories are exchanged", options: fiveVoters, fault: swapped},
+		{name: "swapped", description: "two nodes' data directories are exchanged", options: fiveVoters, fault: swapDataDirs},
 		// The next two rows flip bits.
-		{name: "damaged", description: "bits of a stopped node's files are turned, on one or two nodes of five", options: fiveVoters, fault: damaged},
-		{name: "damaged-most", description: "bits of stopped nodes' files are turned, on all nodes but one", options: threeVoters, fault: damagedMost},
+		{name: "damaged", description: "bits of a stopped node's files are turned, on one or two nodes of five", options: fiveVoters, fault: damageFewNodes},
+		{name: "damaged-most", description: "bits of stopped nodes' files are turned, on all nodes but one", options: threeVoters, fault: damageMostNodes},
 		{name: "full-disk", description: "a node's disk fills up until half of its reserve is left", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fullDisk},
-		{name: "last-byte", description: "a node's disk is filled to the last byte by somebody else", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: lastByte},
+		{name: "last-byte", description: "a node's disk is filled to the last byte by somebody else", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fillDiskCompletely},
 		{name: "older-program", description: "a program of an earlier release is started again, after the protocol was raised", options: networkOptions{nodes: 3, voters: 3, protocol: 2}, checkSupport: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
 		{name: "bad-disk", description: "EIO or ENOSPC of a node's writes and syncs", options: threeVoters, checkSupport: canTrace, fault: badDisk},
 	}
@@ -75,7 +75,7 @@ func killLeader(ctx context.Context, r *rig) error {
 	if err := r.kill(name); err != nil {
 		return err
 	}
-	ackedAt, err := r.load.awaitBegunAfter(ctx, killed)
+	ackedAt, err := r.load.awaitWriteStartedAfter(ctx, killed)
 	if err != nil {
 		return err
 	}

@@ -47,21 +47,21 @@ type rig struct {
 	dir    string // parent directory of the row's networks
 	run    int
 
-	program        string
-	releasesDir    string         // programs of earlier releases, named by commit
-	abandoned      bool           // the network needs manual repair, so it is discarded
-	replaceNetwork bool           // the next run starts a new network
-	points         []string       // names of the crash points to hit
-	hitGoal        int            // target number of hits per crash point
-	attempts       map[string]int // by crash point: attempts to hit it
-	hitCounts      map[string]int // by crash point: hits, including earlier results
-	wayByPoint     map[string]int // by crash point: the index in crashScenarios that hit it
-	toolHits       map[string]int // by crash point: hits in programs other than nodes
-	flips          []string       // descriptions of the bits flipped in files
+	program         string
+	releasesDir     string         // programs of earlier releases, named by commit
+	abandoned       bool           // the network needs manual repair, so it is discarded
+	replaceNetwork  bool           // the next run starts a new network
+	points          []string       // names of the crash points to hit
+	hitGoal         int            // target number of hits per crash point
+	attempts        map[string]int // by crash point: attempts to hit it
+	hitCounts       map[string]int // by crash point: hits, including earlier results
+	scenarioByPoint map[string]int // by crash point: the index in crashScenarios that hit it
+	toolHits        map[string]int // by crash point: hits in programs other than nodes
+	flips           []string       // descriptions of the bits flipped in files
 }
 
 // rowRunner holds the settings that are common to all rows of a test run.
-type matrix struct {
+type rowRunner struct {
 	program string
 	dir     string
 	runs    int
@@ -74,7 +74,7 @@ type matrix struct {
 
 // measure performs all runs of one row. An error means that the row could not be completed. The
 // result then contains the measurements up to the error.
-func (m *matrix) measure(ctx context.Context, faultRow *row) (*Result, error) {
+func (m *rowRunner) measure(ctx context.Context, faultRow *row) (*Result, error) {
 	result := &Result{Row: faultRow.name, What: faultRow.description, Nodes: faultRow.options.nodes, Began: time.Now(), Seed: m.seed, Broken: map[Invariant]int{}}
 	defer func() { result.Seconds = time.Since(result.Began).Seconds() }()
 	if faultRow.checkSupport != nil {
@@ -84,7 +84,7 @@ func (m *matrix) measure(ctx context.Context, faultRow *row) (*Result, error) {
 		}
 	}
 	result.Unreached = map[string]string{}
-	r := &rig{logf: m.logf, points: m.points, hitGoal: m.hitGoal, attempts: map[string]int{}, hitCounts: addCounts(m.hits, nil), wayByPoint: map[string]int{}, toolHits: map[string]int{}, program: m.program, random: rand.New(rand.NewPCG(m.seed, uint64(len(faultRow.name)))), result: result, dir: filepath.Join(m.dir, faultRow.name)}
+	r := &rig{logf: m.logf, points: m.points, hitGoal: m.hitGoal, attempts: map[string]int{}, hitCounts: addCounts(m.hits, nil), scenarioByPoint: map[string]int{}, toolHits: map[string]int{}, program: m.program, random: rand.New(rand.NewPCG(m.seed, uint64(len(faultRow.name)))), result: result, dir: filepath.Join(m.dir, faultRow.name)}
 	defer func() { result.Hits = addCounts(result.Hits, r.toolHits) }()
 	if err := os.MkdirAll(r.dir, 0o700); err != nil {
 		return result, err
@@ -109,7 +109,7 @@ func (m *matrix) measure(ctx context.Context, faultRow *row) (*Result, error) {
 
 // runOnce performs one run, first starting a network if needed. After an error or a violated
 // invariant, it stops the network and keeps its files. The next run then starts a new network.
-func (m *matrix) runOnce(ctx context.Context, faultRow *row, r *rig, opts networkOptions) error {
+func (m *rowRunner) runOnce(ctx context.Context, faultRow *row, r *rig, opts networkOptions) error {
 	if r.network == nil {
 		dir := filepath.Join(r.dir, fmt.Sprintf("net-%d", r.run))
 		n, err := startNetwork(ctx, m.program, dir, opts)
@@ -144,7 +144,7 @@ func describeFirstFailure(failures []string) string {
 
 // injectAndVerify injects the fault under load, waits for the network to recover, and verifies the
 // nodes' data. It records violated invariants in r.witness and does not return them as errors.
-func (m *matrix) injectAndVerify(ctx context.Context, faultRow *row, r *rig) error {
+func (m *rowRunner) injectAndVerify(ctx context.Context, faultRow *row, r *rig) error {
 	r.load = r.startLoad(r.random)
 	defer r.load.finish()
 	if err := r.load.awaitAcks(ctx, 10); err != nil {
@@ -186,7 +186,7 @@ func (m *matrix) injectAndVerify(ctx context.Context, faultRow *row, r *rig) err
 
 // closeNetwork stops the network and adds its measurements to r.result. It removes the network's
 // files unless keepFiles is true.
-func (m *matrix) closeNetwork(r *rig, keepFiles bool) error {
+func (m *rowRunner) closeNetwork(r *rig, keepFiles bool) error {
 	if r.network == nil {
 		return nil
 	}
@@ -198,7 +198,7 @@ func (m *matrix) closeNetwork(r *rig, keepFiles bool) error {
 	r.result.Violations = append(r.result.Violations, violations...)
 	r.result.Broken = addCounts(r.result.Broken, broken)
 	r.result.Answers, r.result.Acked = r.result.Answers+answers, r.result.Acked+acks
-	r.result.Hits = addCounts(r.result.Hits, n.hits())
+	r.result.Hits = addCounts(r.result.Hits, n.crashPointHits())
 	r.result.Peaks.Cover(n.peaks) // keep the larger values
 	for _, v := range violations {
 		m.logf("VIOLATION %s %s at %s: %s", v.Invariant, v.Node, v.At.Format(time.StampMilli), v.Text)

@@ -86,7 +86,7 @@ func (s *fixtureBuilder) checkAll() []CheckedIdentifier {
 
 func (s *fixtureBuilder) checkIdentifier(kind, text, transactionID string) CheckedIdentifier {
 	result := CheckedIdentifier{Kind: kind, Text: text, TransactionID: transactionID}
-	output, err := s.tryRun(hubTellerProfile, "", "check", "--transaction-id", transactionID, "--subject", kind+"="+text)
+	output, err := s.tryRun(hubAppProfile, "", "check", "--transaction-id", transactionID, "--subject", kind+"="+text)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitUsage {
 		result.IsRefused = true
 		return result
@@ -95,7 +95,7 @@ func (s *fixtureBuilder) checkIdentifier(kind, text, transactionID string) Check
 		return result
 	}
 	answer := s.parseReply(output)
-	lookup := s.parseReply(s.run(hubTellerProfile, "", "list", "get", "--kind", kind, "--", text))
+	lookup := s.parseReply(s.run(hubAppProfile, "", "list", "get", "--kind", kind, "--", text))
 	result.Advice, result.Listed = answer.Advice, answer.Listed
 	for _, reason := range answer.Reasons {
 		if reason.Listing != "" { // otherwise the reason is a rule

@@ -84,7 +84,7 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 // shutdown, and after SIGKILL.
 func (s *fixtureBuilder) save(outDir string) error {
 	var release Release
-	facts, err := readStateAsFacts(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", hubTellerProfile+".yaml"))
+	facts, err := dialAndSurvey(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", hubAppProfile+".yaml"))
 	if err != nil {
 		return err
 	}

@@ -10,17 +10,17 @@ import (
 
 // secondInstitutionName is the name of a second institution, which goes through all admission
 // stages and runs its own node.
-const neighbourName = "example"
+const secondInstitutionName = "example"
 
 // addSecondInstitution admits the second institution and has it exchange requests with the hub.
 // It then stops that institution's node and registers the node again with unreachable ports, so
 // that tests can later run the hub's node on its own.
 func (s *fixtureBuilder) addSecondInstitution() {
-	dir := s.networkPath("nodes", neighbourName)
+	dir := s.networkPath("nodes", secondInstitutionName)
 	addresses := s.freeAddresses(3)
-	key := s.networkPath("profiles", neighbourName+".key")
+	key := s.networkPath("profiles", secondInstitutionName+".key")
 	s.run("", "", "key", "new", "--out", key)
-	application := s.parseReply(s.run("hub", "", "institution", "apply", "--name", neighbourName, "--reporter-key", key+".pub", "--signing-key", key))
+	application := s.parseReply(s.run("hub", "", "institution", "apply", "--name", secondInstitutionName, "--reporter-key", key+".pub", "--signing-key", key))
 	s.joinNode(dir, addresses, application.Reporter)
 	advance := func(stage string, args ...string) {
 		s.run("hub", "", append([]string{"institution", "advance", "--reporter", application.Reporter, "--to", stage}, args...)...)
@@ -35,23 +35,23 @@ func (s *fixtureBuilder) addSecondInstitution() {
 	if s.err = nodeCmd.Start(); s.err != nil {
 		return
 	}
-	s.run("hub", "", "cluster", "wait", "--node", neighbourName)
+	s.run("hub", "", "cluster", "wait", "--node", secondInstitutionName)
 	report := s.networkPath("conformance.json")
 	s.run("hub", "", "--endpoint", addresses[1], "institution", "conformance", "--report", report)
-	advance("shadow", "--node", neighbourName, "--salt", application.Salt, "--proof", report)
-	advance("signed", "--node", neighbourName, "--salt", application.Salt, "--purposes", "transaction_screening")
+	advance("shadow", "--node", secondInstitutionName, "--salt", application.Salt, "--proof", report)
+	advance("signed", "--node", secondInstitutionName, "--salt", application.Salt, "--purposes", "transaction_screening")
 	advance("live")
 	s.run("", "", "ca", "issue", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"), "--role", "member",
-		"--institution", neighbourName, "--name", "desk", "--out", s.networkPath("profiles", neighbourName))
-	s.copyProfile("member-1", neighbourName, map[string]string{"certificate": neighbourName + "/tls.pem", "key": neighbourName + "/tls.key",
-		"endpoint": addresses[1], "http": addresses[2], "institution": neighbourName, "signing_key": neighbourName + ".key", "reporter": application.Reporter, "outbox": ""})
-	s.addSealingKey(neighbourName)
+		"--institution", secondInstitutionName, "--name", "desk", "--out", s.networkPath("profiles", secondInstitutionName))
+	s.copyProfile("member-1", secondInstitutionName, map[string]string{"certificate": secondInstitutionName + "/tls.pem", "key": secondInstitutionName + "/tls.key",
+		"endpoint": addresses[1], "http": addresses[2], "institution": secondInstitutionName, "signing_key": secondInstitutionName + ".key", "reporter": application.Reporter, "outbox": ""})
+	s.addSealingKey(secondInstitutionName)
 	s.exchangeHoldRequests() // requests to withhold an order's payment
 	s.sendRequestsToHub()
 	_ = nodeCmd.Process.Signal(syscall.SIGTERM)
 	_ = nodeCmd.Wait() // its exit status does not matter
 
-	s.joinNode(s.networkPath("nodes", neighbourName+"-again"), []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}, application.Reporter, "--replace")
+	s.joinNode(s.networkPath("nodes", secondInstitutionName+"-again"), []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}, application.Reporter, "--replace")
 	s.run("hub", "", "ca", "revoke", "--certificate", dir+"/tls.pem", "--reason", "fixture", "--yes")
 }
 
@@ -61,7 +61,7 @@ func (s *fixtureBuilder) joinNode(dir string, addresses []string, reporter strin
 		return
 	}
 	invite := s.command("hub", append([]string{"-o", "human", "node", "invite", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"),
-		"--name", neighbourName, "--institution", neighbourName, "--yes"}, args...)...)
+		"--name", secondInstitutionName, "--institution", secondInstitutionName, "--yes"}, args...)...)
 	out, err := invite.StdoutPipe()
 	if err == nil {
 		err = invite.Start()

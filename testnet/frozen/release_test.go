@@ -155,7 +155,7 @@ func (r *release) open(t *testing.T, fill func(dir string, cfg node.Config)) *op
 	start := time.Now()
 	n := &openedRelease{profiles: filepath.Join(dir, "profiles"), now: func() time.Time { return time.UnixMilli(r.Now).Add(time.Since(start)) }}
 	n.serve(t, cfg)
-	n.hub, n.localClient = n.client(t, "hub"), n.client(t, hubTellerProfile)
+	n.hub, n.localClient = n.client(t, "hub"), n.client(t, hubAppProfile)
 	return n
 }
 

@@ -89,8 +89,8 @@ func (n *mixedNetwork) fileComplaint(hubProgram, filerProgram, filer, reporterPr
 // includes them.
 func (n *mixedNetwork) closeDay(hubProgram, program, profile string) {
 	n.t.Helper()
-	n.wantResult(program, profile, "", "report", "close", "--none", closedDay())
-	n.awaitOutput(profile, hubProgram, "hub", "report", "month", closedDay()[:7], "-o", "json")
+	n.wantResult(program, profile, "", "report", "close", "--none", pastDate())
+	n.awaitOutput(profile, hubProgram, "hub", "report", "month", pastDate()[:7], "-o", "json")
 }
 
 // addSealingKey creates an encryption (sealing) key and adds it to the profile.

@@ -15,7 +15,7 @@ import (
 
 // hubAppProfile is the client profile for the hub's own applications. A node records payment
 // checks and sends alerts only for its own institution's clients.
-const hubTellerProfile = "teller"
+const hubAppProfile = "teller"
 
 const rules = `name: fixture
 utc_offset: "+08:00"
@@ -37,7 +37,7 @@ rules:
 
 // nonDefaultSettings contains the configuration options that a test network normally leaves at
 // their defaults, so that tests can verify that later versions still accept every option.
-const settings = `development: true
+const nonDefaultSettings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
 journal: {keep: 2000h, bytes: 1000000000}
@@ -59,11 +59,11 @@ func (s *fixtureBuilder) runAll() {
 	}
 	s.addSecondInstitution() // must run before the steps below create listings
 	s.addQuarantinedInstitution()
-	s.reportAll("hub", "own", 1)
-	s.newEpoch()
+	s.reportEveryNth("hub", "own", 1)
+	s.addTokenKey()
 	s.run("auditor", "", "audit", "verify", "--save", s.networkPath("profiles", savedCheckpoint))
-	s.reportAll("member-1", "own", 2)
-	s.reportAll("third", "copy:fixture feed", 5)
+	s.reportEveryNth("member-1", "own", 2)
+	s.reportEveryNth("third", "copy:fixture feed", 5)
 	s.run("hub", "", "rules", "publish", "--activate", "--yes", s.writeFile("rules.yaml", rules))
 	s.run("hub", "", "rules", "publish", "--yes", s.writeFile("later.yaml", strings.Replace(rules, "5000000", "9000000", 1)))
 	s.changePolicy()
@@ -75,7 +75,7 @@ func (s *fixtureBuilder) runAll() {
 	s.reportCases()
 	s.recordFindings()
 	s.fillInbox()
-	s.closeDay("hub")
+	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()
 	s.run("auditor", "", "audit", "prove", "--leaf", "9", "--since", s.networkPath("profiles", savedCheckpoint), "--out", s.networkPath("profiles", savedProof))
 }
@@ -89,7 +89,7 @@ const (
 // configure adds settings and the institution's reporter id to the node's configuration.
 func (s *fixtureBuilder) configure() {
 	changes := map[string]any{}
-	if err := yaml.Unmarshal([]byte(settings), &changes); err != nil {
+	if err := yaml.Unmarshal([]byte(nonDefaultSettings), &changes); err != nil {
 		s.err = errors.Join(s.err, err)
 	}
 	s.editYAML(s.networkPath("profiles", "hub.yaml"), "", func(hub map[string]any) { changes["reporter"] = hub["reporter"] })
@@ -122,8 +122,8 @@ func (s *fixtureBuilder) editYAML(src, dst string, change func(fields map[string
 // and leaves four applicants in different admission stages.
 func (s *fixtureBuilder) admitInstitutions() {
 	s.run("", "", "ca", "issue", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"), "--role", "member",
-		"--institution", "hub", "--name", hubTellerProfile, "--out", s.networkPath("profiles", hubTellerProfile))
-	s.copyProfile("hub", hubTellerProfile, map[string]string{"certificate": "teller/tls.pem", "key": "teller/tls.key",
+		"--institution", "hub", "--name", hubAppProfile, "--out", s.networkPath("profiles", hubAppProfile))
+	s.copyProfile("hub", hubAppProfile, map[string]string{"certificate": "teller/tls.pem", "key": "teller/tls.key",
 		"signing_key": "", "cosigning_keys": "", "reporter": "", "outbox": ""})
 
 	key := s.networkPath("profiles", "third.key")
@@ -156,7 +156,7 @@ func (s *fixtureBuilder) copyProfile(from, to string, changes map[string]string)
 
 // reportEveryNth reports every n-th identifier of spellings.tsv in all its spellings. Spellings
 // that the program considers distinct get separate listings.
-func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
+func (s *fixtureBuilder) reportEveryNth(profile, origin string, n int) {
 	subjects, err := readSubjects()
 	if err != nil {
 		s.err = err
@@ -187,7 +187,7 @@ func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
 }
 
 // addTokenKey adds a second key for hashing identifiers. The first key stays in use.
-func (s *fixtureBuilder) newEpoch() {
+func (s *fixtureBuilder) addTokenKey() {
 	keys := s.networkPath("nodes", "n1", "token.keys")
 	s.run("", "", "epoch", "new", "--number", "2", "--append", keys)
 	s.run("", "", "testnet", "restart", "--dir", s.networkPath())
@@ -231,7 +231,7 @@ func (s *fixtureBuilder) makeListingsInEachState() {
 // reportDevice reports a device as member-1, and returns the id of the listing.
 func (s *fixtureBuilder) reportDevice(name string, args ...string) string {
 	s.run("member-1", name+"\n", append([]string{"list", "import", "--kind", "device", "-"}, args...)...)
-	result := s.parseReply(s.run(hubTellerProfile, "", "list", "get", "--kind", "device", name))
+	result := s.parseReply(s.run(hubAppProfile, "", "list", "get", "--kind", "device", name))
 	if s.err == nil && len(result.Listings) == 0 {
 		s.err = fmt.Errorf("%s is not listed", name)
 	}
@@ -262,14 +262,14 @@ func (s *fixtureBuilder) makeExceptions() {
 // The second payee is blacklisted later, by the test that opens the saved data.
 func (s *fixtureBuilder) makeAlerts() {
 	for i, device := range alertedDevices {
-		s.run(hubTellerProfile, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),
+		s.run(hubAppProfile, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),
 			"--amount", "9900", "--currency", "CNY")
 	}
 	s.pause(time.Second) // the node writes its journal asynchronously
 	s.run("member-1", alertedDevices[0]+"\n", "list", "import", "--kind", "device", "-")
-	s.run(hubTellerProfile, "", "alerts", "tail", "--follow", "--count", "1")
+	s.run(hubAppProfile, "", "alerts", "tail", "--follow", "--count", "1")
 	s.run("member-1", "", "list", "lift", "--kind", "device", alertedDevices[0])
-	s.run(hubTellerProfile, "", "alerts", "tail", "--follow", "--count", "2")
+	s.run(hubAppProfile, "", "alerts", "tail", "--follow", "--count", "2")
 }
 
 // alertedDevices are the two payees of makeAlerts.

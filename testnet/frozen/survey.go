@@ -29,7 +29,7 @@ const (
 )
 
 // dialAndSurvey creates a client from each of the two profile files, and calls survey.
-func readStateAsFacts(ctx context.Context, hub, localClient string) ([]Fact, error) {
+func dialAndSurvey(ctx context.Context, hub, localClient string) ([]Fact, error) {
 	var clients []*client.Client
 	for _, file := range []string{hub, localClient} {
 		profile, err := client.LoadProfile(file)

@@ -118,7 +118,7 @@ func (s *surveyor) readInstitutionData(localClient *client.Client) {
 		s.addError(err)
 	}
 	var q client.Question
-	for field, value := range map[string]string{"payer.phone": identifiedPhone, "device": identifiedDevice, "payer.ip": listedIP} {
+	for field, value := range map[string]string{"payer.phone": verifiedPhone, "device": verifiedDevice, "payer.ip": listedIP} {
 		s.addError(q.Set(field, value))
 	}
 	answer, err := localClient.Check(s.ctx, &q)

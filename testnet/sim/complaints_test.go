@@ -104,7 +104,7 @@ func (w *longRun) advanceToDay(day int) {
 func (w *longRun) advanceClock(target time.Duration) {
 	w.Helper()
 	for _, m := range w.machines {
-		if m.life != nil { // the node is running
+		if m.currentProcess != nil { // the node is running
 			if err := m.halt(); err != nil {
 				w.Fatal(err)
 			}
@@ -148,7 +148,7 @@ func (w *longRun) awaitReady() {
 // runAs calls run with an institution's client and signing keys.
 func (w *longRun) runAs(name string, run func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error)) *apiv1.Receipt {
 	w.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), writePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	c, err := w.dial("person-"+name, name, nil)
 	if err != nil {
@@ -299,7 +299,7 @@ func (w *longRun) compareAnswers() {
 
 func (w *longRun) checkMerchant(c *client.Client, name string) string {
 	w.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
 	q := client.Question{MinSize: w.size}
 	if err := q.Set("payee.merchant", merchantNumbers([]string{name})); err != nil {

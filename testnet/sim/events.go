@@ -50,18 +50,18 @@ func (w *World) machineEvent(verb string, rest []string) error {
 	}
 	w.lastTarget = m
 	switch {
-	case verb == "crash" && m.life != nil:
+	case verb == "crash" && m.currentProcess != nil:
 		return m.crash(len(rest) > 1 && rest[1] == "unsynced")
-	case verb == "stop" && m.life != nil:
+	case verb == "stop" && m.currentProcess != nil:
 		return m.halt()
-	case verb == "restart" && m.life == nil:
+	case verb == "restart" && m.currentProcess == nil:
 		w.restart(m)
-	case verb == "backup" && m.life != nil:
+	case verb == "backup" && m.currentProcess != nil:
 		return m.backup()
-	case verb == "rollback" && m.life == nil:
+	case verb == "rollback" && m.currentProcess == nil:
 		return m.rollback()
 	case verb == "pause" || verb == "resume":
-		if m.life != nil {
+		if m.currentProcess != nil {
 			m.clock.freeze(verb == "pause")
 			w.Switch.SetUnresponsive(m.Name, verb == "pause")
 		}
@@ -80,7 +80,7 @@ func (w *World) heal() {
 	w.Switch.Heal()
 	for _, m := range w.machines {
 		w.monitor.recordClockSetBack(m.clock.set(0))
-		if m.life == nil {
+		if m.currentProcess == nil {
 			w.restart(m)
 			continue
 		}

@@ -24,10 +24,10 @@ type load struct {
 }
 
 const (
-	writePatience = 40 * time.Second
-	checkPatience = 8 * time.Second
-	maxWrites     = 12 // of one subject
-	ownAlive      = 6  // subjects of one writer at a time
+	writeTimeout = 40 * time.Second
+	checkTimeout = 8 * time.Second
+	maxWrites    = 12 // of one subject
+	ownAlive     = 6  // subjects of one writer at a time
 )
 
 // startLoad lets a writer and a checker of each of up to three institutions work.
@@ -145,7 +145,7 @@ func (wr *writer) Do(ctx context.Context, params risk.Params, items []risk.Item,
 
 // step does one thing to one of the writer's subjects.
 func (wr *writer) step() {
-	ctx, cancel := context.WithTimeout(context.Background(), writePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	s := wr.choose()
 	if s.listing == "" {
@@ -273,7 +273,7 @@ func (ch *checker) step(dice *rand.Rand) {
 	if s == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
 	op := ch.world.history.call(check, s)
 	if dice.IntN(2) == 0 {

@@ -26,10 +26,10 @@ type machine struct {
 	state  string // the directory that may lose what was not synced
 	copies string // the directory for copies
 
-	disk    sync.Mutex // held while the state is copied
-	started int        // lives so far
-	life    *life      // nil while it is down
-	ending  *life      // the last one, until its goroutines are gone
+	disk           sync.Mutex // held while the state is copied
+	started        int        // lives so far
+	currentProcess *life      // nil while it is down
+	ending         *life      // the last one, until its goroutines are gone
 }
 
 // life is one time from start to crash.
@@ -102,7 +102,7 @@ func (m *machine) start() error {
 	}()
 	select {
 	case <-opened:
-		m.life = l
+		m.currentProcess = l
 		return nil
 	case <-l.done:
 		stop()
@@ -160,8 +160,8 @@ func (m *machine) discardSyncedCopy() {
 // the machine goes with it: its peers hear nothing, and what was not synced is
 // lost. The caller has made sure that every goroutine waits.
 func (m *machine) crash(power bool) error {
-	l := m.life
-	m.life, m.ending = nil, l
+	l := m.currentProcess
+	m.currentProcess, m.ending = nil, l
 	m.disk.Lock()
 	l.dead.Store(true)
 	err := errors.Join(os.RemoveAll(m.crashDir()), copyTree(m.Dir, m.crashDir()))
@@ -193,14 +193,14 @@ func (m *machine) restart() error {
 
 // end stops the node cleanly, or waits for the rest of a crashed one.
 func (m *machine) end() error {
-	l := m.life
+	l := m.currentProcess
 	if l == nil {
 		l = m.ending
 	}
 	if l == nil {
 		return nil
 	}
-	m.life, m.ending = nil, nil
+	m.currentProcess, m.ending = nil, nil
 	l.stop()
 	<-l.done
 	if l.dead.Load() {
@@ -211,10 +211,10 @@ func (m *machine) end() error {
 
 // running gives the node; nil while it is down.
 func (m *machine) running() *node.Node {
-	if m.life == nil {
+	if m.currentProcess == nil {
 		return nil
 	}
-	return m.life.node.Load()
+	return m.currentProcess.node.Load()
 }
 
 func (m *machine) data() string      { return filepath.Dir(m.state) }
@@ -250,8 +250,8 @@ func (m *machine) leave() error {
 
 // halt stops the node as an operator does; everything is on disk then.
 func (m *machine) halt() error {
-	l := m.life
-	m.life = nil
+	l := m.currentProcess
+	m.currentProcess = nil
 	l.stop()
 	<-l.done
 	m.synced(l)
@@ -259,14 +259,14 @@ func (m *machine) halt() error {
 }
 
 // unexpectedExit gives why the node stopped by itself; it is down from then on.
-func (m *machine) ended() error {
-	if m.life == nil {
+func (m *machine) unexpectedExit() error {
+	if m.currentProcess == nil {
 		return nil
 	}
 	select {
-	case <-m.life.done:
-		l := m.life
-		m.life = nil
+	case <-m.currentProcess.done:
+		l := m.currentProcess
+		m.currentProcess = nil
 		m.net.Reset(m.Name)
 		return fmt.Errorf("its end: %w", l.err)
 	default:

@@ -131,7 +131,7 @@ func (w *World) runCommand(verb, name string) error {
 		s = w.history.newSubject()
 		w.subjectsByName[name] = s
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), writePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	ended := make(chan struct{})
 	go func() {
@@ -214,7 +214,7 @@ func (w *World) expectAnswer(m *machine, s *subject, listed bool) error {
 		return err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
 	answer, err := ask(ctx, c, s.value, 0 /* minSize */)
 	switch {
@@ -228,8 +228,8 @@ func (w *World) expectAnswer(m *machine, s *subject, listed bool) error {
 
 func (w *World) result(r Run) *Result {
 	out := &Result{Scenario: r.Scenario.Name, Seed: r.Seed, Simulated: w.now() - w.scenarioStart, Violations: w.monitor.violations,
-		Story: w.eventLog.String(), Faults: w.faults, Goroutines: w.monitor.goroutines, Size: w.history.largest,
-		Subjects: w.subjects, Undecided: w.undecided}
+		Story: w.eventLog.String(), Faults: w.faults, Goroutines: w.monitor.peakGoroutines, Size: w.history.largest,
+		Subjects: w.testedSubjects, Undecided: w.timedOutSubjects}
 	for _, op := range w.history.operations {
 		switch {
 		case op.kind == check && op.outcome == done:

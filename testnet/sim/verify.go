@@ -150,12 +150,12 @@ func (w *World) linear(all []*operation) {
 			ClientId: len(subjects[op.subject]), Input: op, Call: int64(op.call), Return: ret})
 	}
 	for s, operations := range subjects {
-		w.subjects++
+		w.testedSubjects++
 		switch porcupine.CheckOperationsTimeout(register, operations, 10*time.Second) {
 		case porcupine.Illegal:
 			w.monitor.report("linearizable", "%s: no order explains its %d operations", s.value, len(operations))
 		case porcupine.Unknown:
-			w.undecided++
+			w.timedOutSubjects++
 		}
 	}
 }

@@ -18,9 +18,9 @@ type monitor struct {
 	heads map[uint64]headHashes
 	nodes map[string]*nodeProgress
 
-	clockSetBack time.Duration // total time by which clocks were set back
-	violations   []Violation
-	goroutines   int
+	clockSetBack   time.Duration // total time by which clocks were set back
+	violations     []Violation
+	peakGoroutines int
 }
 
 // Violation records that an invariant did not hold. At is the fake time since the start.
@@ -62,13 +62,13 @@ const maxGoroutines = 1000
 // of the nodes are blocked.
 func (mon *monitor) checkNodes() {
 	for _, m := range mon.world.machines {
-		if err := m.ended(); err != nil {
+		if err := m.unexpectedExit(); err != nil {
 			mon.report("I9", "%s stopped unexpectedly: %v", m.Name, err)
 		}
 		if n := m.running(); n != nil {
 			status := n.Status()
 			// Combine the process number and the restarts within that process.
-			generation := 1000*m.life.number + int(m.life.opens.Load())
+			generation := 1000*m.currentProcess.number + int(m.currentProcess.opens.Load())
 			mon.checkProgress(m.Name, generation, status.Size, status.Applied)
 			if alarms := strings.Join(status.Alarms, "; "); strings.Contains(alarms, "two networks run under one name") {
 				mon.report("two networks", "%s raised alarms: %s", m.Name, alarms)
@@ -76,8 +76,8 @@ func (mon *monitor) checkNodes() {
 			mon.checkHashes(m.Name, status.Size, headHashes{root: risk.Hash(status.Root), digest: risk.Hash(status.Digest), nodeName: m.Name})
 		}
 	}
-	if n := runtime.NumGoroutine(); n > mon.goroutines {
-		if mon.goroutines = n; n > maxGoroutines*len(mon.world.machines) {
+	if n := runtime.NumGoroutine(); n > mon.peakGoroutines {
+		if mon.peakGoroutines = n; n > maxGoroutines*len(mon.world.machines) {
 			mon.report("I8", "too many goroutines: %d", n)
 		}
 	}

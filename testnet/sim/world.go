@@ -39,11 +39,11 @@ type World struct {
 	scenarioWriter *writer // sends the scenario's publish and lift commands
 	subjectsByName map[string]*subject
 
-	progress      *atomic.Int64
-	scenarioStart time.Duration // when the network first became healthy
-	faults        map[string]int
-	subjects      int // subjects whose history was tested for linearizability
-	undecided     int // subjects for which that test timed out
+	progress         *atomic.Int64
+	scenarioStart    time.Duration // when the network first became healthy
+	faults           map[string]int
+	testedSubjects   int // subjects whose history was tested for linearizability
+	timedOutSubjects int // subjects for which that test timed out
 }
 
 // settings are the parameters of newWorld.
@@ -110,8 +110,8 @@ func (w *World) stop() error {
 		m.clock.freeze(false) // let the clock run again
 		w.Switch.Reset(m.Name)
 		w.Switch.SetUnresponsive(m.Name, false)
-		if m.life != nil {
-			m.life.stop()
+		if m.currentProcess != nil {
+			m.currentProcess.stop()
 		}
 	}
 	for _, m := range w.machines {
@@ -141,7 +141,7 @@ func (w *World) find(name string) (*machine, error) {
 	case "follower":
 		matches = func(m *machine) bool { return m.running() != nil && m.Voter && !m.running().Leads() }
 	case "down":
-		matches = func(m *machine) bool { return m.life == nil }
+		matches = func(m *machine) bool { return m.currentProcess == nil }
 	}
 	i := slices.IndexFunc(w.machines, matches)
 	if i < 0 {

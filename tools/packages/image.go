@@ -30,7 +30,7 @@ func (r *release) writeImage(arch, outDir string) error {
 		&v1.ConfigFile{OS: "linux", Architecture: arch, Created: v1.Time{Time: buildTime()}, RootFS: v1.RootFS{Type: "layers"},
 			Config: v1.Config{
 				User: strconv.Itoa(imageUser), WorkingDir: "/var/lib/risknet", Volumes: map[string]struct{}{"/var/lib/risknet": {}},
-				Entrypoint: []string{programTarget}, Cmd: []string{"--help"},
+				Entrypoint: []string{installedProgramPath}, Cmd: []string{"--help"},
 				Labels: map[string]string{"org.opencontainers.image.title": "risknet", "org.opencontainers.image.version": r.version,
 					"org.opencontainers.image.licenses": "Apache-2.0"},
 			}})

@@ -46,7 +46,7 @@ func (r *release) writePackage(format, arch, outDir string) error {
 // packageContents writes the package's files to the working directory, so that the packager can
 // read them.
 func (r *release) packageContents(format, programPath string) (files.Contents, error) {
-	contents := files.Contents{{Source: programPath, Destination: programTarget, FileInfo: &files.ContentFileInfo{Mode: 0o755}}}
+	contents := files.Contents{{Source: programPath, Destination: installedProgramPath, FileInfo: &files.ContentFileInfo{Mode: 0o755}}}
 	for _, f := range r.files {
 		path := filepath.Join(r.workDir, format+"-"+filepath.Base(programPath), f.path)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

@@ -32,8 +32,8 @@ type file struct {
 }
 
 const (
-	programTarget = "/usr/bin/risknet"
-	homepage      = "https://github.com/risknet/risknet"
+	installedProgramPath = "/usr/bin/risknet"
+	homepage             = "https://github.com/risknet/risknet"
 )
 
 // versionHint is appended to errors about a missing version stamp.
@@ -46,7 +46,7 @@ var systemdUnit string
 
 // collectSupportFiles runs the built program to obtain its version, example configuration, shell
 // completions and manual pages.
-func (r *release) prepare() error {
+func (r *release) collectSupportFiles() error {
 	programPath := r.programPath(runtime.GOOS + "/" + runtime.GOARCH)
 	output, err := runProgram(programPath, "version", "-o", "json")
 	if err != nil {
@@ -81,7 +81,7 @@ func (r *release) prepare() error {
 		{path: "/usr/share/doc/risknet/README", content: []byte(readmeText)},
 		{path: "/usr/share/doc/risknet/copyright", content: licences},
 	}
-	if err := r.addSharedFiles(); err != nil {
+	if err := r.addUsrShareFiles(); err != nil {
 		return err
 	}
 	if err := r.addCompletions(programPath); err != nil {
@@ -92,15 +92,15 @@ func (r *release) prepare() error {
 
 // usrSharePatterns match the files to install under /usr/share/risknet. The files keep their
 // repository paths, so that the links between them keep working.
-var sharedFiles = []string{
+var usrSharePatterns = []string{
 	"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.svg",
 	"monitoring/alerts.yml", "monitoring/dashboard.json", "monitoring/prometheus.yml",
 	"api/risknet/v1/*.proto", "api/v1/openapi.json",
 	"examples/curl/check.sh", "examples/go/main.go", "examples/java/Check.java", "examples/node/check.mjs", "examples/python/check.py",
 }
 
-func (r *release) addSharedFiles() error {
-	for _, pattern := range sharedFiles {
+func (r *release) addUsrShareFiles() error {
+	for _, pattern := range usrSharePatterns {
 		paths, err := filepath.Glob(filepath.Join(r.source, pattern))
 		if err == nil && len(paths) == 0 {
 			err = fmt.Errorf("no files to install match %s", pattern)

@@ -22,7 +22,7 @@ func (r *release) writeTarball(arch, outDir string) error {
 	if err != nil {
 		return err
 	}
-	entries := []entry{{name + strings.TrimPrefix(programTarget, "/usr"), 0o755, 0, binary}}
+	entries := []entry{{name + strings.TrimPrefix(installedProgramPath, "/usr"), 0o755, 0, binary}}
 	for _, f := range r.files {
 		entries = append(entries, entry{name + strings.TrimPrefix(f.path, "/usr"), 0o644, 0, f.content})
 	}
