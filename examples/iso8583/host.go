@@ -45,7 +45,7 @@ func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Messa
 		return
 	}
 	p, err := readPayment(request)
-	v := verdict{}
+	v := responseFields{}
 	switch {
 	case messageType != "0100", err == nil && !p.isPurchase():
 		v.Code = notSupported
@@ -66,13 +66,13 @@ func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Messa
 
 // decide checks a payment with risknet. Risknet alone never approves a payment: if it does not
 // object, the institution's existing systems decide.
-func (h *host) decide(p *payment) verdict {
+func (h *host) decide(p *payment) responseFields {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
 	answer, err := h.node.Check(ctx, p.nodeRequest())
 	if err != nil { // never approve if the check fails
 		log.Printf("%q: step_up, because %v", p.Reference, err)
-		return verdict{Code: verifyPayer}
+		return responseFields{Code: verifyPayer}
 	}
 	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
 	if answer.AdvisoryOnly { // the institution is not in production yet or is suspended, so ignore the advice
@@ -83,19 +83,19 @@ func (h *host) decide(p *payment) verdict {
 		return h.authorize(p, answer)
 	case ask.Limit:
 		if p.Currency != "156" || p.Amount > maxLimitedAmount { // 156 is CNY
-			return verdict{Code: overLimit}
+			return responseFields{Code: overLimit}
 		}
 		return h.authorize(p, answer)
 	case ask.Deny:
-		return verdict{Code: suspectedFraud}
+		return responseFields{Code: suspectedFraud}
 	default: // step_up, or advice added in a later version
-		return verdict{Code: verifyPayer}
+		return responseFields{Code: verifyPayer}
 	}
 }
 
 // authorize handles a payment that risknet has not rejected. It forwards any settlement advice, and
 // then runs the institution's usual authorization.
-func (h *host) authorize(p *payment, answer ask.Answer) verdict {
+func (h *host) authorize(p *payment, answer ask.Answer) responseFields {
 	settlement := answer.Settlement // may be set regardless of answer.Advice
 	if settlement == "" && (answer.Advice == ask.DelaySettlement || answer.Advice == ask.HoldFunds) {
 		settlement = answer.Advice // older nodes do not set Settlement
@@ -107,7 +107,7 @@ func (h *host) authorize(p *payment, answer ask.Answer) verdict {
 	// two steps could let the merchant be paid.
 	if err := h.systems.withhold(p, settlement, answer.SettlementUntilMillis); err != nil {
 		log.Printf("%q: failed to notify the settlement system: %v", p.Reference, err)
-		return verdict{Code: verifyPayer}
+		return responseFields{Code: verifyPayer}
 	}
 	return h.systems.authorize(p)
 }
@@ -120,11 +120,11 @@ type backend struct {
 
 // authorize is the institution's usual authorization. In this example, every card has a balance of
 // 5,000 yuan, and payments in other currencies are declined.
-func (b *backend) authorize(p *payment) verdict {
+func (b *backend) authorize(p *payment) responseFields {
 	if p.Currency != "156" || p.Amount > 500_000 {
-		return verdict{Code: noFunds}
+		return responseFields{Code: noFunds}
 	}
-	return verdict{Code: approved, Authorization: fmt.Sprintf("%06s", p.Trace)}
+	return responseFields{Code: approved, Authorization: fmt.Sprintf("%06s", p.Trace)}
 }
 
 // withhold instructs the settlement system to delay the merchant's payout (delay_settlement), or to

@@ -126,7 +126,7 @@ func TestReadPaymentAcceptsZeroAmount(t *testing.T) {
 	if err != nil || p.Amount != 0 {
 		t.Errorf("got %+v (%v)", p, err)
 	}
-	if answer, err := newResponse("0100", &p, verdict{Code: approved}); err != nil || answer.GetFields()[4] == nil {
+	if answer, err := newResponse("0100", &p, responseFields{Code: approved}); err != nil || answer.GetFields()[4] == nil {
 		t.Errorf("the answer has no amount (%v)", err)
 	}
 }
@@ -220,7 +220,7 @@ type terminal struct {
 }
 
 // pay sends an authorization request, and returns its reference number and the response.
-func (c *terminal) pay(t *testing.T, merchant string, fen int64) (string, verdict) {
+func (c *terminal) pay(t *testing.T, merchant string, fen int64) (string, responseFields) {
 	t.Helper()
 	c.payments++
 	message := iso8583.NewMessage(spec)
@@ -234,7 +234,7 @@ func (c *terminal) pay(t *testing.T, merchant string, fen int64) (string, verdic
 	return p.Reference, c.send(t, message)
 }
 
-func (c *terminal) send(t *testing.T, message *iso8583.Message) (answer verdict) {
+func (c *terminal) send(t *testing.T, message *iso8583.Message) (answer responseFields) {
 	t.Helper()
 	response, err := c.connection.Send(message)
 	if err == nil {
@@ -253,7 +253,7 @@ func (c *terminal) send(t *testing.T, message *iso8583.Message) (answer verdict)
 // payUntil repeats a payment until the response has the given code.
 func (c *terminal) payUntil(t *testing.T, merchant, code string) {
 	t.Helper()
-	var answer verdict
+	var answer responseFields
 	for giveUpAt := time.Now().Add(waitTimeout); time.Now().Before(giveUpAt); time.Sleep(50 * time.Millisecond) {
 		if _, answer = c.pay(t, merchant, 9900); answer.Code == code {
 			return

@@ -98,13 +98,13 @@ func (p *payment) nodeRequest() ask.Payment {
 }
 
 // responseFields holds the data elements that the response adds.
-type verdict struct {
+type responseFields struct {
 	Authorization string `iso8583:"38"` // only for approved payments
 	Code          string `iso8583:"39"`
 }
 
 // newResponse builds the response to a request. For example, type 0100 is answered with type 0110.
-func newResponse(messageType string, p *payment, v verdict) (*iso8583.Message, error) {
+func newResponse(messageType string, p *payment, v responseFields) (*iso8583.Message, error) {
 	message := iso8583.NewMessage(spec)
 	message.MTI(messageType[:2] + string(messageType[2]+1) + messageType[3:])
 	if err := message.Marshal(p); err != nil {
