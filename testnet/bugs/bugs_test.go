@@ -3,7 +3,6 @@ package bugs
 import (
 	"go/parser"
 	"go/token"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,7 +32,7 @@ var bugs = map[string]bug{
 		"consensus", "TruncatedOnly|Barrier"},
 	"a receipt is returned before checks can see the command": {"node/commands.go",
 		"view, err := r.checker.Wait(ctx, size)", "_ = size\n\tview, err := r.checker.Load(), error(nil)",
-		"testnet", "AReceiptIsVisible"},
+		"testnet", "TestListingAppliesOnceItsReceiptIsReturned"},
 	"Raft configuration entries are not recognised": {"consensus/fsm.go",
 		"if l.Type == raft.LogConfiguration {", "if l.Type == raft.LogType(99) {",
 		"consensus", "Restart|Image|SnapshotStore|ReconcileMakes"},
@@ -71,7 +70,7 @@ var bugs = map[string]bug{
 		"if id == t.id {", "if true {",
 		"consensus", "Wiped|Preface|Meant"},
 	"a vote is sent before the new term is reported for saving": {"consensus/terms.go",
-		"if term <= t.told || t.onTerm == nil {", "if true {",
+		"if term <= t.reportedTerm || t.onTerm == nil {", "if true {",
 		"consensus", "TermIsReportedBefore"},
 	"an outdated data directory is accepted as current": {"node/evidence.go",
 		"if logEnd.index >= anchored.LogIndex && logEnd.term >= anchored.Term {", "if true {",
@@ -90,10 +89,10 @@ var bugs = map[string]bug{
 		"node", "TestImpossibleAnswer"},
 	"the first node may create the network again after losing its disks": {"node/datacheck.go",
 		"r.setMayCreateNetwork(!r.wasFounded())", "r.setMayCreateNetwork(true)",
-		"testnet", "NetworkOfOne"},
+		"testnet", "TestSingleNodeFoundsNetworkOnlyOnce"},
 	"the first node creates a network although some peers did not answer": {"node/founding.go",
 		"if len(unreachable) > 0 {", "if false {",
-		"testnet", "FounderThatLostEverything"},
+		"testnet", "TestFounderWithoutDataWaitsForOtherNodes"},
 	"a state older than its last sync is accepted as complete": {"store/synced.go",
 		"if m.version() < at.Index {", "if false {",
 		"store", "DamageIsRefused"},
@@ -114,7 +113,7 @@ var bugs = map[string]bug{
 		"consensus", "HangingLeader"},
 	"a node without data answers checks": {"node/serving/answer.go",
 		"if s.checker.Load().Head.Size == 0 {", "if false {",
-		"testnet", "NewLifeAnswersNothing"},
+		"testnet", "TestRebuiltNodeAnswersOnlyOnceItHasState"},
 	"a snapshot with a missing index entry is installed": {"store/restore.go",
 		"if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyTextRecords(txn), verifyEarlierVersions(txn)); err != nil {", "if err := error(nil); err != nil {",
 		"store", "WithoutALinkOrBody|Damaged"},
@@ -123,8 +122,7 @@ var bugs = map[string]bug{
 // TestEachEditFits verifies that the text of each edit still occurs exactly once in its file, and
 // that the edited file parses. It compiles nothing, so it quickly finds edits that are out of date.
 func TestEachEditFits(t *testing.T) {
-	all := maps.Clone(bugs)
-	maps.Copy(all, guards)
+	all := allEdits()
 	if len(all) != len(bugs)+len(guards) {
 		t.Error("the maps guards and bugs have a key in common")
 	}

@@ -121,7 +121,7 @@ var guards = map[string]bug{
 	"nil entries are refused": {"consensus/transport.go",
 		"if entry == nil || entry.Index != c.PrevLogEntry+uint64(i)+1 {", "if entry.Index != c.PrevLogEntry+uint64(i)+1 {", "consensus", "TestMessagesThatWouldStop"},
 	"applied entries stay in the log until the state is on disk": {"consensus/log.go",
-		"if !isSynced && !isUnapplied && !g.d.superseded.Load() {", "if false {", "consensus", "TestGuardedLog"},
+		"if !isSynced && !isUnapplied && !g.fsm.superseded.Load() {", "if false {", "consensus", "TestGuardedLog"},
 	"pre-vote is on": {"consensus/replica.go",
 		"rc.MaxAppendEntries = maxAppendEntries", "rc.MaxAppendEntries = maxAppendEntries\n\trc.PreVoteDisabled = true", "consensus", "TestPreVoteIsRecognised"},
 
@@ -202,7 +202,7 @@ var guards = map[string]bug{
 	"an audit verifies the network's id": {"audit/replica.go",
 		"want := r.options.Network; !want.IsZero() && net.ID != want", "want := r.options.Network; false && net.ID != want", "audit", "TestAuditOfASmallNetwork"},
 	"the monitor looks for broken promises": {"audit/monitor.go",
-		"return errors.Join(append(faults, m.promises(ctx, nodes))...)", "return errors.Join(faults...)", "audit", "TestMonitor"},
+		"return errors.Join(append(faults, m.checkOutbox(ctx, nodes))...)", "return errors.Join(faults...)", "audit", "TestMonitor"},
 	"a statement that a command is absent must name the same promise": {"audit/evidence.go",
 		"case absence.Promise != promise.Hash():", "case false:", "audit", "TestMonitor$"},
 	"evidence of backdating needs two other institutions": {"audit/evidence.go",
@@ -232,7 +232,7 @@ var guards = map[string]bug{
 	"an idle peer's slot is freed for a new peer": {"consensus/door.go",
 		"if len(d.open) >= maxDoors && !d.shutIdle() {", "if len(d.open) >= maxDoors {", "consensus", "TestUnusedNames"},
 	"a promised command is not lost when the leader crashes": {"consensus/log.go",
-		"g.fate.truncated(g.fate.commands(g.logStore, max(from, g.d.applied.Load()+1), to))", "", "consensus", "TestStoredEntry"},
+		"g.proposals.notifyDropped(g.proposals.readPayloads(g.logStore, max(from, g.fsm.applied.Load()+1), to))", "", "consensus", "TestStoredEntry"},
 	"a promised command is recorded even if its key was retired since": {"node/commands.go",
 		"if !r.wasPromised(req, signed, mayForward) {", "if true {", "testnet", "TestPromisedCommandIsRecordedAfterCrash"},
 }
