@@ -76,6 +76,8 @@ func (s *Store) Apply(entries []Entry) []Applied {
 	if err := s.WaitForChecksums(context.Background()); err != nil {
 		s.opts.Logger.Error("the store has failed and cannot apply further entries", "error", s.fail(err))
 	}
+	s.opts.compactionGate.BeginBatch()
+	defer s.opts.compactionGate.EndBatch()
 	for from := 0; from < len(entries); {
 		if err := s.Err(); err != nil {
 			for i := from; i < len(entries); i++ {

@@ -5,7 +5,8 @@
 // Data, log position, digest and the ledger's tree change together, in one badger transaction for
 // each group of entries. The root after an entry depends only on the entries, and not on how they
 // are grouped, nor on restarts or images. A query for a version uses exactly this version, or
-// returns an error. The package uses no clock and no network, and does not interpret rules.
+// returns an error. No result depends on a clock. The package uses no network, and does not
+// interpret rules.
 //
 // Data on disk can be damaged. Then the store returns [ErrDamaged], and never an incomplete answer.
 // It verifies the checksums of the tables when it opens a state, the position with a record of the

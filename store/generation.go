@@ -112,6 +112,10 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 	if err != nil {
 		return nil, err
 	}
+	hook := &compactionHook{Logger: options.Logger, pause: o.compactionGate.Wait}
+	if o.compactionGate != nil {
+		options.Logger = hook
+	}
 	db, err := badger.OpenManaged(options)
 	if err != nil && len(empty) > 0 {
 		o.Logger.Warn("removed empty files left by a crash", "files", len(empty), "dir", dir)
@@ -124,6 +128,7 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 		return nil, openError(dir, err)
 	}
 	g.db = db
+	hook.db.Store(db)
 	g.startVerification(unverifiedTables, wasInterrupted)
 	return g, nil
 }

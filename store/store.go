@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store/compactiongate"
 	"github.com/risknet/risknet/store/lthash"
 )
 
@@ -57,6 +58,8 @@ type Options struct {
 	// is not checked.
 	Room func(bytes uint64) error
 
+	compactionGate *compactiongate.Gate // set by Open; if nil, compactions are never paused
+
 	alter func(key, record []byte) []byte // lets tests change a record before it is written
 }
 
@@ -91,6 +94,7 @@ func Open(dir string, o Options) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+	o.compactionGate = &compactiongate.Gate{}
 	s := &Store{dir: dir, opts: o, hasher: lthash.NewHasher(), closingSignal: make(chan struct{})}
 	name, err := s.currentStateName()
 	if err != nil {
