@@ -109,7 +109,7 @@ func TestSearchWithoutResults(t *testing.T) {
 	wantTexts(t, page, "Nothing was found for", "Searched: payments, hold requests, warnings, listings, institutions, rules, pages.", "Ask about a payment")
 	page, _ = web.searchFor("T-404\nT-405")
 	wantTexts(t, page, "T-405")
-	wantTexts(t, web.post(400, "search", "q", " "), "“Find everything about” is empty")
+	wantTexts(t, web.post(400, "search", "q", " "), "“Find everything about”: the search is empty")
 	wantTexts(t, web.get(200, "search?lang=zh-CN"), "可以查找的内容", "查找")
 	wantTexts(t, web.post(400, "search", "q", "4.2E+27"), "4.2E")
 	wantTexts(t, web.get(400, "search/99"), "path: ")

@@ -102,7 +102,7 @@ func TestFirstWeekHasNoComparison(t *testing.T) {
 	node.inbox, node.counts.Hours = nil, node.counts.Hours[len(node.counts.Hours)-30:]
 	node.counts.SinceMs = node.counts.Hours[0].AtMs
 	page := openConsole(t, node, "inbox").getWhenLoaded("inbox")
-	wantTexts(t, page, "Nothing waits for you.", "From "+time.UnixMilli(node.counts.SinceMs).AddDate(0, 0, 7).Format("Monday, 2 January,")+" on")
+	wantTexts(t, page, "Nothing waits for you.", "Starting on "+time.UnixMilli(node.counts.SinceMs).AddDate(0, 0, 7).Format("Monday, 2 January,")+" this page")
 	if strings.Contains(page, "usual:") {
 		t.Error("page shows a baseline during the first week")
 	}

@@ -86,9 +86,9 @@ func TestTotalsSinceLaunchCountEachPaymentOnce(t *testing.T) {
 		name, until, note string
 		want              int64
 	}{
-		{"earlier totals end before the first closed day", "2026-10-30", "for 2023-09-01 to 2026-10-30", 5111},
-		{"earlier totals include two closed days", "2026-11-15", "for 2023-09-01 to 2026-11-15", 5100},
-		{"earlier totals end with the month", "2026-11-30", "for 2023-09-01 to 2026-11-30", 5000},
+		{"earlier totals end before the first closed day", "2026-10-30", "totals (2023-09-01 to 2026-10-30", 5111},
+		{"earlier totals include two closed days", "2026-11-15", "totals (2023-09-01 to 2026-11-15", 5100},
+		{"earlier totals end with the month", "2026-11-30", "totals (2023-09-01 to 2026-11-30", 5000},
 		{"earlier totals end after the month", "2026-12-01", "the first reported day, 2026-10-31", 111},
 	} {
 		earlier := &EarlierTotals{Launched: "2023-09-01", Until: c.until, Version: 1, Figures: []Figure{{domesticDims, 5000, 5000}}}

@@ -86,7 +86,7 @@ func TestNoticeContent(t *testing.T) {
 		{"the reference of a court", true, withCode(12, "court 7"), "法院文书：court 7", wallet},
 		// Longer is the state of a request to extend the hold.
 		{"a court order that was not accepted yet", true, func(h *apiv1.Hold) { h.Reference, h.Longer = "court 7", Asked }, "止付", "court 7"},
-		{"a confidential risk type is omitted", false, withCode(29, ""), "a risk.\n", "Reported"},
+		{"a confidential risk type is omitted", false, withCode(29, ""), "the order risky.\n", "Reported"},
 		{"a confidential risk type is omitted", true, withCode(41, ""), "存在风险。\n", "风险类型"},
 	} {
 		text, err := noticeOf(c.chinese, true, c.change)

@@ -40,7 +40,7 @@ func TestEntryForgedByLeaderIsRefused(t *testing.T) {
 	}{
 		{"only the leader as server", configuration(all[0]), "change at a time"},
 		{"an unknown server", configuration(append(all[:3:3], unknownServer)...), "no record of its node"},
-		{"a follower at another address", configuration(all[0], moved, all[2]), "the record of node"},
+		{"a follower at another address", configuration(all[0], moved, all[2]), "the recorded address of node"},
 		{"a voter made a non-voter", configuration(all[0], server(other, raft.Nonvoter), all[2]), "suffrage is voter"},
 		{"an entry that cannot be decoded", &raft.Log{Data: []byte("forged")}, "not admitted"},
 		{"an entry with tomorrow's timestamp", n.entryProposedBy(time.Now().Add(24*time.Hour), leader), "ahead of this node's clock"},

@@ -190,7 +190,7 @@ func (a *escrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.C
 		}
 		o, err := a.parseOrderRow(columns, row)
 		if earlierLine := lineByOrder[o.Order]; err == nil && earlierLine != 0 {
-			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct the order number, or remove one of the two lines", earlierLine)
+			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same order number; correct the number, or remove one of the two lines", earlierLine)
 		}
 		if err == nil {
 			err = cmp.Or(a.merchant.compare(columns, row), states.classifyRow(columns, row, o.Amount, o.Currency))

@@ -208,7 +208,7 @@ func TestPutOverridesIsAtomic(t *testing.T) {
 		change func(*apiv1.OverrideBatch)
 		want   string
 	}{
-		"too many exceptions":            {func(b *apiv1.OverrideBatch) { b.Overrides = make([]*apiv1.Override, 1025) }, "at most 1024"},
+		"too many exceptions":            {func(b *apiv1.OverrideBatch) { b.Overrides = make([]*apiv1.Override, 1025) }, "the limit is 1024"},
 		"no expiry":                      {func(b *apiv1.OverrideBatch) { b.Overrides[1].ExpiresAtMs = 0 }, "overrides[1].expires"},
 		"allow together with a reporter": {func(b *apiv1.OverrideBatch) { b.Overrides[1].Advice = "allow" }, "overrides[1].advice"},
 		"an invalid reporter id":         {func(b *apiv1.OverrideBatch) { b.Overrides[1].Reporter = "bank" }, "overrides[1].reporter"},

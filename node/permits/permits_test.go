@@ -91,7 +91,7 @@ func TestPermitsAreListedByAcquirerAndProduct(t *testing.T) {
 			t.Errorf("%q: got %v, %v; want %d permits", acquirer, resp, err, want)
 		}
 	}
-	if _, err := s.ListPermits(t.Context(), &apiv1.ListPermitsRequest{Product: "apps"}); err == nil || !strings.Contains(err.Error(), `there is no "apps"; use one of `) {
+	if _, err := s.ListPermits(t.Context(), &apiv1.ListPermitsRequest{Product: "apps"}); err == nil || !strings.Contains(err.Error(), `unknown product "apps"; use one of `) {
 		t.Errorf("unknown product: got unexpected result %v", err)
 	}
 }

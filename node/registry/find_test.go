@@ -245,7 +245,7 @@ func TestInvalidCursorIsRefused(t *testing.T) {
 		want string
 	}{
 		{&apiv1.FindListingsRequest{After: "next"}, codes.InvalidArgument, "after: the value is not a complete cursor; copy the whole"},
-		{&apiv1.FindListingsRequest{After: page.Next, Kind: "wallet"}, codes.InvalidArgument, "after: this cursor belongs to a search for a kind other than wallet; use"},
+		{&apiv1.FindListingsRequest{After: page.Next, Kind: "wallet"}, codes.InvalidArgument, "after: this cursor belongs to a search for a kind other than wallet; reuse"},
 		{&apiv1.FindListingsRequest{After: laterCursor}, codes.Unavailable, fmt.Sprintf("after: the previous page was read at ledger size %d, but this node is only at size %d; retry", parsed.ledgerSize+1, parsed.ledgerSize)},
 		{&apiv1.FindListingsRequest{Reporter: "12"}, codes.InvalidArgument, "reporter: \"12\" is not 32 hex digits; see `risknet institution list`"},
 		{&apiv1.FindListingsRequest{Kind: "fax"}, codes.InvalidArgument, `kind: "fax" is not known; use one of`},

@@ -133,7 +133,7 @@ func TestInvalidCountRequestIsRefused(t *testing.T) {
 	unknownFieldReq := &apiv1.CountPaymentsRequest{}
 	unknownFieldReq.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1))
 	for want, req := range map[string]*apiv1.CountPaymentsRequest{
-		"to_ms: 1000 is not after from_ms, 2000": {FromMs: 2000, ToMs: 1000},
+		"to_ms: 1000 is not after from_ms (2000)": {FromMs: 2000, ToMs: 1000},
 		"fields that this node does not know":    unknownFieldReq,
 	} {
 		if _, err := wallet.CountPayments(t.Context(), req); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), want) {

@@ -13,7 +13,7 @@ var guards = map[string]bug{
 	"signatures are verified": {"risk/step.go",
 		"if !ed25519.Verify(key.Public.Bytes[:], message, signed.Signatures[i]) {", "if !ed25519.Verify(key.Public.Bytes[:], message, signed.Signatures[i]) && false {", "risk", "TestChangedCommandLeaves"},
 	"each role may send only its own kinds of commands": {"risk/law.go",
-		"if !allowed {", "if false {", "risk", "TestWhoMaySendWhat"},
+		"if !allowed {", "if !allowed && false {", "risk", "TestWhoMaySendWhat"},
 	"critical commands need a quorum of hub keys": {"risk/law.go",
 		"if want := s.hubKeysNeeded(); s.needsQuorum() && s.countHubSigners() < want {", "if want := s.hubKeysNeeded(); want < 0 {", "risk", "TestWhoMaySendWhat|TestGraveMoves"},
 	"an institution may send only the commands of its stage": {"risk/law.go",
