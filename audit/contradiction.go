@@ -38,8 +38,8 @@ func (e *ShorterError) Error() string {
 	return fmt.Sprintf("the node has only %d leaves, but %d were verified before; if the node does not catch up, its history was changed", e.Size, e.Before)
 }
 
-// extendToSigned is like [Replica.Extend] for a signed checkpoint. If the replica is saved without its
-// leaves, extend also saves an inclusion proof for the last leaf. That proof and the saved
+// extendToSigned is like [Replica.Extend] for a signed checkpoint. If the replica is saved without
+// its leaves, an inclusion proof for the last leaf is saved too. That proof and the saved
 // checkpoint serve as evidence if the node later changes its history.
 func (r *Replica) extendToSigned(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	if err := r.saveCheckpoint(signed); err != nil {

@@ -84,7 +84,7 @@ func (r *Replica) findLost(ctx context.Context, at int64) (*lostListings, error)
 }
 
 // findLostInStore finds the lost listings in a replica's store. The caller must then pass the
-// ledger's remaining leaves to readLeaves, and call finish.
+// ledger's remaining leaves to readLeaves, and call resolveTokens.
 func findLostInStore(ctx context.Context, st *store.Store, at int64) (*lostListings, error) {
 	lost := &lostListings{all: map[risk.ListingID]*trackedListing{}, marks: map[risk.Mark][]*trackedListing{}, sources: map[source]bool{},
 		tokens: map[risk.Token][]*trackedListing{}, unidentified: map[subjectKind]int{}}

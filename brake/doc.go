@@ -1,7 +1,7 @@
 // Package brake finds rules that stop too many payments on the first day of a rule set.
 //
-// Each rule set has a stop limit. A new set may stop payments that the previous set allowed. The
-// limit is the largest permitted share of such payments.
+// Each rule set has a stop limit, also called its bound. A new set may stop payments that the
+// previous set allowed. The limit is the largest permitted share of such payments.
 //
 // The package counts payments, detects when the set clearly exceeds its limit, and identifies the
 // rules responsible. The node then "brakes" these rules by reverting them to their previous

@@ -85,7 +85,7 @@ type batch struct {
 type checkRun struct {
 	*Checker
 	columns            []Column
-	sameFieldPairs     [][2]int           // see findSameFieldPairs
+	sameFieldPairs     [][2]int           // see columnsSharingField
 	exceptions         *checkerExceptions // nil if the caller specified a node
 	hasPayeeColumn     bool
 	keys               atomic.Pointer[Keyring]

@@ -106,8 +106,8 @@ type Conformance struct {
 	Failures []string `json:"failures"`
 }
 
-// ProveConformance verifies a conformance report and returns its hash, as proof that the test passed. The test must
-// have run in the last 30 days, on the given network and node, using this program's vectors.
+// ProveConformance verifies a conformance report and returns its hash as proof. The test must have passed in
+// the last 30 days, on the given network and node, using this program's vectors.
 func ProveConformance(text, network []byte, node string, now time.Time) (risk.Hash, error) {
 	var report Conformance
 	if err := json.Unmarshal(text, &report); err != nil || report.Network == "" {

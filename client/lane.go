@@ -31,7 +31,7 @@ type lane struct {
 	lastError atomic.Pointer[error] // why the last stream ended
 	failures  atomic.Int32          // consecutive failures
 
-	// These times are durations since asker.began.
+	// These times are durations since asker.createdAt.
 	oldestSentAt atomic.Int64 // when the oldest unanswered message was sent; 0 if there is none
 	pausedUntil  atomic.Int64 // end of the pause after a failure
 	shedUntil    atomic.Int64 // end of the pause requested by an overloaded node

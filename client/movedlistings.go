@@ -40,7 +40,8 @@ func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item 
 }
 
 // liftMoved lifts old listings that have a replacement under the newest token. If the import stops
-// before this step, both listings remain. The next import that adds a listing lifts the old one.
+// before this step, both listings remain. A later import that contains the subject and adds any
+// listing lifts the old one.
 func (run *importRun) liftMoved(ctx context.Context) error {
 	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil
