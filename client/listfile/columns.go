@@ -14,8 +14,8 @@ import (
 // helper column is used only by the reader: for example, it supplies the bank code for an account
 // number, or holds the status of the row.
 //
-// A payment file may repeat a field in several columns, but a blacklist may not. The reader
-// therefore uses RowOptions.Repeat to tell the two apart.
+// A payment file may repeat an identifier field in several columns, whereas a blacklist uses only
+// one column per field. The reader therefore uses RowOptions.Repeat to tell the two apart.
 
 // titleMatcher returns a function that reports whether the reader recognises a column title.
 func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {

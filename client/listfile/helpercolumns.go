@@ -9,8 +9,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// auxiliaryColumn is a column that is not returned to the caller. It either completes another column
-// or determines whether the row is imported. For example, a bank code completes an account number.
+// auxiliaryColumn is a helper column, which is not returned to the caller. It either completes
+// another column or determines whether the row is imported. For example, a bank code completes an
+// account number.
 type auxiliaryColumn struct {
 	Column     // Field is one of the constants below
 	index  int // index in the record

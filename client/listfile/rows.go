@@ -157,7 +157,8 @@ type RowOptions struct {
 	// Kind is the identifier kind for a plain list. It is needed only if Identity is a generic
 	// field such as "value".
 	Kind risk.Kind
-	// Repeat marks the file as a payment file, in which a field may repeat in several columns.
+	// Repeat marks the file as a payment file, in which an identifier field may repeat in several
+	// columns.
 	Repeat bool
 	// Only is the only identifier kind to read from a sanctions list. Zero means all kinds.
 	Only risk.Kind

@@ -70,7 +70,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	if len(institutions) > 0 && sharer.Own != sharer.Hub {
 		return nil, usagef("with: only the hub can share complaint texts with other institutions")
 	}
-	if len(institutions) > client.MaxReaders-2 { // two readers are reserved for this institution and the hub
+	if len(institutions) > client.MaxReaders-2 { // PrepareShare adds up to two readers of its own
 		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
 	}
 	for _, name := range institutions {

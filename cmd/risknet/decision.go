@@ -161,8 +161,8 @@ func queryText(d *apiv1.Decision) (parts []string) {
 
 // printRules prints the condition of each rule that contributed to the answer.
 //
-// It skips answer.BrakedRules. Those rules stopped too many good payments, so the node used their
-// conditions from the previous rule set instead.
+// It skips answer.BrakedRules. Those rules stopped too many good payments, so the node ran their
+// versions from an earlier rule set, if any. The text in conditions does not apply to them.
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
 		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) {

@@ -61,7 +61,7 @@ type inboxJSON struct {
 	Undo            string   `json:"undo,omitempty"`   // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
 	Action          string   `json:"action,omitempty"` // this institution's action on the listing
-	Rules           []string `json:"rules,omitempty"`  // the rules that the entry is about
+	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or that refuse good customers
 
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now

@@ -35,9 +35,9 @@ on one line of a file, form a case. Ending one listing ends its whole case, unle
 At a terminal, the command asks for confirmation in two situations: when it would end more than 20
 listings, and when your listings of the identifier come from several imports.
 
-By default, you can restore an ended listing within 7 days: the output shows the "risknet list undo"
-command to run. A listing that you end with "--reason error" cannot be restored, and the network
-refuses the same report from then on.
+If you end a listing with the default reason, "withdrawn", you can restore it within 7 days: the
+output shows the "risknet list undo" command to run. A listing that you end with "--reason error"
+cannot be restored, and the network refuses the same report from then on.
 ` + fmt.Sprintf(listingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -"}
