@@ -25,8 +25,9 @@ type logStore interface {
 	raft.StableStore
 	raft.MonotonicLogStore
 	Close() error
-	// Newest counts back the given number of bytes from the end of the log, and returns the index
-	// of an entry at or shortly before that point. It returns zero if the whole log is smaller.
+	// Newest counts back the given number of bytes from the end of the log, and returns the first
+	// index of the segment file that it reaches. Only full segments count. It returns zero if their
+	// total size is smaller.
 	Newest(bytes uint64) (first uint64)
 }
 

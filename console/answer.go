@@ -74,7 +74,7 @@ func (c *Console) newAnswerView(pc *pageContext, response *apiv1.CheckResponse, 
 		}
 		return subjects[i]
 	}
-	if len(view.BrakedRules) > 0 { // rules that the node rolled back for stopping good payments
+	if len(view.BrakedRules) > 0 { // rules that the node rolled back for stopping too many payments
 		view.RollbackNotice = pc.format(explain.BrakedRules(view.BrakedRules))
 	}
 	if view.WarningText = pc.localize(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {

@@ -44,7 +44,7 @@ type exceptionsView struct {
 type exceptionRow struct {
 	Kind, Advice, Comment, ExtendURL, EndURL string
 	ExpiresMS                                int64
-	ClearedMS                                int64 // when the subject was cleared by the withdrawal of its last listing, or 0
+	ClearedMS                                int64 // time of the latest withdrawal if the subject is no longer listed; otherwise 0
 	IsIneffective                            bool  // the key used to compute its tokens has been retired
 
 	override *apiv1.Override
@@ -97,8 +97,8 @@ func exceptionSubject(exception *apiv1.Override) string {
 	return encodeSubject(s)
 }
 
-// compareWithListings sets ClearedMS in each row whose subject has had its last listing
-// withdrawn. Such an exception is probably obsolete. isPartial is true if some rows were left
+// compareWithListings sets ClearedMS in each row whose subject had a listing withdrawn and is no
+// longer listed. Such an exception is probably obsolete. isPartial is true if some rows were left
 // unchecked because of the row limit or a timeout.
 func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isPartial bool, err error) {
 	ctx, cancel := context.WithTimeout(pc.Context(), slowDataTimeout)

@@ -30,8 +30,8 @@ type holdRow struct {
 }
 
 func (l locale) newHoldRow(h *apiv1.Hold) holdRow {
-	// A holdRank below 2 means that this institution must act.
 	text := func(name string) string { return l.format(fields.Hold.Text(h, name)) }
+	// A holdRank below 2 means that this institution must act.
 	row := holdRow{Hold: h, StateText: text("state"), ReasonText: text("reason"), RiskType: text("code"), DirectionText: text("direction"), AmountText: l.formatMoney(cmp.Or(h.Held, h.Amount), h.Currency), NextStep: text("next"), IsOurTurn: holdRank(h) < 2}
 	_, row.DeadlineMS = fields.NextStep(h)
 	return row

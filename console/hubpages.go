@@ -45,8 +45,8 @@ type admissionNode interface {
 	// ItsNode looks up one of an institution's nodes by name. It fails if the node belongs to
 	// another institution.
 	ItsNode(ctx context.Context, institution client.CommitmentOpening, name string) (*apiv1.Node, error)
-	// KnowsItsReporter returns an error if the named node is not configured with its
-	// institution's reporter id.
+	// KnowsItsReporter returns an error if the named node reports that it is not configured with
+	// its institution's reporter id.
 	KnowsItsReporter(ctx context.Context, name string) error
 	// ProveNode verifies that the node passed the conformance test. It returns the report's hash,
 	// which serves as the proof.
