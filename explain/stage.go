@@ -14,8 +14,9 @@ func FormatMillionths(millionths uint32) string {
 	return strconv.FormatFloat(float64(millionths)/10_000, 'f', -1, 64) + "%"
 }
 
-// StoppedShare returns how many more payments the new rules would stop, in millionths of all
-// payments. The figures come from a trial, which replays past payments against a rule set.
+// StoppedShare returns how many payments pass today but would be stopped by the new rules, in
+// millionths of all payments. The figures come from a trial, which replays past payments against a
+// rule set.
 //
 // It returns false if the trial covered no payments, or if members reported the stopped payments
 // only as "few".

@@ -49,7 +49,7 @@ func openAnchor(dir string, self incarnation) (*anchor, error) {
 }
 
 // isEmpty reports whether the node has had no data in this incarnation. A new incarnation begins
-// whenever the node starts without data.
+// when the node has lost or discarded its data.
 func (a *anchor) isEmpty() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -47,7 +47,7 @@ func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
 		batch.Protected = list
 	}
 	if changes.Time < n.checker.Load().Time {
-		n.replication.clockSetBack.Store(true) // the network's operator has set the ledger's time back
+		n.replication.clockSetBack.Store(true) // the hub has set the ledger's time back, with a quorum of its keys
 	}
 	if changes.InstitutionsChanged { // load first, so that answers from the new view use the new status
 		if err := n.institution.load(n.store); err != nil {

@@ -48,8 +48,9 @@ func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 }
 
 // Walk calls w.See for the answers that w selects. It goes backwards from w.To, and returns the
-// time that it reached. After a complete walk, that time is w.From, or the time of the oldest
-// answer if w.From is zero. If w.More ended the walk early, the time is later.
+// time back to which it has read every stored answer. After a complete walk, that time is w.From,
+// or the time of the oldest answer if w.From is zero. If w.More ended the walk early, the time is
+// later.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	oldest := a.oldestAnswerTime()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
