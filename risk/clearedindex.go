@@ -89,9 +89,10 @@ func (s *stateMachine) findHiddenByErasure(id ListingID) (hidden ListingID, isFo
 	return s.findHiddenBy(l, computeMark(content.Token, l.Reporter, l.Item.Origin))
 }
 
-// originallyMissedListing reports whether an erasure had dropped the listing that a report matches from the index.
-// It is for ledger replays, which lack the erased token and so still find the listing. If the
-// recorded outcome is Created, the nodes did not find it originally.
+// originallyMissedListing is called when a report matches an existing listing. During a ledger
+// replay, it reports whether the nodes originally missed that listing because an erasure had dropped
+// it from the index. A replay lacks the erased token and still finds the listing, so it relies on the
+// recorded outcome: Created means that the listing was missed.
 func (s *stateMachine) originallyMissedListing() bool {
 	return s.recordedStatus == Created && s.net.Protocol >= firstProtocolWithComplaints && s.net.Protocol < firstProtocolKeepingIndexedListings
 }

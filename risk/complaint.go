@@ -450,9 +450,9 @@ func (p *SetHolidays) apply(s *stateMachine) error {
 		switch {
 		case period.From < 0 || period.To > MaxTimeMillis || period.To <= period.From:
 			return refuse(BadField, "periods", "a period must end after it begins")
-		case period.To-period.From > MaxClosedMillis: // the longest holiday
+		case period.To-period.From > MaxClosedMillis: // the maximum length of a holiday
 			return refuse(BadField, "periods", "a period may last at most %d days, so that people listed by mistake do not wait too long", MaxClosedMillis/dayMillis)
-		case i > 0 && period.From < p.Periods[i-1].To+ClosedApartMillis: // the shortest gap between holidays
+		case i > 0 && period.From < p.Periods[i-1].To+ClosedApartMillis: // the minimum gap between holidays
 			return refuse(BadField, "periods", "periods must be in order, with at least %d days between them", ClosedApartMillis/dayMillis)
 		}
 	}

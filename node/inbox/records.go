@@ -20,9 +20,8 @@ type storedEntry struct {
 	expiresAt           int64
 }
 
-// Some entries count the payments that they concern. Each node stores the number of payments that
-// it found in a separate record. The record's id joins the entry id and the node id with
-// nodeSeparator.
+// Some entries count the payments that they concern. Each node stores its own count in a separate
+// record. The record's id joins the entry id and the node id with nodeSeparator.
 const nodeSeparator = "@"
 
 // paymentCountRecord returns the record that holds this node's payment count for an entry.

@@ -129,7 +129,7 @@ type codeOwner uint8
 
 const (
 	ownerUnknown          codeOwner = iota
-	ownerThisInstitution            // the directory assigns the code to this institution
+	ownerThisInstitution            // the directory assigns the code to the institution passed to findOwner
 	ownerOtherInstitution           // the code belongs to another institution that runs a node
 )
 
