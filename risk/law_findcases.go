@@ -29,6 +29,9 @@ func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 // listing to update. If there is none, it sets the part's outcome to [Created],
 // [CreatedAdditional] or [TooManyListings]. The last means that the identifier already has too
 // many listings, so no new one is created.
+//
+// The whole report is refused if its first identifier (the subject) repeats a false report. The
+// other identifiers are not decisive, because they may also belong to correct cases.
 func (s *stateMachine) findCases(parts []reportIdentifier) error {
 	candidates := make([][]storedListing, len(parts)) // the current listings of each part
 	isIndexed := make([]bool, len(parts))             // the index has a listing for the part
@@ -56,7 +59,6 @@ func (s *stateMachine) findCases(parts []reportIdentifier) error {
 			}
 		}
 	}
-	// Only the first identifier (the subject) decides. The others may also belong to correct cases.
 	if refusals[0] != nil || !slices.Contains(refusals, nil) {
 		return refusals[0]
 	}

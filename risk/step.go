@@ -26,7 +26,7 @@ type Result struct {
 // the ledger if it is malformed, lacks a valid signature from a known key, was already applied, or
 // is outside its validity period. Duplicates of an expired command cannot be detected, because its
 // stored outcome may have been removed. Anybody with a copy could otherwise fill the ledger in the
-// author's name.
+// author's name. For two more exceptions, see isExcludedFromLedger.
 //
 // An error means that the state cannot be read or written, or that this program is too old to
 // continue.

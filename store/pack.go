@@ -69,7 +69,7 @@ var zstdCodec = sync.OnceValue(func() (p struct {
 // packLeaves packs up to maxPacksAtOnce tiles that are old enough. It does nothing while the ledger
 // is still being copied from other nodes.
 func (c *stateTxn) packLeaves() error {
-	// gen.from is the first leaf on disk. It is above 0 while older leaves are still being fetched.
+	// gen.firstStoredLeaf is above 0 while older leaves are still being fetched.
 	gen, current := c.meta.gen, c.store.committed.Load()
 	if c.store.opts.StateOnly || gen.firstStoredLeaf.Load() > 0 || !gen.packing.isDue(current.head.Size) {
 		return nil

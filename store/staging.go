@@ -23,7 +23,7 @@ type Staging struct {
 	checkedWriter spaceCheckingWriter // checks for free disk space, then writes to the pipe
 	end           sync.Once
 
-	head *imageHead // valid after in.done is closed
+	head *imageHead // valid after incomingPipe.done is closed
 	err  error
 }
 

@@ -118,7 +118,8 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //   - for a value with an institution's code, the same value under its other codes (see [Codes]);
 //   - for a wallet identified by a phone number, the number with the country calling code;
 //   - the first release's normal form of raw;
-//   - other spellings that the first release kept apart, such as a UUID in upper case.
+//   - other spellings that the first release treated as distinct, such as a UUID in upper case,
+//     if the identifier has only a few.
 //
 // An ip prefix or domain is included only if inUse contains its prefix length or number of labels.
 //
