@@ -380,8 +380,8 @@ func TestBurstOfRequestsIsAnswered(t *testing.T) {
 	})
 }
 
-// A request with too short a deadline fails, but must not demote the node.
-func TestShortTimeoutDoesNotDemoteNode(t *testing.T) {
+// A request with too short a deadline fails, but the node must remain the first choice.
+func TestShortTimeoutDoesNotChangeNodeOrder(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		network.nodes[0].delay = 50 * time.Millisecond
 		c := network.newClient(network.newConfig())

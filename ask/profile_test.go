@@ -64,7 +64,7 @@ func TestOpenReadsNodeAndFiles(t *testing.T) {
 }
 
 // Certificates from an institution's own CA do not have the institution's name.
-func TestUnnamedCertificateNeedsInstitution(t *testing.T) {
+func TestInstitutionMustBeConfiguredIfCertificateOmitsIt(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		config := network.newConfig()
 		cert, key, err := network.ca.Issue(identity.Identity{}, nil, time.Now())

@@ -15,7 +15,7 @@ import (
 )
 
 // A check finds listings through the index of tokens. If the index lost a listing that has not
-// ended, payments of a listed subject would be allowed, and the nodes would take their data for
+// ended, payments of a listed subject would be allowed, and the nodes would report their data as
 // damaged.
 func TestEveryCurrentListingIsFoundByItsToken(t *testing.T) {
 	base := t.TempDir()
@@ -58,9 +58,9 @@ func (history *randomLedger) requireIndexed(id risk.ListingID) {
 	}
 }
 
-// Nodes of release e40fe86b accept an erasure that drops a newer listing from their index. The next
-// report of the identifier then creates a listing, where it would normally revise the newer one. An
-// auditor cannot see the erased token any more, and must still accept this honest ledger.
+// Release e40fe86b has a bug: erasing an old listing also removes a newer listing of the same
+// identifier from the index. The next report then creates a third listing instead of revising the
+// second. An auditor cannot see the erased token, but must still accept this honest ledger.
 func TestReplayAcceptsReportAfterHiddenListing(t *testing.T) {
 	open := func() *store.Store {
 		st, err := store.Open(t.TempDir(), store.Options{Logger: discardLogger, MemTableBytes: 16 << 20})
@@ -79,7 +79,7 @@ func TestReplayAcceptsReportAfterHiddenListing(t *testing.T) {
 	l.Report(bank, 2, phone)
 	l.Apply(l.Hub, &risk.Erase{Listings: []risk.ListingID{first}}, nil, nil)
 	if _, err := l.Store.VerifyAll(t.Context()); err == nil {
-		t.Fatal("the erasure has hidden no listing, so this test does not meet the fault of protocol 7")
+		t.Fatal("the erasure has hidden no listing, so this test does not reproduce the bug of protocol 7")
 	}
 	l.Report(bank, 1, phone)
 	if _, err := l.Store.VerifyAll(t.Context()); err != nil {

@@ -105,7 +105,7 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 	}
 }
 
-// The seal is a file with the hash of the saved state. If it is missing, the audit verifies every
+// The fingerprint file holds the hash of the saved state. If it is missing, the audit verifies every
 // record instead, so an unchanged state still passes.
 func TestAuditDetectsTamperedState(t *testing.T) {
 	forgedKey := publicOf(keyOf(1))
@@ -113,9 +113,9 @@ func TestAuditDetectsTamperedState(t *testing.T) {
 		change func(t *testing.T, keepDir string)
 		passes bool
 	}{
-		"a missing seal":  {func(t *testing.T, keepDir string) { removeFile(t, filepath.Join(keepDir, fingerprintFile)) }, true},
-		"an added record": {func(t *testing.T, keepDir string) { addForgedKey(t, keepDir, forgedKey) }, false},
-		"an added record and a missing seal": {func(t *testing.T, keepDir string) {
+		"a missing fingerprint": {func(t *testing.T, keepDir string) { removeFile(t, filepath.Join(keepDir, fingerprintFile)) }, true},
+		"an added record":       {func(t *testing.T, keepDir string) { addForgedKey(t, keepDir, forgedKey) }, false},
+		"an added record and a missing fingerprint": {func(t *testing.T, keepDir string) {
 			addForgedKey(t, keepDir, forgedKey)
 			removeFile(t, filepath.Join(keepDir, fingerprintFile))
 		}, false},

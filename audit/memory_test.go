@@ -137,6 +137,8 @@ func TestAuditProvesChangedHistory(t *testing.T) {
 	}
 }
 
+// ReadBackwards stops at a limit of matching lines or of leaves read, and returns the unread span
+// as rest. The ledger here has 3 setup leaves and 2500 reports.
 func TestReadBackwards(t *testing.T) {
 	l := newTestLedger(t)
 	l.reportMany(2500, 1)

@@ -216,7 +216,7 @@ func TestHoldWithoutItsRequestIsFound(t *testing.T) {
 	}
 }
 
-func TestSavedSignersIncludeRemovedNodes(t *testing.T) {
+func TestSavedNodeDirectoryIncludesRemovedNodes(t *testing.T) {
 	for name, change := range map[string]func(file string) error{
 		"the saved nodes are complete": func(string) error { return nil },
 		"the file is missing":          os.Remove,

@@ -126,7 +126,7 @@ func (network *testNetwork) testHonestNetwork(t *testing.T) {
 	}
 }
 
-// testDroppedPromise tests a leader that signs a promise to add a command to the ledger, and never
+// testBrokenPromise tests a leader that signs a promise to add a command to the ledger, and never
 // adds it.
 func (network *testNetwork) testDroppedPromise(t *testing.T) {
 	name := network.leader()
@@ -208,7 +208,7 @@ func (o garbageResponder) Absent(ctx context.Context, n *risk.NodeRecord, promis
 	return o.Network.Absent(ctx, n, promise)
 }
 
-// otherLedger replaces the ledger of one node with the given log.
+// nodesWithReplacedLedger replaces the ledger of one node with the given log.
 type otherLedger struct {
 	Network
 	node string
@@ -222,7 +222,7 @@ func (o otherLedger) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
 	return o.Network.Ledger(n, key)
 }
 
-// forked returns the entries (leaves) of the ledger, with the leaf at index altered.
+// forkedLeaves returns the entries (leaves) of the ledger, with the leaf at index altered.
 func (network *testNetwork) forked(index int) [][]byte {
 	network.t.Helper()
 	leaves := network.leaves()

@@ -321,8 +321,8 @@ func (network *testNetwork) lift(profile string, id risk.ListingID) {
 	}
 }
 
-// tamper flips a bit in the 701st listing record of a stopped node, and returns the record's key.
-// It overwrites the existing version in badger instead of adding a newer one.
+// corruptListingRecord flips a bit in the 701st listing record of a stopped node, and returns the
+// record's key. It overwrites the existing version in badger instead of adding a newer one.
 func tamper(t *testing.T, state string) (key []byte) {
 	t.Helper()
 	name, err := os.ReadFile(filepath.Join(state, "CURRENT"))

@@ -45,8 +45,8 @@ func newTestNetwork(t *testing.T, nodes, listings int) *testNetwork {
 	return newTestNetworkIn(t, nodes, listings, nil)
 }
 
-// newTestNetworkIn is like newTestNetwork, but environment returns the environment for each node
-// name, for example a wrong clock. environment may be nil.
+// newTestNetworkWithEnv is like newTestNetwork, but environment returns the environment for each
+// node name, for example a wrong clock. environment may be nil.
 func newTestNetworkIn(t *testing.T, nodes, listings int, environment func(string) node.Environment) *testNetwork {
 	t.Helper()
 	ctx := await.Context(t)
@@ -193,8 +193,8 @@ func leafAt(t *testing.T, bundle []byte, index int) []byte {
 	return bundle[2 : 2+int(bundle[0])<<8+int(bundle[1])]
 }
 
-// forge returns a Log that serves the given leaves as the ledger, with a matching Merkle tree. Its
-// checkpoint is signed with the real key of the node with the index nodeIndex.
+// forgedLog returns a Log that serves the given leaves as the ledger, with a matching Merkle tree.
+// Its checkpoint is signed with the real key of the node with the index nodeIndex.
 func (network *testNetwork) forge(nodeIndex int, leaves [][]byte) *Log {
 	network.t.Helper()
 	var edge ledger.Edge

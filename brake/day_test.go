@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// countStopsUntilBraked returns how many payments a harmful rule stops before the counter
+// countStopsUntilDetected returns how many payments a harmful rule stops before the counter
 // identifies it. After earlierPayments have passed, the rule starts to stop the fraction stopShare
 // of all payments. The fraction unknownShare of the payers is new to the node, so their payments
 // are not counted.
@@ -26,8 +26,8 @@ func countStopsUntilBraked(seed, earlierPayments uint64, stopShare, unknownShare
 	}
 }
 
-// No rule is blamed until payments to ten different payees have been stopped, so ten stops is the
-// minimum.
+// The counter blames a rule that stops too many payments, and the brake then reverts that rule.
+// This takes at least ten stops, because payments to ten different payees must have been stopped.
 func TestRuleThatStopsEverythingIsBlamedBefore20Stops(t *testing.T) {
 	const runs = 300
 	for _, earlierPayments := range []uint64{0, 4_000_000} {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// harmlessDay describes a day on which a rule set stays within its bound, the share of payments
-// that it may stop.
+// harmlessDay describes a day on which a rule set stays within its bound. The bound, or stop
+// limit, is the share of payments that the set may stop.
 type harmlessDay struct {
 	name          string
 	shareOfBound  func(hour float64) float64 // fraction of the bound in use, at most 1

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-func BenchmarkCleanCheck(b *testing.B) {
+func BenchmarkUnlistedCheck(b *testing.B) {
 	for _, n := range []numberedSource{10_000, 1_000_000, 10_000_000} {
 		c, query := newUnlistedCheck(b, n)
 		b.Run(fmt.Sprintf("subjects=6/keys=%d", n), func(b *testing.B) {
@@ -49,9 +49,9 @@ func changeTokens(q *Query, i int) {
 }
 
 func BenchmarkListedCheck(b *testing.B) {
-	book := newTestSource()
-	c := newChecker(b, book, 0, Config{})
-	c.ApplyBatch(book.list(keysFrom(0, 1000)...))
+	source := newTestSource()
+	c := newChecker(b, source, 0, Config{})
+	c.ApplyBatch(source.list(keysFrom(0, 1000)...))
 	q, v := queryFor(keyNumber(7)), &risk.Verdict{}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -96,8 +96,9 @@ func toTouched(keys []Key) []KeySum {
 	return list
 }
 
-// BenchmarkAbsorb adds 512 listings when the newest layer is nearly full.
-func BenchmarkAbsorb(b *testing.B) {
+// BenchmarkApplyBatch adds 512 listings. The filter stores its keys in layers, and the newest layer
+// is nearly full.
+func BenchmarkApplyBatch(b *testing.B) {
 	c := newChecker(b, numberedSource(1_000_000), 0, Config{})
 	c.ApplyBatch(Batch{Version: 1, Linked: toTouched(keysFrom(1<<40, 60_000))})
 	full := c.Load()
@@ -110,8 +111,8 @@ func BenchmarkAbsorb(b *testing.B) {
 	}
 }
 
-// BenchmarkGatheredIndex builds an index of 10 million keys that are already in memory.
-func BenchmarkGatheredIndex(b *testing.B) {
+// BenchmarkIndexBuilder builds an index of 10 million keys that are already in memory.
+func BenchmarkIndexBuilder(b *testing.B) {
 	const n = 10_000_000
 	for b.Loop() {
 		var g indexBuilder

@@ -236,7 +236,7 @@ func TestRulesBrakedDuringCompilationStayBraked(t *testing.T) {
 	checker := newFirstDayTest(t, batch)
 	batch.Off = []RuleOff{{"odd", farFuture}}
 	sets := checker.compileRules(checker.Load().rules, &batch)
-	for _, braked := range [][]string{{"large"}, {"large", "odd"}} { // the second brake is set while the view changes
+	for _, braked := range [][]string{{"large"}, {"large", "odd"}} { // both brakes are set before the compiled sets are installed
 		checker.Brake(checker.Load().Program.Hash(), braked)
 		if next := sets.replace(checker.Load().rules); !slices.Equal(next.brakedRules, braked) || len(next.rulesOff) != 1 {
 			t.Errorf("got braked rules %v and disabled rules %v; want %v, and one rule off", next.brakedRules, next.rulesOff, braked)
@@ -295,8 +295,8 @@ func TestOlderSetIsComparedIfTheNewestDoesNotCompile(t *testing.T) {
 	}
 }
 
-// Only the former set mentions the channel "kiosk". For the active set, "kiosk" is unknown and might be a
-// misspelling of "fax". So the rule "web" stops the payment to be safe. While that rule is braked, the
+// Only the former set mentions the channel "kiosk". The active set does not know that value, so its
+// rule "web" cannot be decided and stops the payment to be safe. While that rule is braked, the
 // payment must pass again.
 func TestBrakedRulesRecognizeFormerFieldValues(t *testing.T) {
 	former := newRuleSet(1, "", "home observe payment.channel == \"kiosk\"", "web deny payment.channel == \"fax\"")

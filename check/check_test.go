@@ -25,11 +25,12 @@ func TestCheckWithoutAStateFails(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 	if err := c.Rebuild(context.Background()); !errors.Is(err, ErrEmpty) {
-		t.Errorf("the error of a build is %v", err)
+		t.Errorf("Rebuild: got %v, want ErrEmpty", err)
 	}
 }
 
-func TestViewThatWasNeverCompleteIsStale(t *testing.T) {
+// A view is the checker's snapshot of the listings. MarkViewComplete confirms that it is up to date.
+func TestViewIsStaleUntilMarkedComplete(t *testing.T) {
 	c, _ := New(Config{StaleAdvice: risk.Limit})
 	if err := c.Reset(context.Background(), newTestSource(), Batch{}); err != nil {
 		t.Fatal(err)
@@ -43,8 +44,8 @@ func TestViewThatWasNeverCompleteIsStale(t *testing.T) {
 func TestAgeGrowsWhenTheWallClockIsSetBackOrTheMachineSleeps(t *testing.T) {
 	fresh := time.Now()
 	for name, now := range map[string]time.Time{
-		"the monotonic clock alone went on": fresh.Add(time.Minute).AddDate(0, 0, 0),
-		"the wall clock alone went on":      fresh.Round(0).Add(time.Minute),
+		"only the monotonic clock advanced": fresh.Add(time.Minute).AddDate(0, 0, 0),
+		"only the wall clock advanced":      fresh.Round(0).Add(time.Minute),
 	} {
 		c := newChecker(t, newTestSource(), 0, Config{Now: func() time.Time { return now }})
 		c.MarkViewComplete(fresh)
@@ -112,15 +113,15 @@ func TestOverrideErrorsNameTheField(t *testing.T) {
 	}
 }
 
-func TestCheckContinuesWithTheNewestViewIfItsVersionIsGone(t *testing.T) {
+func TestCheckRetriesIfSourceDropsTheVersionBeingRead(t *testing.T) {
 	source := newTestSource()
 	k := keyNumber(1)
 	c := newChecker(t, source, 0, Config{})
 	c.ApplyBatch(source.list(k))
-	moved := false
+	hasDroppedVersion := false
 	fault := func(uint64, Key) error {
-		if !moved {
-			moved = true
+		if !hasDroppedVersion {
+			hasDroppedVersion = true
 			c.ApplyBatch(source.list(keyNumber(2)))
 			source.dropOldVersions()
 		}
@@ -133,17 +134,19 @@ func TestCheckContinuesWithTheNewestViewIfItsVersionIsGone(t *testing.T) {
 	}
 }
 
+// A listing that cannot be read counts as damaged data. The check returns DamageAdvice and raises
+// an alarm.
 func TestUnreadableListingIsDamage(t *testing.T) {
 	for name, fault := range map[string]error{
-		"a version that stays gone": fmt.Errorf("version 1: %w", ErrGone),
-		"a broken disk":             errors.New("checksum mismatch"),
+		"a version that is still missing after retries": fmt.Errorf("version 1: %w", ErrGone),
+		"a broken disk": errors.New("checksum mismatch"),
 	} {
 		source := newTestSource()
 		var alarm error
 		c := newChecker(t, source, 0, Config{DamageAdvice: risk.HoldFunds, Alarm: func(err error) { alarm = err }})
 		c.ApplyBatch(source.list(keyNumber(1)))
-		say := func(uint64, Key) error { return fault }
-		source.onRead.Store(&say)
+		failRead := func(uint64, Key) error { return fault }
+		source.onRead.Store(&failRead)
 		v := mustCheck(t, c, queryFor(keyNumber(1)))
 		if v.Advice != risk.HoldFunds || !v.Listed || len(v.Reasons) != 1 || v.Reasons[0].Rule != risk.ReasonDamage {
 			t.Errorf("%s: the verdict is %+v", name, v)
@@ -158,12 +161,12 @@ func TestUnreadableListingIsDamage(t *testing.T) {
 	}
 }
 
-func TestUnconfirmedUnlinkKeepsTheKey(t *testing.T) {
+func TestRemovedKeyStaysInFilterIfSourceCannotBeRead(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
 	c.ApplyBatch(source.list(keyNumber(1)))
-	say := func(uint64, Key) error { return errors.New("the disk is slow") }
-	source.onRead.Store(&say)
+	failRead := func(uint64, Key) error { return errors.New("the disk is slow") }
+	source.onRead.Store(&failRead)
 	c.ApplyBatch(source.unlist(keyNumber(1)))
 	k := keyNumber(1)
 	if known, _ := c.Load().filter.lookup(c.hasher.fingerprint(k), k); known != hit {
@@ -171,7 +174,7 @@ func TestUnconfirmedUnlinkKeepsTheKey(t *testing.T) {
 	}
 }
 
-func TestWaitEndsWithTheSizeOrTheContext(t *testing.T) {
+func TestWaitReturnsAtLedgerSizeOrDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := newTestSource()
 		c := newChecker(t, source, 0, Config{})
@@ -239,8 +242,8 @@ func TestExplainUsesTheFactsOfTheCheck(t *testing.T) {
 	}
 }
 
-// editedSource behaves like a damaged Source. It returns another state of a token than the filter
-// knows.
+// editedSource behaves like a damaged Source. The listings that it returns do not match the
+// checksum in the filter.
 type editedSource struct {
 	*testSource
 	edit func(list []risk.ListingDetail) []risk.ListingDetail
@@ -252,12 +255,13 @@ func (p *editedSource) Standing(version uint64, kind risk.Kind, token risk.Token
 	return list, sumOf(list), err
 }
 
+// The data counts as damaged if the source omits a listing or returns an outdated one.
 func TestFewerOrOlderListingsAreDamage(t *testing.T) {
 	all := func(list []risk.ListingDetail) []risk.ListingDetail { return list }
-	for name, give := range map[string]func([]risk.ListingDetail) []risk.ListingDetail{
+	for name, corrupt := range map[string]func([]risk.ListingDetail) []risk.ListingDetail{
 		"one of two": func(list []risk.ListingDetail) []risk.ListingDetail { return list[:1] },
 		"none":       func([]risk.ListingDetail) []risk.ListingDetail { return nil },
-		"one that was before": func(list []risk.ListingDetail) []risk.ListingDetail {
+		"an outdated listing": func(list []risk.ListingDetail) []risk.ListingDetail {
 			older := slices.Clone(list)
 			older[1].Listing.ID.Leaf -= 2
 			older[1].Listing.State = risk.Withdrawn
@@ -276,9 +280,9 @@ func TestFewerOrOlderListingsAreDamage(t *testing.T) {
 				}
 			}
 			if v := mustCheck(t, c, queryFor(keyNumber(1))); !v.Listed || len(alarms) > 0 {
-				t.Fatalf("%s: sound: %+v, %v", name, v, alarms)
+				t.Fatalf("%s: before the damage: %+v, %v", name, v, alarms)
 			}
-			source.edit = give
+			source.edit = corrupt
 			v := mustCheck(t, c, queryFor(keyNumber(1)))
 			if !v.Listed || v.Advice != c.config.DamageAdvice || len(v.Reasons) != 1 || len(alarms) != 1 {
 				t.Errorf("%s, rebuilt %v: %+v, %v", name, rebuilt, v, alarms)
@@ -287,7 +291,8 @@ func TestFewerOrOlderListingsAreDamage(t *testing.T) {
 	}
 }
 
-// The facts of a check must not remain for the next one, although only the used facts are cleared.
+// Facts are the values that rules read. A check clears only the facts that it filled in, and none
+// may leak into the next check.
 func TestFactsAreResetAfterEachCheck(t *testing.T) {
 	book := newTestSource()
 	c := newChecker(t, book, 0, Config{Dynamics: NewVelocityCounters(1000), MaxAge: time.Hour})
@@ -317,7 +322,7 @@ func requireNoFactLeft(t *testing.T, c *Checker, asked []Key) {
 	for i := range all {
 		all[i].Codes = nil
 		if !reflect.DeepEqual(all[i], rules.SubjectFacts{}) {
-			t.Errorf("About %d of a check is left: %+v", i, all[i])
+			t.Errorf("subject facts %d were not cleared: %+v", i, all[i])
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-const startTime = int64(1_767_225_600_000) // when an eighth of each window but the longest begins
+const startTime = int64(1_767_225_600_000) // on a bucket boundary of all time windows except the longest
 
 func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
 	var m rules.Velocity
@@ -23,7 +23,8 @@ func countInUsualAmounts(d *VelocityCounters, k Key, at, amount int64) {
 	d.countPayment(hashKey(k), &subjectPayment{now: at, amount: amount, currency: encodeCurrency("CNY"), isUsual: true})
 }
 
-// The end of a window is exact to an eighth of its length.
+// Payments are counted in sliding time windows. Each window has eight buckets, so a payment may
+// leave it up to an eighth of its length early.
 func TestWindowsEndOnTime(t *testing.T) {
 	lengths := [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
 	for w, length := range lengths {
@@ -50,7 +51,7 @@ func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 		countInUsualAmounts(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
 	}
 	d.countPayment(hashKey(k), &subjectPayment{now: startTime, amount: 1_000_000, currency: encodeCurrency("CNY")}) // stopped
-	m := velocityAt(d, k, startTime+20, 1050+6*131)                                                                 // the spread counts as an eighth of the mean
+	m := velocityAt(d, k, startTime+20, 1050+6*131)                                                                 // the deviation is raised to mean/8 = 131
 	if m.Payments != 10 || m.Mean != 1050 || m.Spread != 52 || m.Excess != 600 || m.Count[5] != 11 {
 		t.Errorf("%+v", m)
 	}
@@ -59,7 +60,7 @@ func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 	}
 	d.countPayment(hashKey(k), &subjectPayment{now: startTime + 30, amount: 7, currency: encodeCurrency("EUR"), isUsual: true})
 	if m := velocityAt(d, k, startTime+40, 1000); m.Payments != 0 || m.Excess != 0 {
-		t.Errorf("the habit of another currency is taken for this one: %+v", m)
+		t.Errorf("the usual amounts in EUR were applied to CNY: %+v", m)
 	}
 }
 
@@ -70,7 +71,7 @@ func TestCounterpartiesAreEstimated(t *testing.T) {
 			d.countPayment(hashKey(k), &subjectPayment{now: startTime, counterparty: rand.New(rand.NewPCG(uint64(i%many), 1)).Uint64()})
 		}
 		if got := velocityAt(d, k, startTime, 1).Parties[0]; got < int64(many)*8/10 || got > int64(many)*12/10+1 {
-			t.Errorf("%d counterparties are taken for %d", many, got)
+			t.Errorf("%d counterparties are estimated as %d", many, got)
 		}
 	}
 }
@@ -95,14 +96,14 @@ func TestNewSubjectReplacesTheOneIdleLongest(t *testing.T) {
 }
 
 // Several goroutines count payments of one subject at once. Each payment must be counted once,
-// either for the subject or as lost.
+// either for the subject or in UncountedPayments.
 func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
-	const each, writers = 5_000, 4
+	const paymentsPerWriter, writers = 5_000, 4
 	d, k := NewVelocityCounters(4), keyNumber(1)
 	var all sync.WaitGroup
 	for range writers {
 		all.Go(func() {
-			for range each {
+			for range paymentsPerWriter {
 				countInUsualAmounts(d, k, startTime, 3)
 				if m := velocityAt(d, k, startTime, 1); m.Mean > 3 {
 					t.Errorf("%+v", m)
@@ -112,8 +113,8 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	}
 	all.Wait()
 	m := velocityAt(d, k, startTime, 1)
-	if got := m.Count[0] + int64(d.UncountedPayments()); got != each*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
-		t.Errorf("%d of %d payments: %+v, %d lost", got, each*writers, m, d.UncountedPayments())
+	if got := m.Count[0] + int64(d.UncountedPayments()); got != paymentsPerWriter*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
+		t.Errorf("%d of %d payments: %+v, %d lost", got, paymentsPerWriter*writers, m, d.UncountedPayments())
 	}
 }
 
@@ -147,8 +148,8 @@ rules:
   - {id: far, phase: in, when: payer.habit_payments >= 10 && payer.excess > 400, advice: step_up, reason: {en: Far., zh: 异常。}}
 `
 
-// In whole checks, rules read the payments before the current one. Stopped payments are not usual
-// amounts, and checks in the phase post do not count.
+// Rules see only the payments before the current one. A stopped payment does not change the usual
+// amounts, and a check in phase post is not counted.
 func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 	now := time.UnixMilli(startTime)
 	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(100), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
@@ -177,12 +178,12 @@ func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 	now = now.Add(2 * time.Minute)
 	for range 3 {
 		if got := pay(1000, 0, risk.PhasePost); got != risk.Allow {
-			t.Errorf("afterwards: %s", got)
+			t.Errorf("phase post: got %s, want allow", got)
 		}
 	}
 	for range 2 {
 		if got := pay(1000, 0, risk.PhaseIn); got != risk.StepUp {
-			t.Errorf("ten times the habit: %s", got)
+			t.Errorf("ten times the usual amount: got %s, want step_up", got)
 		}
 	}
 	now = now.Add(10 * time.Minute)
@@ -200,7 +201,7 @@ func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	payments := byte(0)
 	pay := func(amount int64) risk.Advice {
-		payments++ // each from another address
+		payments++ // gives each payment a new IP address
 		q := queryFor(Key{risk.KindMerchant, risk.Token{9}})
 		for _, k := range []Key{{risk.KindIP, risk.Token{7, payments}}, {risk.KindAccount, risk.Token{1}}} {
 			q.Subjects = append(q.Subjects, Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}})
@@ -219,11 +220,11 @@ func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 	}
 	now = now.Add(2 * time.Minute)
 	if got := pay(1000); got != risk.StepUp {
-		t.Errorf("ten times the habit: %s", got)
+		t.Errorf("ten times the usual amount: got %s, want step_up", got)
 	}
 }
 
-func TestChecksWithDynamicsAllocateNothing(t *testing.T) {
+func TestChecksWithVelocityCountersAllocateNothing(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{Dynamics: newTrackedDynamics(1000), MaxAge: time.Hour})
 	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	q, v := queryFor(keysFrom(0, 6)...), &risk.Verdict{}
@@ -235,19 +236,19 @@ func TestChecksWithDynamicsAllocateNothing(t *testing.T) {
 	for _, id := range []string{"t", ""} {
 		q.Payment.TransactionID = id
 		if n := testing.AllocsPerRun(1000, func() { _ = c.Check(q, v) }); n != 0 {
-			t.Errorf("%v allocations a check of a payment with the number %q", n, id)
+			t.Errorf("got %v allocations per check with transaction id %q, want 0", n, id)
 		}
 	}
 }
 
-// newTrackedDynamics returns a VelocityCounters that records changes, as in a node.
+// newTrackedCounters returns a VelocityCounters that records changes, as in a node.
 func newTrackedDynamics(subjects int) *VelocityCounters {
 	d := NewVelocityCounters(subjects)
 	d.TrackChanges()
 	return d
 }
 
-func BenchmarkDynamics(b *testing.B) {
+func BenchmarkVelocityCounters(b *testing.B) {
 	for _, bench := range []struct {
 		name, id string
 		dynamics *VelocityCounters
@@ -260,7 +261,7 @@ func BenchmarkDynamics(b *testing.B) {
 			q.Payment = risk.Payment{Amount: 100, Currency: "CNY", Phase: risk.PhaseIn, TransactionID: bench.id}
 			b.ReportAllocs()
 			for b.Loop() {
-				q.Payment.Amount++ // each is another payment
+				q.Payment.Amount++ // a new amount, so that the check is not treated as a retry
 				_ = c.Check(q, v)
 			}
 		})

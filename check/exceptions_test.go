@@ -98,7 +98,7 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 	hour := time.Hour.Milliseconds()
 	for name, c := range map[string]struct {
 		edit func(*risk.Listing)
-		leaf uint64 // [Exception.Leaf]
+		leaf uint64 // a ledger index at which the exception's listing was current; 0 if unknown
 		want risk.Advice
 	}{
 		"a current listing":                            {func(*risk.Listing) {}, 1, risk.Deny},
@@ -107,7 +107,7 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		"a listing of another institution":             {func(l *risk.Listing) { l.Reporter = risk.ID{2} }, 1, risk.Allow},
 		"a listing that was lifted and reported again": {func(l *risk.Listing) { l.ID.Leaf = 2 }, 1, risk.Allow},
 		"an exception newer than its listing":          {func(*risk.Listing) {}, 7, risk.Deny},
-		// A leaf is a ledger index at which the exception's listing was current. Zero means unknown.
+
 		"a current listing, with an unknown leaf":                 {func(*risk.Listing) {}, 0, risk.Deny},
 		"a listing that was reported again, with an unknown leaf": {func(l *risk.Listing) { l.ReportedAt = 3 * hour }, 0, risk.Allow},
 	} {

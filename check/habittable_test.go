@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// newCountersWithHabits returns a VelocityCounters with two capacities. slots is the number of subjects
-// with full payment counters. habits is the number of evicted subjects whose usual amounts are
-// still remembered.
+// newCountersWithHabits returns a VelocityCounters that also remembers habits, the usual amounts of
+// evicted subjects. It has room for slots subjects with full payment counters, and for the given
+// number of habits.
 func newCountersWithHabits(slots, habits int) *VelocityCounters {
 	d := NewVelocityCounters(slots)
 	d.SetMaxHabits(habits)

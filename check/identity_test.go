@@ -41,7 +41,8 @@ func saveIdentityCheck(c *Checker, q *Query, leaf uint64, expires int64) {
 	c.SetIdentityChecks(set)
 }
 
-// failIdentityCheck records a failed identity check on device 3; see [DeviceKeys].
+// failIdentityCheck records a failed identity check on device 3. A failure is stored under the
+// device's keys, and cancels all earlier identity checks on that device.
 func failIdentityCheck(c *Checker, changed int64) {
 	q := newPayerQuery(0, 2, 3, 0)
 	change := ExceptionChange{Exception: Exception{Kind: risk.KindDevice, Advice: risk.Allow, Expires: farFuture, Keep: farFuture, Changed: changed}}
@@ -173,8 +174,8 @@ func TestPlaceholderNeedsNoIdentityCheck(t *testing.T) {
 	}
 }
 
-// BenchmarkIdentifiedCheck measures a check in which an identity check replaces the advice step_up.
-func BenchmarkIdentifiedCheck(b *testing.B) {
+// BenchmarkVerifiedPayer measures a check in which an identity check replaces the advice step_up.
+func BenchmarkVerifiedPayer(b *testing.B) {
 	source := newTestSource()
 	c := newChecker(b, source, 0, Config{})
 	batch := source.list()

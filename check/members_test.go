@@ -36,14 +36,14 @@ func mustMember(t testing.TB, c *Checker, q *Query) bool {
 func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 	source, k := newTestSource(), keyNumber(1)
 	now := int64(1_700_000_000_000)
-	// In a small cache, two tokens sometimes share a place, and a batch for one marks both as changed.
+	// In a small cache, two tokens may share a slot, so a change to one would invalidate both.
 	c := newChecker(t, source, 0, Config{Members: 1 << 19, MaxAge: time.Hour * 24, Now: func() time.Time { return time.UnixMilli(now) }})
 	q, reads := queryFor(k), source.countReads()
 	expect := func(what string, listed bool, read int64) {
 		t.Helper()
 		reads.Store(0)
 		if got := mustMember(t, c, q); got != listed || reads.Load() != read {
-			t.Errorf("%s: listed %t after %d readings; want %t after %d", what, got, reads.Load(), listed, read)
+			t.Errorf("%s: got listed = %t after %d reads, want %t after %d", what, got, reads.Load(), listed, read)
 		}
 	}
 	expect("nobody has listed it", false, 0)
@@ -60,11 +60,11 @@ func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 	soon := authorityListing(k, 9)
 	soon.Listing.Item.Expiry = now + 3*expiryUnitMillis
 	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{soon} }, []Key{k}, nil))
-	expect("for an hour", true, 1)
+	expect("a listing that expires soon", true, 1)
 	now += expiryUnitMillis
-	expect("for the rest of it", true, 0)
+	expect("before the listing expires", true, 0)
 	now += 2 * expiryUnitMillis
-	expect("its time is over", false, 1)
+	expect("after the listing expires", false, 1)
 	now -= 2 * expiryUnitMillis
 
 	q.Payment.Purpose = risk.PurposeAML
@@ -83,10 +83,10 @@ func TestMemberReportsAStaleView(t *testing.T) {
 	c.ApplyBatch(source.list(k))
 	now = now.Add(time.Hour)
 	if listed, _, err := c.Member(queryFor(k), &risk.Verdict{}); !listed || err != nil {
-		t.Errorf("what was listed is listed: %t, %v", listed, err)
+		t.Errorf("listed token: got listed = %t, error %v; want true", listed, err)
 	}
 	if listed, stale, err := c.Member(queryFor(keyNumber(2)), &risk.Verdict{}); listed || !stale || err != nil {
-		t.Errorf("of another: listed %t, stale %t, %v", listed, stale, err)
+		t.Errorf("unlisted token: got listed = %t, stale = %t, error %v; want false, true", listed, stale, err)
 	}
 	empty, _ := New(Config{Members: 10})
 	if _, _, err := empty.Member(queryFor(k), &risk.Verdict{}); err != ErrEmpty {
@@ -95,8 +95,8 @@ func TestMemberReportsAStaleView(t *testing.T) {
 }
 
 // After each batch, the answer must match the new state, whatever other goroutines have cached
-// meanwhile. There are far more tokens than places in the cache.
-func TestMembersFollowEachBatchWhileOthersAsk(t *testing.T) {
+// meanwhile. There are far more tokens than slots in the cache.
+func TestMembershipCacheStaysCorrectUnderConcurrentQueries(t *testing.T) {
 	source, keys := newTestSource(), keysFrom(1, 60)
 	c := newChecker(t, source, 0, Config{Members: 16, MaxAge: time.Hour})
 	done := make(chan struct{})
@@ -119,9 +119,9 @@ func TestMembersFollowEachBatchWhileOthersAsk(t *testing.T) {
 			}
 		})
 	}
-	dice, listed := rand.New(rand.NewPCG(1, 2)), map[Key]bool{}
+	rng, listed := rand.New(rand.NewPCG(1, 2)), map[Key]bool{}
 	for range 300 {
-		k := keys[dice.IntN(len(keys))]
+		k := keys[rng.IntN(len(keys))]
 		if listed[k] {
 			c.ApplyBatch(source.unlist(k))
 		} else {
@@ -142,28 +142,28 @@ func TestWarmCacheAvoidsReads(t *testing.T) {
 	source, keys := newTestSource(), keysFrom(1, 600)
 	c := newChecker(t, source, 0, Config{Members: 10_000, MaxAge: time.Hour})
 	c.ApplyBatch(source.list(keys...))
-	c.membershipCache.allocate() // Warm waits for the first question
+	c.membershipCache.allocate() // normally done by the first query
 	if err := c.warm(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	reads, missed := source.countReads(), 0
 	for _, k := range keys {
 		if !mustMember(t, c, queryFor(k)) {
-			t.Fatal("a listed token is no member")
+			t.Fatal("Member reports a listed token as unlisted")
 		}
 	}
-	if missed = int(reads.Load()); missed > len(keys)/20 { // two of one place push each other out
+	if missed = int(reads.Load()); missed > len(keys)/20 { // tokens that share a slot evict each other
 		t.Errorf("%d of %d were read", missed, len(keys))
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	c.Warm(ended) // returns
+	c.Warm(ended) // must not block
 }
 
 func BenchmarkMember(b *testing.B) {
-	book, keys := newTestSource(), keysFrom(1, 1000)
-	c := newChecker(b, book, 0, Config{Members: 100_000, MaxAge: time.Hour})
-	c.ApplyBatch(book.list(keys...))
+	source, keys := newTestSource(), keysFrom(1, 1000)
+	c := newChecker(b, source, 0, Config{Members: 100_000, MaxAge: time.Hour})
+	c.ApplyBatch(source.list(keys...))
 	q, v := queryFor(keys[0]), &risk.Verdict{}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
@@ -175,14 +175,14 @@ func BenchmarkMember(b *testing.B) {
 	}
 }
 
-// Recall returns the same as Member, but reads nothing from the source.
-func TestRecallAgreesWithMember(t *testing.T) {
-	book := newTestSource()
-	c := newChecker(t, book, 0, Config{Members: 1 << 12, MaxAge: time.Hour})
+// LookupTokens agrees with Member, but reads nothing from the source.
+func TestLookupTokensAgreesWithMember(t *testing.T) {
+	source := newTestSource()
+	c := newChecker(t, source, 0, Config{Members: 1 << 12, MaxAge: time.Hour})
 	c.MarkViewComplete(time.Now())
 	keys := keysFrom(0, 400)
-	c.ApplyBatch(book.list(keys[:200]...))
-	look := func() (listed, unread int) {
+	c.ApplyBatch(source.list(keys[:200]...))
+	countStatuses := func() (listed, undetermined int) {
 		asked, known := make([]risk.TokenLookup, len(keys)), make([]TokenStatus, len(keys))
 		for i, k := range keys {
 			asked[i] = risk.TokenLookup{Kind: k.Kind, Token: k.Token}
@@ -199,16 +199,16 @@ func TestRecallAgreesWithMember(t *testing.T) {
 			if known[i] == Listed {
 				listed++
 			} else if known[i] == Undetermined {
-				unread++
+				undetermined++
 			}
 		}
-		return listed, unread
+		return listed, undetermined
 	}
-	if listed, unread := look(); listed != 0 || unread < 200 {
-		t.Errorf("before anything was read, %d are known and %d unread", listed, unread)
+	if listed, undetermined := countStatuses(); listed != 0 || undetermined < 200 {
+		t.Errorf("before anything was read, %d are known and %d undetermined", listed, undetermined)
 	}
-	if listed, unread := look(); listed < 195 || listed+unread > 205 {
-		t.Errorf("after all were read, %d are known and %d unread", listed, unread)
+	if listed, undetermined := countStatuses(); listed < 195 || listed+undetermined > 205 {
+		t.Errorf("after all were read, %d are known and %d undetermined", listed, undetermined)
 	}
 	empty, err := New(Config{})
 	if err != nil {
@@ -219,21 +219,21 @@ func TestRecallAgreesWithMember(t *testing.T) {
 	}
 }
 
-// Before the first query, a batch marks nothing in the cache. A query that still uses the view
-// before this batch must not leave its answer in the cache.
-func TestFirstQuestionDoesNotCacheAnOlderView(t *testing.T) {
+// The first query allocates the cache, so an earlier batch has no entries to invalidate. If that
+// query still reads the state from before the batch, its answer must not be cached.
+func TestFirstQueryDoesNotCacheAnOutdatedAnswer(t *testing.T) {
 	m, h, k := newMembershipCache(16), newHasher(maphash.MakeSeed()), keyNumber(1)
 	batch, fingerprint, until := &Batch{Linked: []KeySum{{Key: k}}}, h.fingerprint(k), int64(10*expiryUnitMillis)
 	before := m.invalidate(h, batch)
 	now := m.invalidate(h, batch)
 	m.allocate()
 	if m.add(fingerprint, before, until); m.has(fingerprint, 0) {
-		t.Error("the view before the batch has answered, and it counts")
+		t.Error("an answer from before the batch was cached")
 	}
 	if m.add(fingerprint, now, until); !m.has(fingerprint, 0) {
-		t.Error("the view of the batch has answered, and it does not count")
+		t.Error("an answer from after the batch was not cached")
 	}
 	if m.invalidate(h, batch); m.has(fingerprint, 0) {
-		t.Error("a batch has touched it since")
+		t.Error("the token is still cached after a later batch changed it")
 	}
 }

@@ -194,7 +194,7 @@ func TestCheckExcludesItsOwnPayment(t *testing.T) {
 // isNearlyEqual allows for rounding: a mean of 1050 may be 1049.9999.
 func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
 
-// countOnce counts a payment in the same way as a check.
+// countUnlessRepeated counts a payment as a check does: a repeated payment is not counted again.
 func countOnce(d *VelocityCounters, k Key, s subjectPayment) {
 	s.tablePosition = d.payments.find(s.hash, s.now, true)
 	d.countPayment(hashKey(k), &s)

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// savedPortions holds the chunks returned by AppendChanges, oldest first.
+// savedPortions holds the portions of data returned by AppendChanges, oldest first.
 type savedPortions struct {
 	portions [][]byte
 	savedAt  []int64
@@ -130,7 +130,7 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 	}
 }
 
-func TestRestoredCountsAge(t *testing.T) {
+func TestRestoredCountsExpireWithTime(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	countInUsualAmounts(d, keyNumber(1), startTime, 100)
@@ -138,9 +138,9 @@ func TestRestoredCountsAge(t *testing.T) {
 	saved.save(d, startTime, false)
 	hour, day := int64(3_600_000), int64(24*3_600_000)
 	for name, c := range map[string]struct {
-		now   int64
-		count [rules.Windows]int64
-		ahead int
+		now           int64
+		count         [rules.Windows]int64
+		futureRecords int
 	}{
 		"an immediate restart":              {startTime + 1, [rules.Windows]int64{1, 1, 1, 1, 1, 1}, 0},
 		"a restart after two hours":         {startTime + 2*hour, [rules.Windows]int64{0, 0, 0, 1, 1, 1}, 0},
@@ -150,8 +150,8 @@ func TestRestoredCountsAge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			restarted, r := saved.restart(t, c.now, 100)
-			if velocity := velocityAt(restarted, keyNumber(1), c.now, 1); velocity.Count != c.count || r.Ahead != c.ahead {
-				t.Errorf("got counts %v and %d future records, want %v and %d", velocity.Count, r.Ahead, c.count, c.ahead)
+			if velocity := velocityAt(restarted, keyNumber(1), c.now, 1); velocity.Count != c.count || r.Ahead != c.futureRecords {
+				t.Errorf("got counts %v and %d future records, want %v and %d", velocity.Count, r.Ahead, c.count, c.futureRecords)
 			}
 			if isCounted := restarted.payments.find(77, c.now, true).isCounted; isCounted != (c.now >= startTime && c.now < startTime+day) {
 				t.Errorf("got isCounted = %v, want the opposite", isCounted)

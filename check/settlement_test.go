@@ -25,8 +25,8 @@ var (
 	deviceKey   = Key{Kind: risk.KindDevice, Token: risk.Token{3}}
 )
 
-// newProvenReport returns a blacklist entry that an institution reported at reportTime from its own
-// evidence.
+// newFirstHandReport returns a blacklist entry that an institution reported at reportTime from its
+// own evidence.
 func newProvenReport(k Key, reporter byte, code uint16, advice risk.Advice, changes ...func(*risk.ListingDetail)) risk.ListingDetail {
 	detail := risk.ListingDetail{
 		Listing: risk.Listing{ID: risk.ListingID{Item: uint16(k.Kind)<<8 | uint16(reporter)}, Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: reportTime, ChangedAt: reportTime,
@@ -74,7 +74,7 @@ func settlementCases() []settlementCase {
 		{name: "identified payer", listings: prepaymentReport(), isIdentified: true, want: "allow delay_settlement 72h warned"},
 		{name: "merchant without a role", listings: prepaymentReport(), role: risk.RoleOther, want: "step_up delay_settlement 72h warned"},
 		{name: "merchant that pays", listings: prepaymentReport(), role: risk.RolePayer, want: "step_up"},
-		{name: "protocol 7", listings: prepaymentReport(), protocol: 7, want: "step_up warned"},
+		{name: "protocol 7 has no settlement advice", listings: prepaymentReport(), protocol: 7, want: "step_up warned"},
 		// The hub can protect a subject, so that reports alone do not stop its payments.
 		{name: "protected", listings: prepaymentReport(), isProtected: true, want: "step_up"},
 		{name: "own exception", listings: prepaymentReport(), exception: risk.Allow, want: "allow"},

@@ -22,7 +22,7 @@ rules:
   - {id: signs, phase: in, when: payer.signs_7d >= 2, advice: step_up, mode: shadow, reason: {en: Signs., zh: 多次可疑。}}
 `
 
-// signTest checks the payments of one customer.
+// singlePayerTest checks the payments of one customer.
 type signTest struct {
 	*testing.T
 	now     int64

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write what the checker says into the transcripts")
+var rewrite = flag.Bool("rewrite", false, "replace the expected output in the transcripts with the actual output")
 
 // ruleTexts has the rule sets that a transcript can load by name.
 var ruleTexts = map[string]string{

@@ -8,8 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wordRules includes a rule that tests a word, meaning the value of an enumerated field such as the
-// channel.
+// channelAndHourRules has one rule about the payment's channel and one about its hour.
 const wordRules = `
 name: words
 on_error: {pre: deny, in: limit, post: observe}

@@ -24,7 +24,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestTheChecksOfManyGoroutinesShareMessages(t *testing.T) {
+func TestConcurrentChecksAreBatched(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	t.Run("over TLS", func(t *testing.T) {
 		_, listed, want := deviceFile(t, 500)
@@ -52,7 +52,7 @@ func TestTheChecksOfManyGoroutinesShareMessages(t *testing.T) {
 	})
 }
 
-func TestALoneCheckWaitsForNobody(t *testing.T) {
+func TestSingleCheckIsSentWithoutDelay(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{})
 		checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
@@ -60,12 +60,12 @@ func TestALoneCheckWaitsForNobody(t *testing.T) {
 	})
 }
 
-func TestANodeThatHangsIsPassedOver(t *testing.T) {
+func TestAskerSkipsUnresponsiveNode(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{AnswerWithin: 300 * time.Millisecond, Streams: 1})
 		w.net.SetUnresponsive(host(0), true)
 		checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 300*time.Millisecond)
-		for range 20 { // and nobody else waits for it
+		for range 20 { // later checks do not wait for that node
 			checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -74,29 +74,29 @@ func TestANodeThatHangsIsPassedOver(t *testing.T) {
 		before := w.nodes[0].answered()
 		checkTimed(t.Context(), a, deviceQuestion(t, "good")).expect(t, "allow", codes.OK, 0)
 		if w.nodes[0].answered() != before+1 {
-			t.Error("the own node is well again, and is not asked")
+			t.Error("our node has recovered, but was not asked")
 		}
 	})
 }
 
-func TestWhoRefusesRestsForAsLongAsItSays(t *testing.T) {
-	busy := func(rest time.Duration) error {
-		s, err := status.New(codes.ResourceExhausted, "too many checks").WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(rest)})
+func TestAskerHonorsRetryDelayOfBusyNode(t *testing.T) {
+	busy := func(retryDelay time.Duration) error {
+		s, err := status.New(codes.ResourceExhausted, "too many checks").WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(retryDelay)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s.Err()
 	}
-	refuseFor := func(n *fakeNode, rest, until time.Duration) {
+	refuseFor := func(n *fakeNode, retryDelay, busyFor time.Duration) {
 		begin := time.Now()
 		n.setBeforeAnswer(func(context.Context, *apiv1.CheckRequest) error {
-			if time.Since(begin) < until {
-				return busy(rest)
+			if time.Since(begin) < busyFor {
+				return busy(retryDelay)
 			}
 			return nil
 		})
 	}
-	t.Run("alone", func(t *testing.T) {
+	t.Run("with a single node", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{Streams: 1})
 			refuseFor(w.nodes[0], 200*time.Millisecond, 50*time.Millisecond)
@@ -106,7 +106,7 @@ func TestWhoRefusesRestsForAsLongAsItSays(t *testing.T) {
 			}
 		})
 	})
-	t.Run("with a size, which is a call of its own", func(t *testing.T) {
+	t.Run("a check with MinSize, which is not batched", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{Streams: 1})
 			refuseFor(w.nodes[0], 200*time.Millisecond, 50*time.Millisecond)
@@ -117,7 +117,7 @@ func TestWhoRefusesRestsForAsLongAsItSays(t *testing.T) {
 			}
 		})
 	})
-	t.Run("longer than there is time", func(t *testing.T) {
+	t.Run("the delay exceeds the timeout", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{Streams: 1})
 			refuseFor(w.nodes[0], 20*time.Second, time.Minute)
@@ -147,12 +147,12 @@ func TestWhoRefusesRestsForAsLongAsItSays(t *testing.T) {
 	})
 }
 
-// A node that is late with a message refuses only this message. Its stream and the other checks on it go on, but the
-// lane pauses.
-func TestALaneLeavesTheNodeAloneForAsLongAsAnAnswerSays(t *testing.T) {
-	refusal := func(rest time.Duration) func(*apiv1.CheckResponse) {
+// An overloaded node can refuse a single batch. The stream stays open and its other checks continue, but the asker
+// pauses before it sends new checks on that stream.
+func TestAskerHonorsRetryDelayInAnswer(t *testing.T) {
+	refusal := func(retryDelay time.Duration) func(*apiv1.CheckResponse) {
 		return func(out *apiv1.CheckResponse) {
-			*out = apiv1.CheckResponse{Error: "too many", ErrorCode: uint32(codes.ResourceExhausted), RetryAfterMs: rest.Milliseconds()}
+			*out = apiv1.CheckResponse{Error: "too many", ErrorCode: uint32(codes.ResourceExhausted), RetryAfterMs: retryDelay.Milliseconds()}
 		}
 	}
 	t.Run("and another answers", func(t *testing.T) {
@@ -166,7 +166,7 @@ func TestALaneLeavesTheNodeAloneForAsLongAsAnAnswerSays(t *testing.T) {
 				t.Errorf("the node was asked %d times while it wants to be left alone", asked)
 			}
 			w.nodes[0].setAnswerChange(nil)
-			time.Sleep(6 * time.Second) // one and a half times as long, at most
+			time.Sleep(6 * time.Second) // with jitter, the pause is at most 1.5 times the delay
 			checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
 			if asked := w.nodes[0].answered(); asked != 2 {
 				t.Errorf("the own node takes checks again, and was asked %d times", asked)
@@ -177,7 +177,7 @@ func TestALaneLeavesTheNodeAloneForAsLongAsAnAnswerSays(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{Streams: 1})
 			w.nodes[0].setAnswerChange(refusal(4 * time.Second))
-			for range 2 { // the first is refused, and the second comes behind it
+			for range 2 { // the first is refused, and the second arrives during the pause
 				short, leave := context.WithTimeout(t.Context(), time.Second)
 				checkTimed(short, a, deviceQuestion(t, "bad")).expect(t, "", codes.ResourceExhausted, 0)
 				leave()
@@ -187,7 +187,7 @@ func TestALaneLeavesTheNodeAloneForAsLongAsAnAnswerSays(t *testing.T) {
 			}
 		})
 	})
-	t.Run("alone", func(t *testing.T) {
+	t.Run("with a single node", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{Streams: 1})
 			begin := time.Now()
@@ -203,8 +203,8 @@ func TestALaneLeavesTheNodeAloneForAsLongAsAnAnswerSays(t *testing.T) {
 	})
 }
 
-// In nanoseconds, such a pause overflows to zero or less. That once crashed the caller's process.
-func TestANodeMayAskForAnyRest(t *testing.T) {
+// A huge RetryAfterMs overflows when it is converted to nanoseconds. That once crashed the caller's process.
+func TestExtremeRetryDelayDoesNotPanic(t *testing.T) {
 	for _, ms := range []int64{1 << 58, 1 << 62, math.MaxInt64, 1} {
 		runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{Streams: 1})
@@ -216,12 +216,12 @@ func TestANodeMayAskForAnyRest(t *testing.T) {
 	}
 }
 
-func TestAHedgeCutsTheTail(t *testing.T) {
+func TestHedgingToSecondNodeLowersWorstLatency(t *testing.T) {
 	const callers = 30
 	worst := func(hedge client.Hedge) (worst time.Duration) {
 		runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 			a := w.startAsker(client.AskerConfig{AnswerWithin: 400 * time.Millisecond, Hedge: hedge})
-			for range 20 * callers { // earns the hedges
+			for range 20 * callers { // only a fraction of all checks may be hedged, so build up a budget
 				checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
 			}
 			w.net.SetUnresponsive(host(0), true)
@@ -250,7 +250,7 @@ func TestAHedgeCutsTheTail(t *testing.T) {
 	}
 }
 
-func TestHedgesKeepToTheirShare(t *testing.T) {
+func TestFractionOfHedgedChecksIsLimited(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{Streams: 1, Hedge: client.Hedge{On: true, After: time.Millisecond, Share: 0.1}})
 		w.nodes[0].setBeforeAnswer(func(context.Context, *apiv1.CheckRequest) error {
@@ -268,7 +268,7 @@ func TestHedgesKeepToTheirShare(t *testing.T) {
 	})
 }
 
-func TestAFullQueueIsAnsweredAtOnce(t *testing.T) {
+func TestCheckFailsImmediatelyIfQueueIsFull(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{Streams: 1, Window: 1, Batch: 1, Queue: 2})
 		gate := make(chan struct{})
@@ -288,7 +288,7 @@ func TestAFullQueueIsAnsweredAtOnce(t *testing.T) {
 	})
 }
 
-func TestWithoutAnAnswerThereIsAnErrorOrTheDeclaredAdvice(t *testing.T) {
+func TestTimeoutReturnsErrorOrFallbackAdvice(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{Timeout: 3 * time.Second})
 		cautious := w.startAsker(client.AskerConfig{NoAnswer: risk.HoldFunds})
@@ -305,12 +305,12 @@ func TestWithoutAnAnswerThereIsAnErrorOrTheDeclaredAdvice(t *testing.T) {
 		gone, leave := context.WithCancel(t.Context())
 		time.AfterFunc(time.Millisecond, leave)
 		if answer, err := cautious.Check(gone, deviceQuestion(t, "good")); !errors.Is(err, context.Canceled) {
-			t.Errorf("who has gone is told %v (%v)", answer, err)
+			t.Errorf("cancelled check: got %v (%v), want context.Canceled", answer, err)
 		}
 	})
 }
 
-func TestSilenceIsNeverAnAllow(t *testing.T) {
+func TestMissingOrStaleAnswerNeverAllowsPayment(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		for _, cfg := range []client.AskerConfig{{NoAnswer: risk.Allow}, {NoAnswer: 200}, {Stale: 9}, {Batch: 2000}, {Queue: -1}, {MostNodes: 65}, {Hedge: client.Hedge{Share: 2}}} {
 			if a, err := client.NewAsker(t.Context(), w.client(), cfg); err == nil {
@@ -321,16 +321,16 @@ func TestSilenceIsNeverAnAllow(t *testing.T) {
 		a := w.startAsker(client.AskerConfig{})
 		w.nodes[0].setAnswerChange(func(out *apiv1.CheckResponse) { out.Stale = true })
 		if answer, err := a.Check(t.Context(), deviceQuestion(t, "good")); err == nil {
-			t.Errorf("an allow of a stale view was taken: %v", answer)
+			t.Errorf("a stale answer with the advice allow was accepted: %v", answer)
 		}
 	})
 }
 
-func TestAStaleAnswerIsTakenAskedAgainOrRefused(t *testing.T) {
+func TestStaleAnswerPolicies(t *testing.T) {
 	stale := func(n *fakeNode, age int64) {
 		n.setAnswerChange(func(out *apiv1.CheckResponse) { out.Advice, out.Stale, out.AgeMs = "step_up", true, age })
 	}
-	const started = int64(9_223_372_036_854) // the age of a view that was never compared with a leader's
+	const ageAtStartup = int64(9_223_372_036_854) // reported until a node has compared its data with the leader's
 	for _, c := range []struct {
 		name   string
 		policy client.StalePolicy
@@ -340,9 +340,9 @@ func TestAStaleAnswerIsTakenAskedAgainOrRefused(t *testing.T) {
 		age    int64
 	}{
 		{"taken", client.StaleTake, 0, 0, "step_up", 9000},
-		{"the own node has just started", client.StaleTake, started, 0, "allow", 0},
-		{"the own node has just started, and the other one is stale", client.StaleTake, started, 4000, "step_up", 4000},
-		{"both have just started", client.StaleTake, started, started, "step_up", started},
+		{"the own node has just started", client.StaleTake, ageAtStartup, 0, "allow", 0},
+		{"the own node has just started, and the other one is stale", client.StaleTake, ageAtStartup, 4000, "step_up", 4000},
+		{"both have just started", client.StaleTake, ageAtStartup, ageAtStartup, "step_up", ageAtStartup},
 		{"another is fresh", client.StaleAskAnother, 0, 0, "allow", 0},
 		{"the least old is taken", client.StaleAskAnother, 0, 4000, "step_up", 4000},
 		{"refused, but another is fresh", client.StaleRefuse, 0, 0, "allow", 0},
@@ -369,7 +369,7 @@ func TestAStaleAnswerIsTakenAskedAgainOrRefused(t *testing.T) {
 	}
 }
 
-func TestNewScopesAreFetchedWhileManyAsk(t *testing.T) {
+func TestKeyringIsRefreshedDuringConcurrentChecks(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{})
 		done, wrong := make(chan struct{}), atomic.Int64{}
@@ -412,7 +412,7 @@ func TestNewScopesAreFetchedWhileManyAsk(t *testing.T) {
 	})
 }
 
-func TestOneQuestionDoesNotSpoilOthers(t *testing.T) {
+func TestRejectedCheckDoesNotFailItsBatch(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		w.nodes[0].setBeforeAnswer(func(_ context.Context, in *apiv1.CheckRequest) error {
 			if in.Payment.GetPurpose() == "aml" {
@@ -445,24 +445,24 @@ func TestOneQuestionDoesNotSpoilOthers(t *testing.T) {
 func TestOtherInstitutionsAreAskedWhereThatIsAllowed(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		other := w.add(w.pki.certificate(t, "net/rival/node/n1"))
-		shy, open := w.startAsker(client.AskerConfig{Timeout: time.Second}), w.startAsker(client.AskerConfig{OtherInstitutions: true})
+		ownOnly, withOthers := w.startAsker(client.AskerConfig{Timeout: time.Second}), w.startAsker(client.AskerConfig{OtherInstitutions: true})
 		w.net.SetUnresponsive(host(0), true)
-		checkTimed(t.Context(), shy, deviceQuestion(t, "bad")).expect(t, "", codes.DeadlineExceeded, time.Second)
+		checkTimed(t.Context(), ownOnly, deviceQuestion(t, "bad")).expect(t, "", codes.DeadlineExceeded, time.Second)
 		if other.answered() > 0 {
 			t.Errorf("%d questions went to another institution", other.answered())
 		}
-		checkTimed(t.Context(), open, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 500*time.Millisecond)
+		checkTimed(t.Context(), withOthers, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 500*time.Millisecond)
 	})
 }
 
-// If another node has answered for the client's own node, the client still asks its own node which others may answer.
-func TestANodeThatHelpedOutDoesNotMakeItselfOneOfOurs(t *testing.T) {
+// Another institution's node may answer a Network call during an outage. That must not make it one of our nodes.
+func TestFailoverNodeIsNotTreatedAsOwnNode(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		rival := w.add(w.pki.certificate(t, "net/rival/node/n1"))
 		rival.institution, rival.peers = "rival", []string{w.nodes[0].address}
 		c := w.client()
-		for _, dark := range []bool{false, true} { // in the second round, only the rival answers
-			w.net.SetUnresponsive(host(0), dark)
+		for _, isOwnNodeDown := range []bool{false, true} { // in the second round, only the rival answers
+			w.net.SetUnresponsive(host(0), isOwnNodeDown)
 			if _, err := c.Network(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -478,7 +478,7 @@ func TestANodeThatHelpedOutDoesNotMakeItselfOneOfOurs(t *testing.T) {
 	})
 }
 
-func TestCloseAnswersWhoWaits(t *testing.T) {
+func TestCloseFailsPendingChecks(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{NoAnswer: risk.Deny})
 		w.net.SetUnresponsive(host(0), true)

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// A limit that is rounded down to zero would mean the node's own limit.
+// MaxAge is sent in milliseconds. If it were rounded down to zero, the node would use its default.
 func TestAShortMaxAgeIsRoundedUp(t *testing.T) {
 	for age, want := range map[time.Duration]int64{0: 0, time.Microsecond: 1, time.Millisecond: 1, 1500 * time.Microsecond: 2, time.Second: 1000} {
 		if _, in := client.Encode(&client.Question{MaxAge: age}, testKeyring(t, 1)); in.MaxAgeMs != want {
@@ -18,7 +18,7 @@ func TestAShortMaxAgeIsRoundedUp(t *testing.T) {
 	}
 }
 
-// The bytes are the same as from the generated code, also if a length takes several bytes.
+// The hand-written encoder must match the generated protobuf code, even for multi-byte lengths.
 func TestAQuestionIsEncodedAsTheGeneratedCodeDoes(t *testing.T) {
 	var lengths []*apiv1.Scope
 	for length := uint32(8); length <= 32; length++ {

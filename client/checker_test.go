@@ -109,7 +109,7 @@ func TestAnswersComeInTheOrderOfTheFile(t *testing.T) {
 	}
 }
 
-func TestABrokenStreamIsAskedAgainWhereItBroke(t *testing.T) {
+func TestCheckerResumesAfterBrokenStream(t *testing.T) {
 	text, listed, want := deviceFile(t, 5000)
 	p := newPKI(t)
 	n := p.startNode(t, listed)
@@ -121,15 +121,15 @@ func TestABrokenStreamIsAskedAgainWhereItBroke(t *testing.T) {
 	equal(t, got, want)
 }
 
-func TestAnotherNodeAnswersForADeadOneUnlessOneWasNamed(t *testing.T) {
+func TestCheckerFailsOverUnlessNodeIsSpecified(t *testing.T) {
 	text, listed, want := deviceFile(t, 3000)
 	p := newPKI(t)
-	always := make([]int, 1000)
-	for i := range always {
-		always[i] = i + 5 // the first four batches are answered
+	failingBatches := make([]int, 1000)
+	for i := range failingBatches {
+		failingBatches[i] = i + 5 // the first four batches are answered
 	}
 	dying, other := p.startNode(t, listed), p.startNode(t, listed)
-	dying.breakAtBatches, dying.peers = always, []string{other.address}
+	dying.breakAtBatches, dying.peers = failingBatches, []string{other.address}
 	got, err := checkText(t, dialNode(t, p, dying.address, ""), text, deviceLines)
 	if err != nil {
 		t.Fatal(err)
@@ -147,7 +147,7 @@ func TestAnotherNodeAnswersForADeadOneUnlessOneWasNamed(t *testing.T) {
 	}
 }
 
-func TestTheTokenKeyComesFromTheOwnNode(t *testing.T) {
+func TestTokenKeyIsFetchedFromHomeNode(t *testing.T) {
 	text, listed, want := deviceFile(t, 300)
 	p := newPKI(t)
 	home, asked := p.startNode(t, nil), p.startNode(t, listed)
@@ -159,7 +159,7 @@ func TestTheTokenKeyComesFromTheOwnNode(t *testing.T) {
 	equal(t, got, want)
 }
 
-func TestScopesThatComeIntoUseAreFetched(t *testing.T) {
+func TestKeyringIsRefreshedForNewIPPrefixLength(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, map[string]bool{tokenOf(t, risk.KindIP, "11.1.0.0/16"): true})
 	c := dialNode(t, p, n.address, "")
@@ -187,7 +187,7 @@ func TestScopesThatComeIntoUseAreFetched(t *testing.T) {
 	}
 }
 
-func TestRowsThatCannotBeAskedStandInTheirPlace(t *testing.T) {
+func TestErrorsOfInvalidRowsKeepFileOrder(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, map[string]bool{tokenOf(t, risk.KindIP, "5.6.7.8"): true})
 	n.keyring = keyringResponse(1, &apiv1.Scope{Family: 1, Length: 32})
@@ -216,7 +216,7 @@ func TestRowsThatCannotBeAskedStandInTheirPlace(t *testing.T) {
 	}
 }
 
-func TestTwoColumnsOfOneFieldMayTakeTurns(t *testing.T) {
+func TestTwoColumnsMayMapToOneFieldUnlessTheyConflict(t *testing.T) {
 	p := newPKI(t)
 	got, err := checkText(t, dialNode(t, p, p.startNode(t, nil).address, ""), "d,credit,debit\nx,100,\nx,,200\nx,100,200\nx,100,100\n",
 		client.RowOptions{Format: client.FormatCSV, Columns: columns("d=device", "credit=amount", "debit=amount")})
@@ -226,9 +226,8 @@ func TestTwoColumnsOfOneFieldMayTakeTurns(t *testing.T) {
 	equal(t, got, []string{"2 allow", "3 allow", `4 amount: found "100" in column "credit" but "200" in column "debit"; fill in only one of these columns`, "5 allow"})
 }
 
-// If a file has a column with payees, a payment without a payee is allowed only if the caller has said that it has
-// none.
-func TestARowNamesItsPayee(t *testing.T) {
+// If a file has a payee column, a row without a payee is allowed only if the caller has set NoSubjects.
+func TestRowWithoutPayeeIsNotAllowedByDefault(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, map[string]bool{tokenOf(t, risk.KindDevice, "bad"): true})
 	text := "payee,shop,payer,m\n" +
@@ -241,23 +240,23 @@ func TestARowNamesItsPayee(t *testing.T) {
 		"\"two\nlines\",,good,1\n" + // 8
 		"\"two\nlines\",,,1\n" // 10
 	o := client.RowOptions{Format: client.FormatCSV, Columns: columns("payee=payee.device", "shop=payee.mini_program", "payer=payer.device", "m=amount")}
-	for meant, want := range map[bool][]string{
+	for noSubjects, want := range map[bool][]string{
 		false: {"2 allow", "3 allow", "4 allow", "5 payee: the payee is missing", "6 deny", "7 subject: the subject is missing", "8 limit", "10 device: contains a control"},
 		true:  {"2 allow", "3 allow", "4 allow", "5 allow", "6 deny", "7 allow", "8 limit", "10 device: contains a control"},
 	} {
-		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: meant}}, text, o)
+		got, err := runChecker(t, &client.Checker{Client: dialNode(t, p, n.address, ""), Template: client.Question{NoSubjects: noSubjects}}, text, o)
 		if err != nil || len(got) != len(want) {
 			t.Fatalf("got %q, %v", got, err)
 		}
 		for i := range got {
 			if !strings.HasPrefix(got[i], want[i]) {
-				t.Errorf("no subjects %t: got %q, want %q…", meant, got[i], want[i])
+				t.Errorf("no subjects %t: got %q, want %q…", noSubjects, got[i], want[i])
 			}
 		}
 	}
 }
 
-func TestACheckerEndsWhenTheCallerHasEnough(t *testing.T) {
+func TestCheckerStopsOnCallbackErrorOrCancellation(t *testing.T) {
 	text, listed, _ := deviceFile(t, 5000)
 	p := newPKI(t)
 	c := dialNode(t, p, p.startNode(t, listed).address, "")
@@ -288,7 +287,7 @@ func TestACheckerEndsWhenTheCallerHasEnough(t *testing.T) {
 	}
 }
 
-func TestAStrangerIsNotAnswered(t *testing.T) {
+func TestCertificateFromAnotherCAIsRejected(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
 	c := dialNode(t, newPKI(t), n.address, "")
@@ -301,7 +300,7 @@ func TestAStrangerIsNotAnswered(t *testing.T) {
 
 // A node refuses batches that have waited too long behind others of the same run. The checker sends them to the same
 // node again, fewer at a time.
-func TestWhatANodeHasNoTimeForIsAskedAgain(t *testing.T) {
+func TestCheckerResendsBatchesRefusedByBusyNode(t *testing.T) {
 	text, listed, want := deviceFile(t, 5000)
 	p := newPKI(t)
 	n, other := p.startNode(t, listed), p.startNode(t, listed)

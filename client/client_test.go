@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestQuestionsGoToAnotherNodeUnlessOneWasNamed(t *testing.T) {
+func TestClientFailsOverUnlessNodeIsSpecified(t *testing.T) {
 	p := newPKI(t)
 	home, other := p.startNode(t, nil), p.startNode(t, nil)
 	home.peers = []string{other.address}
@@ -37,7 +37,7 @@ func TestAnAddressIsHostAndPort(t *testing.T) {
 	}
 }
 
-func TestADeadAddressIsNamedInOneSentence(t *testing.T) {
+func TestErrorNamesUnreachableAddress(t *testing.T) {
 	p := newPKI(t)
 	c := dialNode(t, p, "127.0.0.1:1", "")
 	client.GiveUpAfter(t, 0)
@@ -47,7 +47,7 @@ func TestADeadAddressIsNamedInOneSentence(t *testing.T) {
 	}
 }
 
-func TestALiftNamesItsListing(t *testing.T) {
+func TestRefusedLiftReportsListingID(t *testing.T) {
 	n := newNetwork(t)
 	if got := importText(t, n, risk.KindDevice, "d", client.RowOptions{Format: client.FormatValues}); got.Accepted != 1 {
 		t.Fatal(got.counts())

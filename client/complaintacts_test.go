@@ -47,7 +47,7 @@ func makeComplaints(ids ...byte) (objections []Objection) {
 	return objections
 }
 
-func TestOpenComplaintsAssignsRefusals(t *testing.T) {
+func TestOpenComplaintsMatchesRefusalsToComplaints(t *testing.T) {
 	_, key, _ := newInstitution(1, risk.RoleHub)
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// A node fails if the vectors are not listed there and if it does not accept commands.
-func TestANodeThatIsOtherwiseDoesNotPass(t *testing.T) {
+// The fake node has none of the expected test listings and accepts no commands, so it must fail.
+func TestNonconformingNodeFails(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)
 	report, err := client.RunConformance(t.Context(), dialNode(t, p, n.address, ""))
@@ -27,7 +27,7 @@ func TestANodeThatIsOtherwiseDoesNotPass(t *testing.T) {
 		"command as it is \"listings\": the node returned",
 	} {
 		if !strings.Contains(all, want) {
-			t.Errorf("the report has not %q", want)
+			t.Errorf("the report lacks %q", want)
 		}
 	}
 	if strings.Contains(all, "token of") {
@@ -35,6 +35,8 @@ func TestANodeThatIsOtherwiseDoesNotPass(t *testing.T) {
 	}
 }
 
+// An institution that applies to join must pass the conformance test with its own node. So the
+// test must not fail over to another node.
 func TestNoOtherNodeAnswersForTheApplicants(t *testing.T) {
 	p := newPKI(t)
 	other, n := p.startNode(t, nil), p.startNode(t, nil)
@@ -49,7 +51,7 @@ func TestNoOtherNodeAnswersForTheApplicants(t *testing.T) {
 		return nil
 	})
 	if _, err := client.RunConformance(ctx, dialNode(t, p, n.address, "")); err == nil {
-		t.Error("a run that was not finished is no run")
+		t.Error("a cancelled run returned no error")
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -12,15 +12,15 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// The vectors cover every kind of identifier, and agree with this program's normal forms.
+// The test vectors must cover every kind of identifier, and agree with token.Normalise.
 func TestConformanceVectors(t *testing.T) {
 	set, err := loadConformanceSet()
 	if err != nil {
 		t.Fatal(err)
 	}
-	checked, tokened := map[string]bool{}, map[string]bool{}
+	hasCheckVector, hasTokenVector := map[string]bool{}, map[string]bool{}
 	for _, v := range set.Checks {
-		checked[v.Kind] = true
+		hasCheckVector[v.Kind] = true
 		kind, err := risk.ParseKind(v.Kind)
 		if err != nil {
 			t.Fatal(err)
@@ -37,20 +37,20 @@ func TestConformanceVectors(t *testing.T) {
 		}
 	}
 	for i := range set.Tokens {
-		tokened[set.Tokens[i].Kind] = true
+		hasTokenVector[set.Tokens[i].Kind] = true
 		if err := set.Tokens[i].verify(); err != nil {
 			t.Errorf("%s %q: %v", set.Tokens[i].Kind, set.Tokens[i].Raw, err)
 		}
 	}
 	for kind := risk.Kind(1); kind < risk.Kinds; kind++ {
-		if !checked[kind.String()] || !tokened[kind.String()] {
+		if !hasCheckVector[kind.String()] || !hasTokenVector[kind.String()] {
 			t.Errorf("there is no vector of a %s", kind)
 		}
 	}
 }
 
-// The commands are the same as the frozen vectors of package risk. Newer commands, from protocol 3 on, are in a file of
-// their own. The reason is that an applicant's report has the hash of the first file, and hubs of earlier versions
+// The conformance commands must equal the test vectors of package risk. Each protocol from 3 on has its own file of
+// commands, because the first file must never change. A conformance report includes that file's hash, and older hubs
 // accept no other hash.
 func TestConformanceCommandsAreTheFrozenOnes(t *testing.T) {
 	text, err := os.ReadFile("../risk/testdata/vectors.json")
@@ -94,8 +94,8 @@ func vectorsOfProtocol(t *testing.T, protocol int) (set conformanceSet) {
 	return set
 }
 
-// The normal forms that listings have from protocol 3 on.
-func TestVectorsOfTheNormalFormsHold(t *testing.T) {
+// The token vectors of protocol 3 show how identifiers are normalised since that protocol.
+func TestNormaliseMatchesProtocol3Vectors(t *testing.T) {
 	for _, v := range vectorsOfProtocol(t, 3).Tokens {
 		if err := v.verifyWith(token.Normalise); err != nil {
 			t.Errorf("%s %q: %v", v.Kind, v.Raw, err)
@@ -103,7 +103,7 @@ func TestVectorsOfTheNormalFormsHold(t *testing.T) {
 	}
 }
 
-func TestVectorsThatDoNotHoldAreSeen(t *testing.T) {
+func TestIncorrectVectorsAreDetected(t *testing.T) {
 	set, err := loadConformanceSet()
 	if err != nil {
 		t.Fatal(err)
@@ -111,20 +111,21 @@ func TestVectorsThatDoNotHoldAreSeen(t *testing.T) {
 	one := set.Tokens[0]
 	one.Token = set.Tokens[1].Token
 	if one.verify() == nil {
-		t.Error("another's token")
+		t.Error("a vector with the wrong token was accepted")
 	}
 	one = set.Tokens[0]
 	one.Value += "x"
 	if one.verify() == nil {
-		t.Error("another normal form")
+		t.Error("a vector with the wrong normalised value was accepted")
 	}
 	command := set.Commands[0]
 	command.ID = set.Commands[1].ID
 	if _, err := command.decodeAndVerify(); err == nil {
-		t.Error("another's id")
+		t.Error("a command with the wrong id was accepted")
 	}
 }
 
+// ProveConformance accepts only a recent, successful report for the given network and node.
 func TestOnlyAReportThatPassedProves(t *testing.T) {
 	set, err := loadConformanceSet()
 	if err != nil {
@@ -134,7 +135,7 @@ func TestOnlyAReportThatPassedProves(t *testing.T) {
 	now := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 	good := Conformance{Network: strings.Repeat("00", 32), Node: "192.0.2.1:7002", Time: "2026-11-22T10:00:00Z", Vectors: VectorsHash(), Probes: set.probeCount(), Failures: []string{}}
 	for name, c := range map[string]struct {
-		bend  func(*Conformance)
+		edit  func(*Conformance)
 		wrong string
 	}{
 		"as it is":          {func(*Conformance) {}, ""},
@@ -148,7 +149,7 @@ func TestOnlyAReportThatPassedProves(t *testing.T) {
 		"something else":    {func(r *Conformance) { *r = Conformance{} }, "is not a report"},
 	} {
 		report := good
-		c.bend(&report)
+		c.edit(&report)
 		text, err := json.Marshal(report)
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ func TestUnambiguousDateDecidesDateOrder(t *testing.T) {
 		for _, date := range c.dates {
 			text += "192.0.2.1," + date + "\n"
 		}
-		// The Identity "value" matters only for files without columns.
+		// Identity is unused here. It names the field for files that have one identifier per line.
 		rows, err := client.NewRowReader(strings.NewReader(text), client.RowOptions{Format: client.FormatCSV, Fields: client.ReportFields(), Identity: "value"})
 		if err != nil {
 			t.Fatal(err)

@@ -27,7 +27,7 @@ func TestFraudPercent(t *testing.T) {
 	}
 }
 
-func TestIsMostlyWrongNeedsWholeIntervalBelowHalf(t *testing.T) {
+func TestRefusalsAreMostlyWrongOnlyIfFraudShareIsClearlyBelowHalf(t *testing.T) {
 	for fraud, want := range map[uint64]bool{0: true, 39: true, 45: false, 60: false} {
 		r := &Refusals{Fraud: &Count{Payments: fraud}, Good: &Count{Payments: 100 - fraud}}
 		if r.IsMostlyWrong() != want {

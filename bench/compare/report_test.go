@@ -21,7 +21,7 @@ func returnInOrder(list ...float64) func(context.Context) (float64, error) {
 }
 
 // A row of the report compares risknet (ours) with an alternative (theirs). Its target is a minimum
-// ratio (reach), a minimum value (least) or a maximum value (most).
+// ratio, a minimum result or a maximum result.
 func TestRowIsComparedWithItsTarget(t *testing.T) {
 	for name, c := range map[string]struct {
 		row          row
@@ -119,8 +119,8 @@ func TestReportNamesTheMeasuringMachine(t *testing.T) {
 }
 
 // A judge verifies the nodes' answers during a benchmark. It must detect both false positives and
-// false negatives. In expected{member, from}, member is the number of the subject. from is the
-// ledger size from which the subject is on the blacklist, or 0 if it never is.
+// false negatives. Each expected value holds a subject's number and the ledger size at which the
+// subject was blacklisted. A size of 0 means never.
 func TestJudgeDetectsWrongAnswers(t *testing.T) {
 	j := newJudge(&network{}, 10)
 	answer := func(listed bool, size uint64) *apiv1.CheckBatchResponse {
