@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// fakeArchive serves decisions two at a time, with an empty page before each pair.
+// fakeDecisionsServer serves decisions two at a time, with an empty page before each pair.
 type fakeArchive struct {
 	apiv1.UnimplementedDecisionsServer
 	decisions int

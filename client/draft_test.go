@@ -18,7 +18,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// threeKeyNetwork is a network whose hub has three keys: one for each of two people, and a spare.
+// threeKeyNetwork is a network whose operator, the hub, has three signing keys. Two people have one
+// each, and the third is a spare.
 type threeKeyNetwork struct {
 	*fakeNetwork
 	secondKey, spareKey ed25519.PrivateKey

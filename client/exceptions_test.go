@@ -18,7 +18,8 @@ func (n *fakeNode) PutOverride(_ context.Context, in *apiv1.Override) (*apiv1.Ov
 	return &apiv1.OverridesResponse{Overrides: n.overrides}, nil
 }
 
-// An exception for a placeholder value or a huge IP range would apply to many unrelated payments.
+// PutOverride stores an exception, which is our own advice about an identifier. An exception for a
+// placeholder value or a huge IP range would apply to many unrelated payments.
 func TestPutOverrideRejectsSharedValue(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, nil)

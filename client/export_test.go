@@ -8,21 +8,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// GiveUpAfter sets for a test how long a query is repeated while no node answers.
+// GiveUpAfter sets how long the client retries a query that no node answers, until the test ends.
 func GiveUpAfter(t *testing.T, after time.Duration) {
 	before := retryTimeout
 	retryTimeout = after
 	t.Cleanup(func() { retryTimeout = before })
 }
 
-// GoHomeAfter sets for a test how long a node that did not answer is not asked again.
+// GoHomeAfter sets how long the client waits before it retries a failed node, until the test ends.
 func GoHomeAfter(t *testing.T, after time.Duration) {
 	before := failbackDelay
 	failbackDelay = after
 	t.Cleanup(func() { failbackDelay = before })
 }
 
-// Encode returns a question as bytes, as an asker sends it, and as a message.
+// Encode returns the wire encoding of a question and the equivalent protobuf message.
 func Encode(q *Question, k *Keyring) ([]byte, *apiv1.CheckRequest) {
 	in, _ := q.request(k, nil)
 	data, _ := q.appendCheck(nil, k, nil)
@@ -32,7 +32,7 @@ func Encode(q *Question, k *Keyring) ([]byte, *apiv1.CheckRequest) {
 // SumMetric is exported for its fuzz test.
 var SumMetric = sumMetric
 
-// ToNodes is exported for its test.
+// ToNodes returns a TLS config that accepts only nodes of the client's network.
 var ToNodes = acceptNodes
 
 // CountAnswers counts the answers and the errors in a message, as a load test does.
@@ -42,12 +42,13 @@ func CountAnswers(data []byte) (checks, errs int, err error) {
 	return a.checks, a.errs, err
 }
 
-// NameRows is like [Client.ReadSubjectRows] with a given keyring, so it needs no node.
+// NameRows reads identifiers from rows and computes their tokens, like [Client.ReadSubjectRows].
+// It uses the given keyring, so it needs no node.
 func NameRows(k *Keyring, kind risk.Kind, rows *RowReader, reject func(int, error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	return k.readIdentifiersAndTokens(kind, rows, false, reject)
 }
 
-// PlanOf returns the plan that follows from the answers of a node.
+// PlanOf builds the undo plan for a range from the changes that a node has listed.
 func PlanOf(r UndoRange, parts ...*apiv1.ListChangesResponse) (*UndoPlan, error) {
 	found := newChangeCollector(r)
 	for _, part := range parts {
@@ -58,7 +59,7 @@ func PlanOf(r UndoRange, parts ...*apiv1.ListChangesResponse) (*UndoPlan, error)
 	return found.makePlan(), nil
 }
 
-// LimitWaitingItems sets the number of identifiers after which an import sends its waiting records.
+// LimitWaitingItems sets how many identifiers an import buffers before it sends them.
 func LimitWaitingItems(t *testing.T, items int) {
 	before := maxBufferedItems
 	maxBufferedItems = items

@@ -36,7 +36,7 @@ func TestEveryFieldCanBeSet(t *testing.T) {
 		var q client.Question
 		name := field[strings.LastIndexByte(field, '.')+1:]
 		if name == "person" {
-			continue // its forms are the business of package token
+			continue // package token tests the formats of this identifier
 		}
 		if err := q.Set(field, samples[name]); err != nil {
 			t.Errorf("check: %s: %v", field, err)
@@ -44,11 +44,11 @@ func TestEveryFieldCanBeSet(t *testing.T) {
 	}
 }
 
-func TestADateOfListingIsNotStillToCome(t *testing.T) {
+func TestFutureListingDateIsRejected(t *testing.T) {
 	now := time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 	report := client.NewReport(risk.KindIP, now)
 	if err := report.Set("listed", "2026-11-24"); err != nil {
-		t.Errorf("it is tomorrow in the east: %v", err)
+		t.Errorf("tomorrow is rejected, although it has begun in eastern time zones: %v", err)
 	}
 	if err := report.Set("listed", "2031-01-01"); err == nil || !strings.Contains(err.Error(), "in the future") {
 		t.Errorf("got %v", err)
@@ -82,8 +82,8 @@ func FuzzFields(f *testing.F) {
 			t.Fatalf("the error repeats the %s: %v", kind, err)
 		}
 		q = client.Question{}
-		if taken := q.SetLenient(field, text); err != nil && kindErr == nil && (taken != nil || q.Validate() == nil || q.Validate().Error() != err.Error()) {
-			t.Fatalf("taken with %v, it is valid: %v; not %v", taken, q.Validate(), err)
+		if lenientErr := q.SetLenient(field, text); err != nil && kindErr == nil && (lenientErr != nil || q.Validate() == nil || q.Validate().Error() != err.Error()) {
+			t.Fatalf("SetLenient returned %v and Validate returned %v; want nil and %v", lenientErr, q.Validate(), err)
 		}
 	})
 }

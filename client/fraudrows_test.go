@@ -20,7 +20,7 @@ func decisionAbout(subjects ...string) *apiv1.Decision {
 // The file has two payments, A and B, with the same transaction number.
 func TestMatchRowWithSharedTransactionNumber(t *testing.T) {
 	a, b := decisionAbout("payee.merchant=A", "payer.phone=P"), decisionAbout("payee.merchant=B", "payer.phone=P")
-	withoutTime := func(d *apiv1.Decision) *apiv1.Decision { d.Outcomes[0].PaidFromMs = 0; return d } // as recorded by the second release
+	withoutTime := func(d *apiv1.Decision) *apiv1.Decision { d.Outcomes[0].PaidFromMs = 0; return d } // an earlier release recorded no payment time
 	for name, c := range map[string]struct {
 		frauds             []*apiv1.Decision
 		skippedA, skippedB string

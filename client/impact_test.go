@@ -37,7 +37,8 @@ func (p *fakePaymentHistory) find(_ context.Context, req *apiv1.FindPaidRequest)
 	return out, nil
 }
 
-func TestForecastCountsPaidSubjects(t *testing.T) {
+// A forecast tells how many subjects of a list occur in our past payments and would be newly stopped.
+func TestForecastCountsSubjectsWithPastPayments(t *testing.T) {
 	keys, err := NewKeyring(&apiv1.KeyringResponse{Protocol: risk.ProtocolVersion, Keys: []*apiv1.TokenKey{{Epoch: 2, Secret: []byte(strings.Repeat("2", 32))}, {Epoch: 1, Secret: []byte(strings.Repeat("1", 32))}}})
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// importOutcome holds the counts, the rejected lines and the error of an import.
 type importOutcome struct {
 	client.ImportResult
 	rejects []client.Reject

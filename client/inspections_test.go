@@ -9,7 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A failed inspection counts as "listed". A passed one counts as "ended", as it ends the listing.
+// The tables hold the results of merchant inspections. A failure lists the merchant, and a pass ends
+// its listing.
 func TestInspectionTablesAreRead(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct{ text, want string }{

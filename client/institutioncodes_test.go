@@ -108,7 +108,8 @@ func TestManyInstitutionCodesNeedSeveralCommands(t *testing.T) {
 	}
 }
 
-// newAcquirerSource returns a source whose keyring has the codes of two acquirers.
+// newAcquirerSource returns a source whose keyring has the codes of two acquirers. If isClosed is
+// set, the directory rejects unknown codes.
 func newAcquirerSource(t *testing.T, isClosed bool) *testSource {
 	t.Helper()
 	source := newSource(t, newNetwork(t), risk.KindMerchant)

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-func TestALoadCountsWhatTheNodeAnswers(t *testing.T) {
+func TestLoadRunCountsAnswersInEachMode(t *testing.T) {
 	p := newPKI(t)
 	n := p.startNode(t, map[string]bool{tokenOf(t, risk.KindDevice, "risknet-bench-listed-0"): true})
 	n.keyring = keyringResponse(1, &apiv1.Scope{Family: 1, Length: 32})
@@ -29,7 +29,7 @@ func TestALoadCountsWhatTheNodeAnswers(t *testing.T) {
 			if got, err = c.Load(t.Context(), load); err != nil {
 				t.Fatal(err)
 			}
-			load.Duration *= 2 // a busy machine may get to none in that time
+			load.Duration *= 2 // a busy machine may need longer to complete a check
 			return got.Checks > 0
 		})
 		if got.Checks == 0 || got.Errors != 0 || got.Seconds < 0.1 || got.Percentile(99) < got.Percentile(50) || got.Percentile(50) <= 0 {
@@ -41,7 +41,7 @@ func TestALoadCountsWhatTheNodeAnswers(t *testing.T) {
 	}
 }
 
-func TestServerUseComesFromTheNodesOwnMetrics(t *testing.T) {
+func TestServerUseReadsCheckCountFromMetrics(t *testing.T) {
 	p := newPKI(t)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "# HELP risknet_checks_total x\nrisknet_checks_total{advice=\"allow\"} 40\nrisknet_checks_total{advice=\"deny\"} 2\nrisknet_checks_total_other 7\n")
@@ -73,7 +73,7 @@ func TestBenchmarkRulesCompile(t *testing.T) {
 	}
 }
 
-func TestBenchmarkValuesAreThatMany(t *testing.T) {
+func TestBenchValuesReturnsRequestedCount(t *testing.T) {
 	text, err := io.ReadAll(client.BenchValues(1000, time.Unix(1, 0)))
 	if err != nil || strings.Count(string(text), "\n") != 1000 {
 		t.Errorf("%d lines (%v)", strings.Count(string(text), "\n"), err)
@@ -85,7 +85,7 @@ func FuzzMetrics(f *testing.F) {
 	f.Add("risknet_checks_total }\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		if n, err := client.SumMetric(strings.NewReader(text), "risknet_checks_total"); err != nil && n != 0 {
-			t.Fatalf("%g beside %v", n, err)
+			t.Fatalf("got sum %g with error %v, want sum 0", n, err)
 		}
 	})
 }
@@ -124,10 +124,10 @@ func BenchmarkImport(b *testing.B) {
 	}
 }
 
-func TestALoadCountsAnswersThatAreNone(t *testing.T) {
+func TestLoadRunCountsInvalidAnswersAsErrors(t *testing.T) {
 	root := make([]byte, 32)
 	data, err := (&apiv1.CheckBatchResponse{Checks: []*apiv1.CheckResponse{
-		{Advice: "allow"}, // no earlier answer has a root
+		{Advice: "allow"}, // invalid, because no root hash has been sent yet
 		{Advice: "allow", Root: root, Listed: true, Size: 1 << 40, Reasons: []*apiv1.Reason{{Text: "x"}}},
 		{Advice: "deny", Root: root, Error: "currency: XXX is none"},
 		{Root: root}, {Advice: "allow"}, {},
@@ -136,9 +136,9 @@ func TestALoadCountsAnswersThatAreNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if checks, errs, err := client.CountAnswers(data); checks != 6 || errs != 4 || err != nil {
-		t.Errorf("%d answers, %d of them none, %v", checks, errs, err)
+		t.Errorf("got %d answers and %d errors (%v), want 6 and 4", checks, errs, err)
 	}
 	if _, _, err := client.CountAnswers(data[:len(data)-1]); err == nil {
-		t.Error("half a message is taken for a whole one")
+		t.Error("a truncated message was accepted")
 	}
 }

@@ -20,7 +20,7 @@ func TestDurations(t *testing.T) {
 	}
 	for _, text := range []string{"", "d", "30", "1dd", "1d-2h", "-1d2h", "1w", "0x1d", "1e3d", "infd", "nand", "200000d", "106751d24h", "1 d", "1_0d"} {
 		if got, err := client.ParseDuration(text); err == nil {
-			t.Errorf("%q was taken for %v", text, got)
+			t.Errorf("%q was parsed as %v, want an error", text, got)
 		}
 	}
 }
@@ -41,11 +41,11 @@ func TestTimes(t *testing.T) {
 	}
 	for _, text := range []string{"-1", "yesterday", "2026-02-30", "1969-12-31", "01/02/2026", "12345", "20261301", "176981760", "999", "17698176000", "31/01/2026 25:00"} {
 		if got, err := client.ParseTime(text); err == nil {
-			t.Errorf("%q was taken for %d", text, got)
+			t.Errorf("%q was parsed as %d, want an error", text, got)
 		}
 	}
 	if _, err := client.ParseTime("6/10/2025 10:00"); err == nil || !strings.Contains(err.Error(), "could be 6 October or 10 June") {
-		t.Errorf("what day and month are is not asked: %v", err)
+		t.Errorf("got %v, want an error about the ambiguous day and month", err)
 	}
 }
 

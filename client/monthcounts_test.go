@@ -13,6 +13,7 @@ import (
 // fakeRiskNode serves fixed listings, complaints and decisions in and around March 2026.
 type fakeRiskNode struct{ profile Profile }
 
+// noonInMarch returns noon on a day of March 2026. Days outside 1 to 31 fall in other months.
 func noonInMarch(day int) int64 { return time.Date(2026, 3, day, 12, 0, 0, 0, time.Local).UnixMilli() }
 
 func (n *fakeRiskNode) Profile() *Profile { return &n.profile }

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeFigureNode serves one day of encrypted figures and a set of committed hashes.
+// fakeFigureNode serves one day's encrypted payment totals and the hashes in the ledger.
 type fakeFigureNode struct {
 	profile *Profile
 	day     *apiv1.ClosedDay

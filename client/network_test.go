@@ -157,8 +157,8 @@ func (n *fakeNetwork) Export(_ context.Context, includeEnded bool, each func(*ap
 		}
 		if l.Case != nil && len(l.Case.Members) > 0 {
 			m.CaseId = l.Case.ID().String()
-			for _, one := range l.Case.Members {
-				m.Identifiers = append(m.Identifiers, &apiv1.CaseListing{Listing: one.Listing.String(), Kind: one.Kind.String()})
+			for _, member := range l.Case.Members {
+				m.Identifiers = append(m.Identifiers, &apiv1.CaseListing{Listing: member.Listing.String(), Kind: member.Kind.String()})
 			}
 		}
 		if err := each(m); err != nil {
@@ -189,7 +189,7 @@ func (n *fakeNetwork) Record(key []byte) ([]byte, error) { return n.records[stri
 
 func (n *fakeNetwork) Put(c risk.Change) error {
 	if string(n.records[string(c.Key)]) != string(c.Old) {
-		return errors.New("a change names another old value")
+		return errors.New("the change's old value differs from the stored record")
 	}
 	n.records[string(c.Key)] = c.New
 	return nil
@@ -208,9 +208,9 @@ func (n *fakeNetwork) Find(key risk.ListingKey) (risk.ListingID, bool, error) {
 // Beside returns the parallel listings of a key, sorted by id. They exist if one reporter has
 // listed the same subject in several cases.
 func (n *fakeNetwork) Beside(key risk.ListingKey) (ids []risk.ListingID, err error) {
-	for one, id := range n.links {
-		if beside := one.Beside; beside != (risk.ListingID{}) {
-			if one.Beside = (risk.ListingID{}); one == key {
+	for linkKey, id := range n.links {
+		if beside := linkKey.Beside; beside != (risk.ListingID{}) {
+			if linkKey.Beside = (risk.ListingID{}); linkKey == key {
 				ids = append(ids, id)
 			}
 		}

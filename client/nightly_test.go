@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nightlyImport is the result of an import. Its exceptions are local overrides of the advice, which
-// the import sets. The rejects and the exceptions are sorted.
+// nightlyImport is the result of an import. An import also sets exceptions, which override the
+// advice locally. Both rejects and exceptions are sorted.
 type nightlyImport struct {
 	client.ImportResult
 	rejects, exceptions []string

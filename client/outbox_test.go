@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// After a crash in the middle of a line, only that line is lost, whoever writes next.
-func TestALineThatWasCutOffCostsThatLineAlone(t *testing.T) {
+// After a crash in the middle of a line, only that line is lost. Lines appended later are still read.
+func TestOutboxSkipsOnlyTruncatedLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "outbox")
 	whole := `{"command":"` + strings.Repeat("ab", 32) + `"}` + "\n"
 	if err := os.WriteFile(path, []byte(whole+whole[:20]), 0o600); err != nil {
@@ -44,7 +44,7 @@ func TestALineThatWasCutOffCostsThatLineAlone(t *testing.T) {
 	}
 }
 
-// endless is a reader of a line that never ends.
+// endlessLineReader returns a line that never ends.
 type endless struct{ read int }
 
 func (e *endless) Read(p []byte) (int, error) {

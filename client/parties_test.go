@@ -25,8 +25,8 @@ func fixture(t testing.TB, name string) string {
 	return string(data)
 }
 
-// partyRows returns the identifiers of a published list, one a line. Each has its line, kind, value, reference and
-// day, or its line and its fault.
+// sanctionsListRows returns one string for each identifier in a sanctions list. The string has the line
+// number, followed by either the row's fields or its error.
 func partyRows(t testing.TB, format client.Format, text string) (rows []string, err error) {
 	t.Helper()
 	report := client.NewReport(0, time.Now())
@@ -54,7 +54,7 @@ func partyRows(t testing.TB, format client.Format, text string) (rows []string, 
 	return rows, err
 }
 
-func TestWhatAUNListNames(t *testing.T) {
+func TestIdentifiersAreReadFromUNList(t *testing.T) {
 	got, err := partyRows(t, client.FormatUN, fixture(t, "consolidated.xml"))
 	want := []string{
 		"5 person=name/Testa de Exemplo reference=XXi.001 listed=2012-12-31",
@@ -78,7 +78,7 @@ func TestWhatAUNListNames(t *testing.T) {
 	}
 }
 
-func TestWhatTheTreasurysListNames(t *testing.T) {
+func TestIdentifiersAreReadFromOFACList(t *testing.T) {
 	got, err := partyRows(t, client.FormatOFAC, fixture(t, "sdn.csv"))
 	want := []string{
 		"1 company=name/EXAMPLE LINES reference=1",
@@ -113,9 +113,9 @@ func TestWhatTheTreasurysListNames(t *testing.T) {
 
 func TestImportingAPublishedListCountsItsIdentifiers(t *testing.T) {
 	for _, c := range []struct {
-		format     client.Format
-		file       string
-		want, then string
+		format                 client.Format
+		file                   string
+		want, wantSecondImport string
 	}{
 		{client.FormatUN, "consolidated.xml", "read 15 accepted 12 unchanged 1 revised 0 extended 0 rejected 2",
 			"read 15 accepted 0 unchanged 13 revised 0 extended 0 rejected 2"},
@@ -130,13 +130,13 @@ func TestImportingAPublishedListCountsItsIdentifiers(t *testing.T) {
 		if got := importText(t, n, 0, text, o); got.counts() != c.want || got.err != nil {
 			t.Errorf("%s: %s (%v)\nwant %s\n%v", c.format, got.counts(), got.err, c.want, got.rejects)
 		}
-		if got := importText(t, n, 0, text, o); got.counts() != c.then || got.err != nil {
-			t.Errorf("%s again: %s (%v)\nwant %s", c.format, got.counts(), got.err, c.then)
+		if got := importText(t, n, 0, text, o); got.counts() != c.wantSecondImport || got.err != nil {
+			t.Errorf("%s again: %s (%v)\nwant %s", c.format, got.counts(), got.err, c.wantSecondImport)
 		}
 	}
 }
 
-func TestANameIsAWeakIdentifierWhateverIsAsked(t *testing.T) {
+func TestListedNameGetsNameCategoryAndAtMostStepUp(t *testing.T) {
 	for _, c := range []struct {
 		kind     risk.Kind
 		value    string
@@ -163,7 +163,7 @@ func TestANameIsAWeakIdentifierWhateverIsAsked(t *testing.T) {
 	}
 }
 
-func TestAListSaysWhenItWasMadeAndWhen(t *testing.T) {
+func TestSourceDateComesFromListOrFileTime(t *testing.T) {
 	changed := time.UnixMilli(1000)
 	report := client.NewReport(0, time.Now())
 	text := fixture(t, "consolidated.xml")
@@ -179,9 +179,9 @@ func TestAListSaysWhenItWasMadeAndWhen(t *testing.T) {
 	}
 }
 
-func TestFilesThatAreNoPublishedList(t *testing.T) {
+func TestInvalidUNListIsRefused(t *testing.T) {
 	un := fixture(t, "consolidated.xml")
-	for _, c := range []struct{ name, text, says string }{
+	for _, c := range []struct{ name, text, wantError string }{
 		{"empty", "", "empty"},
 		{"a page", "<html><body>404</body></html>", "begins with <html>"},
 		{"not XML", "domain,listed_on\n<", "not XML"},
@@ -189,8 +189,8 @@ func TestFilesThatAreNoPublishedList(t *testing.T) {
 		{"one record without end", "<CONSOLIDATED_LIST><INDIVIDUAL><COMMENTS1>" + strings.Repeat("x", 1<<21), "longer than 1048576 bytes"},
 		{"in another encoding", `<?xml version="1.0" encoding="ISO-8859-1"?><CONSOLIDATED_LIST/>`, "encoding"},
 	} {
-		if _, err := partyRows(t, client.FormatUN, c.text); err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v, want %q", c.name, err, c.says)
+		if _, err := partyRows(t, client.FormatUN, c.text); err == nil || !strings.Contains(err.Error(), c.wantError) {
+			t.Errorf("%s: %v, want %q", c.name, err, c.wantError)
 		}
 	}
 	_, err := client.NewRowReader(strings.NewReader(un), client.RowOptions{Format: client.FormatUN, Fields: client.QuestionFields()})
@@ -199,7 +199,7 @@ func TestFilesThatAreNoPublishedList(t *testing.T) {
 	}
 }
 
-func TestAListMayBeLongerThanItsRecordsMayBe(t *testing.T) {
+func TestRecordSizeLimitDoesNotApplyToWholeList(t *testing.T) {
 	record := "<ENTITY><FIRST_NAME>Sample</FIRST_NAME><COMMENTS1>" + strings.Repeat("x", 600_000) + "</COMMENTS1></ENTITY>"
 	rows, err := partyRows(t, client.FormatUN, "<CONSOLIDATED_LIST>"+strings.Repeat(record, 4)+"</CONSOLIDATED_LIST>")
 	if err != nil || len(rows) != 4 {

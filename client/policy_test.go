@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The command policy set accepts the output of policy show. No field may be missing, because it would count as 0.
+// "policy set" must accept the output of "policy show". No field may be missing, because it would count as 0.
 func TestAPolicyIsReadAsItIsWritten(t *testing.T) {
 	text, err := yaml.Marshal(client.WritePolicy(risk.DefaultPolicy()))
 	if err != nil {
@@ -27,13 +27,13 @@ func TestAPolicyIsReadAsItIsWritten(t *testing.T) {
 			continue
 		}
 		name, _, _ := strings.Cut(line, ":")
-		less := strings.Replace(string(text), line, name+"x"+line[len(name):], 1)
-		if _, err := client.ReadPolicy(strings.NewReader(less)); err == nil || !strings.Contains(err.Error(), name) {
+		withoutField := strings.Replace(string(text), line, name+"x"+line[len(name):], 1)
+		if _, err := client.ReadPolicy(strings.NewReader(withoutField)); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("without %s: %v", name, err)
 		}
 	}
 	if _, err := client.ReadPolicy(strings.NewReader(string(text) + "more: 1\n")); err == nil {
-		t.Error("a field that there is not was taken")
+		t.Error("an unknown field was accepted")
 	}
 }
 
@@ -43,7 +43,7 @@ func TestAPolicyHasNoEmptyFields(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused := func(changed, key string) {
+	expectMissingValue := func(changed, key string) {
 		t.Helper()
 		if _, err := client.ReadPolicy(strings.NewReader(changed)); err == nil || !strings.HasPrefix(err.Error(), key+": the value is missing") {
 			t.Errorf("%s is empty: %v", key, err)
@@ -63,23 +63,23 @@ func TestAPolicyHasNoEmptyFields(t *testing.T) {
 			continue
 		case line[0] == ' ':
 			key = section + "." + key
-			refused(strings.Replace(string(text), line+"\n", "", 1), key)
+			expectMissingValue(strings.Replace(string(text), line+"\n", "", 1), key)
 		}
-		refused(strings.Replace(string(text), line, name+":", 1), key)
-		refused(strings.Replace(string(text), line, name+": null", 1), key)
+		expectMissingValue(strings.Replace(string(text), line, name+":", 1), key)
+		expectMissingValue(strings.Replace(string(text), line, name+": null", 1), key)
 	}
-	refused(strings.Replace(string(text), "days: 28", "days:", 1), "cases[0].days")
+	expectMissingValue(strings.Replace(string(text), "days: 28", "days:", 1), "cases[0].days")
 	before, _, _ := strings.Cut(string(text), "cases:")
-	refused(before+"cases:\n", "cases")
-	for _, none := range []string{"[]", "null"} { // policy show writes [], and null with -o json
+	expectMissingValue(before+"cases:\n", "cases")
+	for _, none := range []string{"[]", "null"} { // "policy show" writes [] in YAML and null in JSON
 		if p, err := client.ReadPolicy(strings.NewReader(before + "cases: " + none + "\n")); err != nil || len(p.Cases) != 0 {
 			t.Errorf("cases: %s: %+v, %v", none, p, err)
 		}
 	}
 }
 
-// Shares are per mille, so 0.5 must not be read as 0.
-func TestAShareIsAWholeNumber(t *testing.T) {
+// Values such as "copied" are in thousandths, so 0.5 must not be read as 0.
+func TestReadPolicyRejectsFractionsAndLongFiles(t *testing.T) {
 	text, err := yaml.Marshal(client.WritePolicy(risk.DefaultPolicy()))
 	if err != nil {
 		t.Fatal(err)

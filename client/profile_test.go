@@ -22,7 +22,7 @@ func write(t testing.TB, dir, name, text string) string {
 const goodProfile = "endpoint: 127.0.0.1:7001\nhttp: 127.0.0.1:7002\nca: ca.pem\ncertificate: me.pem\nkey: me.key\n"
 
 func TestProfilesThatAreRefused(t *testing.T) {
-	for _, c := range []struct{ name, text, says string }{
+	for _, c := range []struct{ name, text, wantError string }{
 		{"an unknown key", goodProfile + "endpiont: x\n", "endpiont is not a key; use endpoint, http"},
 		{"a nested key", goodProfile + "tls: {ca: x}\n", "tls.ca is not a key"},
 		{"no endpoint", strings.Replace(goodProfile, "endpoint: 127.0.0.1:7001\n", "", 1), "endpoint: this setting is missing"},
@@ -36,8 +36,8 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := client.LoadProfile(write(t, t.TempDir(), "p.yaml", c.text))
-			if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("got %v, want %q in one line", err, c.says)
+			if err == nil || !strings.Contains(err.Error(), c.wantError) || strings.Contains(err.Error(), "\n") {
+				t.Errorf("got %v, want %q in one line", err, c.wantError)
 			}
 		})
 	}
@@ -46,7 +46,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestAProfilesFilesAreBesideIt(t *testing.T) {
+func TestPathsAreRelativeToProfile(t *testing.T) {
 	dir := t.TempDir()
 	reporter := strings.Repeat("0a", 16)
 	p, err := client.LoadProfile(write(t, dir, "p.yaml", goodProfile+"signing_key: keys/a.pem\ncosigning_keys: [keys/b.pem, /etc/c.pem]\nreporter: "+reporter+"\n"))
@@ -69,10 +69,10 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 		"an ECDSA key": pki.clientKey, "a damaged key": "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
 	} {
 		if _, err := client.LoadSigningKey(write(t, dir, "k.pem", text)); err == nil {
-			t.Errorf("%s was taken for a signing key", name)
+			t.Errorf("%s was accepted as a signing key", name)
 		}
 		if _, err := client.LoadPublicKey(write(t, dir, "p.pem", text)); err == nil {
-			t.Errorf("%s was taken for a public key", name)
+			t.Errorf("%s was accepted as a public key", name)
 		}
 	}
 	profile := pki.profile(t, "127.0.0.1:1")
@@ -95,12 +95,12 @@ func FuzzProfile(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		p, err := client.LoadProfile(write(t, dir, "p.yaml", text))
 		if err == nil && (p.Endpoint == "" || !filepath.IsAbs(p.CA)) {
-			t.Fatalf("took %+v", p)
+			t.Fatalf("accepted the invalid profile %+v", p)
 		}
 	})
 }
 
-func TestALongProfileIsRefusedUnread(t *testing.T) {
+func TestOversizedProfileIsRefused(t *testing.T) {
 	text := goodProfile + strings.Repeat("# a comment\n", 50_000)
 	_, err := client.LoadProfile(write(t, t.TempDir(), "p.yaml", text))
 	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("p.yaml: has %d bytes; the limit is 262144", len(text))) {

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Nodes of the second release send errors only in English.
+// Nodes that run an older release send errors only in English.
 func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 	for reason, want := range map[string]string{
 		"phone: has no country code; write it like +86 138 0013 8000":  "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略",

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rescueCopy returns a copy of one request. Each letter of nodes is a voting node, and a capital
-// letter means that the node has signed.
+// rescueCopy returns a copy of a request to replace the hub's lost keys. Each letter of nodes is a
+// voting node, and a capital letter means that the node has signed.
 func rescueCopy(nodes string) *Rescue {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
 	r := &Rescue{Network: risk.Hash{1}.String(), Until: time.Unix(1_800_000_000, 0), Keys: []string{hex.EncodeToString(key)}, Ended: []string{risk.ID{1}.String()}}
@@ -28,8 +28,8 @@ func rescueCopy(nodes string) *Rescue {
 	return r
 }
 
-// The code of a request does not cover the signing nodes, so copies with one code may list them
-// differently.
+// A request's fingerprint does not cover the signing nodes, so copies of the same request may list
+// them differently.
 func TestRescueSignaturesAreMergedByNode(t *testing.T) {
 	for name, c := range map[string]struct{ other, want, wantError string }{
 		"the same nodes":          {other: "aBc", want: "ABc"},

@@ -65,15 +65,15 @@ func importWithRiskTypes(t *testing.T, network *fakeNetwork, table risk.CodeTabl
 func TestRiskTypeTableIsResolved(t *testing.T) {
 	const card = "6222021234567890128"
 	for name, c := range map[string]struct {
-		table     risk.CodeTable
-		answer    string // the user's choice; "nothing" means no answer
-		text      string
-		fields    []string
-		listings  string
-		wantError string // expected import error or reject reason
-		unsure    int    // expected number of ambiguous records
+		table         risk.CodeTable
+		answer        string // the user's choice; "nothing" means no answer
+		text          string
+		fields        []string
+		listings      string
+		wantError     string // expected import error or reject reason
+		wantAmbiguous int    // number of ambiguous records
 	}{
-		"no prompt is configured": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", unsure: 1},
+		"no prompt is configured": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", wantAmbiguous: 1},
 		"the user does not answer": {answer: "nothing", text: "card,code\n" + card + ",04\n",
 			wantError: "04 is Selling stolen goods or helping to move illicit money (销赃或协助转移赃款) for merchants, and Lost or stolen card (victim) (失窃卡（受害人信息）) for persons"},
 		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "specify whether the list uses merchant or person risk types"},
@@ -115,8 +115,8 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		if got.AmbiguousCodes != nil {
 			ambiguous = got.AmbiguousCodes.Records[4]
 		}
-		if ambiguous != c.unsure {
-			t.Errorf("%s: got %d ambiguous records, want %d", name, ambiguous, c.unsure)
+		if ambiguous != c.wantAmbiguous {
+			t.Errorf("%s: got %d ambiguous records, want %d", name, ambiguous, c.wantAmbiguous)
 		}
 	}
 }

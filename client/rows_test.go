@@ -63,10 +63,10 @@ func TestRowsAndTheirPhysicalLines(t *testing.T) {
 		{"csv: a bare quote", "v,n\na,b\"c\nd,e\n", csv, []string{"2 fault", "3 d|e"}},
 		{"csv: a quote that never closes", "v,n\n\"a,b\nc,d\ne,f\n", csv, []string{"2 fault", "3 c|d", "4 e|f"}},
 		{"csv: a stray quote that the next one closes", "v,n\n\"a,b\n\"c\",d\ne,f\n", csv, []string{"2 fault", "3 c|d", "4 e|f"}},
-		{"csv: a quote that stands open for a hundred lines", "v,n\n\"a,b\n" + strings.Repeat("c,d\n", 100), csv,
+		{"csv: a quote that stays open for a hundred lines", "v,n\n\"a,b\n" + strings.Repeat("c,d\n", 100), csv,
 			append([]string{"2 fault"}, numberedRows(3, 100, "c|d")...)},
 		{"ndjson", `{"v":"a","n":1.50,"z":[1]}` + "\n\n" + `{"n":null,"v":true}`, ndjson, []string{"1 a|1.50", "3 true|"}},
-		{"ndjson: what is no flat object", "[]\nnull\n{\"v\":{}}\n{\"v\":1}{\"v\":2}\n{\"v\":\n{\"v\":3}", ndjson,
+		{"ndjson: lines that are not flat objects", "[]\nnull\n{\"v\":{}}\n{\"v\":1}{\"v\":2}\n{\"v\":\n{\"v\":3}", ndjson,
 			[]string{"1 fault", "2 fault", "3 fault", "4 fault", "5 fault", "6 3|"}},
 		{"ndjson: a key twice", `{"v":"a","v":"b"}` + "\n" + `{"v":"a","z":1,"z":2}`, ndjson, []string{"1 fault", "2 a|"}},
 		{"ndjson without columns refuses unknown keys", `{"value":"a"}` + "\n" + `{"value":"b","colour":"red"}`,
@@ -91,11 +91,11 @@ func numberedRows(from, count int, cells string) (rows []string) {
 	return rows
 }
 
-func TestColumnsThatCannotBe(t *testing.T) {
+func TestInvalidColumnsAreRefused(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		options    client.RowOptions
-		says       string
+		wantError  string
 	}{
 		{"no such column", "a,b\n", client.RowOptions{Format: client.FormatCSV, Columns: columns("c=value")}, `"c" is not in the header`},
 		{"no such field", "a,b\n", client.RowOptions{Format: client.FormatCSV, Columns: columns("a=colour")}, `"colour" is not a field`},
@@ -107,14 +107,14 @@ func TestColumnsThatCannotBe(t *testing.T) {
 		{"columns of values", "a", client.RowOptions{Format: client.FormatValues, Columns: columns("a=note")}, "no columns"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if _, err := readRows(c.text, c.options); err == nil || !strings.Contains(err.Error(), c.says) {
-				t.Errorf("got %v, want %q", err, c.says)
+			if _, err := readRows(c.text, c.options); err == nil || !strings.Contains(err.Error(), c.wantError) {
+				t.Errorf("got %v, want %q", err, c.wantError)
 			}
 		})
 	}
 	for _, text := range []string{"", "=", "a=", "=b", "a"} {
 		if _, err := client.ParseColumn(text); err == nil {
-			t.Errorf("column %q was taken", text)
+			t.Errorf("column %q was accepted", text)
 		}
 	}
 	if c, err := client.ParseColumn("a=b=ip"); err != nil || c != (client.Column{Name: "a=b", Field: "ip"}) {
@@ -122,7 +122,7 @@ func TestColumnsThatCannotBe(t *testing.T) {
 	}
 }
 
-func TestAFileThatCannotBeReadIsNoEnd(t *testing.T) {
+func TestReadErrorIsNotTreatedAsEOF(t *testing.T) {
 	broken := errors.New("disk")
 	in := io.MultiReader(strings.NewReader("a\nb\n"), iotest.ErrReader(broken))
 	r, err := client.NewRowReader(in, client.RowOptions{Format: client.FormatValues, Identity: "value"})

@@ -16,7 +16,8 @@ func (n *fakeNode) TryRules(context.Context, *apiv1.TryRulesRequest) (*apiv1.Tri
 	return &apiv1.TrialResult{}, n.trialErr
 }
 
-// A failed trial returns our own node's error, not the refusal from the fallback node.
+// A trial runs a rule set against past payments. If it fails, the caller gets our own node's error,
+// not the refusal from the fallback node.
 func TestFailedTrialReturnsErrorOfOwnNode(t *testing.T) {
 	for name, c := range map[string]struct {
 		ownError error

@@ -293,9 +293,9 @@ func (n *fakeNode) shouldBreak() bool {
 	return slices.Contains(n.breakAtBatches, n.batches)
 }
 
-func dialNode(t testing.TB, p *pki, home, endpoint string) *client.Client {
+func dialNode(t testing.TB, p *pki, profileEndpoint, endpointOverride string) *client.Client {
 	t.Helper()
-	c, err := client.Dial(p.profile(t, home), endpoint)
+	c, err := client.Dial(p.profile(t, profileEndpoint), endpointOverride)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 	for _, c := range []struct {
 		name, file     string
 		isOneOfSeveral bool
-		want           string // output of readSettled, or a prefix of it
+		want           string // output of readSettlementTotals, or a prefix of it
 	}{
 		{name: "a file with only times and amounts", file: "time,amount\n" + paidAt + ",100", want: "other  domestic  CNY 1 100"},
 		{name: "different countries of wallet and merchant", file: "time,amount,payer_country,country\n" + paidAt + ",100,th,CN", want: "cross_border  inbound TH CNY 1 100"},
@@ -74,7 +74,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 	}
 }
 
-// readSettled returns the totals of a file, or its errors.
+// readSettlementTotals returns the totals of a file, or its errors.
 func readSettled(file string, isOneOfSeveral bool) string {
 	var lineErrors []string
 	s := &client.SettlementReader{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) }}

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeWalletNode serves a list of institution codes with two wallets. The program already knows K
-// PLUS, but not NEW PAY.
+// fakeWalletNode serves a list of institution codes with two wallets. The program already knows
+// "K PLUS", but not "NEW PAY".
 type fakeWalletNode struct {
 	FigureNode
 	protocol uint32

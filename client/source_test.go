@@ -32,8 +32,8 @@ func TestSyncLiftsOnlyListingsOfSameList(t *testing.T) {
 	if source.keys, err = client.NewKeyring(in); err != nil {
 		t.Fatal(err)
 	}
-	// The fake network refuses the newer key, so the listings keep the list name hashed with the
-	// old key.
+	// Listings store a keyed hash of their list's name. The fake network refuses the newer key, so
+	// the sync must recognise the hash made with the old key.
 	if got := source.syncList("a\n"); got.err != nil || got.Lifted != 1 || len(network.currentListings(t)) != 3 {
 		t.Errorf("with a newer key: %s lifted %d, %d listings are current (%v)", got.counts(), got.Lifted, len(network.currentListings(t)), got.err)
 	}

@@ -20,16 +20,16 @@ type testSource struct {
 	n        *fakeNetwork
 	kind     risk.Kind
 	options  client.RowOptions
-	set      []string
+	set      []string // alternating field names and values
 	keys     *client.Keyring
 	importer client.Importer
 
 	changed time.Time // modification time of the file
-	anybody bool      // what names nobody in particular is meant
+	anybody bool      // permits values that many people share, like --anybody
 }
 
-func newSource(t *testing.T, n *fakeNetwork, kind risk.Kind, set ...string) *testSource {
-	return &testSource{t: t, n: n, kind: kind, options: client.RowOptions{Format: client.FormatValues}, set: set, keys: testKeyring(t, 1),
+func newSource(t *testing.T, n *fakeNetwork, kind risk.Kind, fieldValues ...string) *testSource {
+	return &testSource{t: t, n: n, kind: kind, options: client.RowOptions{Format: client.FormatValues}, set: fieldValues, keys: testKeyring(t, 1),
 		importer: client.Importer{Standing: n, Past: n, Reporter: n.reporter, To: n.author()}, changed: time.UnixMilli(1000)}
 }
 
@@ -66,27 +66,28 @@ func (s *testSource) syncList(text string) importOutcome {
 }
 
 // A listing that was imported with --anybody stays if a later import lacks that flag.
-func TestSyncLeavesWhatTheFileNamesAndIsRefused(t *testing.T) {
+func TestSyncKeepsListingOfRejectedLine(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDomain)
 	s.anybody = true
 	s.importList("com.cn\nshop.example\n")
 	s.anybody = false
 	if got := s.syncList("com.cn\nshop.example\n"); got.err != nil || got.Rejected != 1 || got.Lifted != 0 || len(n.currentListings(t)) != 2 {
-		t.Errorf("%s lifted %d, %d stand (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
+		t.Errorf("%s lifted %d, %d are current (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
 	}
 }
 
-func TestSyncLiftsWhatItsSourceDropped(t *testing.T) {
+// A sync lifts (ends) the listings that are no longer in the file.
+func TestSyncLiftsListingsMissingFromFile(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice)
 	s.importList("a\nb\nc\nd\n")
 	got := s.syncList("b\nc\nd\ne\n")
 	if got.err != nil || got.Accepted != 1 || got.Unchanged != 3 || got.Lifted != 1 || len(n.currentListings(t)) != 4 {
-		t.Fatalf("%s lifted %d, %d stand (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
+		t.Fatalf("%s lifted %d, %d are current (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
 	}
 	if got.Size != n.leaves {
-		t.Errorf("size %d of %d leaves; the lift is among them", got.Size, n.leaves)
+		t.Errorf("got ledger size %d, want %d including the lift command", got.Size, n.leaves)
 	}
 	if again := s.syncList("b\nc\nd\ne\n"); again.Lifted != 0 || again.Unchanged != 4 {
 		t.Errorf("again: %s lifted %d", again.counts(), again.Lifted)
@@ -96,7 +97,7 @@ func TestSyncLiftsWhatItsSourceDropped(t *testing.T) {
 	}
 }
 
-func TestSyncLeavesWhatOthersSaid(t *testing.T) {
+func TestSyncKeepsListingsOfOtherSources(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		kind   risk.Kind
@@ -137,7 +138,7 @@ func TestAFileThatShrankByMoreThanHalfLiftsNothing(t *testing.T) {
 		got := s.syncList(numberedLines(few))
 		shrunk, ok := errors.AsType[*client.ShrunkError](got.err)
 		if !ok || shrunk.Held != few || shrunk.Stood != 10 || shrunk.Dropped != 10-few || got.Lifted != 0 || len(n.currentListings(t)) != 10 {
-			t.Fatalf("%d of 10: lifted %d, %d stand (%v)", few, got.Lifted, len(n.currentListings(t)), got.err)
+			t.Fatalf("%d of 10: lifted %d, %d are current (%v)", few, got.Lifted, len(n.currentListings(t)), got.err)
 		}
 	}
 	if got := s.syncList(numberedLines(5)); got.err != nil || got.Lifted != 5 {
@@ -145,12 +146,12 @@ func TestAFileThatShrankByMoreThanHalfLiftsNothing(t *testing.T) {
 	}
 	s.importer.Anyway = true
 	if got := s.syncList(numberedLines(1)); got.err != nil || got.Lifted != 4 || len(n.currentListings(t)) != 1 {
-		t.Errorf("1 of 5, with a yes: lifted %d (%v)", got.Lifted, got.err)
+		t.Errorf("1 of 5, with Anyway set: lifted %d (%v)", got.Lifted, got.err)
 	}
 }
 
-// Listings that the import itself has just added do not count as earlier ones.
-func TestASourceMayTurnOver(t *testing.T) {
+// The check for a shrunken file compares with the listings from before the import, without the new ones.
+func TestSyncMayReplaceAllEntriesOfCopiedList(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice, "origin", "copy:feed")
 	s.importList(numberedLines(10))
@@ -159,9 +160,9 @@ func TestASourceMayTurnOver(t *testing.T) {
 	}
 }
 
-// Two teams of one institution have a list each. If the lists have no names, the only difference is that neither
-// has a subject of the other.
-func TestAnotherListOfOnesOwnLiftsNothing(t *testing.T) {
+// Two teams of one institution each have a list. If the lists have no names, a sync can tell them
+// apart only because they share no subject.
+func TestSyncOfAnotherTeamsListLiftsNothing(t *testing.T) {
 	n := newNetwork(t)
 	newSource(t, n, risk.KindDevice).syncList(numberedLines(10))
 	second := newSource(t, n, risk.KindDevice)
@@ -169,10 +170,10 @@ func TestAnotherListOfOnesOwnLiftsNothing(t *testing.T) {
 	got := second.syncList("p\nq\nr\ns\nt\n")
 	shrunk, ok := errors.AsType[*client.ShrunkError](got.err)
 	if !ok || !shrunk.Other || shrunk.Stood != 10 || got.Accepted != 5 || got.Lifted != 0 || len(n.currentListings(t)) != 15 {
-		t.Fatalf("%s lifted %d, %d stand (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
+		t.Fatalf("%s lifted %d, %d are current (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
 	}
 	if got := second.syncList(""); got.err != nil || got.Lifted != 15 {
-		t.Errorf("an empty file, with a yes: lifted %d (%v)", got.Lifted, got.err)
+		t.Errorf("an empty file, with Anyway set: lifted %d (%v)", got.Lifted, got.err)
 	}
 	for _, team := range []string{"own:a", "own:b"} {
 		if got := newSource(t, n, risk.KindDevice, "origin", team).syncList("shared\n" + team + "\n"); got.err != nil || got.Accepted != 2 || got.Lifted != 0 {
@@ -181,7 +182,7 @@ func TestAnotherListOfOnesOwnLiftsNothing(t *testing.T) {
 	}
 	a := newSource(t, n, risk.KindDevice, "origin", "own:a")
 	if got := a.syncList("own:a\n"); got.err != nil || got.Lifted != 1 || len(n.currentListings(t)) != 3 {
-		t.Errorf("one takes back what both listed: lifted %d, %d subjects stand (%v)", got.Lifted, len(n.currentListings(t)), got.err)
+		t.Errorf("one team removes a subject that both teams listed: lifted %d, %d subjects are listed (%v)", got.Lifted, len(n.currentListings(t)), got.err)
 	}
 }
 
@@ -234,7 +235,7 @@ func TestAFileThatBreaksOffLiftsNothing(t *testing.T) {
 	stood := len(n.currentListings(t))
 	got := s.syncList(whole[:strings.Index(whole, "<ENTITIES>")])
 	if got.err == nil || got.Lifted != 0 || len(n.currentListings(t)) != stood {
-		t.Errorf("lifted %d (%v); %d of %d stand", got.Lifted, got.err, len(n.currentListings(t)), stood)
+		t.Errorf("lifted %d (%v); %d of %d are current", got.Lifted, got.err, len(n.currentListings(t)), stood)
 	}
 	closed := whole[:strings.Index(whole, "<ENTITIES>")] + "</CONSOLIDATED_LIST>"
 	if got := s.syncList(closed); got.err != nil || got.Lifted != 3 {
@@ -242,7 +243,7 @@ func TestAFileThatBreaksOffLiftsNothing(t *testing.T) {
 	}
 }
 
-func TestWhatWasDelistedIsNotListedAndEnds(t *testing.T) {
+func TestPastDelistingDateEndsListing(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice).useDatedCSV()
 	if got := s.importList("value,from,until\na,2020-01-01,\nb,2020-01-01,2021-01-01\nc,2020-01-01,after 2021-01-01\n"); got.err != nil ||
@@ -251,14 +252,14 @@ func TestWhatWasDelistedIsNotListedAndEnds(t *testing.T) {
 	}
 	got := s.importList("value,from,until\na,2020-01-01,2022-01-01\nb,2023-01-01,\nb,2020-01-01,2021-01-01\n")
 	if got.err != nil || got.Accepted != 1 || got.Ended != 2 || got.Lifted != 1 {
-		t.Errorf("%s ended %d lifted %d (%v); what is listed again stands", got.counts(), got.Ended, got.Lifted, got.err)
+		t.Errorf("%s ended %d lifted %d (%v); want the relisted subject to stay listed", got.counts(), got.Ended, got.Lifted, got.err)
 	}
 	if got := s.importList("value,from,until\nb,2020-01-01,soon\n,2020-01-01,2021-01-01\n"); got.Rejected != 2 {
-		t.Errorf("%s; a day that is none, and no subject", got.counts())
+		t.Errorf("%s; want the invalid date and the missing subject rejected", got.counts())
 	}
 }
 
-func TestWhatWillBeDelistedEndsThen(t *testing.T) {
+func TestFutureDelistingDateSetsExpiry(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice, "expires", "30d").useDatedCSV()
 	then := time.Now().Add(48 * time.Hour).Truncate(time.Second)
@@ -278,7 +279,7 @@ func TestWhatWillBeDelistedEndsThen(t *testing.T) {
 }
 
 // If a source names a subject twice, a second import of the file changes nothing.
-func TestASourceWithAPastKeepsItsFirstWord(t *testing.T) {
+func TestDatedListKeepsFirstRecordOfSubject(t *testing.T) {
 	s := newSource(t, newNetwork(t), risk.KindDevice).useDatedCSV()
 	text := "value,from,until\na,2020-01-01,\na,2022-01-01,\n"
 	if got := s.importList(text); got.Accepted != 1 || got.Unchanged != 1 {
@@ -289,8 +290,8 @@ func TestASourceWithAPastKeepsItsFirstWord(t *testing.T) {
 	}
 }
 
-// While two token keys are in use, a listing under the older key is about the same subject. The network of this
-// test accepts only listings under the first key.
+// While two token keys are in use, a sync must also recognise its subjects under the older key. The
+// network of this test accepts only listings under that key.
 func TestSyncKnowsItsSubjectsUnderBothKeys(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice)
@@ -304,7 +305,7 @@ func TestSyncKnowsItsSubjectsUnderBothKeys(t *testing.T) {
 	s.keys = keys
 	got := s.syncList("a\nb\n")
 	if got.err != nil || got.Rejected != 2 || got.Lifted != 1 || len(n.currentListings(t)) != 2 {
-		t.Errorf("%s lifted %d, %d stand (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
+		t.Errorf("%s lifted %d, %d are current (%v)", got.counts(), got.Lifted, len(n.currentListings(t)), got.err)
 	}
 	s.keys, err = client.NewKeyring(&apiv1.KeyringResponse{Keys: in.Keys[1:]})
 	if err != nil {
@@ -315,7 +316,7 @@ func TestSyncKnowsItsSubjectsUnderBothKeys(t *testing.T) {
 	}
 }
 
-func TestALiftThatSomebodyElseMadeIsNoFault(t *testing.T) {
+func TestSyncToleratesConcurrentLift(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice)
 	s.importList("a\nb\nc\n")
@@ -343,17 +344,17 @@ func (e exporter) Export(ctx context.Context, _ bool, each func(*apiv1.Listing) 
 	return e(each)
 }
 
-func TestManyAreLiftedInSeveralCommands(t *testing.T) {
+func TestSyncLiftsManyListingsInSeveralCommands(t *testing.T) {
 	n := newNetwork(t)
 	s := newSource(t, n, risk.KindDevice, "origin", "copy:feed")
 	s.importer.Anyway = true
 	s.importList(numberedLines(1300))
 	if got := s.syncList("other\n"); got.err != nil || got.Lifted != 1300 || len(n.currentListings(t)) != 1 {
-		t.Errorf("lifted %d (%v), %d stand", got.Lifted, got.err, len(n.currentListings(t)))
+		t.Errorf("lifted %d (%v), %d are current", got.Lifted, got.err, len(n.currentListings(t)))
 	}
 }
 
-func TestAWalletsChainMayStandInAColumnOfItsOwn(t *testing.T) {
+func TestWalletChainIsReadFromSeparateColumn(t *testing.T) {
 	text := "asset,address\nXBT,1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN2\nETC,0x52908400098527886E0F7030069857D2E4169EE7\n" +
 		"USDT,0x52908400098527886e0f7030069857d2e4169ee7\n,0x52908400098527886E0F7030069857D2E4169EE7\nXBT,TX\n"
 	o := client.RowOptions{Format: client.FormatCSV, Columns: columns("asset=chain", "address=wallet")}
@@ -379,9 +380,9 @@ func TestAnOlderFileLiftsNothingNewer(t *testing.T) {
 	n := newNetwork(t)
 	newSource(t, n, risk.KindDevice, "source_date", "2026-06-01").importList("a\nb\nc\n")
 	if got := newSource(t, n, risk.KindDevice, "source_date", "2026-05-01").syncList("a\nb\n"); got.err != nil || got.Lifted != 0 {
-		t.Errorf("of May: lifted %d (%v)", got.Lifted, got.err)
+		t.Errorf("older file: lifted %d (%v)", got.Lifted, got.err)
 	}
 	if got := newSource(t, n, risk.KindDevice, "source_date", "2026-07-01").syncList("a\nb\n"); got.err != nil || got.Lifted != 1 {
-		t.Errorf("of July: lifted %d (%v)", got.Lifted, got.err)
+		t.Errorf("newer file: lifted %d (%v)", got.Lifted, got.err)
 	}
 }

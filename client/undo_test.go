@@ -25,10 +25,10 @@ func listingChange(listing, change, state, endedBy string, contentLeaf uint64) *
 
 func TestUndoPlanClassifiesChanges(t *testing.T) {
 	for name, c := range map[string]struct {
-		change                      *apiv1.ListingChange
-		ended, restored, reinstated int
-		alreadyUndone               int
-		unaffected                  string
+		change                                  *apiv1.ListingChange
+		ended, revisionsReverted, liftsReverted int
+		alreadyUndone                           int
+		unaffected                              string
 	}{
 		"a new listing":                                          {change: listingChange("51.0", "created", "active", "", 51), ended: 1},
 		"a listing that the hub has suspended":                   {change: listingChange("51.0", "created", "suspended", "", 51), ended: 1},
@@ -39,9 +39,9 @@ func TestUndoPlanClassifiesChanges(t *testing.T) {
 		"a purged listing":                                       {change: listingChange("51.0", "created", "", "", 0), unaffected: "time"},
 		"a listing that was already undone":                      {change: listingChange("51.0", "created", "undone", "undo", 51), alreadyUndone: 1},
 		"a listing that was revised after the range":             {change: listingChange("51.0", "created", "active", "", 60), unaffected: "changed"},
-		"an older listing that was revised":                      {change: listingChange("7.3", "revised", "active", "", 52), restored: 1},
+		"an older listing that was revised":                      {change: listingChange("7.3", "revised", "active", "", 52), revisionsReverted: 1},
 		"an older listing with its earlier content":              {change: listingChange("7.3", "revised", "active", "", 7), alreadyUndone: 1},
-		"an older listing that was lifted":                       {change: listingChange("7.3", "lifted", "withdrawn", "reporter", 7), reinstated: 1},
+		"an older listing that was lifted":                       {change: listingChange("7.3", "lifted", "withdrawn", "reporter", 7), liftsReverted: 1},
 		"an older listing that was lifted and is in force again": {change: listingChange("7.3", "lifted", "active", "", 7), alreadyUndone: 1},
 		"an older listing that was lifted as an error":           {change: listingChange("7.3", "lifted", "lifted_error", "reporter", 7), unaffected: "reporter"},
 	} {
@@ -53,7 +53,7 @@ func TestUndoPlanClassifiesChanges(t *testing.T) {
 		if c.unaffected != "" {
 			unaffected[c.unaffected] = 1
 		}
-		if plan.NewListings.Total() != c.ended || plan.RevisedListings.Total() != c.restored || plan.LiftedListings.Total() != c.reinstated || plan.AlreadyUndone != c.alreadyUndone || !maps.Equal(plan.UnchangedByReason, unaffected) {
+		if plan.NewListings.Total() != c.ended || plan.RevisedListings.Total() != c.revisionsReverted || plan.LiftedListings.Total() != c.liftsReverted || plan.AlreadyUndone != c.alreadyUndone || !maps.Equal(plan.UnchangedByReason, unaffected) {
 			t.Errorf("%s: got %+v", name, plan)
 		}
 	}
@@ -158,7 +158,7 @@ func (s *cancellingSender) Do(ctx context.Context, p risk.Params, items []risk.I
 	return s.Sender.Do(ctx, p, items, bodies)
 }
 
-// importedLeaves returns the change stream for an import that created the given number of listings
+// changesOfImport returns the change stream for an import that created the given number of listings
 // in each ledger entry.
 func importedLeaves(from, to uint64, items int) (messages []*apiv1.ListChangesResponse) {
 	for leaf := from; leaf < to; leaf++ {

@@ -6,18 +6,18 @@ import (
 	"testing"
 )
 
-func TestIsValueWithColonsRejectsRemarks(t *testing.T) {
+func TestIsIDWithColonsRejectsRemarks(t *testing.T) {
 	parts := []string{":", ":", ":", "1", "2026", "key", "Total", "sum", "count", "date", "note", "version", "page", "end", "db8",
 		"=", "-", "--", "*", "(", ")", "#", "'", " ", ".", ",", "/", "注", "："}
 	random := rand.New(rand.NewPCG(1, 2))
-	var finder tableLayout
+	var layout tableLayout
 	accepted := 0
 	for range 50_000 {
 		var cell strings.Builder
 		for range 2 + random.IntN(4) {
 			cell.WriteString(parts[random.IntN(len(parts))])
 		}
-		if !finder.isIDWithColons(cell.String()) {
+		if !layout.isIDWithColons(cell.String()) {
 			continue
 		}
 		accepted++
@@ -25,7 +25,7 @@ func TestIsValueWithColonsRejectsRemarks(t *testing.T) {
 			t.Fatalf("%q is a remark, but isIDWithColons accepts it", cell.String())
 		}
 	}
-	if accepted < 500 || !finder.isIDWithColons("wallet:4711") || !finder.isIDWithColons("2001:db8::1") {
+	if accepted < 500 || !layout.isIDWithColons("wallet:4711") || !layout.isIDWithColons("2001:db8::1") {
 		t.Errorf("isIDWithColons accepted %d texts, want at least 500 and both examples", accepted)
 	}
 }

@@ -56,7 +56,7 @@ func TestContradictingUnitsAreRefused(t *testing.T) {
 	}
 }
 
-func TestLateUnitMustMatchDefault(t *testing.T) {
+func TestUnitBelowLongTableMustMatchDefaultUnit(t *testing.T) {
 	text := "ip,金额\n" + strings.Repeat("203.0.113.7,5\n", 100) + "注：金额单位为元\n"
 	for assumedUnit, wantErr := range map[string]bool{"": true, "fen": true, "yuan": false} {
 		r, err := openTable(text, RowOptions{})

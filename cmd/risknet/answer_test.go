@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-func TestWeightInChinese(t *testing.T) {
+func TestWeightOfReportsIsDescribedInChinese(t *testing.T) {
 	for name, test := range map[string]struct {
 		weight apiv1.AnswerWeight
 		want   string

@@ -9,9 +9,9 @@ import (
 
 const decisionsPage = "../../docs/decisions.md"
 
-// TestPageOfDecisions runs the commands in docs/decisions.md and verifies their output; see
+// TestCommandsInDecisionsDoc runs the commands in docs/decisions.md and verifies their output; see
 // [TestTutorials].
-func TestPageOfDecisions(t *testing.T) {
+func TestCommandsInDecisionsDoc(t *testing.T) {
 	t.Parallel()
 	runAndComparePage(t, decisionsPage, readBlocks(t, decisionsPage))
 }

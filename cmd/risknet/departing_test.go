@@ -13,16 +13,16 @@ import (
 // suspends.
 func TestSuspendChoosesTheNextStage(t *testing.T) {
 	for _, test := range []struct {
-		stage                          string
-		forGood, terminal, canBeUndone bool
-		want                           string
+		stage                                 string
+		allowPermanent, terminal, canBeUndone bool
+		want                                  string
 	}{
 		{"live", false, true, false, "quarantined"}, {"live", false, false, false, "suspended"}, {"live", true, true, false, "suspended"},
 		{"quarantined", false, true, false, ""}, {"quarantined", false, false, false, "suspended"}, {"sandbox", false, true, false, "suspended"},
 		{"live", false, true, true, "suspended"}, {"quarantined", false, true, true, "suspended"}, {"live", false, false, true, "suspended"},
 	} {
 		institution := &member{Institution: &apiv1.Institution{Stage: test.stage, Reporter: "1cf7"}}
-		if got, err := confirmSuspensionStage(&cobra.Command{}, institution, test.forGood, true, test.terminal, test.canBeUndone); got != test.want || (err == nil) != (test.want != "") {
+		if got, err := confirmSuspensionStage(&cobra.Command{}, institution, test.allowPermanent, true, test.terminal, test.canBeUndone); got != test.want || (err == nil) != (test.want != "") {
 			t.Errorf("%+v: got %q, %v", test, got, err)
 		}
 	}

@@ -144,6 +144,7 @@ func TestReadHoldTableFromConsole(t *testing.T) {
 
 func TestTotalsRowIsSkipped(t *testing.T) {
 	const table = "序号,订单号,金额,备注\n1,T-1,\"1,250.00\",\n2,T-2,80,\n"
+	// The value "no sum" is not an error. It means that the last row is a normal order.
 	for lastLine, wantErr := range map[string]string{
 		",,1330.00,": "", ",共2笔,1330,": "", "合计,,1330,": "", ",合计,\"1,330.00\",": "", "Total,,¥1330,": "",
 		",,1300,": "order: is missing; give the number", "合计,1330": "", ",T-3,1330,合计": "no sum",
@@ -151,7 +152,7 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 		defaults := testHoldDefaults
 		lines, notes, err := readHoldFileWithColumns(t, table+lastLine+"\n", &defaults)
 		switch {
-		case wantErr == "no sum": // not an error: the last row is a normal order
+		case wantErr == "no sum":
 			if err != nil || len(lines) != 3 {
 				t.Errorf("%s: got %d lines, error %v", lastLine, len(lines), err)
 			}

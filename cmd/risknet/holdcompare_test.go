@@ -25,11 +25,11 @@ func TestCompareWithRequests(t *testing.T) {
 	}
 	addCourtOrder := func(req *apiv1.AskHoldRequest) { req.Reference, req.UntilMs = "court 7", 2000 }
 	for name, test := range map[string]struct {
-		earlier    []*apiv1.Hold                   // for the same order
-		change     func(req *apiv1.AskHoldRequest) // modifies the new request
-		wantSent   bool
-		wantUnsent string // field that differs, although nothing is sent
-		wantErr    string
+		earlier          []*apiv1.Hold                   // for the same order
+		change           func(req *apiv1.AskHoldRequest) // modifies the new request
+		wantSent         bool
+		wantIgnoredField string // field that differs, although nothing is sent
+		wantErr          string
 	}{
 		"no earlier request":          {wantSent: true},
 		"the request is not answered": {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}},
@@ -43,9 +43,9 @@ func TestCompareWithRequests(t *testing.T) {
 		"withdrawn, then requested again":                   {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.AskedAtMs = 20 }), newHold(partner.Lapsed, withdraw(10))}},
 		"held, then a request for more money was withdrawn": {earlier: []*apiv1.Hold{newHold(partner.Held, nil), newHold(partner.Lapsed, func(h *apiv1.Hold) { withdraw(20)(h); h.Amount = 700 })}},
 		"more money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 400 })}, wantSent: true},
-		"less money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 600 })}, wantUnsent: "amount"},
+		"less money than is held":                           {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Amount = 600 })}, wantIgnoredField: "amount"},
 		"refused, and a different note":                     {earlier: []*apiv1.Hold{newHold(partner.Refused, func(h *apiv1.Hold) { h.Words = "" })}, wantSent: true},
-		"held, and a different note":                        {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Words = "" })}, wantUnsent: "note"},
+		"held, and a different note":                        {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Words = "" })}, wantIgnoredField: "note"},
 		"another amount":                                    {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Amount = 400 })}, wantErr: "amount: member-2 was asked to hold 4.00 CNY of order T-1, and has not answered"},
 		"another risk type":                                 {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Code = 2 }, wantErr: "code: member-2 was asked"},
 		"another note":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Words = "a false shop" }, wantErr: "note: member-2 was asked"},
@@ -71,8 +71,8 @@ func TestCompareWithRequests(t *testing.T) {
 			}
 			continue
 		}
-		if err != nil || (line.coveredBy == nil) != test.wantSent || line.ignoredChangedField != test.wantUnsent || !proto.Equal(line.request, requestBefore) {
-			t.Errorf("%s: got sent %v, unsent field %q, error %v", name, line.coveredBy == nil, line.ignoredChangedField, err)
+		if err != nil || (line.coveredBy == nil) != test.wantSent || line.ignoredChangedField != test.wantIgnoredField || !proto.Equal(line.request, requestBefore) {
+			t.Errorf("%s: got sent %v, ignored field %q, error %v", name, line.coveredBy == nil, line.ignoredChangedField, err)
 		}
 	}
 }

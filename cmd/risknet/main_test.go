@@ -27,8 +27,8 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(max(4, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
-	// Each command is a process that ends soon. With the usual setting, it would spend a third of its work
-	// on collecting garbage.
+	// Each command is a short-lived process. With the default GOGC, it would spend a third of its CPU
+	// time on garbage collection.
 	if os.Getenv("GOGC") == "" {
 		if err := os.Setenv("GOGC", "400"); err != nil {
 			panic(err)
@@ -45,8 +45,8 @@ func TestMain(m *testing.M) {
 // TestScripts runs most scripts. The longest ones are in TestLongScripts.
 func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
 
-// runScripts runs the scripts of a directory. Some need no network. Others start one in "net", or a second
-// one in "other", and runScripts ends the networks that are still running.
+// runScripts runs the scripts of a directory. A script may start networks in the subdirectories
+// "net" and "other". runScripts stops any that are still running at the end.
 func runScripts(t *testing.T, dir string) {
 	t.Helper()
 	t.Parallel()
@@ -67,9 +67,9 @@ func runScripts(t *testing.T, dir string) {
 			})
 			docs, err := filepath.Abs("../../docs")
 			env.Setenv("DOCS", docs)
-			env.Setenv("PAYMENTS", os.Getenv("RISKNET_PAYMENTS")) // the size of monthsums.txtar
+			env.Setenv("PAYMENTS", os.Getenv("RISKNET_PAYMENTS")) // the number of payments in monthsums.txtar
 			env.Setenv("GOGC", os.Getenv("GOGC"))
-			// Only days that are over can be closed: scripts do so in the last month, and the one before.
+			// Payment totals can be submitted only for past days, so scripts use the previous two months.
 			lastMonth := time.Now().AddDate(0, 0, -time.Now().Day())
 			env.Setenv("LAST_MONTH", lastMonth.Format("2006-01"))
 			env.Setenv("MONTH_BEFORE", lastMonth.AddDate(0, 0, -lastMonth.Day()).Format("2006-01"))

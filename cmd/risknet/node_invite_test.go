@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/enrol"
 )
 
-// The operator decides by four lines with texts of the joining node. Control characters in them must not overwrite a
-// line.
+// Before approving a join, the operator reads four lines of values from the joining node. Control
+// characters in those values must not overwrite a line.
 func TestTextsOfAJoiningNodeAreQuoted(t *testing.T) {
 	var output bytes.Buffer
 	cmd := &cobra.Command{}
@@ -27,8 +27,8 @@ func TestTextsOfAJoiningNodeAreQuoted(t *testing.T) {
 	}
 }
 
-// Within an institution, a replaced node's vote stays unless a flag says otherwise. The operator sees each
-// change of the vote.
+// A replacement node of the same institution inherits the voter status, unless --voter is given. The
+// operator is told of any change in that status.
 func TestReplacementKeepsTheVoteWithoutAFlag(t *testing.T) {
 	nodes := []*apiv1.Node{{Name: "n2", Institution: "beta", Suffrage: "voter", Raft: "a:1", Api: "a:2", Http: "a:3"},
 		{Name: "n3", Institution: "beta", Suffrage: "nonvoter"}}

@@ -16,7 +16,7 @@ import (
 type guideBlock struct {
 	line int
 	kind string // sh for commands
-	file string // the name after the kind, under which the reader saves the block
+	file string // optional file name, such as c.yaml in ```yaml c.yaml
 	text string
 }
 
@@ -46,8 +46,8 @@ func runGuide(ctx context.Context, dir, script string) (string, error) {
 	return runCommand(cmd)
 }
 
-// runCommand kills the command and its child processes when the time is over. Nodes go on running, because
-// they are sessions of their own.
+// runCommand runs cmd and returns its output. If cmd's context ends, it kills cmd's process group.
+// Nodes keep running, because they are in separate process groups.
 func runCommand(cmd *exec.Cmd) (string, error) {
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
