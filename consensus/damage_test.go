@@ -16,8 +16,8 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// When a log is opened, its last file is read to the end. So the files of these tests are shorter
-// than those of a node.
+// Opening a log reads its last file to the end. To keep that fast, the tests use shorter files than
+// a node does.
 func init() { segmentSize = 1 << 20 }
 
 // useShortFiles makes the files of a log so short that a few entries need several of them.
@@ -80,8 +80,8 @@ func readContents(log logStore) (out []string, err error) {
 	return out, nil
 }
 
-// oldLog makes a log with full files and a stored term, from which entries were removed at both
-// ends.
+// newUsedLog creates a log that has several entries deleted at both ends, and a stored term. It
+// returns the log's directory and contents.
 func oldLog(t testing.TB) (dir string, want []string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -108,19 +108,20 @@ func copyDir(t testing.TB, from string) string {
 	return to
 }
 
-// wholeOrRefused fails the test if a log opens with other contents than were written.
+// requireIntactOrRefused opens the log in dir. It fails the test unless the log has the wanted
+// contents or is refused as damaged.
 func wholeOrRefused(t *testing.T, dir string, want []string) (refused bool) {
 	t.Helper()
 	log, err := openLog(dir, newSilentRaftLogger())
 	if err != nil {
 		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
-			t.Fatalf("the refusal is %v", err)
+			t.Fatalf("got error %v, want ErrDamaged with a remedy", err)
 		}
 		return true
 	}
 	got, err := readContents(log)
 	if err := errors.Join(err, log.Close()); err != nil {
-		t.Fatalf("opened, and then: %v", err)
+		t.Fatalf("the log opened, but reading or closing it failed: %v", err)
 	}
 	if !slices.Equal(got, want) {
 		t.Fatalf("opened with %d entries, want %d:\n%.300q", len(got)-1, len(want)-1, got)
@@ -146,28 +147,28 @@ func TestDamagedLogIsRefusedOrComplete(t *testing.T) {
 		}
 		for what, damaged := range damagedCopies(raw) {
 			t.Run(file.Name()+" "+what, func(t *testing.T) {
-				hurt := copyDir(t, dir)
-				if err := os.WriteFile(filepath.Join(hurt, file.Name()), damaged, 0o600); err != nil {
+				damagedDir := copyDir(t, dir)
+				if err := os.WriteFile(filepath.Join(damagedDir, file.Name()), damaged, 0o600); err != nil {
 					t.Fatal(err)
 				}
-				if wholeOrRefused(t, hurt, want) {
+				if wholeOrRefused(t, damagedDir, want) {
 					refusals++
-					wholeOrRefused(t, hurt, want) // and again, after what the refusal wrote
+					wholeOrRefused(t, damagedDir, want) // a failed open may modify files, so check again
 				}
 			})
 		}
 		t.Run(file.Name()+" is missing", func(t *testing.T) {
-			hurt := copyDir(t, dir)
-			if err := os.Remove(filepath.Join(hurt, file.Name())); err != nil {
+			damagedDir := copyDir(t, dir)
+			if err := os.Remove(filepath.Join(damagedDir, file.Name())); err != nil {
 				t.Fatal(err)
 			}
-			if refused := wholeOrRefused(t, hurt, want); !refused && file.Name() != "lock" {
-				t.Error("it opens all the same")
+			if refused := wholeOrRefused(t, damagedDir, want); !refused && file.Name() != "lock" {
+				t.Error("the log opened although a file is missing")
 			}
 		})
 	}
 	if refusals < 40 {
-		t.Errorf("only %d damages were noticed", refusals)
+		t.Errorf("only %d damaged logs were refused, want at least 40", refusals)
 	}
 }
 
@@ -190,9 +191,9 @@ func damagedCopies(raw []byte) map[string][]byte {
 	return out
 }
 
-// The library takes a flipped bit in the last batch for a torn write, and drops acknowledged
-// entries. Only the mark shows the loss.
-func TestOnlyTheMarkShowsAMissingLastBatch(t *testing.T) {
+// The raft-wal library mistakes a flipped bit in the last batch for an interrupted write, and drops
+// acknowledged entries. Only the mark file, which records the log's last index, reveals the loss.
+func TestMarkFileRevealsAMissingLastBatch(t *testing.T) {
 	dir := t.TempDir()
 	log := openTestLog(t, dir)
 	appendTo(t, log, 1, 4)
@@ -214,7 +215,7 @@ func TestOnlyTheMarkShowsAMissingLastBatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := openLog(dir, newSilentRaftLogger()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "ends at entry 4, but entry 5 was previously written to disk") {
-		t.Fatalf("a lost batch answers %v", err)
+		t.Fatalf("opening a log without its last batch: got %v, want ErrDamaged for entry 5", err)
 	}
 	// If the process crashes during the append, the old mark is still there. Then the write is
 	// really torn.
@@ -229,17 +230,18 @@ func TestOnlyTheMarkShowsAMissingLastBatch(t *testing.T) {
 	appendTo(t, log, 5, 9)
 }
 
+// The mark file records the log's last index. It must still match the log after DeleteRange.
 func TestCutsMoveTheMarkOnlyWithTheLog(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		from, to uint64
-		left     uint64 // last entry afterwards
+		wantLast uint64 // last entry afterwards
 	}{
 		{"the head", 1, 4, 9},
 		{"the tail", 7, 9, 6},
 		{"everything", 1, 9, 0},
 		{"more than there is", 1, 12, 0},
-		{"what comes behind", 10, 12, 9},
+		{"a range after the last entry", 10, 12, 9},
 		{"nothing at all", 0, 0, 9},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -250,7 +252,7 @@ func TestCutsMoveTheMarkOnlyWithTheLog(t *testing.T) {
 				t.Fatal(err)
 			}
 			// Raft may truncate an empty log again, at another entry.
-			if test.left == 0 {
+			if test.wantLast == 0 {
 				if err := errors.Join(log.DeleteRange(5, 7), log.DeleteRange(0, 0)); err != nil {
 					t.Fatal(err)
 				}
@@ -258,39 +260,40 @@ func TestCutsMoveTheMarkOnlyWithTheLog(t *testing.T) {
 			if err := log.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if held, err := Inspect(dir); err != nil || held.Last != test.left {
-				t.Fatalf("it holds %+v (%v), want it to end at %d", held, err, test.left)
+			if summary, err := Inspect(dir); err != nil || summary.Last != test.wantLast {
+				t.Fatalf("Inspect = %+v, %v; want last index %d", summary, err, test.wantLast)
 			}
 			log = openTestLog(t, dir)
 			defer log.Close()
-			appendTo(t, log, test.left+1, test.left+3)
+			appendTo(t, log, test.wantLast+1, test.wantLast+3)
 		})
 	}
 }
 
-// The process ended after a file was full, and before the next one was announced.
+// The test simulates a crash after a log file became full, but before the meta file listed the next
+// log file.
 func TestFullLastFileIsFollowedByAnother(t *testing.T) {
 	useShortFiles(t, 1<<11)
 	dir := t.TempDir()
 	log := openTestLog(t, dir)
-	var stale []byte
+	var staleMeta []byte
 	last := uint64(0)
 	for full := false; !full; {
 		raw, err := os.ReadFile(filepath.Join(dir, metaName))
 		if err != nil {
 			t.Fatal(err)
 		}
-		stale = raw
+		staleMeta = raw
 		last++
 		// The second call waits for the next file, which is created in the background.
 		if err := errors.Join(log.StoreLog(logEntry(last)), log.DeleteRange(last+1, last+1)); err != nil {
 			t.Fatal(err)
 		}
-		held, err := decodeMeta(stale)
+		meta, err := decodeMeta(staleMeta)
 		if err != nil {
 			t.Fatal(err)
 		}
-		full = lastFileIsFull(t, dir, held.Log)
+		full = lastFileIsFull(t, dir, meta.Log)
 	}
 	want, err := readContents(log)
 	if err := errors.Join(err, log.Close()); err != nil {
@@ -300,19 +303,19 @@ func TestFullLastFileIsFollowedByAnother(t *testing.T) {
 	for _, name := range next[1:] {
 		os.Remove(name)
 	}
-	if err := os.WriteFile(filepath.Join(dir, metaName), stale, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, metaName), staleMeta, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if wholeOrRefused(t, dir, want) {
-		t.Fatal("it is refused")
+		t.Fatal("the log was refused as damaged")
 	}
 	log = openTestLog(t, dir)
 	appendTo(t, log, last+1, last+9)
 	if err := log.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := Inspect(dir); err != nil || held.First != 1 || held.Last != last+9 {
-		t.Fatalf("it holds %+v (%v)", held, err)
+	if summary, err := Inspect(dir); err != nil || summary.First != 1 || summary.Last != last+9 {
+		t.Fatalf("Inspect = %+v, %v; want all appended entries", summary, err)
 	}
 }
 
@@ -346,11 +349,11 @@ func TestCodecKeepsEveryField(t *testing.T) {
 		for i := range record {
 			record[i] ^= 1
 			if err := (codec{}).Decode(record, &got); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("a flipped bit at %d answers %v", i, err)
+				t.Fatalf("with a flipped bit at %d: got %v, want ErrDamaged", i, err)
 			}
 			record[i] ^= 1
 			if err := (codec{}).Decode(record[:i], &got); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("a record cut at %d answers %v", i, err)
+				t.Fatalf("with the record truncated at %d: got %v, want ErrDamaged", i, err)
 			}
 		}
 	}
@@ -359,8 +362,8 @@ func TestCodecKeepsEveryField(t *testing.T) {
 func TestInspect(t *testing.T) {
 	empty := t.TempDir()
 	for _, dir := range []string{empty, filepath.Join(empty, "absent")} {
-		if held, err := Inspect(dir); err != nil || held != (LogSummary{}) {
-			t.Fatalf("nothing holds %+v (%v)", held, err)
+		if summary, err := Inspect(dir); err != nil || summary != (LogSummary{}) {
+			t.Fatalf("without a log, Inspect = %+v, %v; want an empty summary", summary, err)
 		}
 	}
 	if left, _ := os.ReadDir(empty); len(left) != 0 {
@@ -368,18 +371,18 @@ func TestInspect(t *testing.T) {
 	}
 	dir, _ := oldLog(t)
 	want := LogSummary{First: 12, Last: 64, LastTerm: 4, Term: 7}
-	if held, err := Inspect(dir); err != nil || held != want {
-		t.Fatalf("it holds %+v (%v), want %+v", held, err, want)
+	if summary, err := Inspect(dir); err != nil || summary != want {
+		t.Fatalf("Inspect = %+v, %v; want %+v", summary, err, want)
 	}
 	log := openTestLog(t, dir)
 	defer log.Close()
 	if _, err := Inspect(dir); err == nil || errors.Is(err, ErrDamaged) {
-		t.Fatalf("a log that is open elsewhere answers %v", err)
+		t.Fatalf("inspecting an open log: got %v, want an error other than ErrDamaged", err)
 	}
 }
 
-// A short inspection reads only the ends of a log, because the server reads all of it when it
-// starts.
+// InspectFirstAndLast skips the middle of a log, because the server reads the whole log anyway when
+// it starts.
 func TestInspectReadsOnlyTheEndsOfALog(t *testing.T) {
 	dir := t.TempDir()
 	log := openTestLog(t, dir)
@@ -403,14 +406,14 @@ func TestInspectReadsOnlyTheEndsOfALog(t *testing.T) {
 	if err := os.WriteFile(names[0], data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := InspectFirstAndLast(dir); err != nil || held != want {
-		t.Errorf("a glance sees %+v (%v), want %+v", held, err, want)
+	if summary, err := InspectFirstAndLast(dir); err != nil || summary != want {
+		t.Errorf("InspectFirstAndLast = %+v, %v; want %+v", summary, err, want)
 	}
 	if _, err := Inspect(dir); !errors.Is(err, ErrDamaged) {
-		t.Errorf("the log is %v", err)
+		t.Errorf("Inspect returned %v, want ErrDamaged", err)
 	}
 	if log, err := openLog(dir, newSilentRaftLogger()); !errors.Is(err, ErrDamaged) {
-		t.Errorf("the start took it: %v", errors.Join(err, log.Close()))
+		t.Errorf("openLog returned %v, want ErrDamaged", errors.Join(err, log.Close()))
 	}
 }
 
@@ -433,7 +436,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkMark measures the cost of the mark for each append.
+// BenchmarkMark measures the cost of updating the mark file, which follows every append.
 func BenchmarkMark(b *testing.B) {
 	mark, err := openMark(b.TempDir(), true)
 	if err != nil {

@@ -31,7 +31,7 @@ func newTestLog() *testLog {
 	return l
 }
 
-// lines returns the lines logged since the last call, and fails the test if there are more than
+// takeLines returns the lines logged since the last call, and fails the test if there are more than
 // limit.
 func (l *testLog) lines(t *testing.T, limit int) []string {
 	t.Helper()

@@ -16,11 +16,11 @@ import (
 
 func TestMessagesThatWouldStopRaftAreRefused(t *testing.T) {
 	conf := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a:1"}}})
-	nobody := raft.EncodeConfiguration(raft.Configuration{})
+	emptyConf := raft.EncodeConfiguration(raft.Configuration{})
 	entries := func(list ...*raft.Log) any {
 		return &raft.AppendEntriesRequest{PrevLogEntry: 4, Entries: list}
 	}
-	image := func(version raft.SnapshotVersion, size int64, conf []byte) any {
+	image := func(version raft.SnapshotVersion, size int64, conf []byte) any { // an image is a Raft snapshot
 		return &raft.InstallSnapshotRequest{SnapshotVersion: version, Size: size, LastLogIndex: 9, Configuration: conf}
 	}
 	command := func(index uint64, data string) *raft.Log {
@@ -29,7 +29,7 @@ func TestMessagesThatWouldStopRaftAreRefused(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		message any
-		says    string // empty: it passes
+		wantErr string // part of the expected error; empty for none
 	}{
 		{"a heartbeat", entries(), ""},
 		{"entries of all kinds", entries(command(5, "x"), &raft.Log{Index: 6, Type: raft.LogNoop},
@@ -39,9 +39,9 @@ func TestMessagesThatWouldStopRaftAreRefused(t *testing.T) {
 		{"a nil entry", entries(nil), "not consecutive"},
 		{"a gap", entries(command(6, "x")), "not consecutive"},
 		{"an unknown type", entries(&raft.Log{Index: 5, Type: 99}), "type 99 is unknown"},
-		{"a type of old", entries(&raft.Log{Index: 5, Type: raft.LogAddPeerDeprecated}), "type 2 is unknown"},
+		{"a deprecated type", entries(&raft.Log{Index: 5, Type: raft.LogAddPeerDeprecated}), "type 2 is unknown"},
 		{"a configuration that does not decode", entries(&raft.Log{Index: 5, Type: raft.LogConfiguration, Data: []byte{0xc1}}), "configuration"},
-		{"a configuration of nobody", entries(&raft.Log{Index: 5, Type: raft.LogConfiguration, Data: nobody}), "no servers are listed"},
+		{"a configuration without servers", entries(&raft.Log{Index: 5, Type: raft.LogConfiguration, Data: emptyConf}), "no servers are listed"},
 		{"a payload that is not admitted", entries(command(5, "future")), "too far ahead"},
 		{"a payload that is too long", entries(&raft.Log{Index: 5, Data: make([]byte, MaxPayload+1)}), "the limit is"},
 		{"an image for which there is no room", image(1, 1001, conf), "image of 1001 bytes: the disk"},
@@ -50,21 +50,21 @@ func TestMessagesThatWouldStopRaftAreRefused(t *testing.T) {
 		{"an image without a configuration", image(1, 10, nil), "image"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			room := func(bytes uint64) error {
+			checkSpace := func(bytes uint64) error {
 				if bytes > 1000 {
 					return errDiskFull
 				}
 				return nil
 			}
-			tr := &transport{terms: new(terms), checkAcceptsData: func() error { return nil }, checkSpace: room, admit: func(_ string, payload []byte) error {
+			tr := &transport{terms: new(terms), checkAcceptsData: func() error { return nil }, checkSpace: checkSpace, admit: func(_ string, payload []byte) error {
 				if string(payload) == "future" {
 					return errors.New("the stamp is too far ahead")
 				}
 				return nil
 			}}
 			err := tr.checkContent(test.message)
-			if (err != nil) != (test.says != "") || err != nil && !strings.Contains(err.Error(), test.says) {
-				t.Fatalf("the answer is %v, want %q in it", err, test.says)
+			if (err != nil) != (test.wantErr != "") || err != nil && !strings.Contains(err.Error(), test.wantErr) {
+				t.Fatalf("got error %v, want %q in it", err, test.wantErr)
 			}
 		})
 	}
@@ -78,7 +78,7 @@ func FuzzDecodeConfiguration(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		conf, err := decodeConfiguration(data)
 		if err == nil && len(conf.Servers) == 0 {
-			t.Fatal("a configuration of nobody is accepted")
+			t.Fatal("a configuration without servers was accepted")
 		}
 	})
 }
@@ -98,7 +98,7 @@ func TestRefusedPayloadIsNotStored(t *testing.T) {
 		n.publish(leader, "now")
 		_, err := leader.propose(n.timeoutContext(5*time.Second), "future")
 		if !errors.Is(err, ErrUnknownOutcome) {
-			t.Fatalf("a payload that no other voter admits answers %v", err)
+			t.Fatalf("proposing a payload that the other voters refuse: got %v, want ErrUnknownOutcome", err)
 		}
 		for _, s := range servers {
 			if got := s.machine.texts(); len(got) > 1 {
@@ -108,7 +108,7 @@ func TestRefusedPayloadIsNotStored(t *testing.T) {
 	})
 }
 
-func TestGate(t *testing.T) {
+func TestGateBlocksConnectionsUntilHealed(t *testing.T) {
 	gate := new(Gate)
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -128,10 +128,10 @@ func TestGate(t *testing.T) {
 		}
 	}()
 	var direct net.Dialer
-	plain := func(ctx context.Context, address string) (net.Conn, error) {
+	dialWithoutGate := func(ctx context.Context, address string) (net.Conn, error) {
 		return direct.DialContext(ctx, "tcp", address)
 	}
-	dial := gate.Dialer(plain)
+	dial := gate.Dialer(dialWithoutGate)
 	address := inner.Addr().String()
 
 	out, err := dial(t.Context(), address)
@@ -141,20 +141,20 @@ func TestGate(t *testing.T) {
 	in := <-accepted
 	gate.Cut()
 	if _, err := out.Read(make([]byte, 1)); err == nil {
-		t.Error("a dialled connection is open behind a cut gate")
+		t.Error("a dialled connection is still open after Cut")
 	}
 	if _, err := in.Read(make([]byte, 1)); err == nil {
-		t.Error("an accepted connection is open behind a cut gate")
+		t.Error("an accepted connection is still open after Cut")
 	}
 	if _, err := dial(t.Context(), address); !errors.Is(err, errGateDisconnected) {
-		t.Errorf("a dial through a cut gate answers %v", err)
+		t.Errorf("dialling after Cut: got %v, want errGateDisconnected", err)
 	}
-	stranger, err := plain(t.Context(), address)
+	outsideConn, err := dialWithoutGate(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := stranger.Read(make([]byte, 1)); err == nil {
-		t.Error("a connection from outside is open behind a cut gate")
+	if _, err := outsideConn.Read(make([]byte, 1)); err == nil {
+		t.Error("a new incoming connection stays open after Cut")
 	}
 	gate.Heal()
 	out, err = dial(t.Context(), address)
@@ -196,18 +196,18 @@ func TestRaftLogsThroughSlog(t *testing.T) {
 	}
 }
 
-func TestConfigIsRefusedByName(t *testing.T) {
-	whole := Config{ID: "a", Advertise: "a:1", Dir: t.TempDir(), Listener: &pipeListener{}, Dial: (&network{}).dial}
-	for field, spoil := range map[string]func(*Config){
+func TestConfigErrorNamesTheMissingField(t *testing.T) {
+	validConfig := Config{ID: "a", Advertise: "a:1", Dir: t.TempDir(), Listener: &pipeListener{}, Dial: (&network{}).dial}
+	for field, clearField := range map[string]func(*Config){
 		"ID:":        func(c *Config) { c.ID = "" },
 		"Advertise:": func(c *Config) { c.Advertise = "" },
 		"Dial:":      func(c *Config) { c.Dial = nil },
 		"Dir:":       func(c *Config) { c.Dir = "" },
 	} {
-		cfg := whole
-		spoil(&cfg)
+		cfg := validConfig
+		clearField(&cfg)
 		if _, err := Start(cfg, &testMachine{}); err == nil || !strings.Contains(err.Error(), field) {
-			t.Errorf("without %s the answer is %v", field, err)
+			t.Errorf("got an error that does not name the missing field %s %v", field, err)
 		}
 	}
 }

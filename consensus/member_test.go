@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// parseServers reads a list of servers. In "a b? c@2", a and c have a vote, b has none, and c has
-// another address.
+// parseServers parses a list such as "a b? c@2". The suffix "?" marks a nonvoter. The suffix
+// "@ADDRESS" replaces the default address, which is "ID:1".
 func parseServers(text string) (out []Server) {
 	for _, word := range strings.Fields(text) {
 		word, port, moved := strings.Cut(word, "@")
@@ -34,29 +34,29 @@ func TestNextChange(t *testing.T) {
 		waiting          string
 	}{
 		{"nothing to do", "a b", "a b", "", "", ""},
-		{"a new voter comes without a vote", "a", "a b", "", "add as nonvoter: b at b:1", ""},
-		{"a new one without a vote", "a", "a b?", "", "add as nonvoter: b at b:1", ""},
+		{"a future voter is first added as a nonvoter", "a", "a b", "", "add as nonvoter: b at b:1", ""},
+		{"a nonvoter is added", "a", "a b?", "", "add as nonvoter: b at b:1", ""},
 		{"a caught-up server gets its vote", "a b?", "a b", "", "promote to voter: b at b:1", ""},
-		{"a silent server gets none", "a b?", "a b", "b", "", "b has not caught up"},
+		{"an unreachable server is not promoted", "a b?", "a b", "b", "", "b has not caught up"},
 		{"additions come before removals", "a b", "a c", "", "add as nonvoter: c at c:1", ""},
-		{"votes are given before they are taken", "a b c?", "a b? c", "", "promote to voter: c at c:1", ""},
-		{"a vote is taken", "a b c", "a b c?", "", "demote to nonvoter: c at c:1", ""},
+		{"promotions come before demotions", "a b c?", "a b? c", "", "promote to voter: c at c:1", ""},
+		{"a voter is demoted", "a b c", "a b c?", "", "demote to nonvoter: c at c:1", ""},
 		{"a server is removed", "a b c", "a b", "", "remove: c at c:1", ""},
 		{"a silent server is removed", "a b c", "a b", "c", "remove: c at c:1", ""},
 		{"a silent newcomer does not hold up a removal", "a b c d?", "a b d", "d", "remove: c at c:1", ""},
 		{"a removal that ends the majority", "a b c", "a c", "c", "", "remove: b at b:1: only 1 of the remaining 2"},
-		{"this server goes last", "a b c", "b", "", "remove: c at c:1", ""},
-		{"this server goes", "a b", "b", "", "remove: a at a:1", ""},
-		{"this server loses its vote last", "a b", "a? b", "", "demote to nonvoter: a at a:1", ""},
-		{"this server stays until the rest is done", "a b c?", "b c", "c", "", "c has not caught up and has no vote yet; a is the leader and is changed last"},
+		{"the leader is removed last", "a b c", "b", "", "remove: c at c:1", ""},
+		{"the leader is removed", "a b", "b", "", "remove: a at a:1", ""},
+		{"the leader is demoted last", "a b", "a? b", "", "demote to nonvoter: a at a:1", ""},
+		{"the leader stays until the other changes are done", "a b c?", "b c", "c", "", "c has not caught up and has no vote yet; a is the leader and is changed last"},
 		{"an address moves first", "a b", "a b@9 c", "", "move: b at 9", ""},
 		{"a wiped server comes back under a new id", "a b c", "a b d@c:1", "", "remove: c at c:1", ""},
 		{"an address that is still taken", "a b", "a@b:1 b@a:1", "", "", "a needs the address b:1, which b still uses"},
 		{"a move that frees an address", "a b", "a b@9 c@b:1", "", "move: b at 9", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			answers := func(id string) bool { return !strings.Contains(test.dead, id) }
-			step, waiting := nextChange(parseServers(test.have), parseServers(test.want), serverHealth{"a", answers, answers})
+			isReachable := func(id string) bool { return !strings.Contains(test.dead, id) }
+			step, waiting := nextChange(parseServers(test.have), parseServers(test.want), serverHealth{"a", isReachable, isReachable})
 			got := ""
 			if step != nil {
 				got = step.String()
@@ -69,7 +69,7 @@ func TestNextChange(t *testing.T) {
 }
 
 // If all servers answer, the changes lead from any configuration to any other one. There is always
-// a voter, and this server is removed last.
+// a voter, and the leader is removed last.
 func TestChangesLeadToTheWantedConfiguration(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func(label string) (out []Server) {
@@ -81,9 +81,9 @@ func TestChangesLeadToTheWantedConfiguration(t *testing.T) {
 		}
 		have, want := draw("have"), draw("want")
 		self := have[0].ID
-		yes := func(string) bool { return true }
+		alwaysTrue := func(string) bool { return true }
 		for range 30 {
-			step, waiting := nextChange(have, want, serverHealth{self, yes, yes})
+			step, waiting := nextChange(have, want, serverHealth{self, alwaysTrue, alwaysTrue})
 			if step == nil {
 				if len(waiting) > 0 {
 					t.Fatalf("waits for %v", waiting)
@@ -95,7 +95,7 @@ func TestChangesLeadToTheWantedConfiguration(t *testing.T) {
 				t.Fatalf("%s leaves no voter", step)
 			}
 			if s, ok := findServer(have, self); !ok || !s.Voter {
-				break // it has lost the lead, and the next leader continues
+				break // the leader was removed or demoted; its successor would continue
 			}
 		}
 		if s, ok := findServer(want, self); ok && s.Voter && !sameServers(have, want) {
@@ -120,11 +120,11 @@ func sameServers(a, b []Server) bool {
 	return slices.Equal(slices.SortedFunc(slices.Values(a), byID), slices.SortedFunc(slices.Values(b), byID))
 }
 
-func TestReconcileRefusesNonsense(t *testing.T) {
+func TestInvalidServerListIsRefused(t *testing.T) {
 	for _, test := range []struct {
-		name string
-		want []Server
-		says string
+		name    string
+		want    []Server
+		wantErr string
 	}{
 		{"nobody", nil, "at least one server must be a voter"},
 		{"no voter", parseServers("a? b?"), "at least one server must be a voter"},
@@ -133,8 +133,8 @@ func TestReconcileRefusesNonsense(t *testing.T) {
 		{"no id", []Server{{Address: "a:1", Voter: true}}, "needs both an id"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if err := validateServerList(test.want); err == nil || !strings.Contains(err.Error(), test.says) {
-				t.Fatalf("the answer is %v", err)
+			if err := validateServerList(test.want); err == nil || !strings.Contains(err.Error(), test.wantErr) {
+				t.Fatalf("got the wrong error: %v", err)
 			}
 		})
 	}
@@ -145,7 +145,7 @@ func TestReconcileMakesTheWantedConfiguration(t *testing.T) {
 		n.startVoters(3)
 		leader := n.leader()
 		if err := withoutServer(n.servers, leader)[0].Reconcile(t.Context(), n.listServers()); !errors.Is(err, ErrNotLeader) {
-			t.Fatalf("a follower answers %v, want ErrNotLeader", err)
+			t.Fatalf("Reconcile on a follower returned %v, want ErrNotLeader", err)
 		}
 		n.publish(leader, "one")
 		spare := n.add("s4")
@@ -176,12 +176,12 @@ func TestReconcileMakesTheWantedConfiguration(t *testing.T) {
 		n.publish(next, "two")
 		n.allEqual(rest...)
 		if _, err := leader.propose(n.timeoutContext(time.Second), "three"); !errors.Is(err, ErrNotLeader) {
-			t.Fatalf("the removed leader answers %v, want ErrNotLeader", err)
+			t.Fatalf("proposing to the removed leader: got %v, want ErrNotLeader", err)
 		}
 	})
 }
 
-func TestSilentNewcomerCannotStopTheNetwork(t *testing.T) {
+func TestUnreachableNewServerCannotStopTheNetwork(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
@@ -189,7 +189,7 @@ func TestSilentNewcomerCannotStopTheNetwork(t *testing.T) {
 		for range 3 {
 			err := leader.Reconcile(n.timeoutContext(5*time.Second), want)
 			if err == nil || !strings.Contains(err.Error(), "ghost has not caught up") {
-				t.Fatalf("the answer is %v", err)
+				t.Fatalf("got the wrong error: %v", err)
 			}
 			n.sleep(5 * time.Second)
 		}
@@ -213,7 +213,7 @@ func TestServerWithoutVoteDoesNotCount(t *testing.T) {
 		// Four of six servers are connected, but only one of three voters.
 		_, err := leader.propose(n.timeoutContext(10*time.Second), "two")
 		if !errors.Is(err, ErrUnknownOutcome) {
-			t.Fatalf("one voter and three without a vote answer %v", err)
+			t.Fatalf("proposing with one voter and three nonvoters: got %v, want ErrUnknownOutcome", err)
 		}
 		n.sleep(10 * time.Second)
 		for _, s := range n.servers {
@@ -224,24 +224,24 @@ func TestServerWithoutVoteDoesNotCount(t *testing.T) {
 	})
 }
 
-// After a network was recovered from an older state, a server may have a longer log than its
-// leader, with other entries. If it had a vote, it would count as a voter and could not confirm
-// anything.
+// After a network is recovered from an older state, a server's log may be longer than the leader's
+// and contain different entries. Such a server must not become a voter. It would raise the required
+// majority, but could not acknowledge any entry.
 func TestAServerWithALongerLogOfItsOwnGetsNoVote(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "x")
 		term := leader.raft.CurrentTerm()
-		said := contact{sentAt: time.Now(), sequence: leader.peers.nextSequence(), term: term, lastLogIndex: 1000}
-		leader.peers.recordContact("other", said)
+		lastContact := contact{sentAt: time.Now(), sequence: leader.peers.nextSequence(), term: term, lastLogIndex: 1000}
+		leader.peers.recordContact("other", lastContact)
 		if leader.currentHealth(term).caughtUp("other") {
-			t.Error("it has agreed to nothing, and counts as caught up")
+			t.Error("the server counts as caught up although none of its entries match")
 		}
-		said.sequence, said.matched = leader.peers.nextSequence(), leader.raft.CommitIndex()
-		leader.peers.recordContact("other", said)
+		lastContact.sequence, lastContact.matched = leader.peers.nextSequence(), leader.raft.CommitIndex()
+		leader.peers.recordContact("other", lastContact)
 		if !leader.currentHealth(term).caughtUp("other") {
-			t.Error("it has agreed to everything, and does not count as caught up")
+			t.Error("the server does not count as caught up although it has all committed entries")
 		}
 	})
 }

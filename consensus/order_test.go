@@ -42,8 +42,8 @@ func TestResultAndIndexBelongToTheProposal(t *testing.T) {
 		leader := n.leader()
 		for _, text := range []string{"a", "b", "c"} {
 			index := n.publish(leader, text)
-			seen := leader.machine.entries()
-			if last := seen[len(seen)-1]; last.Text != text || last.Index != index {
+			applied := leader.machine.entries()
+			if last := applied[len(applied)-1]; last.Text != text || last.Index != index {
 				t.Fatalf("proposed %q and got index %d; the machine has %+v", text, index, last)
 			}
 		}
@@ -81,13 +81,13 @@ func TestTimesOfEntriesNeverDecrease(t *testing.T) {
 		n.publish(next, "by the next leader")
 		n.allEqual(servers...)
 
-		seen := next.machine.entries()
-		rise := func(a, b testEntry) int { return int(a.At - b.At) }
-		if len(seen) != 5 || !slices.IsSortedFunc(seen, rise) {
-			t.Fatalf("stamps fall: %+v", seen)
+		applied := next.machine.entries()
+		byTime := func(a, b testEntry) int { return int(a.At - b.At) }
+		if len(applied) != 5 || !slices.IsSortedFunc(applied, byTime) {
+			t.Fatalf("want 5 entries whose times never decrease, got %+v", applied)
 		}
-		if seen[4].At != seen[1].At {
-			t.Fatalf("the new leader stamped %d, not the %d it inherited", seen[4].At, seen[1].At)
+		if applied[4].At != applied[1].At {
+			t.Fatalf("the new leader's entry has time %d, want the latest existing time %d", applied[4].At, applied[1].At)
 		}
 	})
 }
@@ -121,11 +121,11 @@ func TestIsolatedLeaderStepsDown(t *testing.T) {
 		old := n.leader()
 		old.gate.Cut()
 		if _, err := old.propose(n.timeoutContext(10*time.Second), "lost"); !errors.Is(err, ErrUnknownOutcome) {
-			t.Fatalf("a proposal without a majority answers %v, want ErrUnknownOutcome", err)
+			t.Fatalf("proposing without a majority: got %v, want ErrUnknownOutcome", err)
 		}
-		n.waitUntil("the old leader knows", func() bool { return !old.Ready() })
+		n.waitUntil("the old leader steps down", func() bool { return !old.Ready() })
 		if _, err := old.propose(n.timeoutContext(time.Second), "refused"); !errors.Is(err, ErrNotLeader) {
-			t.Fatalf("a server that does not lead answers %v, want ErrNotLeader", err)
+			t.Fatalf("proposing to the old leader: got %v, want ErrNotLeader", err)
 		}
 		others := withoutServer(servers, old)
 		next := n.leader(others...)
@@ -145,8 +145,8 @@ func TestFullQueueIsBusy(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
-		hold := make(chan struct{})
-		leader.machine.withLock(func(m *testMachine) { m.hold = hold })
+		unblockApply := make(chan struct{})
+		leader.machine.withLock(func(m *testMachine) { m.hold = unblockApply })
 		var all sync.WaitGroup
 		for i := range maxInFlight {
 			all.Go(func() { n.publish(leader, fmt.Sprint(i)) })
@@ -154,9 +154,9 @@ func TestFullQueueIsBusy(t *testing.T) {
 		synctest.Wait()
 		_, err := leader.propose(n.timeoutContext(100*time.Millisecond), "one too many")
 		if !errors.Is(err, ErrBusy) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("a full queue answers %v, want ErrBusy and the deadline", err)
+			t.Errorf("proposing to a full queue: got %v, want ErrBusy and the deadline", err)
 		}
-		close(hold)
+		close(unblockApply)
 		all.Wait()
 		if got := len(leader.machine.texts()); got != maxInFlight {
 			t.Errorf("%d entries are applied, want %d", got, maxInFlight)
@@ -168,18 +168,18 @@ func TestOutcomeIsUnknownAfterATimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
-		hold := make(chan struct{})
-		leader.machine.withLock(func(m *testMachine) { m.hold = hold })
+		unblockApply := make(chan struct{})
+		leader.machine.withLock(func(m *testMachine) { m.hold = unblockApply })
 		_, err := leader.propose(n.timeoutContext(10*time.Millisecond), "slow")
 		if !errors.Is(err, ErrUnknownOutcome) {
-			t.Errorf("the answer is %v, want ErrUnknownOutcome", err)
+			t.Errorf("got error %v, want ErrUnknownOutcome", err)
 		}
-		close(hold)
+		close(unblockApply)
 		n.waitUntil("it is applied after all", func() bool { return len(leader.machine.texts()) == 1 })
 	})
 }
 
-func TestBrokenMachineStopsDelivery(t *testing.T) {
+func TestNoEntryIsAppliedAfterStateMachineFails(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
@@ -187,14 +187,14 @@ func TestBrokenMachineStopsDelivery(t *testing.T) {
 		broken := errors.New("entry of a later version")
 		leader.machine.withLock(func(m *testMachine) { m.broken = broken })
 		if _, err := leader.propose(n.timeoutContext(time.Second), "bad"); !errors.Is(err, ErrUnknownOutcome) || !errors.Is(err, broken) {
-			t.Errorf("the proposal answers %v", err)
+			t.Errorf("got error %v, want ErrUnknownOutcome and the state machine's error", err)
 		}
 		if err := <-leader.Failed(); !errors.Is(err, broken) {
 			t.Errorf("the failure is %v", err)
 		}
 		leader.machine.withLock(func(m *testMachine) { m.broken = nil })
 		if _, err := leader.propose(n.timeoutContext(time.Second), "after"); !errors.Is(err, ErrUnknownOutcome) {
-			t.Errorf("an entry after the missing one answers %v", err)
+			t.Errorf("proposing after the failure: got %v, want ErrUnknownOutcome", err)
 		}
 		if got := leader.machine.texts(); !slices.Equal(got, []string{"good"}) {
 			t.Errorf("applied %v, want nothing after the failure", got)
@@ -202,7 +202,7 @@ func TestBrokenMachineStopsDelivery(t *testing.T) {
 	})
 }
 
-func TestStopHandsOver(t *testing.T) {
+func TestStopTransfersLeadership(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		leader := n.leader()
@@ -224,22 +224,22 @@ func TestStoppedReplicaReturnsErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := r.Stop(); err != nil {
-			t.Errorf("the second Stop answers %v", err)
+			t.Errorf("the second Stop returned %v", err)
 		}
 		_, _, err := r.Propose(t.Context(), func(int64) []byte { return nil })
 		if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrStopped) {
-			t.Errorf("Propose answers %v", err)
+			t.Errorf("Propose returned %v, want ErrNotLeader or ErrStopped", err)
 		}
 		if _, err := r.ReadIndex(t.Context()); err == nil {
-			t.Error("ReadIndex answers")
+			t.Error("ReadIndex returned no error")
 		}
 		if err := r.TransferLeadership(t.Context()); err == nil {
-			t.Error("TransferLeadership answers")
+			t.Error("TransferLeadership returned no error")
 		}
 	})
 }
 
-func TestChangesTick(t *testing.T) {
+func TestChangesChannelSignalsLeadership(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		s := n.add("s1")
 		if s.Ready() {
@@ -252,16 +252,16 @@ func TestChangesTick(t *testing.T) {
 			select {
 			case <-s.Changes():
 			case <-time.After(time.Minute):
-				t.Fatal("no tick tells that the server leads")
+				t.Fatal("Changes did not signal that the server became the leader")
 			}
 		}
 		if err := s.Bootstrap(); !errors.Is(err, ErrNotEmpty) {
-			t.Errorf("a second Bootstrap answers %v, want ErrNotEmpty", err)
+			t.Errorf("a second Bootstrap returned %v, want ErrNotEmpty", err)
 		}
 	})
 }
 
-func TestTheOnlyVoterWaitsForNoHeartbeat(t *testing.T) {
+func TestSingleVoterLeadsWithoutWaitingForATimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.tune = func(c *Config) { c.Heartbeat, c.Election = time.Hour, time.Hour }
 		s := n.startVoters(1)[0]

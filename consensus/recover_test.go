@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-// recoverAlone recovers a stopped server as the only one of its network, and starts it under its
-// next id.
+// recoverAlone recovers a stopped server as the only member of its network, and starts it under a
+// new id.
 func (s *testServer) recoverAlone() {
 	s.net.t.Helper()
 	s.Server.ID += "+2"
@@ -22,8 +22,9 @@ func (s *testServer) recoverAlone() {
 	s.start()
 }
 
-// restartIfAsked restarts the server if it has failed with ErrRestart, as a node does. A server whose
-// log is longer than the recovered one can get several images before the leader has more entries.
+// restartIfAsked restarts the server if it has failed with ErrRestart, as a node does. This can
+// happen if the server's log is longer than the recovered leader's. The server may then receive
+// several images (Raft snapshots) in a row.
 func (s *testServer) restartIfAsked() {
 	s.net.t.Helper()
 	select {
@@ -39,8 +40,8 @@ func (s *testServer) restartIfAsked() {
 
 func TestRecoverWithoutAMajority(t *testing.T) {
 	for _, test := range []struct {
-		name string
-		disk func(*testMachine) *testMachine // what is left of the machine
+		name      string
+		afterStop func(*testMachine) *testMachine // returns the state machine after the stop
 	}{
 		{"the state is up to date", func(m *testMachine) *testMachine { return m }},
 		{"the state fell back to its last sync", (*testMachine).crash},
@@ -57,13 +58,13 @@ func TestRecoverWithoutAMajority(t *testing.T) {
 					n.servers = withoutServer(n.servers, lost)
 				}
 				if _, err := s.propose(n.timeoutContext(time.Second), "never acknowledged"); !errors.Is(err, ErrUnknownOutcome) {
-					t.Fatalf("two of five answer %v", err)
+					t.Fatalf("proposing with two of five voters: got %v, want ErrUnknownOutcome", err)
 				}
 				term := s.Stats().Term
 				s.gate.Cut()
 				s.stop()
 				s.gate.Heal()
-				s.machine = test.disk(s.machine)
+				s.machine = test.afterStop(s.machine)
 				s.recoverAlone()
 				n.waitUntil("it leads alone", s.Ready)
 				if got := s.machine.texts(); !slices.Equal(got, append(slices.Clone(want), "never acknowledged")) {
@@ -96,8 +97,8 @@ func TestRecoverWithoutAMajority(t *testing.T) {
 // failingMachine fails in one step of a recovery.
 type failingMachine struct {
 	*testMachine
-	configuration bool // fails to apply it
-	syncs         int  // that succeed
+	configuration bool // fail when a configuration entry is applied
+	syncs         int  // number of Sync calls that will succeed
 }
 
 var errInterrupted = errors.New("interrupted")
@@ -116,7 +117,7 @@ func (m *failingMachine) Sync() error {
 	return m.testMachine.Sync()
 }
 
-func TestInterruptedRecoveryIsDoneAgain(t *testing.T) {
+func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 	for _, test := range []struct {
 		name      string
 		interrupt func(*failingMachine, *memStore)
@@ -181,15 +182,15 @@ func TestRecoverOnDisk(t *testing.T) {
 	if err := s.Bootstrap(); err != nil {
 		t.Fatal(err)
 	}
-	await.Condition(t, "the founder leads", s.Ready)
+	await.Condition(t, "the first server is the leader", s.Ready)
 	s.publish(t, 30)
-	ghosts := []Server{s.Server, {ID: "ghost", Address: "127.0.0.1:1"}}
-	if err := s.Reconcile(t.Context(), ghosts); err != nil {
+	withUnreachableServer := []Server{s.Server, {ID: "ghost", Address: "127.0.0.1:1"}}
+	if err := s.Reconcile(t.Context(), withUnreachableServer); err != nil {
 		t.Fatal(err)
 	}
 	next := RecoverConfig{Dir: s.dir, Server: Server{ID: "s1+2", Address: s.Address}, Term: 40}
 	if err := Recover(next, s.machine); err == nil || !strings.Contains(err.Error(), "stop that process first") {
-		t.Fatalf("a running server answers %v", err)
+		t.Fatalf("recovering a running server: got %v, want advice to stop it", err)
 	}
 	if err := s.Stop(); err != nil {
 		t.Fatal(err)
@@ -198,8 +199,8 @@ func TestRecoverOnDisk(t *testing.T) {
 	if err := Recover(next, s.machine); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := Inspect(s.dir); err != nil || held != (LogSummary{Term: 40 + recoveryTermJump}) {
-		t.Fatalf("the log holds %+v (%v) afterwards", held, err)
+	if summary, err := Inspect(s.dir); err != nil || summary != (LogSummary{Term: 40 + recoveryTermJump}) {
+		t.Fatalf("the log holds %+v (%v) afterwards", summary, err)
 	}
 	s.ID = "s1+2"
 	s.start(t)
@@ -211,34 +212,34 @@ func TestRecoverOnDisk(t *testing.T) {
 	s.publish(t, 1)
 }
 
-func TestRecoverRefuses(t *testing.T) {
+func TestRecoverRefusesEmptyDirectoryAndIncompleteConfig(t *testing.T) {
 	dir := t.TempDir()
-	whole := RecoverConfig{Dir: dir, Server: Server{ID: "s1+2", Address: "s1:1"}}
-	if err := Recover(whole, &testMachine{}); err == nil || !strings.Contains(err.Error(), "no log and no state") {
-		t.Errorf("nothing to recover answers %v", err)
+	validConfig := RecoverConfig{Dir: dir, Server: Server{ID: "s1+2", Address: "s1:1"}}
+	if err := Recover(validConfig, &testMachine{}); err == nil || !strings.Contains(err.Error(), "no log and no state") {
+		t.Errorf("recovering an empty directory: got the wrong error %v", err)
 	}
-	for _, spoil := range []func(*RecoverConfig){
+	for _, clearField := range []func(*RecoverConfig){
 		func(c *RecoverConfig) { c.Dir = "" },
 		func(c *RecoverConfig) { c.Server.ID = "" },
 		func(c *RecoverConfig) { c.Server.Address = "" },
 	} {
-		cfg := whole
-		spoil(&cfg)
+		cfg := validConfig
+		clearField(&cfg)
 		if err := Recover(cfg, &testMachine{}); err == nil || !strings.Contains(err.Error(), "are all required") {
-			t.Errorf("%+v answers %v", cfg, err)
+			t.Errorf("Recover(%+v) returned the wrong error %v", cfg, err)
 		}
 	}
 }
 
-// The prediction must use the entries with which recovery would continue. A follower can have an
-// entry in its log without knowing that it was acknowledged.
+// PreviewRecovery predicts the last entry that a recovery would keep. It must read the log as well
+// as the state, because a follower can store an entry before it learns that the entry is committed.
 func TestForeseeUsesTheLogAndTheState(t *testing.T) {
 	dir, _ := oldLog(t) // entries 12 to 64, the last of term 4
 	log := LastEntry{Term: 4, Index: 64}
 	for name, test := range map[string]struct {
 		dir  string
 		at   Position
-		want Prospect
+		want Prospect // last entry of the log, of the state, and after a recovery
 	}{
 		"the log goes further":      {dir, Position{Index: 63, Term: 4}, Prospect{Log: log, State: LastEntry{4, 63}, Last: log}},
 		"both end together":         {dir, Position{Index: 64, Term: 4}, Prospect{Log: log, State: log, Last: log}},
@@ -252,38 +253,38 @@ func TestForeseeUsesTheLogAndTheState(t *testing.T) {
 		}
 	}
 	if _, err := PreviewRecovery(dir, Position{Index: 5, Term: 1}); err == nil || !strings.Contains(err.Error(), "are missing from this disk") {
-		t.Errorf("a gap between state and log answers %v", err)
+		t.Errorf("with a gap between state and log: got the wrong error %v", err)
 	}
-	if held, err := Inspect(dir); err != nil || held.Last != 64 {
-		t.Errorf("the look has changed the log: %+v (%v)", held, err)
+	if summary, err := Inspect(dir); err != nil || summary.Last != 64 {
+		t.Errorf("PreviewRecovery changed the log: %+v (%v)", summary, err)
 	}
 }
 
-// All voters are lost, and one of them continues from a backup. A server that was running all the
-// time may have as many entries as the backup, or more. It follows the others as soon as they have
-// more entries than it has.
+// All voters fail, and one of them is recovered from a backup. A nonvoter keeps running, and may
+// have at least as many entries as the backup. The nonvoter must follow the recovered leader as soon
+// as the leader's log is longer than its own.
 func TestRunningServerFollowsARecoveredOne(t *testing.T) {
-	for since := range 4 {
-		t.Run(fmt.Sprintf("%d entries after the backup", since), func(t *testing.T) {
+	for entriesAfterBackup := range 4 {
+		t.Run(fmt.Sprintf("%d entries after the backup", entriesAfterBackup), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, n *network) {
 				n.startVoters(4)
-				runs := n.servers[3]
-				runs.Voter = false
+				nonvoter := n.servers[3]
+				nonvoter.Voter = false
 				n.reconcile(n.leader(), n.listServers()...)
 				n.publish(n.leader(), "in the backup")
 				n.allEqual(n.servers...)
-				from := n.servers[0]
-				n.waitUntil("it is synced", func() bool { return from.machine.Sync() == nil })
-				backup := from.machine.crash()
-				for i := range since {
+				recovered := n.servers[0]
+				n.waitUntil("it is synced", func() bool { return recovered.machine.Sync() == nil })
+				backup := recovered.machine.crash()
+				for i := range entriesAfterBackup {
 					n.publish(n.leader(), fmt.Sprint("since ", i))
 				}
 				n.allEqual(n.servers...)
-				lost := withoutServer(n.servers, runs)
+				lost := withoutServer(n.servers, nonvoter)
 				n.leader().stop() // the others elect another one, whose term the backup does not have
 				lost = slices.DeleteFunc(lost, func(s *testServer) bool { return s.Replica == nil })
 				n.waitUntil("the next one leads", func() bool { return slices.ContainsFunc(lost, func(s *testServer) bool { return s.Ready() }) })
-				n.waitUntil("the one that runs has its first entry", func() bool { return runs.Stats().Term > backup.state.At.Term })
+				n.waitUntil("the nonvoter reaches the new leader's term", func() bool { return nonvoter.Stats().Term > backup.state.At.Term })
 				for _, s := range lost {
 					s.gate.Cut()
 				}
@@ -291,17 +292,17 @@ func TestRunningServerFollowsARecoveredOne(t *testing.T) {
 					s.stop()
 					s.gate.Heal()
 				}
-				from.machine, from.store = backup, newMemStore()
-				from.recoverAlone()
-				n.waitUntil("it leads alone", from.Ready)
-				for _, s := range withoutServer(withoutServer(n.servers, runs), from) {
+				recovered.machine, recovered.store = backup, newMemStore()
+				recovered.recoverAlone()
+				n.waitUntil("it leads alone", recovered.Ready)
+				for _, s := range withoutServer(withoutServer(n.servers, nonvoter), recovered) {
 					n.wipe(s)
 				}
-				n.reconcile(from, n.listServers()...)
-				n.publish(from, "together")
-				n.waitUntil("the one that runs follows", func() bool {
-					runs.restartIfAsked()
-					return slices.Contains(runs.machine.texts(), "together")
+				n.reconcile(recovered, n.listServers()...)
+				n.publish(recovered, "together")
+				n.waitUntil("the nonvoter follows the recovered server", func() bool {
+					nonvoter.restartIfAsked()
+					return slices.Contains(nonvoter.machine.texts(), "together")
 				})
 				n.allEqual(n.servers...)
 			})

@@ -196,7 +196,7 @@ func TestAtMostTwoImagesAreOpenAtATime(t *testing.T) {
 	machine := &testMachine{}
 	machine.state.At = newPosition(7)
 	stopping := make(chan struct{})
-	store := newImages(machine, new(imageCounts), new(kept), func() uint64 { return 1 }, stopping)
+	store := newImages(machine, new(imageCounts), new(kept), func() uint64 { return 1 }, stopping) // kept protects log entries during a transfer
 	_, first, err1 := store.Open(stateID)
 	_, second, err2 := store.Open(stateID)
 	if err1 != nil || err2 != nil {
@@ -220,7 +220,7 @@ func TestImageOfAnEarlierLeaderIsRefused(t *testing.T) {
 	machine, leaderTerm := &testMachine{}, uint64(0) // 0 means that the server is not the leader
 	machine.state.At = newPosition(7)
 	store := newImages(machine, new(imageCounts), new(kept), func() uint64 { return leaderTerm }, nil)
-	if _, _, err := store.Open(stateID); !errors.Is(err, errReignOver) || machine.countOpenedImages() > 0 {
+	if _, _, err := store.Open(stateID); !errors.Is(err, errReignOver) || machine.countOpenedImages() > 0 { // errReignOver: no longer the leader
 		t.Errorf("a server that is not the leader must not open an image; got error %v", err)
 	}
 	for _, nextTerm := range []uint64{0, 9} {
@@ -269,7 +269,7 @@ func TestSnapshotStoreReportsTheStateMachinePosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer image.Close()
-	if meta.Index != 9 || meta.Size == 0 || meta.Size != image.(*outgoing).Size() {
+	if meta.Index != 9 || meta.Size == 0 || meta.Size != image.(*outgoing).Size() { // outgoing is an image being sent
 		t.Fatalf("Open returned %+v, want index 9 and the image's size", meta)
 	}
 	machine.state.At.Configuration = []byte("nonsense")

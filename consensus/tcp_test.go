@@ -24,8 +24,8 @@ type tcpServer struct {
 
 func (s *tcpServer) start(t *testing.T) {
 	t.Helper()
-	at := or(s.Address, "127.0.0.1:0")
-	listener, err := net.Listen("tcp", at)
+	listenAddress := or(s.Address, "127.0.0.1:0") // a new server gets any free port
+	listener, err := net.Listen("tcp", listenAddress)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,13 +73,13 @@ func TestRealSocketsAndLogOnDisk(t *testing.T) {
 	if err := first.Bootstrap(); err != nil {
 		t.Fatal(err)
 	}
-	await.Condition(t, "the founder leads", first.Ready)
+	await.Condition(t, "the first server is the leader", first.Ready)
 	// The other servers start late, when the log is already truncated.
 	first.publish(t, 200)
-	await.Condition(t, "the log is cut", func() bool { return first.Stats().First > 100 })
+	await.Condition(t, "the log is truncated", func() bool { return first.Stats().First > 100 })
 	await.Condition(t, "all are voters", func() bool { return first.Reconcile(t.Context(), want) == nil })
 	first.publish(t, 200)
-	same := func(count int) func() bool {
+	allHaveEntries := func(count int) func() bool {
 		return func() bool {
 			for _, s := range servers {
 				if len(s.machine.texts()) != count || fmt.Sprint(s.machine.entries()) != fmt.Sprint(first.machine.entries()) {
@@ -89,9 +89,9 @@ func TestRealSocketsAndLogOnDisk(t *testing.T) {
 			return true
 		}
 	}
-	await.Condition(t, "all hold the same", same(400))
+	await.Condition(t, "all hold the same", allHaveEntries(400))
 	if first.machine.countOpenedImages() == 0 {
-		t.Error("no image was sent")
+		t.Error("the leader sent no image (Raft snapshot)")
 	}
 
 	// One server comes back with its own log after a power failure.
@@ -101,7 +101,7 @@ func TestRealSocketsAndLogOnDisk(t *testing.T) {
 	}
 	last.machine = last.machine.crash()
 	last.start(t)
-	await.Condition(t, "it has everything again", same(400))
+	await.Condition(t, "it has everything again", allHaveEntries(400))
 
 	for _, s := range servers {
 		if err := s.Stop(); err != nil {
@@ -109,7 +109,7 @@ func TestRealSocketsAndLogOnDisk(t *testing.T) {
 		}
 	}
 	if err := first.Stop(); err != nil {
-		t.Errorf("a second Stop answers %v", err)
+		t.Errorf("a second Stop returned %v", err)
 	}
 }
 

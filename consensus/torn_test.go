@@ -18,12 +18,12 @@ import (
 
 var errPowerOff = errors.New("the power is off")
 
-// tearingFS is a file system that simulates power failures. In each directory in the tear map, the
+// tearingFS is a file system that simulates power failures. In each directory in tearByDir, the
 // power fails during the first write that contains an index. An index lists a log file's entries,
 // and is part of the write that fills the file.
 type tearingFS struct {
 	types.VFS
-	tear map[string]func(*tornWrite) // by directory; the function zeroes the lost bytes
+	tear map[string]func(*tornWrite) // each function zeroes the lost bytes
 	t    testing.TB
 
 	mu         sync.Mutex

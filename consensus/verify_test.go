@@ -18,7 +18,8 @@ import (
 	"github.com/risknet/risknet/internal/await"
 )
 
-// newDamagedLog returns the log of oldLog with a flipped bit in one entry.
+// newDamagedLog creates a log with [newUsedLog], and flips a bit in the entry that contains the
+// given text.
 func newDamagedLog(t *testing.T, entry string) (dir string) {
 	t.Helper()
 	dir, _ = oldLog(t)
@@ -43,7 +44,8 @@ func newDamagedLog(t *testing.T, entry string) (dir string) {
 	return ""
 }
 
-// startWithLog starts a server with a log. Its state is at the given entry of oldLog.
+// startWithLog starts a server on the log in dir. Its state machine has applied the entries up to
+// the given index.
 func startWithLog(t *testing.T, dir string, at uint64) (*Replica, error) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -59,8 +61,8 @@ func startWithLog(t *testing.T, dir string, at uint64) (*Replica, error) {
 	}, &testMachine{state: testState{At: position}})
 }
 
-// Entries that the state does not have yet must be verified before raft reads them. The entry of
-// the state itself must be verified before log and state are compared.
+// Unapplied entries must be verified before raft reads them. The last applied entry must also be
+// verified early, because it is used to compare the log with the state.
 func TestDamageInNewEntriesIsFoundBeforeRaftStarts(t *testing.T) {
 	for _, at := range []uint64{12, 39, 40} {
 		r, err := startWithLog(t, newDamagedLog(t, "entry 40;"), at)
@@ -68,13 +70,13 @@ func TestDamageInNewEntriesIsFoundBeforeRaftStarts(t *testing.T) {
 			_ = r.Stop()
 		}
 		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
-			t.Errorf("with a state at %d a start answers %v", at, err)
+			t.Errorf("with the state at entry %d: Start returned %v, want ErrDamaged with a remedy", at, err)
 		}
 	}
 }
 
-// Entries that the state already has are verified while raft runs. Damage in them also ends the
-// server.
+// Applied entries are verified while raft runs. If one of them is damaged, the server must still
+// fail.
 func TestDamageInOldEntriesIsFoundWhileRaftRuns(t *testing.T) {
 	for _, entry := range []string{"entry 12;", "entry 30;", "entry 39;"} {
 		r, err := startWithLog(t, newDamagedLog(t, entry), 40)
@@ -85,10 +87,10 @@ func TestDamageInOldEntriesIsFoundWhileRaftRuns(t *testing.T) {
 		select {
 		case err := <-r.Failed():
 			if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), damageRemedy) {
-				t.Errorf("%q: it fails of %v", entry, err)
+				t.Errorf("%q: the server failed with %v, want ErrDamaged with a remedy", entry, err)
 			}
 		case <-time.After(await.Patience):
-			t.Errorf("%q: nobody has met it", entry)
+			t.Errorf("%q: the damage was not detected", entry)
 		}
 		if err := r.Stop(); err != nil {
 			t.Errorf("%q: %v", entry, err)
@@ -117,11 +119,12 @@ func TestDiskErrorIsNotReportedAsDamage(t *testing.T) {
 		t.Fatal("nothing has failed")
 	}
 	if err := *failed; !errors.Is(err, ErrDisk) || errors.Is(err, ErrDamaged) || strings.Contains(err.Error(), damageRemedy) {
-		t.Errorf("it fails of %v", err)
+		t.Errorf("got error %v, want ErrDisk and no mention of damage", err)
 	}
 }
 
-// While the log is read, raft can truncate it, or an image can replace it. This is no damage.
+// During verification, raft may truncate the log or replace it with an image (a Raft snapshot). The
+// deleted entries must not be reported as damage.
 func TestTruncationDuringVerificationIsNoDamage(t *testing.T) {
 	dir, _ := oldLog(t)
 	log := openTestLog(t, dir)
@@ -131,15 +134,15 @@ func TestTruncationDuringVerificationIsNoDamage(t *testing.T) {
 	if err := log.DeleteRange(12, 50); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := verifyEntry(log, 40, 0); err != nil && !r.cutMeanwhile(40, err) {
-		t.Errorf("an entry that was cut is damage: %v", err)
+	if _, err := verifyEntry(log, 40, 0); err != nil && !r.cutMeanwhile(40, err) { // cutMeanwhile: the entry was deleted
+		t.Errorf("a deleted entry was reported as damage: %v", err)
 	}
 	r.verifyAppliedEntries(60)
 	if err := log.DeleteRange(51, 64); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := verifyEntry(log, 60, 0); err == nil || !r.cutMeanwhile(60, err) {
-		t.Errorf("an entry of a log that was dropped is damage: %v", err)
+		t.Errorf("after all entries were deleted: got %v, want an error for a deleted entry", err)
 	}
 	r.verifyAppliedEntries(60)
 	if err := r.fsm.firstErr.Load(); err != nil {

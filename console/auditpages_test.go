@@ -71,7 +71,7 @@ func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.Ver
 		v.Passed()
 	}
 	result := l.result
-	return &result, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700))
+	return &result, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700)) // Keep is the directory for saved state
 }
 
 func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.SignedCheckpoint, span audit.Span, _ audit.Filter, maxMatches, _ int) ([]*audit.Line, audit.Span, error) {
@@ -142,7 +142,7 @@ func (web *webClient) waitForPage(page string) (text string) {
 }
 
 func newLedgerLine(leaf uint64, kind string, phrase audit.Phrase) *audit.Line {
-	return &audit.Line{Leaf: leaf, At: time.UnixMilli(1_790_000_000_000), Kind: kind, Said: phrase}
+	return &audit.Line{Leaf: leaf, At: time.UnixMilli(1_790_000_000_000), Kind: kind, Said: phrase} // Said describes the entry
 }
 
 func TestVerificationReportsFaultyNodes(t *testing.T) {
@@ -156,6 +156,7 @@ func TestVerificationReportsFaultyNodes(t *testing.T) {
 		want   []string
 	}{
 		{"no errors", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode}}, nil, []string{"Nothing is wrong", "41 in all; 30 of them were verified before", "n2 (Acme Bank) at"}},
+		// Wrong means that the node's records contradict the ledger.
 		{"a node lacks a record", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
 			[]string{"Something is wrong", "n2 (Acme Bank): the records of the node differ from the ledger", "record 07 is missing"}},
 		{"a node that is down", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("no answer")}}}, nil,

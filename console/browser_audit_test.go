@@ -28,7 +28,7 @@ func (chrome *testBrowser) checkPrintView(texts ...string) {
 
 func TestAuditorWorkflowByKeyboard(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
-	cases := []struct{ language, notVerified, passed, entry, proof, pastForm, answer string }{
+	cases := []struct{ language, notVerifiedText, passedText, entryText, proofText, pastFormText, answerText string }{
 		{"en", "Nothing was verified", "Nothing is wrong", "report or end listings", "Save a proof", "Time of the answer", "Answer when the ledger had 8"},
 		{"zh-CN", "未进行过核验", "未发现问题", "报送或解除名单记录", "保存本条记录的证明", "查询时点", "账本有 8 条记录时的应答"},
 	}
@@ -36,29 +36,29 @@ func TestAuditorWorkflowByKeyboard(t *testing.T) {
 		t.Run(tc.language, func(t *testing.T) {
 			chrome := startBrowser(t, tc.language)
 			chrome.run(chromedp.Navigate(startConsole(t, auditor).Link("")))
-			chrome.checkPage("verify", "main form", tc.notVerified)
+			chrome.checkPage("verify", "main form", tc.notVerifiedText)
 			chrome.focusElement("main button")
 			chrome.pressKeys(kb.Enter)
-			chrome.checkPage("verified", "#verdict", tc.passed, "n1", "n2")
-			chrome.checkPrintView(tc.passed, "member-1")
+			chrome.checkPage("verified", "#verdict", tc.passedText, "n1", "n2")
+			chrome.checkPrintView(tc.passedText, "member-1")
 
 			chrome.focusElement("nav a[href$='/ledger']")
 			chrome.pressKeys(kb.Enter)
-			chrome.checkPage("ledger", "main table", tc.entry)
+			chrome.checkPage("ledger", "main table", tc.entryText)
 			chrome.focusElement("main table a")
 			chrome.pressKeys(kb.Enter)
-			chrome.checkPage("entry", "main dl", tc.proof)
+			chrome.checkPage("entry", "main dl", tc.proofText)
 
 			chrome.focusElement("nav a[href$='/then']") // the page for checks against a past state
 			chrome.pressKeys(kb.Enter)
-			chrome.checkPage("past check form", "main form", tc.pastForm)
+			chrome.checkPage("past check form", "main form", tc.pastFormText)
 			chrome.focusElement("#size")
 			chrome.pressKeys("8")
 			chrome.focusElement("select[name=kind]")
 			chrome.pressKeys(kb.Home) // selects "merchant"
 			chrome.focusElement("input[name=value]")
 			chrome.pressKeys(badMerchant, kb.Enter)
-			chrome.checkPage("past answer", ".verdict", tc.answer, badMerchant, "7.0")
+			chrome.checkPage("past answer", ".verdict", tc.answerText, badMerchant, "7.0")
 		})
 	}
 

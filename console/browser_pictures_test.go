@@ -50,7 +50,7 @@ func (chrome *testBrowser) takeScreenshot(name, page, element string) {
 		chrome.t.Errorf("%s: got %d bytes, want at most %d", name, compressed.Len(), maxPictureBytes)
 	}
 	if *screenshotDir != "" {
-		if err := os.WriteFile(filepath.Join(*screenshotDir, name+".png"), compressed.Bytes(), 0o644); err != nil { //nolint:gosec // for all to read
+		if err := os.WriteFile(filepath.Join(*screenshotDir, name+".png"), compressed.Bytes(), 0o644); err != nil { //nolint:gosec // the pictures are public
 			chrome.t.Error(err)
 		}
 	}
@@ -112,10 +112,10 @@ func TestManualPicturesAreSmallAndAccessible(t *testing.T) {
 
 	consoles := map[string]*console.Console{"start": startConsole(t, busyNode(time.Now())), "ask": startConsole(t, member), "hub": office.startConsole(office.ann), "draft": office.startConsole(office.bea), "verify": startConsole(t, connect("auditor"))}
 	openLink(t, consoles["ask"], "").post(200, "ask", "role", "payee", "kind", "merchant", "value", badMerchant, "transaction_id", "T-1017", "amount_decimal", "99.50", "currency", "CNY")
-	ann := openLink(t, consoles["hub"], "rules")
+	hubEmployee := openLink(t, consoles["hub"], "rules")
 	rule := "id: large-today\nphase: [pre]\nwhen: payment.currency == \"CNY\" && payment.amount > 50000000\nadvice: limit\nreason: {en: Large., zh: 大额。}\n"
-	ann.postFile(200, "rules/edit", "rule.yaml", []byte(rule), "do", "publish")
-	ann.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "2026-17")
+	hubEmployee.postFile(200, "rules/edit", "rule.yaml", []byte(rule), "do", "publish")
+	hubEmployee.post(200, "rules/change", "do", "activate", "active", "1", "version", "2", "why", "2026-17")
 	draft := textBetween(t, openLink(t, consoles["draft"], "drafts").get(200, "drafts"), "/drafts/", `"`)
 	auditor := openLink(t, consoles["verify"], "")
 	auditor.post(200, "verify")

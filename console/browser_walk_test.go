@@ -91,7 +91,7 @@ func pageAddresses(t *testing.T, c *console.Console, draft *client.CommandDraft)
 }
 
 // startHostileConsole returns a console for the role, and a draft. The fake node has data for every
-// page, filled with [hostileText] text.
+// page, filled with [hostileText].
 func startHostileConsole(t *testing.T, role string) (*console.Console, *client.CommandDraft) {
 	t.Helper()
 	console.UseAuditLedger(t, hostileLedger())

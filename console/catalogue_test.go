@@ -85,7 +85,7 @@ func TestNoTextHasTwoTranslations(t *testing.T) {
 	}
 }
 
-func TestEachProtocolWordIsTranslated(t *testing.T) {
+func TestEachProtocolTermIsTranslated(t *testing.T) {
 	var words []string
 	for a := risk.Allow; a.Valid(); a++ {
 		words = append(words, a.String())
@@ -109,8 +109,8 @@ func TestEachProtocolWordIsTranslated(t *testing.T) {
 	}
 }
 
-// An auditor can ask for the answer that a check would have had at an earlier time. If texts of a
-// listing were lost since then, this answer is not known, and the page explains how they were lost.
+// An auditor can ask how a check would have been answered in the past. The answer is unknown if a
+// listing's contents have since been lost. The page must then explain the cause of the loss.
 func TestReasonsForUnknownPastAnswersAreTranslated(t *testing.T) {
 	for _, loss := range []audit.LossCause{audit.LossByLift, audit.LossByUndo, audit.LossByRestore, audit.LossByErasure, audit.LossByRevision, audit.LossUnexplained} {
 		if auditPhrasesInChinese[loss.Sentence()] == "" {

@@ -14,7 +14,8 @@ import (
 )
 
 // nodeWithHubComplaint returns the hub's node with a complaint against one of the hub's own
-// listings. It also returns the profiles of four live auditors, each with an encryption key.
+// listings. It also returns the profiles of four fully admitted auditors, each with an encryption
+// key.
 func nodeWithHubComplaint(t *testing.T) (node *fakeNode, auditors []*client.Profile) {
 	t.Helper()
 	node = withRole(t, &fakeNode{}, "hub")

@@ -116,9 +116,9 @@ func firstComplaint(t *testing.T, page string) string {
 	return match[1]
 }
 
-// checkObjectionFailsWithoutHubKey verifies that an objection fails while the hub has no encryption
-// key. The pages call that key a "sealing key". An objection is a customer's request to open a
-// complaint. As a side effect, the function creates the objecting institution's key.
+// checkObjectionFailsWithoutHubKey verifies that a customer cannot object to a listing while the hub
+// has no sealing (encryption) key. As a side effect, it creates a sealing key for the institution
+// that submits the objection.
 func checkObjectionFailsWithoutHubKey(t *testing.T, web *webClient, decision string) {
 	t.Helper()
 	if page := web.get(200, "complaints/new?decision="+decision); !strings.Contains(page, "ask the hub to create a key on the Complaints page") || strings.Contains(page, "<textarea") {

@@ -24,7 +24,7 @@ func TestInboxExplainsEntriesAboutEscrows(t *testing.T) {
 		page := web.get(200, path)
 		wantTexts(t, page, texts...)
 		if got := strings.Count(page, `name="state" value="done"`); got != 5 {
-			t.Errorf("%s: got %d closable entries, want 5 (all but the decision)", path, got)
+			t.Errorf("%s: got %d closable entries, want 5 (all but escrow_decide)", path, got)
 		}
 	}
 }

@@ -21,9 +21,9 @@ func UseAuditLedger(t *testing.T, ledger AuditLedger) {
 
 // ExplainedAlarms lists the alarms that have a Chinese explanation. Each alarm is represented by a
 // fragment of its English message.
-func ExplainedAlarms() (words []string) {
+func ExplainedAlarms() (fragments []string) {
 	for _, kind := range alarmsInChinese {
-		words = append(words, kind.words)
+		fragments = append(fragments, kind.words)
 	}
-	return words
+	return fragments
 }

@@ -48,6 +48,7 @@ func (n *fakeComplaintData) Complaints(_ context.Context, _ *apiv1.ListComplaint
 	return "", each(&apiv1.ListComplaintsResponse{Complaints: n.complaints})
 }
 
+// PassToHub records a request that a member forwards to the hub.
 func (n *fakeComplaintData) PassToHub(_ context.Context, r *client.ComplaintRequest) (string, error) {
 	if n.hubError != nil {
 		return "", n.hubError

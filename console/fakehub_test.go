@@ -91,6 +91,7 @@ func (n *fakeHubData) WaitingPermits(context.Context, ...string) ([]client.Waiti
 	return n.permitRequests, nil
 }
 
+// DropAnswered removes the permit requests that the hub has decided. The fake removes all of them.
 func (n *fakeHubData) DropAnswered(context.Context, []risk.PermitChange) error {
 	n.permitRequests = nil
 	return nil

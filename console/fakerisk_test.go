@@ -137,6 +137,7 @@ func (n *fakeRiskData) HandleEntry(_ context.Context, in *apiv1.HandleEntryReque
 	return &apiv1.InboxEntry{Id: in.Id}, nil
 }
 
+// NameSubjects would read identifiers and compute their tokens. The fake returns a fixed merchant.
 func (n *fakeRiskData) NameSubjects(_ context.Context, _ risk.Kind, in io.Reader, reject func(int, error)) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
 	text, err := io.ReadAll(in)
 	if strings.Contains(string(text), "NULL") {

@@ -33,7 +33,7 @@ func acquirerNode() *fakeNode {
 	return node
 }
 
-func TestNameOfTruncatedHoldsFileShowsIt(t *testing.T) {
+func TestTruncatedHoldsCSVIsNamedIncomplete(t *testing.T) {
 	const maxRows = 5000
 	for count, wantName := range map[int]string{maxRows: `"holds.csv"`, maxRows + 1: `"holds-incomplete.csv"`} {
 		node := acquirerNode()

@@ -203,7 +203,7 @@ func TestErrorsInRuleSetShowTheirLine(t *testing.T) {
 		"These rules were added to the set in force:", "1 rule is new: new-one", "No errors.")
 }
 
-func TestMembersAreQueriedOnlyOnRequest(t *testing.T) {
+func TestMembersAreAskedForRuleHitsOnlyOnRequest(t *testing.T) {
 	node, _ := hostileHubNode(t)
 	web := openConsole(t, node, "rules")
 	for _, page := range []string{"rules", "today", "rules/change?do=activate&version=2", "rules/edit"} {

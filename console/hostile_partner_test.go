@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// addHostilePartners adds holds, warnings and partners filled with [hostileText] text. Ids and
+// addHostilePartners adds holds, warnings and partners filled with [hostileText]. Ids and
 // states stay valid so that the pages can be found.
 func addHostilePartners(node *fakeNode) *fakeNode {
 	receivedRequest, activeHold, sentRequest := fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{}), fillHostile(&apiv1.Hold{})

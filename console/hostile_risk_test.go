@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// hostileRiskNode returns a node with [hostileText] text for the risk officer's pages. Ids, kinds
-// and states stay valid so that the pages can be found.
+// hostileRiskNode returns a node with [hostileText] in the data for the risk officer's pages. Ids,
+// kinds and states stay valid so that the pages can be found.
 func hostileRiskNode() *fakeNode {
 	node := hostileNode()
 	listing := fillHostile(&apiv1.Listing{})

@@ -53,7 +53,7 @@ func (chrome *testBrowser) downloadFile(selector string) string {
 	return ""
 }
 
-// expectedTexts holds the expected texts in one language.
+// hubWorkflowTexts holds the texts that the hub's browser tests expect, in one language.
 type expectedTexts struct {
 	language, applied, approved, conformance, passed, trial, needsSecondSigner, sent, signed, live, ownKeyLabel string
 	moveToSigned, ruleID, noErrors, newRule, inForce, startPageEvent                                            string

@@ -24,6 +24,7 @@ func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(member.Close)
+	// An Asker sends checks over a long-lived stream.
 	asker, err := client.NewAsker(t.Context(), member, client.AskerConfig{Timeout: time.Minute, Stale: client.StaleAskAnother, NoAnswer: risk.StepUp})
 	if err != nil {
 		t.Fatal(err)

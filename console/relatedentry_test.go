@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The user can claim an entry on the page that it links to, and stays on that page.
+// The user can claim an inbox entry from the page of its hold, without leaving that page.
 func TestEntryCanBeClaimedOnLinkedPage(t *testing.T) {
 	node := acquirerNode()
 	node.inbox = []*apiv1.InboxEntry{{Id: "e1", What: "hold_asked", Partner: "wallet", Hold: holdID, State: "new", DueMs: time.Now().Add(time.Hour).UnixMilli()}}

@@ -220,8 +220,8 @@ func TestDecisionPageLinksToHoldAndReport(t *testing.T) {
 	}
 }
 
-// Identifiers are hashed with a token key, and keys are numbered by epoch. Key 2 is closed, so the
-// one exception that uses it no longer matches anything.
+// Identifiers are hashed with a token key, and keys are numbered by epoch. Key 2 is no longer in use,
+// so the exception that was hashed with it matches nothing.
 func TestExceptionsWithoutEffectComeFirst(t *testing.T) {
 	node := &fakeNode{fakeHubData: fakeHubData{network: &apiv1.NetworkResponse{Epochs: []uint32{3}}}, fakeRiskData: fakeRiskData{overrides: []*apiv1.Override{
 		{Kind: "phone", Tokens: []*apiv1.AskedListing{{Epoch: 3, Token: testToken.Token}}, Advice: "allow", ExpiresAtMs: 1_800_000_000_000, Comment: "our office"},

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// issueOldCertificate implements "issued DAYS OUT", a command for the test scripts in
-// testdata/script. It issues a certificate for member-1, backdated by DAYS days.
+// issueOldCertificate implements the command `issued DAYS OUT` for the test scripts in
+// testdata/script. It writes to OUT a certificate for member-1 that was issued DAYS days ago.
 func issueOldCertificate() {
 	days, err := strconv.Atoi(os.Args[1])
 	o := issueOptions{ca: "net/ca.pem", caKey: "net/ca.key", out: os.Args[2],

@@ -13,7 +13,7 @@ const readme = "../../README.md"
 // the second.
 var readmeCommands = []string{"go run ./cmd/risknet demo\n", "go test ./...\n"}
 
-func TestReadmeIsShort(t *testing.T) {
+func TestReadmeIsShortAndHasOnlyTestedCommands(t *testing.T) {
 	for _, path := range []string{readme, chinesePagePath(readme)} {
 		text, err := os.ReadFile(path)
 		if err != nil {

@@ -140,7 +140,7 @@ func findIncompatibilities(root *cobra.Command, released []string) (problems []s
 		cmd, rest, err := root.Find(strings.Fields(path)[1:])
 		if err != nil || len(rest) > 0 {
 			missingPath = path
-			problems = append(problems, path+" is gone and scripts call it: keep the name as an alias, or the command with Hidden or Deprecated")
+			problems = append(problems, path+" is gone, but scripts call it: keep the name as an alias, or keep the command and mark it Hidden or Deprecated")
 			continue
 		}
 		if !isFlag {
@@ -156,7 +156,7 @@ func findIncompatibilities(root *cobra.Command, released []string) (problems []s
 		path, flag, isFlag := strings.Cut(line, " --")
 		name, _, _ := strings.Cut(flag, " ")
 		if isFlag && strings.HasSuffix(flag, " required") && slices.Contains(released, path) && !wasRequired[path+" --"+name] {
-			problems = append(problems, path+" --"+name+" is required and was not: scripts omit it; give it a default")
+			problems = append(problems, path+" --"+name+" is required and was not: give it a default, because existing scripts omit it")
 		}
 	}
 	return problems

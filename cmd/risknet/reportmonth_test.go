@@ -37,12 +37,14 @@ func (n fakeHubNode) Profile() *client.Profile { return n.profile }
 
 func (n fakeHubNode) Institutions(context.Context) ([]*apiv1.Institution, error) { return nil, nil }
 
+// KeptDays returns the stored daily totals in a range of dates.
 func (n fakeHubNode) KeptDays(_ context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error) {
 	return slices.DeleteFunc(slices.Clone(*n.days), func(d *apiv1.ClosedDay) bool {
 		return d.Date < from || d.Date > to || ownOnly && d.Institution != n.profile.Institution
 	}), nil
 }
 
+// KeepDays stores the institution's daily totals.
 func (n fakeHubNode) KeepDays(_ context.Context, days []*apiv1.ClosedDay) error {
 	for _, day := range days {
 		day.Institution = n.profile.Institution
@@ -113,12 +115,12 @@ func TestHubMonthReportSumsAllMembers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// month.Unread lists the days that could not be decrypted.
+	// month.Closed is a number of days. month.Unread lists the days that could not be decrypted.
 	if len(month.Institutions) != institutions || month.Closed != 31 || len(month.Missing)+len(month.Unread) > 0 || month.All[0].Count != approvedCount {
 		t.Errorf("%d institutions closed %d days with %d payments, want %d; missing %v", len(month.Institutions), month.Closed, month.All[0].Count, approvedCount, month.Missing)
 	}
 	for _, sum := range month.Rails {
-		if sum.Amount != wantAmounts[sum.Of] {
+		if sum.Amount != wantAmounts[sum.Of] { // Of is the name of the rail
 			t.Errorf("%s: %d fen, want %d", sum.Of, sum.Amount, wantAmounts[sum.Of])
 		}
 	}

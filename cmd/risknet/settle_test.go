@@ -31,7 +31,7 @@ type holdJSON struct {
 	Received bool   `json:"received"`
 }
 
-// settlementSystem implements the script command `settle ORDERS.csv COUNT`, which simulates an
+// runSettlementSystem implements the script command `settle ORDERS.csv COUNT`, which simulates an
 // acquirer's settlement system. It polls the node for holds (requests to delay a payout), and
 // answers them based on the orders in the file. It exits after COUNT answers.
 func settlementSystem() {

@@ -91,7 +91,7 @@ func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string,
 			noteSkippedRows(cmd, reader)
 			return rows, out.String(), nil
 		}
-		if err != nil || row.Fault != "" {
+		if err != nil || row.Fault != "" { // Fault is the error message for an invalid row
 			return nil, "", fmt.Errorf("line %d: %w%s", row.Line, err, row.Fault)
 		}
 		cells := map[string]string{}

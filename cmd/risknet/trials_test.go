@@ -4,9 +4,9 @@ import "testing"
 
 const trialsPage = "../../docs/trials.md"
 
-// TestPageOfTrials runs the commands in docs/trials.md and verifies their output; see
+// TestCommandsOfTrialsPage runs the commands in docs/trials.md and verifies their output; see
 // [TestTutorials].
-func TestPageOfTrials(t *testing.T) {
+func TestCommandsOfTrialsPage(t *testing.T) {
 	t.Parallel()
 	runAndComparePage(t, trialsPage, readBlocks(t, trialsPage))
 }
