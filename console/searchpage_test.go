@@ -23,11 +23,11 @@ func nodeWithPayment(t *testing.T) (*fakeNode, *webClient) {
 
 // searchFor submits a search. It returns the result page and its URL relative to the console's
 // root. The optional second argument "order" confirms that the text is an order number.
-func (web *webClient) searchFor(text ...string) (page, location string) {
+func (web *webClient) searchFor(textAndMode ...string) (page, location string) {
 	web.t.Helper()
-	form := map[string][]string{"q": {text[0]}}
-	if len(text) > 1 {
-		form["as"] = text[1:]
+	form := map[string][]string{"q": {textAndMode[0]}}
+	if len(textAndMode) > 1 {
+		form["as"] = textAndMode[1:]
 	}
 	response, err := web.client.PostForm(web.baseURL+"search", form)
 	for page = web.readBody(200, response, err); strings.Contains(page, `id="live"`); { // poll while the search runs
@@ -79,7 +79,8 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 	for _, form := range []string{"report", "exceptions"} {
 		wantTexts(t, web.get(200, strings.Replace(location, "about", form, 1)), `value="0102/4711"`)
 	}
-	// Another console knows only the identifier's hash, called a token, and the page says so.
+	// Only the console that ran the search knows the identifier. Other consoles have just its hash,
+	// called a token.
 	if otherPage := openLink(t, startConsole(t, node), "").waitForPage(location); strings.Contains(otherPage, "4711") || !strings.Contains(otherPage, "stores only a token") {
 		t.Error("want a colleague's console to hide the identifier and explain why")
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// tableReader describes a form field that accepts tables, with a valid sample table.
+// tableField describes a form field that accepts tables, with a valid sample table.
 type tableReader struct {
 	table []string
 	// read submits a table and returns the page's description of what it parsed.
@@ -25,7 +25,7 @@ type tableReader struct {
 }
 
 // tableInputs lists every form field that accepts a file or multi-line text. The value is nil if
-// the field does not accept tables. TestEachInputForTablesIsTested keeps this list complete.
+// the field does not accept tables. TestTableInputsListIsComplete keeps this list complete.
 var tableInputs = func() map[string]*tableReader {
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
 	return map[string]*tableReader{
@@ -50,7 +50,7 @@ var tableInputs = func() map[string]*tableReader {
 
 var inputPattern = regexp.MustCompile(`<(?:input type="file"|textarea)[^>]* name="([a-z_]+)"`)
 
-func TestEachInputForTablesIsTested(t *testing.T) {
+func TestTableInputsListIsComplete(t *testing.T) {
 	pages, err := filepath.Glob("templates/*.html")
 	if err != nil {
 		t.Fatal(err)

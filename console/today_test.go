@@ -42,7 +42,7 @@ func (l *memoryLedger) Leaves(ctx context.Context, from, size uint64, visit func
 	return visit(from, l.leaves[from:size])
 }
 
-// appendLeaves appends n leaves. They alternate between switching a rule and reporting two
+// appendLeaves appends n leaves. Even leaves turn a rule off, and odd leaves report two
 // identifiers.
 func (l *memoryLedger) appendLeaves(t *testing.T, startMs int64, n int) {
 	t.Helper()

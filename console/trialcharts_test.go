@@ -7,8 +7,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Institutions withhold small counts for privacy. Few is the number of withheld counts, which the
-// page shows as "few".
+// Institutions withhold small counts for privacy. Count.Few says how many counts were withheld.
+// The page shows a withheld count as "few".
 func TestTrialChartsShowOutcomes(t *testing.T) {
 	count := func(n uint64) *apiv1.Count { return &apiv1.Count{Payments: n} }
 	stopped := &apiv1.Change{All: &apiv1.Tally{All: count(100), ConfirmedFraud: count(20), ChargedBack: count(5), ConfirmedGood: &apiv1.Count{Few: 1}},

@@ -20,7 +20,7 @@ func uniformCounts(now time.Time, days int) *apiv1.CountPaymentsResponse {
 	return counts
 }
 
-func TestHoursAreComparedWithWeekBefore(t *testing.T) {
+func TestHoursAreComparedWithPreviousWeek(t *testing.T) {
 	now := time.Date(2026, 12, 23, 9, 2, 0, 0, time.Local)
 	for name, tc := range map[string]struct {
 		days   int

@@ -52,7 +52,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	retention, defaults := millis(risk.RetentionMillis), config.Default()
 	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // listing
-		risk.ClearedTokenRetentionDays * oneDay, retention, // a false report keeps its hashed identifier this long
+		risk.ClearedTokenRetentionDays * oneDay, retention, // false report: its hashed identifier; the reason for ending it
 		risk.SealedTextDays * oneDay,       // text of a complaint
 		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery

@@ -36,36 +36,36 @@ func TestAddressMustHaveAHostAndAPort(t *testing.T) {
 	}
 }
 
-func TestErrorNamesTheDNSFormOfAHost(t *testing.T) {
+func TestErrorSuggestsASCIIFormOfHost(t *testing.T) {
 	if err := checkAddress("raft", "节点.中国:7001"); err == nil || !strings.Contains(err.Error(), "the ASCII form of the host is xn--3px729a.xn--fiqs8s") {
 		t.Error(err)
 	}
 }
 
 func TestWildcardHostIsRefusedOnBothSides(t *testing.T) {
-	d := openInvitation(t, nil)
-	o := d.joinOptions()
-	o.API = "*.hub.example:7002"
-	if _, err := Join(t.Context(), o); err == nil || !strings.HasPrefix(err.Error(), "api: ") {
+	hub := openInvitation(t, nil)
+	options := hub.joinOptions()
+	options.API = "*.hub.example:7002"
+	if _, err := Join(t.Context(), options); err == nil || !strings.HasPrefix(err.Error(), "api: ") {
 		t.Errorf("the joiner: %v", err)
 	}
-	s := d.authenticatedJoiner() // a program that does not validate its addresses
-	s.sendRequest(csrFor("n6"), func(r *requestMessage) { r.API = o.API })
-	if got := s.receiveError(); !strings.HasPrefix(got, "api: ") || d.registry.count() != 0 {
-		t.Errorf("the inviter: %q, %d registered", got, d.registry.count())
+	manual := hub.authenticatedJoiner() // a program that does not validate its addresses
+	manual.sendRequest(csrFor("n6"), func(r *requestMessage) { r.API = options.API })
+	if got := manual.receiveError(); !strings.HasPrefix(got, "api: ") || hub.registry.count() != 0 {
+		t.Errorf("the inviter: %q, %d registered", got, hub.registry.count())
 	}
 }
 
-// An error of the other side is shown as one line, even if it has control characters.
+// The inviter shows a joiner's error on one line, even if it contains control characters.
 func TestErrorsOfTheOtherSideAreQuoted(t *testing.T) {
-	d := openInvitation(t, nil)
-	s := d.authenticatedJoiner()
-	s.sendRequest(csrFor("n6"), nil)
-	if err := expectStatus(s.conn, statusApproved); err != nil {
+	hub := openInvitation(t, nil)
+	manual := hub.authenticatedJoiner()
+	manual.sendRequest(csrFor("n6"), nil)
+	if err := expectStatus(manual.conn, statusApproved); err != nil {
 		t.Fatal(err)
 	}
-	s.send(&statusMessage{Error: "\x1b[2A\r  raft n1.example:7001"})
-	if err := <-d.notices; !strings.Contains(err.Error(), "n1.example:7001") || strings.ContainsAny(err.Error(), "\x1b\r") {
+	manual.send(&statusMessage{Error: "\x1b[2A\r  raft n1.example:7001"})
+	if err := <-hub.notices; !strings.Contains(err.Error(), "n1.example:7001") || strings.ContainsAny(err.Error(), "\x1b\r") {
 		t.Errorf("the notice is %q", err)
 	}
 }
@@ -82,8 +82,8 @@ func TestHostOfAnotherInstitutionIsRefused(t *testing.T) {
 		"[::ffff:10.0.0.1]:9999":    "raft: host 10.0.0.1 is already used by node n1 (institution hub); choose a host that only member-5 uses",
 		"MEMBER-5.example:7001":     "raft: MEMBER-5.example:7001 is already used by node n2; choose a different address",
 		"[::ffff:127.0.0.1]:7003":   "raft: [::ffff:127.0.0.1]:7003 is already used by node n1; choose a different address",
-		"member-5.example:9999":     "", // its own institution's
-		"127.0.0.1:9999":            "", // every machine's own
+		"member-5.example:9999":     "", // the host belongs to the same institution
+		"127.0.0.1:9999":            "", // loopback hosts may be shared
 		"localhost:9999":            "",
 		"[::1]:9999":                "",
 		"hub.example.member-5:9999": "",

@@ -24,20 +24,20 @@ import (
 )
 
 func TestNodeJoins(t *testing.T) {
-	d := openInvitation(t, func(o *Offer) { o.Suffrage = risk.Voter })
-	o := d.joinOptions()
-	entered, err := Join(t.Context(), o)
+	hub := openInvitation(t, func(o *Offer) { o.Suffrage = risk.Voter })
+	o := hub.joinOptions()
+	result, err := Join(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	joined, err := d.waitForEnd()
-	if err != nil || !joined.Confirmed || joined.Node != entered.Node {
-		t.Fatalf("the inviter knows %+v (%v)", joined, err)
+	joined, err := hub.waitForEnd()
+	if err != nil || !joined.Confirmed || joined.Node != result.Node {
+		t.Fatalf("inviter: got %+v (%v), want the same node, confirmed", joined, err)
 	}
-	if want := (Terms{Name: "n6", Institution: "member-5", Suffrage: risk.Voter}); d.registry.terms[0] != want || entered.Terms != want {
-		t.Errorf("registered as %+v, entered as %+v", d.registry.terms[0], entered.Terms)
+	if want := (Terms{Name: "n6", Institution: "member-5", Suffrage: risk.Voter}); hub.registry.terms[0] != want || result.Terms != want {
+		t.Errorf("registered as %+v, joined as %+v", hub.registry.terms[0], result.Terms)
 	}
-	cfg, err := node.LoadConfig(entered.Config)
+	cfg, err := node.LoadConfig(result.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestNodeJoins(t *testing.T) {
 		t.Errorf("certificate: %+v (%v)", creds, err)
 	}
 	logKey, err := node.LoadSigningKey(cfg.LogKey)
-	if err != nil || !slices.Equal(logKey.Public().(ed25519.PublicKey), d.registry.asked[0].LogKey.Bytes[:]) {
+	if err != nil || !slices.Equal(logKey.Public().(ed25519.PublicKey), hub.registry.asked[0].LogKey.Bytes[:]) {
 		t.Errorf("the registered log key is not the one on disk (%v)", err)
 	}
 	tokens, err := node.LoadTokenKeys(cfg.TokenKeys)
@@ -58,15 +58,15 @@ func TestNodeJoins(t *testing.T) {
 	}
 }
 
-// Institutions have Chinese names, and companies' names have brackets.
-func TestNamesMayHaveAnyScript(t *testing.T) {
+// An institution's name may contain Chinese characters and parentheses.
+func TestNonASCIINamesAreAccepted(t *testing.T) {
 	want := node.Identity{Network: "testnet", Institution: "合利宝支付（北京）", Role: node.RoleNode, Name: "上海-1"}
-	d := openInvitation(t, func(o *Offer) { o.Name, o.Institution, o.Inviter = want.Name, want.Institution, "清算中心" })
-	entered, err := Join(t.Context(), d.joinOptions())
+	hub := openInvitation(t, func(o *Offer) { o.Name, o.Institution, o.Inviter = want.Name, want.Institution, "清算中心" })
+	result, err := Join(t.Context(), hub.joinOptions())
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := node.LoadConfig(entered.Config)
+	cfg, err := node.LoadConfig(result.Config)
 	if err != nil || cfg.Name != want.Name {
 		t.Fatalf("configuration: %+v, %v", cfg, err)
 	}
@@ -77,8 +77,8 @@ func TestNamesMayHaveAnyScript(t *testing.T) {
 
 func TestJoinedFilesAreReadableOnlyByTheirOwner(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0))
-	d := openInvitation(t, nil)
-	o := d.joinOptions()
+	hub := openInvitation(t, nil)
+	o := hub.joinOptions()
 	if _, err := Join(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}
@@ -104,62 +104,62 @@ func TestJoinedFilesAreReadableOnlyByTheirOwner(t *testing.T) {
 }
 
 func TestWrongSecretIsReportedAndTheRightOneStillWorks(t *testing.T) {
-	d := openInvitation(t, nil)
-	o := d.joinOptions()
+	hub := openInvitation(t, nil)
+	o := hub.joinOptions()
 	o.Token.Secret[0] ^= 1
 	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "belongs to another invitation") {
 		t.Errorf("the wrong secret: %v", err)
 	}
 	checkNothingWritten(t, o.Dir)
-	o.Token = d.invitation.Token()
+	o.Token = hub.invitation.Token()
 	if _, err := Join(t.Context(), o); err != nil {
-		t.Errorf("the right one: %v", err)
+		t.Errorf("joining with the right secret: %v", err)
 	}
 }
 
 func TestFifthWrongAttemptEndsTheInvitation(t *testing.T) {
-	d := openInvitation(t, nil)
-	wrong := d.joinOptions()
+	hub := openInvitation(t, nil)
+	wrong := hub.joinOptions()
 	wrong.Token.Secret[31] ^= 1
 	for range maxWrongAttempts {
-		d.checkIsOpen()
+		hub.checkIsOpen()
 		if _, err := Join(t.Context(), wrong); err == nil {
 			t.Fatal("a wrong secret got in")
 		}
 	}
-	if _, err := d.waitForEnd(); !errors.Is(err, ErrAttempts) {
+	if _, err := hub.waitForEnd(); !errors.Is(err, ErrAttempts) {
 		t.Errorf("ended with %v", err)
 	}
-	if _, err := Join(t.Context(), d.joinOptions()); err == nil || d.registry.count() != 0 {
-		t.Errorf("the right token afterwards: %v, %d registered", err, d.registry.count())
+	if _, err := Join(t.Context(), hub.joinOptions()); err == nil || hub.registry.count() != 0 {
+		t.Errorf("the right token afterwards: %v, %d registered", err, hub.registry.count())
 	}
 }
 
 func TestPortScannerDoesNotCountAsAnAttempt(t *testing.T) {
-	d := openInvitation(t, nil)
+	hub := openInvitation(t, nil)
 	for range 2 * maxWrongAttempts {
-		conn, err := tls.Dial("tcp", d.invitation.Token().Address, inviterTLS(d.invitation.Token().CA))
+		conn, err := tls.Dial("tcp", hub.invitation.Token().Address, inviterTLS(hub.invitation.Token().CA))
 		if err != nil {
 			t.Fatal(err)
 		}
 		conn.Close()
 	}
-	if _, err := Join(t.Context(), d.joinOptions()); err != nil {
+	if _, err := Join(t.Context(), hub.joinOptions()); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestTokenWorksOnce(t *testing.T) {
-	d := openInvitation(t, nil)
-	first, second := d.joinOptions(), d.joinOptions()
+	hub := openInvitation(t, nil)
+	first, second := hub.joinOptions(), hub.joinOptions()
 	if _, err := Join(t.Context(), first); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.waitForEnd(); err != nil {
+	if _, err := hub.waitForEnd(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Join(t.Context(), second); err == nil || !strings.Contains(err.Error(), "was used") || d.registry.count() != 1 {
-		t.Errorf("the second: %v, %d registered", err, d.registry.count())
+	if _, err := Join(t.Context(), second); err == nil || !strings.Contains(err.Error(), "was used") || hub.registry.count() != 1 {
+		t.Errorf("the second: %v, %d registered", err, hub.registry.count())
 	}
 	checkNothingWritten(t, second.Dir)
 }
@@ -167,15 +167,15 @@ func TestTokenWorksOnce(t *testing.T) {
 func TestInvitationExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, listener := time.Now(), newMemoryListener()
-		d := openInvitation(t, func(o *Offer) { o.Listener, o.Advertise = listener, "127.0.0.1:1" })
-		<-d.done
-		if open := time.Since(began); !errors.Is(d.err, ErrExpired) || open != 10*time.Minute {
-			t.Errorf("ended after %s with %v", open, d.err)
+		hub := openInvitation(t, func(o *Offer) { o.Listener, o.Advertise = listener, "127.0.0.1:1" })
+		<-hub.done
+		if open := time.Since(began); !errors.Is(hub.err, ErrExpired) || open != 10*time.Minute {
+			t.Errorf("ended after %s with %v", open, hub.err)
 		}
-		o := d.joinOptions()
+		o := hub.joinOptions()
 		o.Dial = listener.dial
 		if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "expired") {
-			// At this moment, the token may still be valid by the joiner's clock. Then nobody listens.
+			// The joiner may still consider the token valid. It then dials, but the listener is closed.
 			if err == nil || !strings.Contains(err.Error(), "cannot connect to") {
 				t.Errorf("joined afterwards: %v", err)
 			}
@@ -186,37 +186,37 @@ func TestInvitationExpires(t *testing.T) {
 func TestApprovalAfterTheDeadlineAdmitsNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listener := newMemoryListener()
-		d := openInvitation(t, func(o *Offer) {
+		hub := openInvitation(t, func(o *Offer) {
 			o.Listener, o.Advertise = listener, "127.0.0.1:1"
 			o.Approve = func(ctx context.Context, _ Request) error {
 				<-ctx.Done() // the operator answers too late
 				return nil
 			}
 		})
-		o := d.joinOptions()
+		o := hub.joinOptions()
 		o.Dial = listener.dial
 		if _, err := Join(t.Context(), o); err == nil {
 			t.Error("joined")
 		}
-		<-d.done
-		if !errors.Is(d.err, ErrExpired) || d.registry.count() != 0 {
-			t.Errorf("ended with %v, %d registered", d.err, d.registry.count())
+		<-hub.done
+		if !errors.Is(hub.err, ErrExpired) || hub.registry.count() != 0 {
+			t.Errorf("ended with %v, %d registered", hub.err, hub.registry.count())
 		}
 	})
 }
 
 func TestExpiredTokenIsRefusedByTheJoiner(t *testing.T) {
-	d := openInvitation(t, nil)
-	o := d.joinOptions()
+	hub := openInvitation(t, nil)
+	o := hub.joinOptions()
 	o.Token.Expires = time.Now().Add(-time.Minute)
 	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "expired 1m0s ago") {
 		t.Error(err)
 	}
-	d.checkIsOpen()
+	hub.checkIsOpen()
 }
 
 func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
-	d := openInvitation(t, nil)
+	hub := openInvitation(t, nil)
 	certificate := func(ca *node.Authority, role string) tls.Certificate {
 		cert, key, err := ca.Issue(node.Identity{Network: "testnet", Institution: "hub", Role: role, Name: "n6"}, []string{"127.0.0.1"}, time.Now())
 		if err != nil {
@@ -228,20 +228,20 @@ func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
 		}
 		return pair
 	}
-	borrowed := certificate(newAuthority(t), RoleInviter) // gets the right CA in its chain
-	block, _ := pem.Decode(d.authority.CertificatePEM())
-	borrowed.Certificate[1] = block.Bytes
+	foreignLeaf := certificate(newAuthority(t), RoleInviter) // its chain will claim the real CA as issuer
+	block, _ := pem.Decode(hub.authority.CertificatePEM())
+	foreignLeaf.Certificate[1] = block.Bytes
 	for name, c := range map[string]struct {
 		cert tls.Certificate
 		want string
 	}{
-		"another authority":                     {certificate(newAuthority(t), RoleInviter), "its CA does not match the token"},
-		"the right authority, but not its leaf": {borrowed, "could not be verified as the inviter"},
-		"a node of the network":                 {certificate(d.authority, node.RoleNode), `has the role "node"`},
-		"an inviter without the secret":         {certificate(d.authority, RoleInviter), "does not know this token's secret"},
+		"another authority":               {certificate(newAuthority(t), RoleInviter), "its CA does not match the token"},
+		"a foreign leaf with the real CA": {foreignLeaf, "could not be verified as the inviter"},
+		"a node of the network":           {certificate(hub.authority, node.RoleNode), `has the role "node"`},
+		"an inviter without the secret":   {certificate(hub.authority, RoleInviter), "does not know this token's secret"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := d.joinOptions()
+			o := hub.joinOptions()
 			o.Token.Address = impostor(t, c.cert)
 			if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
@@ -252,149 +252,149 @@ func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
 }
 
 func TestOversizedMessageIsRefused(t *testing.T) {
-	d := openInvitation(t, nil)
-	s := d.newJoiner(d.invitation.Token())
-	if _, err := s.conn.Write([]byte{0xff, 0xff, 0xff, 0xff, '{'}); err != nil {
+	hub := openInvitation(t, nil)
+	manual := hub.newJoiner(hub.invitation.Token())
+	if _, err := manual.conn.Write([]byte{0xff, 0xff, 0xff, 0xff, '{'}); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.receiveError(); !strings.Contains(got, "the limit is 32768") {
-		t.Errorf("heard %q", got)
+	if got := manual.receiveError(); !strings.Contains(got, "the limit is 32768") {
+		t.Errorf("got error %q, want one about the size limit", got)
 	}
-	if _, err := Join(t.Context(), d.joinOptions()); err != nil {
+	if _, err := Join(t.Context(), hub.joinOptions()); err != nil {
 		t.Errorf("afterwards: %v", err)
 	}
 }
 
-// sendRequest sends a valid request after change has changed it.
-func (s *manualJoiner) sendRequest(template *x509.CertificateRequest, change func(*requestMessage)) {
-	s.t.Helper()
-	csr, err := x509.CreateCertificateRequest(rand.Reader, template, s.keys.tls)
+// sendRequest builds a valid request, applies change if it is not nil, and sends the request.
+func (manual *manualJoiner) sendRequest(template *x509.CertificateRequest, change func(*requestMessage)) {
+	manual.t.Helper()
+	csr, err := x509.CreateCertificateRequest(rand.Reader, template, manual.keys.tls)
 	if err != nil {
-		s.t.Fatal(err)
+		manual.t.Fatal(err)
 	}
-	r := &requestMessage{CSR: csr, LogKey: s.keys.logPublic(), LogSignature: ed25519.Sign(s.keys.log, logKeyProofText(csr)),
-		Raft: s.options.Raft, API: s.options.API, HTTP: s.options.HTTP}
+	r := &requestMessage{CSR: csr, LogKey: manual.keys.logPublic(), LogSignature: ed25519.Sign(manual.keys.log, logKeyProofText(csr)),
+		Raft: manual.options.Raft, API: manual.options.API, HTTP: manual.options.HTTP}
 	if change != nil {
 		change(r)
 	}
-	s.send(r)
+	manual.send(r)
 }
 
 func csrFor(name string) *x509.CertificateRequest {
 	return &x509.CertificateRequest{Subject: pkix.Name{CommonName: name}}
 }
 
-func TestRequestBeyondTheInvitationIsRefused(t *testing.T) {
-	hub := (node.Identity{Network: "testnet", Institution: "hub", Role: node.RoleHub, Name: "n6"}).URI()
+func TestInvalidJoinRequestIsRefused(t *testing.T) {
+	hubURI := (node.Identity{Network: "testnet", Institution: "hub", Role: node.RoleHub, Name: "n6"}).URI()
 	withHost, withURI := csrFor("n6"), csrFor("n6")
-	withHost.DNSNames, withURI.URIs = []string{"n1.example"}, append(withURI.URIs, hub)
+	withHost.DNSNames, withURI.URIs = []string{"n1.example"}, append(withURI.URIs, hubURI)
 	for name, c := range map[string]struct {
 		csr    *x509.CertificateRequest
 		change func(*requestMessage)
 		want   string
 	}{
-		"another name":             {csrFor("n1"), nil, "csr: the certificate request must contain only"},
-		"a host":                   {withHost, nil, "csr: the certificate request must contain only"},
-		"an identity":              {withURI, nil, "csr: the certificate request must contain only"},
-		"a spoiled request":        {csrFor("n6"), func(r *requestMessage) { r.CSR[len(r.CSR)-1] ^= 1 }, "csr: the certificate request is malformed"},
-		"somebody else's log key":  {csrFor("n6"), func(r *requestMessage) { r.LogKey = make([]byte, 32) }, "log_key: the request is not signed"},
-		"an address of everywhere": {csrFor("n6"), func(r *requestMessage) { r.Raft = "0.0.0.0:7001" }, "raft: "},
-		"one address twice":        {csrFor("n6"), func(r *requestMessage) { r.HTTP = r.API }, "three different addresses"},
+		"another name":            {csrFor("n1"), nil, "csr: the certificate request must contain only"},
+		"a host":                  {withHost, nil, "csr: the certificate request must contain only"},
+		"an identity":             {withURI, nil, "csr: the certificate request must contain only"},
+		"a corrupt request":       {csrFor("n6"), func(r *requestMessage) { r.CSR[len(r.CSR)-1] ^= 1 }, "csr: the certificate request is malformed"},
+		"somebody else's log key": {csrFor("n6"), func(r *requestMessage) { r.LogKey = make([]byte, 32) }, "log_key: the request is not signed"},
+		"an unspecified address":  {csrFor("n6"), func(r *requestMessage) { r.Raft = "0.0.0.0:7001" }, "raft: "},
+		"one address twice":       {csrFor("n6"), func(r *requestMessage) { r.HTTP = r.API }, "three different addresses"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := openInvitation(t, nil)
-			s := d.authenticatedJoiner()
-			s.sendRequest(c.csr, c.change)
-			if got := s.receiveError(); !strings.Contains(got, c.want) {
-				t.Errorf("heard %q, want %q", got, c.want)
+			hub := openInvitation(t, nil)
+			manual := hub.authenticatedJoiner()
+			manual.sendRequest(c.csr, c.change)
+			if got := manual.receiveError(); !strings.Contains(got, c.want) {
+				t.Errorf("got error %q, want %q", got, c.want)
 			}
-			if d.registry.count() != 0 {
-				t.Error("and it was registered")
+			if hub.registry.count() != 0 {
+				t.Error("the node was registered despite its invalid request")
 			}
 		})
 	}
 }
 
 func TestExistingDirectoryIsRefusedBeforeTheTokenIsUsed(t *testing.T) {
-	d := openInvitation(t, nil)
-	o := d.joinOptions()
+	hub := openInvitation(t, nil)
+	o := hub.joinOptions()
 	if err := os.Mkdir(o.Dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), o.Dir+" exists") {
 		t.Error(err)
 	}
-	d.checkIsOpen()
-	if _, err := Join(t.Context(), d.joinOptions()); err != nil {
+	hub.checkIsOpen()
+	if _, err := Join(t.Context(), hub.joinOptions()); err != nil {
 		t.Errorf("with another directory: %v", err)
 	}
 }
 
 func TestRefusalByTheOperatorEndsTheInvitation(t *testing.T) {
 	refusal := errors.New("given up")
-	d := openInvitation(t, func(o *Offer) { o.Approve = func(context.Context, Request) error { return refusal } })
-	o := d.joinOptions()
+	hub := openInvitation(t, func(o *Offer) { o.Approve = func(context.Context, Request) error { return refusal } })
+	o := hub.joinOptions()
 	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "did not approve this node") {
 		t.Errorf("the joiner: %v", err)
 	}
-	if _, err := d.waitForEnd(); !errors.Is(err, refusal) || d.registry.count() != 0 {
-		t.Errorf("the inviter: %v, %d registered", err, d.registry.count())
+	if _, err := hub.waitForEnd(); !errors.Is(err, refusal) || hub.registry.count() != 0 {
+		t.Errorf("the inviter: %v, %d registered", err, hub.registry.count())
 	}
 	checkNothingWritten(t, o.Dir)
 }
 
 func TestJoinerThatDisconnectsBeforeApprovalIsNotRecorded(t *testing.T) {
 	var disconnected chan struct{}
-	d := openInvitation(t, func(o *Offer) {
+	hub := openInvitation(t, func(o *Offer) {
 		disconnected = make(chan struct{})
 		o.Approve = func(context.Context, Request) error { <-disconnected; return nil }
 	})
-	s := d.authenticatedJoiner()
-	s.sendRequest(csrFor("n6"), nil)
-	s.conn.Close()
+	manual := hub.authenticatedJoiner()
+	manual.sendRequest(csrFor("n6"), nil)
+	manual.conn.Close()
 	close(disconnected)
-	if err := <-d.notices; !strings.Contains(err.Error(), "the joiner has disconnected") || d.registry.count() != 0 {
-		t.Errorf("noticed %v, %d registered", err, d.registry.count())
+	if err := <-hub.notices; !strings.Contains(err.Error(), "the joiner has disconnected") || hub.registry.count() != 0 {
+		t.Errorf("got notice %v and %d registered nodes, want a disconnect and none", err, hub.registry.count())
 	}
-	if _, err := Join(t.Context(), d.joinOptions()); err != nil {
+	if _, err := Join(t.Context(), hub.joinOptions()); err != nil {
 		t.Errorf("joining again: %v", err)
 	}
 }
 
 func TestMissingConfirmationIsReported(t *testing.T) {
-	d := openInvitation(t, nil)
-	s := d.authenticatedJoiner()
-	s.sendRequest(csrFor("n6"), nil)
-	if err := expectStatus(s.conn, statusApproved); err != nil {
+	hub := openInvitation(t, nil)
+	manual := hub.authenticatedJoiner()
+	manual.sendRequest(csrFor("n6"), nil)
+	if err := expectStatus(manual.conn, statusApproved); err != nil {
 		t.Fatal(err)
 	}
-	s.send(&statusMessage{Word: statusReady})
-	s.conn.Close()
-	joined, err := d.waitForEnd()
-	if err != nil || joined.Confirmed || d.registry.count() != 1 {
-		t.Errorf("%+v (%v), %d registered; want one that is not confirmed", joined, err, d.registry.count())
+	manual.send(&statusMessage{Word: statusReady})
+	manual.conn.Close()
+	joined, err := hub.waitForEnd()
+	if err != nil || joined.Confirmed || hub.registry.count() != 1 {
+		t.Errorf("%+v (%v), %d registered; want one that is not confirmed", joined, err, hub.registry.count())
 	}
 }
 
 func TestFailedRegistrationIsReportedToBothSides(t *testing.T) {
-	d := openInvitation(t, nil)
-	d.registry.err = errors.New("no leader")
-	o := d.joinOptions()
+	hub := openInvitation(t, nil)
+	hub.registry.err = errors.New("no leader")
+	o := hub.joinOptions()
 	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "no leader") || !strings.Contains(err.Error(), "--replace") {
 		t.Errorf("the joiner: %v", err)
 	}
-	if _, err := d.waitForEnd(); err == nil || !strings.Contains(err.Error(), "register n6: no leader") {
+	if _, err := hub.waitForEnd(); err == nil || !strings.Contains(err.Error(), "register n6: no leader") {
 		t.Errorf("the inviter: %v", err)
 	}
 	checkNothingWritten(t, o.Dir)
 }
 
-func TestAdmissionOfAnotherNodeIsRefused(t *testing.T) {
-	d := openInvitation(t, nil)
-	s := d.authenticatedJoiner()
+func TestJoinerRefusesWrongCertificates(t *testing.T) {
+	hub := openInvitation(t, nil)
+	manual := hub.authenticatedJoiner()
 	other := newAuthority(t)
 	certify := func(ca *node.Authority, id node.Identity, hosts ...string) []byte {
-		cert, err := ca.Certify(s.keys.tls.Public(), id, hosts, time.Now())
+		cert, err := ca.Certify(manual.keys.tls.Public(), id, hosts, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -403,30 +403,30 @@ func TestAdmissionOfAnotherNodeIsRefused(t *testing.T) {
 	right := node.Identity{Network: "testnet", Institution: "member-5", Role: node.RoleNode, Name: "n6"}
 	wrong := right
 	wrong.Institution = "member-1"
-	stolen, _, err := d.authority.Issue(right, []string{"127.0.0.1", "n6.example"}, time.Now())
+	stolen, _, err := hub.authority.Issue(right, []string{"127.0.0.1", "n6.example"}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	ca := d.authority.CertificatePEM()
+	ca := hub.authority.CertificatePEM()
 	for name, c := range map[string]struct {
 		answer admission
 		want   string
 	}{
-		"another CA":          {admission{CA: other.CertificatePEM(), Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "the CA does not match the token"},
-		"another's signature": {admission{CA: ca, Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "signed by unknown authority"},
-		"another key":         {admission{CA: ca, Certificate: stolen}, "for another key"},
-		"another institution": {admission{CA: ca, Certificate: certify(d.authority, wrong, "127.0.0.1", "n6.example")}, "member-1"},
-		"a host is missing":   {admission{CA: ca, Certificate: certify(d.authority, right, "127.0.0.1")}, "n6.example"},
-		"no certificate":      {admission{CA: ca}, "did not send valid PEM"},
-		"a second CA":         {admission{CA: slices.Concat(ca, other.CertificatePEM()), Certificate: certify(d.authority, right, "127.0.0.1", "n6.example")}, "did not send valid PEM"},
+		"another CA":           {admission{CA: other.CertificatePEM(), Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "the CA does not match the token"},
+		"signed by another CA": {admission{CA: ca, Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "signed by unknown authority"},
+		"another key":          {admission{CA: ca, Certificate: stolen}, "for another key"},
+		"another institution":  {admission{CA: ca, Certificate: certify(hub.authority, wrong, "127.0.0.1", "n6.example")}, "member-1"},
+		"a host is missing":    {admission{CA: ca, Certificate: certify(hub.authority, right, "127.0.0.1")}, "n6.example"},
+		"no certificate":       {admission{CA: ca}, "did not send valid PEM"},
+		"a second CA":          {admission{CA: slices.Concat(ca, other.CertificatePEM()), Certificate: certify(hub.authority, right, "127.0.0.1", "n6.example")}, "did not send valid PEM"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if err := s.checkAdmission(&c.answer); err == nil || !strings.Contains(err.Error(), c.want) {
+			if err := manual.checkAdmission(&c.answer); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
 			}
 		})
 	}
-	if err := s.checkAdmission(&admission{CA: ca, Certificate: certify(d.authority, right, "127.0.0.1", "n6.example")}); err != nil {
+	if err := manual.checkAdmission(&admission{CA: ca, Certificate: certify(hub.authority, right, "127.0.0.1", "n6.example")}); err != nil {
 		t.Errorf("the right answer: %v", err)
 	}
 }

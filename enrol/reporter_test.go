@@ -21,9 +21,9 @@ func TestJoinWritesReportingIDToConfig(t *testing.T) {
 		"the operator overrides the hub's reporting id": {idFromHub, func(cfg *node.Config) { cfg.Reporter = idFromOperator.String() }, idFromOperator.String()},
 	} {
 		t.Run(name, func(t *testing.T) {
-			invitation := openInvitation(t, nil)
-			invitation.registry.reporter = c.hubReporter
-			o := invitation.joinOptions()
+			hub := openInvitation(t, nil)
+			hub.registry.reporter = c.hubReporter
+			o := hub.joinOptions()
 			o.Tune = c.changeConfig
 			files, err := Join(t.Context(), o)
 			if err != nil {
@@ -40,11 +40,11 @@ func TestJoinWritesReportingIDToConfig(t *testing.T) {
 // joining node that runs risknet's first release, because that release refuses messages with
 // unknown fields.
 func TestOlderJoinerGetsNoReportingID(t *testing.T) {
-	invitation := openInvitation(t, nil)
-	invitation.registry.reporter = risk.ID{5}
-	olderTLS := inviterTLS(invitation.invitation.Token().CA)
+	hub := openInvitation(t, nil)
+	hub.registry.reporter = risk.ID{5}
+	olderTLS := inviterTLS(hub.invitation.Token().CA)
 	olderTLS.NextProtos = nil
-	conn, err := tls.Dial("tcp", invitation.invitation.Token().Address, olderTLS)
+	conn, err := tls.Dial("tcp", hub.invitation.Token().Address, olderTLS)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestOlderJoinerGetsNoReportingID(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	oldJoiner := &manualJoiner{joiner: &joiner{options: invitation.joinOptions(), keys: keys, conn: conn}, t: t}
+	oldJoiner := &manualJoiner{joiner: &joiner{options: hub.joinOptions(), keys: keys, conn: conn}, t: t}
 	if err := oldJoiner.exchangeProofs(); err != nil {
 		t.Fatal(err)
 	}

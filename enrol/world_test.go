@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// registry is a fake of the network's records.
+// registry is a fake Registrar that records the nodes it is asked to register.
 type registry struct {
 	mu    sync.Mutex
 	err   error
@@ -64,12 +64,13 @@ func newAuthority(t *testing.T) *node.Authority {
 	return ca
 }
 
-// openInvitation opens an invitation, on loopback unless change sets another listener, and waits in the background.
+// openInvitation opens an invitation and waits for a joiner in the background. It listens on
+// loopback unless change sets another listener.
 func openInvitation(t *testing.T, change func(*Offer)) *testHub {
 	t.Helper()
-	d := &testHub{t: t, authority: newAuthority(t), registry: &registry{}, notices: make(chan error, 1000), done: make(chan struct{})}
+	hub := &testHub{t: t, authority: newAuthority(t), registry: &registry{}, notices: make(chan error, 1000), done: make(chan struct{})}
 	o := Offer{Terms: Terms{Name: "n6", Institution: "member-5", Suffrage: risk.NonVoter}, Network: "testnet", Inviter: "hub",
-		Authority: d.authority, Registrar: d.registry, TTL: 10 * time.Minute, Notice: func(err error) { d.notices <- err }}
+		Authority: hub.authority, Registrar: hub.registry, TTL: 10 * time.Minute, Notice: func(err error) { hub.notices <- err }}
 	if change != nil {
 		change(&o)
 	}
@@ -81,42 +82,42 @@ func openInvitation(t *testing.T, change func(*Offer)) *testHub {
 		o.Listener, o.Advertise = listener, listener.Addr().String()
 	}
 	var err error
-	if d.invitation, err = Open(o); err != nil {
+	if hub.invitation, err = Open(o); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
-		defer close(d.done)
-		d.joined, d.err = d.invitation.Wait(ctx)
+		defer close(hub.done)
+		hub.joined, hub.err = hub.invitation.Wait(ctx)
 	}()
-	t.Cleanup(func() { cancel(); <-d.done })
-	return d
+	t.Cleanup(func() { cancel(); <-hub.done })
+	return hub
 }
 
 // waitForEnd waits until the invitation has ended.
-func (d *testHub) waitForEnd() (*Joined, error) {
-	d.t.Helper()
+func (hub *testHub) waitForEnd() (*Joined, error) {
+	hub.t.Helper()
 	select {
-	case <-d.done:
+	case <-hub.done:
 	case <-time.After(await.Patience):
-		d.t.Fatal("the invitation still waits")
+		hub.t.Fatal("timed out waiting for the invitation to end")
 	}
-	return d.joined, d.err
+	return hub.joined, hub.err
 }
 
 // checkIsOpen fails the test if the invitation has ended.
-func (d *testHub) checkIsOpen() {
-	d.t.Helper()
+func (hub *testHub) checkIsOpen() {
+	hub.t.Helper()
 	select {
-	case <-d.done:
-		d.t.Fatalf("the invitation has ended: %+v, %v", d.joined, d.err)
+	case <-hub.done:
+		hub.t.Fatalf("the invitation has ended: %+v, %v", hub.joined, hub.err)
 	default:
 	}
 }
 
 // joinOptions returns valid options of a joiner.
-func (d *testHub) joinOptions() JoinOptions {
-	return JoinOptions{Token: d.invitation.Token(), Dir: filepath.Join(d.t.TempDir(), "n6"),
+func (hub *testHub) joinOptions() JoinOptions {
+	return JoinOptions{Token: hub.invitation.Token(), Dir: filepath.Join(hub.t.TempDir(), "n6"),
 		Raft: "127.0.0.1:7001", API: "127.0.0.1:7002", HTTP: "n6.example:7003"}
 }
 
@@ -135,45 +136,45 @@ type manualJoiner struct {
 	t *testing.T
 }
 
-func (d *testHub) newJoiner(token Token) *manualJoiner {
-	d.t.Helper()
-	o := d.joinOptions()
+func (hub *testHub) newJoiner(token Token) *manualJoiner {
+	hub.t.Helper()
+	o := hub.joinOptions()
 	o.Token = token
 	keys, err := newKeys()
 	if err != nil {
-		d.t.Fatal(err)
+		hub.t.Fatal(err)
 	}
-	conn, err := o.connect(d.t.Context())
+	conn, err := o.connect(hub.t.Context())
 	if err != nil {
-		d.t.Fatal(err)
+		hub.t.Fatal(err)
 	}
-	d.t.Cleanup(func() { conn.Close() })
-	return &manualJoiner{joiner: &joiner{options: o, keys: keys, conn: conn}, t: d.t}
+	hub.t.Cleanup(func() { conn.Close() })
+	return &manualJoiner{joiner: &joiner{options: o, keys: keys, conn: conn}, t: hub.t}
 }
 
-// authenticatedJoiner returns a joiner that has proved the token's secret.
-func (d *testHub) authenticatedJoiner() *manualJoiner {
-	d.t.Helper()
-	s := d.newJoiner(d.invitation.Token())
-	if err := s.exchangeProofs(); err != nil {
-		d.t.Fatal(err)
+// authenticatedJoiner returns a joiner that has proved that it knows the token's secret.
+func (hub *testHub) authenticatedJoiner() *manualJoiner {
+	hub.t.Helper()
+	manual := hub.newJoiner(hub.invitation.Token())
+	if err := manual.exchangeProofs(); err != nil {
+		hub.t.Fatal(err)
 	}
-	return s
+	return manual
 }
 
-func (s *manualJoiner) send(message any) {
-	s.t.Helper()
-	if err := send(s.conn, message); err != nil {
-		s.t.Fatal(err)
+func (manual *manualJoiner) send(message any) {
+	manual.t.Helper()
+	if err := send(manual.conn, message); err != nil {
+		manual.t.Fatal(err)
 	}
 }
 
 // receiveError returns the error that the inviter has sent.
-func (s *manualJoiner) receiveError() string {
-	s.t.Helper()
+func (manual *manualJoiner) receiveError() string {
+	manual.t.Helper()
 	var m statusMessage
-	if err := receive(s.conn, &m); err != nil {
-		s.t.Fatal(err)
+	if err := receive(manual.conn, &m); err != nil {
+		manual.t.Fatal(err)
 	}
 	return m.Error
 }
@@ -214,7 +215,8 @@ func (p *memoryListener) dial(ctx context.Context, _ string) (net.Conn, error) {
 	}
 }
 
-// impostor answers like an inviter, but with the given certificate and without the secret.
+// startImpostor starts a server that poses as an inviter, and returns its address. The server
+// presents cert and does not know the token's secret.
 func impostor(t *testing.T, cert tls.Certificate) string {
 	t.Helper()
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{cert}})

@@ -29,6 +29,7 @@ func inState(state risk.ListingState) func(*risk.ListingDetail) {
 	return func(detail *risk.ListingDetail) { detail.Listing.State, detail.Listing.EndedAt = state, testNow-1 }
 }
 
+// An origin is the source of a report. Reports with the same origin count as one.
 func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 	authority := func(detail *risk.ListingDetail) { detail.Listing.Item.Origin.Kind = risk.OriginAuthority }
 	byHub := func(detail *risk.ListingDetail) { detail.ByHub = true }
@@ -67,7 +68,7 @@ func TestEndReason(t *testing.T) {
 				detail.Listing.Dispute.Freed = true // a complaint has ended the listing
 			},
 			func(detail *risk.ListingDetail) {
-				detail.Listing.Dispute = risk.Dispute{Late: testNow, Ends: testNow + 1000} // Late: when the answer became overdue
+				detail.Listing.Dispute = risk.Dispute{Late: testNow, Ends: testNow + 1000} // the reporter's answer is overdue
 			},
 			func(detail *risk.ListingDetail) { // the hub's decision is overdue
 				detail.Listing.Dispute = risk.Dispute{Complaint: risk.ID{1}, Late: testNow}
@@ -90,7 +91,7 @@ func TestEndReason(t *testing.T) {
 }
 
 func TestNoticeContainsReasonDeadlineAndRemedy(t *testing.T) {
-	// Words is a note by the staff. It must not appear in the notice.
+	// The Words field holds a staff note, which must not appear in the notice.
 	v := &apiv1.Escrow{State: Running, Code: 9, Clause: "section 9.2", Words: "wallet-x has called", StartedAtMs: testNow, DecideByMs: testNow + DecideAfter.Milliseconds(),
 		Sums: []*apiv1.EscrowSum{{Currency: "CNY", TakenIn: 125000, Open: 125000}}}
 	for chinese, parts := range map[bool][]string{false: {"14 February 2027, 08:00 UTC", "file a complaint with bank"}, true: {"2027年2月14日 16:00（北京时间）", "恶意倒闭", "向 bank 提出申诉"}} {

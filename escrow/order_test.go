@@ -12,8 +12,9 @@ import (
 )
 
 // testOrder is an order of 1,000 fen (10 yuan), as one node sees it. Money goes back to the buyer
-// as a refund by the merchant, or as a return by the acquirer. A return is "late" if its hold had
-// already ended. Excess is money that may have been paid twice.
+// as a refund by the merchant, or as a return by the acquirer. A hold withholds money at the
+// request of the payer's institution. A return is "late" if the hold had already ended. Excess is
+// money that may have been paid twice.
 type testOrder struct {
 	events []*Event
 	end    *Event
@@ -103,7 +104,7 @@ func TestEndReleasesOrdersButPreservesReturnDecision(t *testing.T) {
 	}
 }
 
-func TestPaymentsAtTwoNodesAreShownAsExcess(t *testing.T) {
+func TestPayoutAndRefundAtTwoNodesCauseExcess(t *testing.T) {
 	o := newTestOrder()
 	o.events = append(o.events, &Event{What: Delivered, AtMs: 2}, &Event{What: Remove, AtMs: 3}, &Event{What: PaidOut, AtMs: 4, Amount: 1000},
 		&Event{What: PaidOut, AtMs: 5, Amount: 1000}, &Event{What: Refunded, AtMs: 6, Amount: 300, Reference: "a"})

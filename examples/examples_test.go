@@ -75,7 +75,7 @@ func testNewCertificates(n *network, programs runningPrograms) {
 	}
 	programs.forEach("a revoked certificate", func(t *testing.T, p *program) {
 		output := ""
-		for range 5 { // Java may first report only a closed connection
+		for range 5 { // repeat, because Java's first errors may mention only a closed connection
 			output += p.waitForVerdict(t, goodMerchant, noAnswerVerdict)
 		}
 		if !strings.Contains(output, p.name+"/tls.pem") {

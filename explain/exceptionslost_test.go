@@ -25,7 +25,7 @@ func (n *changingStatusNetwork) Status(context.Context) ([]*apiv1.StatusRow, err
 
 // An exception is an institution's own advice about an identifier. It is lost when the key that
 // hashed the identifier is retired. ExceptionsLeftBehind counts the exceptions that a node would
-// lose. Errors start with the name of a command-line flag, such as "number".
+// lose. Errors start with the name of a command-line flag: --number selects the key to retire.
 func TestVerifyNoExceptionIsLost(t *testing.T) {
 	newStatus := func(name, role string, size, lostExceptions uint64) *apiv1.StatusRow {
 		return &apiv1.StatusRow{Name: name, Institution: "of-" + name, Role: role, Size: size, ExceptionsLeftBehind: lostExceptions, AppliesProtocol: 7}

@@ -18,15 +18,15 @@ import (
 // testNetwork is a fake [Node] with fixed rule sets.
 type testNetwork struct{ sets *apiv1.RuleSetsResponse }
 
-var acme, hub = risk.ID{1}, risk.ID{9}
+var acmeID, hubID = risk.ID{1}, risk.ID{9}
 
 func (*testNetwork) Network(context.Context) (*apiv1.NetworkResponse, error) {
-	return &apiv1.NetworkResponse{Hub: hub.String(), Protocol: 4}, nil
+	return &apiv1.NetworkResponse{Hub: hubID.String(), Protocol: 4}, nil
 }
 
 func (*testNetwork) Institutions(context.Context) ([]*apiv1.Institution, error) {
-	commitment := risk.CommitInstitution([16]byte{7}, acme, "acme")
-	return []*apiv1.Institution{{Reporter: acme.String(), Stage: "signed", Commitment: commitment[:]}}, nil
+	commitment := risk.CommitInstitution([16]byte{7}, acmeID, "acme")
+	return []*apiv1.Institution{{Reporter: acmeID.String(), Stage: "signed", Commitment: commitment[:]}}, nil
 }
 
 func (*testNetwork) Status(context.Context) ([]*apiv1.StatusRow, error) {
@@ -65,7 +65,7 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 	n := &testNetwork{sets: &apiv1.RuleSetsResponse{Active: 1, Off: []*apiv1.RuleOff{{Rule: "payee-black-grave", UntilMs: 1}},
 		RuleSets: []*apiv1.RuleSet{{Version: 1, Hash: []byte("1")}, {Version: 2, Hash: []byte("2")}}}}
 	// A NamedCommitmentOpening links an institution's name to its pseudonymous id.
-	explainer, err := explain.New(t.Context(), n, []client.NamedCommitmentOpening{{Opening: client.CommitmentOpening{Reporter: acme, Salt: [16]byte{7}}, Name: "acme"}})
+	explainer, err := explain.New(t.Context(), n, []client.NamedCommitmentOpening{{Opening: client.CommitmentOpening{Reporter: acmeID, Salt: [16]byte{7}}, Name: "acme"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,11 +76,11 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		params risk.Params
 		want   string
 	}{
-		{&risk.Admit{Reporter: acme, Role: risk.RoleMember, Keys: []risk.PublicKey{key}, Commitment: risk.CommitInstitution([16]byte{7}, acme, "acme")}, "admits acme as member"},
-		{&risk.ChangeStage{Reporter: acme, To: risk.StageLive, Comment: "x"}, "moves acme (" + acme.String() + ") from signed to live"},
-		{&risk.ChangeStage{Reporter: acme, To: risk.StageSigned, Purposes: 3}, "it may use shared data for "},
-		{&risk.AddKey{Reporter: hub, Key: key}, "to the hub: the key's holder can sign"},
-		{&risk.RetireKey{Reporter: acme}, "at once"},
+		{&risk.Admit{Reporter: acmeID, Role: risk.RoleMember, Keys: []risk.PublicKey{key}, Commitment: risk.CommitInstitution([16]byte{7}, acmeID, "acme")}, "admits acme as member"},
+		{&risk.ChangeStage{Reporter: acmeID, To: risk.StageLive, Comment: "x"}, "moves acme (" + acmeID.String() + ") from signed to live"},
+		{&risk.ChangeStage{Reporter: acmeID, To: risk.StageSigned, Purposes: 3}, "it may use shared data for "},
+		{&risk.AddKey{Reporter: hubID, Key: key}, "to the hub: the key's holder can sign"},
+		{&risk.RetireKey{Reporter: acmeID}, "at once"},
 		{&risk.ReplaceHubKeys{Keys: []risk.PublicKey{key}}, "gives the hub 1 new keys"},
 		{&risk.OpenEpoch{Epoch: 2}, "n1 would stop"},
 		{&risk.CloseEpoch{Epoch: 1}, "exceptions of institutions would end"},
@@ -167,7 +167,7 @@ func TestDraftOfAnotherNetworkIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	author := (&client.Author{Network: risk.Hash{3}, Reporter: hub}).Drafting(risk.ID{4})
+	author := (&client.Author{Network: risk.Hash{3}, Reporter: hubID}).Drafting(risk.ID{4})
 	_, err = author.Do(t.Context(), &risk.SwitchRule{Version: 1, Rule: "x"}, nil, nil)
 	drafted, isDraft := errors.AsType[*client.AddedToDraftError](err)
 	if !isDraft {

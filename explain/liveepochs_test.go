@@ -9,6 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An epoch is the numbered period in which one key is used to hash identifiers.
 func TestOnlyNextEpochOpensAndOnlyOldestCloses(t *testing.T) {
 	for _, c := range []struct {
 		openEpochs            []uint32

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestPaidSubjects(t *testing.T) {
+func TestPaidSubjectsTextInBothLanguages(t *testing.T) {
 	now := time.Date(2026, 12, 18, 9, 30, 0, 0, time.FixedZone("", 8*3600))
 	december := func(day, hour int) time.Time { return time.Date(2026, 12, day, hour, 0, 0, 0, now.Location()).UTC() }
 	for _, c := range []struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// Institutions withhold small counts for privacy. Few is the number of withheld counts. The text
-// "400+few" means 400 payments plus such a count.
+// Institutions withhold small counts for privacy. Count.Few says how many counts were withheld.
+// The text "400+few" means 400 payments plus a withheld count.
 func TestRefusalsDescribeOnlyKnownOutcomes(t *testing.T) {
 	count := func(payments uint64, few uint32) *apiv1.Count { return &apiv1.Count{Payments: payments, Few: few} }
 	for want, r := range map[string]*apiv1.Refusals{

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// Institutions withhold small counts for privacy. Few is the number of withheld counts. In the
-// text, the word "few" stands for such a count.
+// Institutions withhold small counts for privacy. Count.Few says how many counts were withheld.
+// The text shows a withheld count as "few".
 func TestPolicyTrialReportsUnknownPayments(t *testing.T) {
 	smallCount, largeCount := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2}, Unknown: largeCount,

@@ -16,8 +16,8 @@ func TestHoldJSONIsStable(t *testing.T) {
 		want string
 	}{
 		{&apiv1.Hold{}, `{"id":"","cursor":0,"partner":"","direction":"sent","state":"","order":"","amount":0,"currency":"","code":0,"asked_at":"","answer_by":"","delivered":false}`},
-		// Waits says why the hold is not delivered yet. Longer is the state of a request to extend the
-		// hold. Said counts the messages about the hold.
+		// Hold.Waits is the reason why the hold is not delivered yet. Hold.Longer is the state of an
+		// extension request. Hold.Said is the number of messages about the hold.
 		{&apiv1.Hold{Id: "8c1f", Cursor: 7, Partner: "a<b", Received: true, State: "held", Order: "T-1", Amount: 500, Currency: "CNY", Code: 12, Words: "two\nlines", AskedAtMs: millis, AnswerByMs: millis, Hours: 24, Reference: "No. 7",
 			WantedUntilMs: millis, Held: 400, HeldUntilMs: millis, Reason: "court", AnswerWords: "yes", Delivered: true, ToDo: "release", Withdrawn: true, AllowedBy: "li", EndedAtMs: millis, Waits: "n3", Longer: "asked", Said: 3, WaitsInChinese: "n3"},
 			`{"id":"8c1f","cursor":7,"partner":"a<b","direction":"received","state":"held","order":"T-1","amount":500,"currency":"CNY","code":12,"words":"two\nlines","asked_at":"2026-01-01T00:00:00Z",` +

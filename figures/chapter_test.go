@@ -29,8 +29,8 @@ func wantRows(t *testing.T, table *Table, want ...string) {
 	}
 }
 
-// The ledger stores hashes of these texts, so they must never change. The first is the format of
-// release e40fe86b.
+// The ledger stores hashes of these texts, so they must never change. The text without wallets
+// has the original format, from release e40fe86b.
 func TestCommitmentTextIsStable(t *testing.T) {
 	day := newDay("2026-12-03", walletFigure("", "TH", 2, 300), domesticFigure("unionpay", "app", 1, 5))
 	day.Salt = []byte{1, 2}

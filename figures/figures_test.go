@@ -178,7 +178,7 @@ func TestMonthlyChangeRequiresSameInstitutions(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		others []Day
-		want   string // change of the total in per mille, then m.Joined
+		want   string // the total's change in per mille, then the institutions that are new this month
 	}{
 		{"one institution", nil, "1000 []"},
 		{"a second institution closes other days", []Day{closedDay("b", "2026-11-02", 10, 1000), closedDay("b", "2026-12-03", 5, 500)}, "500 []"},
@@ -193,7 +193,7 @@ func TestMonthlyChangeRequiresSameInstitutions(t *testing.T) {
 		if got := fmt.Sprint(total, " ", m.Joined); got != c.want {
 			t.Errorf("%s: got total %s, want %s", c.name, got, c.want)
 		}
-		for _, line := range m.By { // one line per institution, named in Of
+		for _, line := range m.By { // one line per institution; line.Of is its name
 			if line.Of == "a" && (line.Change == nil || line.Change.Count != 1000 || line.Daily.Count != 20) {
 				t.Errorf("%s: institution a: got change %+v and daily average %+v", c.name, line.Change, line.Daily)
 			}
@@ -211,7 +211,7 @@ func TestInstitutionWithoutClosedDayIsMissing(t *testing.T) {
 	}
 }
 
-func TestSpan(t *testing.T) {
+func TestSpanCoversYearToDateAndPreviousMonth(t *testing.T) {
 	for month, want := range map[string]string{"2026-12": "2026-01-01 2026-12-31", "2027-01": "2026-12-01 2027-01-31", "2028-02": "2028-01-01 2028-02-29", "2026-13": " ", "12-2026": " ", "": " "} {
 		from, to, err := Span(month)
 		if from+" "+to != want || (err == nil) != (want != " ") {

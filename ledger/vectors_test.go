@@ -35,18 +35,18 @@ func TestPublishedRoots(t *testing.T) {
 	}
 }
 
-// frozenVectors has the content of testdata/vectors.json. Ledgers and disks have the same bytes. If
-// the test fails, correct the code and never the file.
+// frozenVectors is the content of testdata/vectors.json. Existing ledgers and files use these
+// encodings, so if a test fails, fix the code and never the vectors.
 type frozenVectors struct {
 	Trees []struct {
 		Size uint64
 		Root string
-		Edge string // the encoded edge
+		Edge string // the encoded roots of the tree's complete subtrees
 	}
 	Anchor     string
 	Checkpoint string // signed by the key of seed 00 01 … 1f
 	Verifier   string
-	Bundle     string // of the entries "", "a" and "leaf 2"
+	Bundle     string // encodes the entries "", "a" and "leaf 2"
 	Message    string // signed by the same key, for the hash 01 02 00 … 00
 	Receipt    string // signed by the same key for the same hash, in September 2026
 }

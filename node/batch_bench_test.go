@@ -15,12 +15,12 @@ import (
 
 const benchBatch = 64
 
-// newNodeWithRules returns a desk with a hundred typical rules, and the rules in more. It counts
-// payments if dynamics is not nil.
-func newNodeWithRules(b *testing.B, dynamics *check.VelocityCounters, more string) *testNode {
-	d := newTestNode(b)
+// newNodeWithRules returns a node with a hundred typical rules plus extraRules. The node counts
+// payments if counters is not nil.
+func newNodeWithRules(b *testing.B, counters *check.VelocityCounters, extraRules string) *testNode {
+	node := newTestNode(b)
 	var text strings.Builder
-	text.WriteString("name: bench\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" + more)
+	text.WriteString("name: bench\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n" + extraRules)
 	for i := range 100 {
 		when := fmt.Sprintf(`payment.mcc == "%d" && payment.amount > %d`, 5000+i%1000, 900_000+i)
 		switch i % 4 {
@@ -34,32 +34,33 @@ func newNodeWithRules(b *testing.B, dynamics *check.VelocityCounters, more strin
 		fmt.Fprintf(&text, "- {id: b-%d, phase: in, when: '%s', advice: observe, reason: {en: b, zh: b}}\n", i, when)
 	}
 	var err error
-	if d.checker, err = check.New(check.Config{Now: d.now, Dynamics: dynamics}); err != nil {
+	if node.checker, err = check.New(check.Config{Now: node.now, Dynamics: counters}); err != nil {
 		b.Fatal(err)
 	}
-	if err := d.reloadState(); err != nil {
+	if err := node.reloadState(); err != nil {
 		b.Fatal(err)
 	}
-	if err := d.checker.Rebuild(b.Context()); err != nil { // it begins without a filter
+	if err := node.checker.Rebuild(b.Context()); err != nil { // a new checker has not loaded the listings yet
 		b.Fatal(err)
 	}
-	d.checker.MarkViewComplete(d.at)
-	d.metrics = d.newMetrics()
-	view := d.checker.Load()
-	d.checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: []byte(text.String())}}})
-	if d.checker.Load().Program == nil {
+	node.checker.MarkViewComplete(node.at)
+	node.metrics = node.newMetrics()
+	view := node.checker.Load()
+	node.checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: []byte(text.String())}}})
+	if node.checker.Load().Program == nil {
 		b.Fatal("the rules do not compile")
 	}
-	return d
+	return node
 }
 
-// unlistedBatches returns messages with checks of six subjects each. None of the subjects is listed.
-func (d *testNode) unlistedBatches(raw bool) (messages [][]byte) {
-	keys := d.keys.Current()
+// unlistedBatches returns encoded batch requests. Each check has six identifiers, none of them
+// listed. The identifiers are sent as hashed tokens unless raw is true.
+func (node *testNode) unlistedBatches(raw bool) (messages [][]byte) {
+	keys := node.keys.Current()
 	for m := range 32 {
 		req := &apiv1.CheckBatchRequest{}
 		for i := m * benchBatch; i < (m+1)*benchBatch; i++ {
-			one := &apiv1.CheckRequest{ScopesVersion: keys.ScopesVersion, Payment: &apiv1.Payment{Amount: int64(i) * 17, Currency: "CNY",
+			request := &apiv1.CheckRequest{ScopesVersion: keys.ScopesVersion, Payment: &apiv1.Payment{Amount: int64(i) * 17, Currency: "CNY",
 				Mcc: fmt.Sprint(5000 + i%1000), Channel: "netsunion", Country: "CN", PayerCountry: "CN", Phase: "in"}}
 			for _, s := range []struct{ kind, role, value string }{
 				{"account", "payer", fmt.Sprintf("0102/%012x", i*7919)}, {"merchant", "payee", fmt.Sprintf("bench/%012x", i*7919)},
@@ -70,20 +71,20 @@ func (d *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 				if kind, _ := risk.ParseKind(s.kind); !raw {
 					tokens, err := keys.Ring.AppendLookups(nil, kind, s.value, token.ScopesInUse{})
 					if err != nil {
-						d.t.Fatal(err)
+						node.t.Fatal(err)
 					}
 					subject.Value = ""
 					for _, a := range tokens {
 						subject.Tokens = append(subject.Tokens, &apiv1.AskedToken{Scope: wire.Scope(a.Scope), Epoch: uint32(a.Epoch), Token: a.Token[:]})
 					}
 				}
-				one.Subjects = append(one.Subjects, subject)
+				request.Subjects = append(request.Subjects, subject)
 			}
-			req.Checks = append(req.Checks, one)
+			req.Checks = append(req.Checks, request)
 		}
 		data, err := req.MarshalVT()
 		if err != nil {
-			d.t.Fatal(err)
+			node.t.Fatal(err)
 		}
 		messages = append(messages, data)
 	}
@@ -91,45 +92,45 @@ func (d *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 }
 
 // BenchmarkBatch measures everything that a node does with batches of 64 checks, except for the
-// transport. It does so with tokens and with raw identifiers, and with and without the journal and the
-// dynamics, which should not slow checks down. Times are for one check.
+// transport. It compares tokens with raw identifiers. It also turns on the journal of recent checks
+// and the payment counters, neither of which should slow checks down. Times are for one check.
 func BenchmarkBatch(b *testing.B) {
-	dynamics := func() *check.VelocityCounters {
-		d := check.NewVelocityCounters(32_768)
-		d.TrackChanges() // as in a node that keeps them on disk
-		return d
+	newCounters := func() *check.VelocityCounters {
+		counters := check.NewVelocityCounters(32_768)
+		counters.TrackChanges() // as in a node that saves its counters to disk
+		return counters
 	}
-	moves := "- {id: m, phase: in, when: 'payer.count_1h > 100000', advice: observe, reason: {en: m, zh: m}}\n"
+	velocityRule := "- {id: m, phase: in, when: 'payer.count_1h > 100000', advice: observe, reason: {en: m, zh: m}}\n"
 	for _, c := range []struct {
 		name         string
 		raw, journal bool
 		decisions    bool
-		dynamics     *check.VelocityCounters
-		more         string
+		counters     *check.VelocityCounters
+		extraRules   string
 	}{
 		{name: "tokens"},
 		{name: "raw", raw: true},
 		{name: "tokens/journal", journal: true},
 		{name: "tokens/decisions", decisions: true},
-		{name: "tokens/dynamics", dynamics: dynamics(), more: moves},
-		{name: "tokens/dynamics that no rule reads", dynamics: dynamics()},
+		{name: "tokens/dynamics", counters: newCounters(), extraRules: velocityRule},
+		{name: "tokens/dynamics that no rule reads", counters: newCounters()},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			d := newNodeWithRules(b, c.dynamics, c.more)
-			journal := d.features.lookback
-			defer func() { d.features.lookback = journal }()
+			node := newNodeWithRules(b, c.counters, c.extraRules)
+			journal := node.features.lookback
+			defer func() { node.features.lookback = journal }()
 			if c.journal {
 				ctx, stop := context.WithCancel(context.Background())
 				done := make(chan struct{})
 				go func() { _ = journal.Run(ctx); close(done) }()
 				defer func() { stop(); <-done }()
 			} else {
-				d.features.lookback = nil
+				node.features.lookback = nil
 			}
 			if c.decisions {
-				d.storeDecisions(b)
+				node.storeDecisions(b)
 			}
-			service, messages := d.newChecks(), d.unlistedBatches(c.raw)
+			service, messages := node.newChecks(), node.unlistedBatches(c.raw)
 			response, caller := &wire.RawResponse{}, Identity{Institution: "member", Role: RoleHub}
 			b.ReportAllocs()
 			b.ResetTimer()

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// activateLimit activates a rule set that denies payments above an amount.
+// activateDenyAboveRule activates a rule set that denies payments above an amount.
 func (node *testNode) activateLimit(amount int) (version uint32) {
 	node.t.Helper()
 	version = node.publishLimit(amount)

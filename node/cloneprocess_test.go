@@ -4,7 +4,7 @@ import "testing"
 
 // After a restart, a node's old process never reappears. So only a process that reappears after a
 // different process proves that the node is running twice. Each observation says that a process was
-// alive between the logical times began and ended.
+// alive within an interval of logical time.
 func TestOnlyAProcessThatReturnsIsADuplicate(t *testing.T) {
 	a, b, c, oldRelease := process{1, 1}, process{2, 2}, process{3, 3}, process{}
 	type observation struct {

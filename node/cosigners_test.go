@@ -38,7 +38,7 @@ func (m *Member) verifyCheckpoint(t *testing.T) (cosigners []string) {
 	return cosigners
 }
 
-func TestNumberOfCosignatureCallsIsLimited(t *testing.T) {
+func TestCosignCallsPerRoundAreLimited(t *testing.T) {
 	t.Parallel() // the test is I/O bound
 	for _, nodes := range []int{10, 100, 300} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // panel is one panel of the Grafana dashboard in monitoring/dashboard.json. In its queries, a label
 // selector that is empty or ends in a comma is completed with selectedNodes.
 type panel struct {
-	kind, title, unit string // kind "name" shows only the legend
+	kind, title, unit string // kind is a Grafana panel type, or "name" for a stat panel without values
 	width             int    // number of columns; a row has 24
 	queries           []query
 	description       string
@@ -176,7 +176,7 @@ func TestAlertsAndDashboardUseExistingMetrics(t *testing.T) {
 	metrics := risknetMetrics(t)
 	files, err := filepath.Glob("../monitoring/*")
 	if err != nil || len(files) == 0 {
-		t.Fatal("no files of monitoring", err)
+		t.Fatal("found no files in ../monitoring:", err)
 	}
 	for _, file := range files {
 		text, err := os.ReadFile(file)

@@ -149,7 +149,7 @@ func TestAnchorIsMonotonic(t *testing.T) {
 	}
 }
 
-// newIncarnationConfig creates the directories of a node with data of the given incarnation, and
+// createNodeDirs creates the directories of a node with data of the given incarnation, and
 // returns the node's configuration.
 func newIncarnationConfig(t testing.TB, number uint64) *Config {
 	t.Helper()
@@ -214,7 +214,7 @@ func TestNextIncarnationIsNeverReused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if next, err := nextIncarnation(cfg); err != nil || next.Number != last+1<<40+1 {
-		t.Errorf("after a number from the future: %+v, %v", next, err)
+		t.Errorf("with a stored number above the current Unix time in ms: got %+v, %v; want that number plus 1", next, err)
 	}
 	emptyCfg := &Config{ID: cfg.ID, Network: cfg.Network, Data: t.TempDir(), Anchor: t.TempDir()}
 	if next, err := nextIncarnation(emptyCfg); err != nil || next.Number < uint64(time.Now().Add(-time.Hour).UnixMilli()) {

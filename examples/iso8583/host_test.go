@@ -75,7 +75,7 @@ func TestResponseCodeForEachAdvice(t *testing.T) {
 	})
 	t.Run("a suspended institution", func(t *testing.T) {
 		n.run("hub", "institution", "suspend", "--reporter", n.reporter("member-1"), "--yes")
-		terminal.payUntil(t, merchantByAdvice["deny"], approved) // the backend decides
+		terminal.payUntil(t, merchantByAdvice["deny"], approved) // the host ignores the advice and asks only its backend
 		if _, answer := terminal.pay(t, merchantByAdvice["deny"], 600_000); answer.Code != noFunds {
 			t.Errorf("got %+v, want %s", answer, noFunds)
 		}

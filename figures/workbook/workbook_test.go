@@ -30,7 +30,7 @@ func TestWriteCellsAndCharts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Known holds the risk statistics. Least marks a count as a lower bound.
+	// Add a risk statistic whose count is only a lower bound.
 	m.Known = []figures.RiskStatistic{{What: figures.Checked, Count: 7, Least: true}}
 	for _, l := range []figures.Language{figures.Chinese, figures.English} {
 		var buf bytes.Buffer

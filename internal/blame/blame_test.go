@@ -18,6 +18,7 @@ func daysToMillis(days ...int64) (times []int64) {
 	return times
 }
 
+// A place is a terminal or shop where cards were misused.
 func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 	fraudOn := func(d int64, elsewhere ...int64) Fraud {
 		return Fraud{At: daysToMillis(d)[0], OtherFrauds: daysToMillis(elsewhere...)}

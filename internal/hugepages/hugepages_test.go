@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-func TestTableHasItsLengthAndStartsAtPageBoundary(t *testing.T) {
+func TestMakeReturnsZeroedPageAlignedSlice(t *testing.T) {
 	type oddSize [1_600]byte
 	for _, n := range []int{0, 1, 2 * pageBytes / 1_600, 2*pageBytes/1_600 + 1, 10_000} {
 		table := Make[oddSize](n)

@@ -80,13 +80,13 @@ func (ca *institutionCA) revocationList(serials ...*big.Int) []byte {
 	return pemBlock("X509 CRL", der)
 }
 
-// newNodeWithPrograms returns the credentials of a node that trusts the given PEM blocks for client
-// programs.
-func (testNet *network) newNodeWithPrograms(file ...[]byte) *Credentials {
+// credentialsWithProgramCAs returns the credentials of a node that verifies client programs against
+// the given PEM blocks.
+func (testNet *network) newNodeWithPrograms(pemBlocks ...[]byte) *Credentials {
 	testNet.t.Helper()
 	files := testNet.credentials("n1").files
 	files.ProgramCAs = filepath.Join(testNet.t.TempDir(), "programs.pem")
-	writeFile(testNet.t, files.ProgramCAs, file...)
+	writeFile(testNet.t, files.ProgramCAs, pemBlocks...)
 	creds, err := Load(files, func(listener Listener) []string {
 		if listener == "raft" {
 			return []string{RoleNode}
@@ -142,6 +142,7 @@ func (c *Credentials) connectWithCertificate(t *testing.T, listener Listener, ce
 	return <-callers, client, nil
 }
 
+// A node accepts client programs whose certificates come from its institution's own CA.
 func TestProgramsOfOwnCAAreAccepted(t *testing.T) {
 	testNet, ca := newNetwork(t), newInstitutionCA(t, "acme programs")
 	creds := testNet.newNodeWithPrograms(ca.pem())

@@ -14,8 +14,8 @@ func hash(i int64) uint64 { return uint64(i) * 0x9e3779b97f4a7c15 }
 
 const benchRecordBytes = 600
 
-// BenchmarkAppend measures how long a caller waits. It does not use the disk: records are taken out of
-// the queue and dropped.
+// BenchmarkAppend measures the time to queue a record. It does not use the disk: records are taken
+// out of the queue and dropped.
 func BenchmarkAppend(b *testing.B) {
 	for _, callers := range []int{1, 2} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {

@@ -16,6 +16,7 @@ import (
 	"testing"
 )
 
+// childDirEnv names the environment variable that tells the child process where to write its log.
 const childDirEnv = "RISKNET_TEST_KILLED"
 
 // The test repeatedly kills a child process that appends records. All flushed records must be found

@@ -69,7 +69,7 @@ func TestReopenedNodeKeepsTheLoggedAlarms(t *testing.T) {
 
 // Alarms are recognized by phrases in log messages. This test fails if a message is reworded
 // without updating kinds.
-func TestEachPhraseOfAnAlarmIsInTheSource(t *testing.T) {
+func TestAlarmPhrasesAppearInSource(t *testing.T) {
 	var source strings.Builder
 	for _, dir := range []string{"..", "../*", "../../store", "../../consensus", "../../internal/identity", "../../check"} {
 		files, err := filepath.Glob(dir + "/*.go")

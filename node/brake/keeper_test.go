@@ -125,9 +125,9 @@ func (node *testNode) changeRules(change func(*check.Batch)) {
 	node.updateOnce()
 }
 
-// correctedBatch returns a copy of the batch with the right FormerSet. FormerSet is the earlier
-// rule set with which a new set is compared. The method AdjustBaseline replaces it if it contains
-// a faulty rule.
+// correctedBatch returns a copy of the batch after AdjustBaseline. The baseline, Batch.FormerSet,
+// is the earlier rule set with which a new set is compared. AdjustBaseline replaces a baseline that
+// contains a faulty rule.
 func (node *testNode) correctedBatch() check.Batch {
 	node.t.Helper()
 	batch := node.batch
@@ -351,7 +351,7 @@ func TestDamagedPayersFileIsReplaced(t *testing.T) {
 	node.start()
 }
 
-func TestInstitutionCanSwitchBrake(t *testing.T) {
+func TestInstitutionCanTurnBrakeOffAndOn(t *testing.T) {
 	node := newTestNode(t)
 	ctx := context.WithValue(t.Context(), callerKey{}, identity.Identity{Institution: "hub", Name: "operator"})
 	node.changeRules(func(b *check.Batch) { b.Rules, b.FormerSet, b.ActiveSince = b.Rules[1:], check.RuleSet{}, 0 })

@@ -133,8 +133,8 @@ func TestKeepDaysRejectsInvalidDays(t *testing.T) {
 }
 
 // A node with a new disk must get all past days back, even if they span more than one request.
-// EarlierTotalsDate is the earliest possible date. It holds the totals of all payments before the
-// first closed day.
+// EarlierTotalsDate is the earliest possible date. The record under that date sums up all payments
+// before the first closed day.
 func TestAllDaysAreRestoredAfterDiskLoss(t *testing.T) {
 	nodes, want := newTestNodes(t), []string{risk.EarlierTotalsDate}
 	for _, daysAgo := range []int{3000, 2*maxDaySpan - 1, maxDaySpan, maxDaySpan - 1, maxDaySpan - 2, 1} {

@@ -51,7 +51,7 @@ type testNetwork struct {
 	hangingNode string
 
 	mu        sync.Mutex
-	receivers []string // institutions that received a sealed request
+	receivers []string // institutions that received the encrypted request
 }
 
 func newTestNetwork(t *testing.T, institutions ...string) *testNetwork {

@@ -58,20 +58,20 @@ func TestTheEnvironmentOverridesTheFile(t *testing.T) {
 
 func TestErrorNamesTheInvalidKey(t *testing.T) {
 	for name, c := range map[string]struct{ add, env, want string }{
-		"unknown key":       {add: "stael: {}\n", want: "stael is not a key"},
-		"unknown inner key": {add: "stale: {maxage: 3s}\n", want: "stale.maxage is not a key"},
-		"silent allow":      {add: "stale: {advice: allow}\n", want: "stale.advice"},
-		"too short":         {add: "stale: {max_age: 1ms}\n", want: "stale.max_age"},
-		"bad log format":    {add: "log: {format: xml}\n", want: "log.format"},
-		"bad log level":     {add: "log: {level: loud}\n", want: "log.level"},
-		"no unit":           {add: "stale: {max_age: soon}\n", want: "stale.max_age: soon is not a duration"},
-		"not a number":      {add: "limits: {streams: x, message: y}\n", want: "limits.streams: x is not a whole number"},
-		"negative streams":  {add: "limits: {streams: -1}\n", want: "limits.streams"},
-		"no connection":     {add: "limits: {connections: 0}\n", want: "limits.connections"},
-		"no turn":           {add: "limits: {check_wait: 0s}\n", want: "limits.check_wait"},
-		"no wait":           {add: "limits: {size_wait: -1s}\n", want: "limits.size_wait"},
-		"short message":     {add: "limits: {message: 1000}\n", want: "limits.message"},
-		"unknown variable":  {env: "RISKNET_NODE_NONSENSE", want: "RISKNET_NODE_NONSENSE"},
+		"unknown key":        {add: "stael: {}\n", want: "stael is not a key"},
+		"unknown inner key":  {add: "stale: {maxage: 3s}\n", want: "stale.maxage is not a key"},
+		"allow when stale":   {add: "stale: {advice: allow}\n", want: "stale.advice"},
+		"too short":          {add: "stale: {max_age: 1ms}\n", want: "stale.max_age"},
+		"bad log format":     {add: "log: {format: xml}\n", want: "log.format"},
+		"bad log level":      {add: "log: {level: loud}\n", want: "log.level"},
+		"no unit":            {add: "stale: {max_age: soon}\n", want: "stale.max_age: soon is not a duration"},
+		"not a number":       {add: "limits: {streams: x, message: y}\n", want: "limits.streams: x is not a whole number"},
+		"negative streams":   {add: "limits: {streams: -1}\n", want: "limits.streams"},
+		"no connection":      {add: "limits: {connections: 0}\n", want: "limits.connections"},
+		"zero check_wait":    {add: "limits: {check_wait: 0s}\n", want: "limits.check_wait"},
+		"negative size_wait": {add: "limits: {size_wait: -1s}\n", want: "limits.size_wait"},
+		"short message":      {add: "limits: {message: 1000}\n", want: "limits.message"},
+		"unknown variable":   {env: "RISKNET_NODE_NONSENSE", want: "RISKNET_NODE_NONSENSE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.env != "" {
@@ -104,13 +104,12 @@ func TestYAMLCanBeLoadedAgain(t *testing.T) {
 	}
 }
 
-// The instructions of the first release tell people to append the line, and the file may have one
-// already.
-func TestLastReporterCounts(t *testing.T) {
+// The first release's instructions told users to append a "reporter:" line, so a file may have two.
+func TestLastReporterLineWins(t *testing.T) {
 	joined, appended := risk.ID{1}.String(), risk.ID{2}.String()
 	text := "name: n1\nreporter: " + joined + "\nstale: {max_age: 5s}\nreporter: " + appended + "\n"
 	if got := string(keepLastReporter([]byte(text))); strings.Contains(got, joined) || !strings.Contains(got, appended) || strings.Count(got, "\n") != 4 {
-		t.Errorf("left is %q", got)
+		t.Errorf("got %q, want only the last reporter line", got)
 	}
 	once := "name: n1\nreporter: " + joined
 	if got := string(keepLastReporter([]byte(once))); got != once {
@@ -118,7 +117,7 @@ func TestLastReporterCounts(t *testing.T) {
 	}
 }
 
-func TestWordsAreValidated(t *testing.T) {
+func TestCustomPaymentValuesAreValidated(t *testing.T) {
 	for want, words := range map[string]Words{
 		"":                          {Channel: []string{"wx_h5"}, Currency: []string{"PTS"}},
 		`words.channel: "" is not`:  {Channel: []string{""}},
@@ -141,6 +140,6 @@ func TestLongListOfServedInstitutionsIsAccepted(t *testing.T) {
 	text = strings.Replace(text, "\nserves:\n", "\nserves:\n"+banks.String(), 1)
 	cfg, err := Load(writeConfig(t, text))
 	if err != nil || len(cfg.Serves) != 4_300 {
-		t.Fatalf("it serves %d of 4300 banks: %v", len(cfg.Serves), err)
+		t.Fatalf("got %d served banks, want 4300 (error: %v)", len(cfg.Serves), err)
 	}
 }

@@ -172,6 +172,8 @@ func (r valueRange) String() string {
 	return text
 }
 
+// docs/config.md must match the settings. "go generate ./docs" rewrites the page by running the
+// tests that have PageOf in their name.
 func TestPageOfSettingsIsCurrent(t *testing.T) {
 	sections := readSections(t)
 	page := &strings.Builder{}

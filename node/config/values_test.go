@@ -68,7 +68,7 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 		"a code of three digits":                  {extraText: "response_codes: {limit: 061}", wantErr: "response_codes.limit: \"061\" is not an ISO 8583 response code"},
 		"no code":                                 {extraText: "response_codes: {limit: ''}", wantErr: "response_codes.limit: \"\" is not an ISO 8583 response code"},
 		"the same code for deny and allow":        {extraText: "response_codes: {deny: 00}", wantErr: "response_codes.deny: \"00\" is also the code for allowed payments"},
-		"usual amounts of too many customers":     {extraText: "dynamics: {habits: 1e12}", wantErr: "dynamics.habits: 1000000000000 is out of range; use 0 to 134217728"},
+		"dynamics.habits above the maximum":       {extraText: "dynamics: {habits: 1e12}", wantErr: "dynamics.habits: 1000000000000 is out of range; use 0 to 134217728"},
 		"too many payments":                       {extraText: "dynamics: {payments: 1e12}", wantErr: "dynamics.payments: 1000000000000 is out of range; use 0 to 1073741824"},
 		"a heartbeat without a unit":              {extraText: "raft: {heartbeat: 300}", wantErr: "raft.heartbeat: 300 has no unit"},
 		"a lease longer than the heartbeat":       {extraText: "raft: {lease: 2s}", wantErr: "raft.lease: 2s is longer than raft.heartbeat (600ms)"},
