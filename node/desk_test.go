@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// testNode is a node of the institution "member" with a state, a view and a journal. It has no network:
-// the test applies the commands of others itself. Its clock stands still.
+// testNode is a node of the institution "member" that can store listings and answer checks. It has
+// no peers, so tests apply other institutions' commands directly. Its clock is fake.
 type testNode struct {
 	*stoppedNode
 
@@ -44,125 +44,127 @@ func (r reporter) publicKey(i int) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(r.keys[i].Public().(ed25519.PublicKey))}
 }
 
-// newTestNode returns a desk whose network is founded and has two members that report listings.
+// newTestNode returns a node in a new network with a hub and two members, acquirer and bank.
 func newTestNode(t testing.TB) *testNode {
 	t.Helper()
-	d := &testNode{stoppedNode: newStoppedNode(t), at: time.UnixMilli(1_750_000_000_000),
+	node := &testNode{stoppedNode: newStoppedNode(t), at: time.UnixMilli(1_750_000_000_000),
 		hub: newReporter('h', 2), acquirer: newReporter('a', 1), bank: newReporter('b', 1)}
 	secret := TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
-	d.keys, d.network, d.cfg.Stale, d.cfg.Journal = d.newKeys([]TokenKey{secret}), risk.Hash{}, DefaultConfig().Stale, DefaultConfig().Journal
-	d.cfg.Data = t.TempDir()
-	d.now = func() time.Time { return d.at }
-	d.openState()
-	t.Cleanup(d.closeState)
-	d.net = d.command(d.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
-		HubKeys: []risk.PublicKey{d.hub.publicKey(0), d.hub.publicKey(1)}, EpochKey: risk.CommitEpochKey(secret.Secret)}, nil, nil)
-	for _, r := range []reporter{d.acquirer, d.bank} {
-		d.command(d.hub, &risk.Admit{Reporter: r.id, Role: risk.RoleMember, Keys: []risk.PublicKey{r.publicKey(0)}}, nil, nil)
+	node.keys, node.network, node.cfg.Stale, node.cfg.Journal = node.newKeys([]TokenKey{secret}), risk.Hash{}, DefaultConfig().Stale, DefaultConfig().Journal
+	node.cfg.Data = t.TempDir()
+	node.now = func() time.Time { return node.at }
+	node.openState()
+	t.Cleanup(node.closeState)
+	node.net = node.command(node.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
+		HubKeys: []risk.PublicKey{node.hub.publicKey(0), node.hub.publicKey(1)}, EpochKey: risk.CommitEpochKey(secret.Secret)}, nil, nil)
+	for _, r := range []reporter{node.acquirer, node.bank} {
+		node.command(node.hub, &risk.Admit{Reporter: r.id, Role: risk.RoleMember, Keys: []risk.PublicKey{r.publicKey(0)}}, nil, nil)
 	}
-	return d
+	return node
 }
 
 // openState loads the data from disk, as a node does at its start.
-func (d *testNode) openState() {
-	d.t.Helper()
+func (node *testNode) openState() {
+	node.t.Helper()
 	must := func(err error) {
 		if err != nil {
-			d.t.Fatal(err)
+			node.t.Fatal(err)
 		}
 	}
 	var err error
-	d.disk, err = openDisk(&d.cfg, func(string) (uint64, error) { return 1 << 40, nil })
+	node.disk, err = openDisk(&node.cfg, func(string) (uint64, error) { return 1 << 40, nil })
 	must(err)
-	d.checker, err = check.New(check.Config{Now: d.now, Nobody: d.keys.NonIdentifyingNote, Products: d.keys.Products, OnFirstDayPayment: func(j *check.FirstDayPayment) { d.rules.brake.CountPayment(j) }})
+	// The option Nobody is a function that recognizes placeholder identifiers.
+	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, OnFirstDayPayment: func(j *check.FirstDayPayment) { node.rules.brake.CountPayment(j) }})
 	must(err)
-	d.store, err = store.Open(filepath.Join(d.cfg.Data, "state"), store.Options{Logger: d.log, OnCut: d.applyStoreChanges, Lacks: d.isUnlisted, OnRestore: d.reloadState})
+	// The store calls OnCut after each transaction. Lacks reports whether a token is certainly unlisted.
+	node.store, err = store.Open(filepath.Join(node.cfg.Data, "state"), store.Options{Logger: node.log, OnCut: node.applyStoreChanges, Lacks: node.isUnlisted, OnRestore: node.reloadState})
 	must(err)
-	d.recovery.disk = d.disk
-	d.recovery.useState(d.store)
-	d.access, d.institution = newAccess(&d.base, d.store), newOwnInstitution(&d.base)
-	d.checkpoints = newCheckpoints(&d.base, d.recovery, d.store, d.checker, nil)
-	d.replication = newReplication(&d.base, d.recovery, d.disk, d.store, d.checker, d.checkpoints, d.keys.Secrets(), func() error { return nil })
-	d.features.env, d.features.checkService = d.newEnv(), sync.OnceValue(d.newChecks)
-	must(d.openFeatures())
-	d.rules.off = &rulesOff{base: &d.base, checker: d.checker}
-	d.rules.memory = &paymentMemory{base: &d.base, checker: d.checker}
-	d.rules.brake, err = brake.New(d.features.env, d.features.shared, d.checker, d.store, d.features.inbox)
+	node.recovery.disk = node.disk
+	node.recovery.useState(node.store)
+	node.access, node.institution = newAccess(&node.base, node.store), newOwnInstitution(&node.base)
+	node.checkpoints = newCheckpoints(&node.base, node.recovery, node.store, node.checker, nil)
+	node.replication = newReplication(&node.base, node.recovery, node.disk, node.store, node.checker, node.checkpoints, node.keys.Secrets(), func() error { return nil })
+	node.features.env, node.features.checkService = node.newEnv(), sync.OnceValue(node.newChecks)
+	must(node.openFeatures())
+	node.rules.off = &rulesOff{base: &node.base, checker: node.checker}
+	node.rules.memory = &paymentMemory{base: &node.base, checker: node.checker}
+	node.rules.brake, err = brake.New(node.features.env, node.features.shared, node.checker, node.store, node.features.inbox)
 	must(err)
-	must(d.reloadState())
-	d.checker.MarkViewComplete(d.at)
-	d.metrics = d.newMetrics()
+	must(node.reloadState())
+	node.checker.MarkViewComplete(node.at)
+	node.metrics = node.newMetrics()
 }
 
-func (d *testNode) closeState() {
-	d.t.Helper()
-	if err := d.store.Close(); err != nil {
-		d.t.Error(err)
+func (node *testNode) closeState() {
+	node.t.Helper()
+	if err := node.store.Close(); err != nil {
+		node.t.Error(err)
 	}
-	if err := d.features.close(); err != nil {
-		d.t.Error(err)
+	if err := node.features.close(); err != nil {
+		node.t.Error(err)
 	}
 }
 
-// entry returns the next entry of the log, with a command.
-func (d *testNode) entry(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) store.Entry {
-	d.t.Helper()
-	_, e := d.sign(by, p, items, bodies)
+// entry signs a command and returns it as the next raft log entry.
+func (node *testNode) entry(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) store.Entry {
+	node.t.Helper()
+	_, e := node.sign(by, p, items, bodies)
 	return e
 }
 
-func (d *testNode) sign(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, store.Entry) {
-	d.t.Helper()
-	now := d.at.UnixMilli()
-	c := &risk.Command{Network: d.net, Author: by.id, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
+func (node *testNode) sign(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, store.Entry) {
+	node.t.Helper()
+	now := node.at.UnixMilli()
+	c := &risk.Command{Network: node.net, Author: by.id, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
 	for i := range by.keys {
 		c.Signers = append(c.Signers, risk.Signer{Reporter: by.id, Key: by.publicKey(i).ID(), Algorithm: risk.Ed25519})
 	}
 	signed, err := risk.Sign(c, bodies, by.keys...)
 	if err != nil {
-		d.t.Fatal(err)
+		node.t.Fatal(err)
 	}
-	d.index++
+	node.index++
 	e := risk.Entry{At: now, Proposer: risk.ID{7}, Signed: signed}
-	return signed, store.Entry{Index: d.index, Term: 1, Kind: store.Command, Data: e.Encode()}
+	return signed, store.Entry{Index: node.index, Term: 1, Kind: store.Command, Data: e.Encode()}
 }
 
-// command applies a command, which must be accepted, and returns its id.
-func (d *testNode) command(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
-	d.t.Helper()
-	signed, entry := d.sign(by, p, items, bodies)
-	applied := d.store.Apply([]store.Entry{entry})[0]
+// applyCommand applies a command and returns its id. It fails the test if the command is refused.
+func (node *testNode) command(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
+	node.t.Helper()
+	signed, entry := node.sign(by, p, items, bodies)
+	applied := node.store.Apply([]store.Entry{entry})[0]
 	if applied.Err != nil || applied.Result.Refusal != nil {
-		d.t.Fatalf("command %d: %v, %v", d.index, applied.Err, applied.Result.Refusal)
+		node.t.Fatalf("command %d: %v, %v", node.index, applied.Err, applied.Result.Refusal)
 	}
 	for _, o := range applied.Result.Outcomes {
 		if o.Status == risk.Refused {
-			d.t.Fatalf("command %d: an item is refused: %s", d.index, o.Refusal)
+			node.t.Fatalf("command %d: an item is refused: %s", node.index, o.Refusal)
 		}
 	}
 	return signed.ID()
 }
 
-// addListings reports phones for an institution, at a level. It returns the id of the first listing.
-func (d *testNode) addListings(by reporter, level risk.Level, phones ...string) risk.ListingID {
-	d.t.Helper()
+// addListings blacklists phones at the given risk level. It returns the id of the first listing.
+func (node *testNode) addListings(by reporter, level risk.Level, phones ...string) risk.ListingID {
+	node.t.Helper()
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, phone := range phones {
-		tokens, err := d.keys.Current().Ring.AppendLookups(nil, risk.KindPhone, phone, d.keys.Current().Scopes)
+		tokens, err := node.keys.Current().Ring.AppendLookups(nil, risk.KindPhone, phone, node.keys.Current().Scopes)
 		if err != nil {
-			d.t.Fatal(err)
+			node.t.Fatal(err)
 		}
 		content := risk.ListingBody{Token: tokens[0].Token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 		data, err := content.Encode()
 		if err != nil {
-			d.t.Fatal(err)
+			node.t.Fatal(err)
 		}
 		body := risk.NewBody(data)
 		items = append(items, risk.Item{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 12, Level: level, List: risk.ListBlack,
-			Expiry: d.at.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()})
+			Expiry: node.at.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()})
 		bodies = append(bodies, body)
 	}
-	d.command(by, &risk.Listings{}, items, bodies)
-	return risk.ListingID{Leaf: d.store.Head().Size - 1}
+	node.command(by, &risk.Listings{}, items, bodies)
+	return risk.ListingID{Leaf: node.store.Head().Size - 1}
 }

@@ -48,7 +48,7 @@ func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 	self, later, earlier := serverID(node, 2), serverID(node, 3), serverID(node, 1)
 	logEnd := logPosition{index: 100, term: 7}
 	for name, tc := range map[string]struct {
-		seen          *apiv1.WitnessResponse
+		resp          *apiv1.WitnessResponse
 		wantUntrusted bool
 	}{
 		"the peer has seen the same data":                      {&apiv1.WitnessResponse{Server: self, Term: 7, Index: 100}, false},
@@ -62,11 +62,11 @@ func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 		"the peer has never seen the node":                     {&apiv1.WitnessResponse{Term: 9, Index: 900, Ready: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seen := witnessReply{WitnessResponse: tc.seen}
-			if err := seen.validate(*testIncarnation(2), time.Now()); err != nil {
+			reply := witnessReply{WitnessResponse: tc.resp}
+			if err := reply.validate(*testIncarnation(2), time.Now()); err != nil {
 				t.Fatal(err)
 			}
-			err := compareWithPeer(&seen, *testIncarnation(2), logEnd, 0)
+			err := compareWithPeer(&reply, *testIncarnation(2), logEnd, 0)
 			if _, isUntrusted := asUntrusted(err); isUntrusted != tc.wantUntrusted || (err != nil) != tc.wantUntrusted {
 				t.Errorf("got error %v, want untrusted=%v", err, tc.wantUntrusted)
 			}
@@ -88,8 +88,8 @@ func TestImpossibleAnswerIsRefused(t *testing.T) {
 		"garbage":                                    false,
 		self.Node.String() + "+x":                    false,
 	} {
-		seen := &witnessReply{WitnessResponse: &apiv1.WitnessResponse{Server: server, Ready: true}}
-		if err := seen.validate(*self, now); (err == nil) != isPossible {
+		reply := &witnessReply{WitnessResponse: &apiv1.WitnessResponse{Server: server, Ready: true}}
+		if err := reply.validate(*self, now); (err == nil) != isPossible {
 			t.Errorf("server %q: %v; want it accepted: %v", server, err, isPossible)
 		}
 	}
@@ -228,7 +228,7 @@ func TestRebuildRequiresMajority(t *testing.T) {
 	notReady := &apiv1.WitnessResponse{Size: 40}
 	impossibleNumber := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Server: serverID(testIncarnation(2).Node, math.MaxUint64)}
 	invalidServer := &apiv1.WitnessResponse{Ready: true, Size: 40, Server: "garbage"}
-	exaggerated := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Term: math.MaxUint64, Server: testIncarnation(3).raftServerID()}
+	hugeSizeAndTerm := &apiv1.WitnessResponse{Ready: true, Size: math.MaxUint64, Term: math.MaxUint64, Server: testIncarnation(3).raftServerID()}
 	for name, tc := range map[string]struct {
 		voters, nonVoters []*apiv1.WitnessResponse
 		wantRebuilt       bool
@@ -236,9 +236,9 @@ func TestRebuildRequiresMajority(t *testing.T) {
 		"both other voters":                                      {[]*apiv1.WitnessResponse{ready, ready}, nil, true},
 		"the only other voter":                                   {[]*apiv1.WitnessResponse{ready}, nil, true},
 		"three of four voters":                                   {[]*apiv1.WitnessResponse{ready, nil, ready, ready}, nil, true},
-		"one of two voters, the other is down":                   {[]*apiv1.WitnessResponse{exaggerated, nil}, nil, false},
-		"one of two voters, the other has less data":             {[]*apiv1.WitnessResponse{exaggerated, shorterLedger}, nil, false},
-		"one of two voters, the other is not ready":              {[]*apiv1.WitnessResponse{exaggerated, notReady}, nil, false},
+		"one of two voters, the other is down":                   {[]*apiv1.WitnessResponse{hugeSizeAndTerm, nil}, nil, false},
+		"one of two voters, the other has less data":             {[]*apiv1.WitnessResponse{hugeSizeAndTerm, shorterLedger}, nil, false},
+		"one of two voters, the other is not ready":              {[]*apiv1.WitnessResponse{hugeSizeAndTerm, notReady}, nil, false},
 		"two of four voters":                                     {[]*apiv1.WitnessResponse{ready, nil, nil, ready}, nil, false},
 		"one of two voters, and a non-voter":                     {[]*apiv1.WitnessResponse{ready, nil}, []*apiv1.WitnessResponse{ready}, false},
 		"the only other voter has an invalid response":           {[]*apiv1.WitnessResponse{invalidServer}, nil, false},
@@ -264,7 +264,7 @@ func TestRebuildRequiresMajority(t *testing.T) {
 				t.Errorf("new incarnation: %v (%v), data kept: %v; want a new incarnation: %v", err == nil, err, hasData, tc.wantRebuilt)
 			}
 			if limit := uint64(time.Now().Add(2 * time.Hour).UnixMilli()); n.recovery.self.Number > limit {
-				t.Errorf("the next incarnation is %d, so no later one is possible", n.recovery.self.Number)
+				t.Errorf("got incarnation number %d, want a timestamp at most two hours ahead", n.recovery.self.Number)
 			}
 		})
 	}

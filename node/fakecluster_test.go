@@ -30,7 +30,7 @@ type FakeCluster struct {
 	Members []*Member
 }
 
-// Member is one node of a FakeCluster.
+// Member is one node of a FakeCluster, not a member institution.
 type Member struct {
 	*checkpoints
 	Record   *risk.NodeRecord
@@ -112,7 +112,7 @@ func (c *FakeCluster) AddLeaf(proposer *Member, at time.Time) {
 	}
 }
 
-// Round advances the clock and makes every node renew its checkpoint.
+// Round runs one round of cosigning. It advances the clock and makes every node renew its checkpoint.
 func (c *FakeCluster) Round(duration time.Duration) {
 	c.t.Helper()
 	c.at = c.at.Add(duration)
@@ -132,7 +132,7 @@ func (c *FakeCluster) Now() time.Time { return c.at }
 // Checkpoint returns the checkpoint that the node serves.
 func (m *Member) Checkpoint() []byte { return m.newest.Load().text() }
 
-// Ledgers serves each node's ledger over HTTP, under the path /NODE-NAME/.
+// Ledgers returns a handler that serves each node's ledger under the path /NODE-NAME/.
 func (c *FakeCluster) Ledgers() http.Handler {
 	mux := http.NewServeMux()
 	for _, m := range c.Members {

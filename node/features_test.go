@@ -6,9 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Package lookback keeps a journal of the node's answers. Its statistic Notes is the number of
-// answers in the journal. A node that simulates a crash must not flush buffered answers to the
-// journal.
+// A node records each answer as a note in its journal. When it simulates a crash, it must not flush
+// the buffered notes.
 func TestSimulatedCrashDoesNotFlushJournal(t *testing.T) {
 	node := newTestNode(t)
 	if _, err := node.newChecks().Answer(t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: "T-1"},
@@ -16,11 +15,11 @@ func TestSimulatedCrashDoesNotFlushJournal(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {
-		abandoned   bool
+		crashed     bool
 		wantRecords int
 	}{{true, 0}, {false, 1}} {
-		if err := node.features.flush(test.abandoned); err != nil || int(node.features.lookback.Stats().Notes) != test.wantRecords {
-			t.Errorf("abandoned %v: %d answers are in the journal, want %d; %v", test.abandoned, node.features.lookback.Stats().Notes, test.wantRecords, err)
+		if err := node.features.flush(test.crashed); err != nil || int(node.features.lookback.Stats().Notes) != test.wantRecords {
+			t.Errorf("crashed %v: %d answers are in the journal, want %d; %v", test.crashed, node.features.lookback.Stats().Notes, test.wantRecords, err)
 		}
 	}
 }

@@ -6,25 +6,26 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-// After a snapshot has replaced the state, the view is still old until its filter is built. If the node
-// counted as up to date in this time, its checks would miss listings that were reported long ago.
-func TestIndexIsInTheViewOnlyOnceChecksUseIt(t *testing.T) {
-	d := newTestNode(t)
-	if d.replication.viewIndex() != d.index {
-		t.Errorf("the view is at %d, the state at %d", d.checker.Load().Version, d.index)
+// The node answers checks from a view, which is an in-memory index of its store. After a snapshot
+// replaces the store, the view stays outdated until it is rebuilt. The node must not count as up to
+// date meanwhile, because it would miss old listings.
+func TestViewIndexLagsUntilViewIsRebuilt(t *testing.T) {
+	node := newTestNode(t)
+	if node.replication.viewIndex() != node.index {
+		t.Errorf("the view is at %d, the state at %d", node.checker.Load().Version, node.index)
 	}
-	before, err := check.New(check.Config{Now: d.now})
+	emptyChecker, err := check.New(check.Config{Now: node.now})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.checker, d.replication.checker = before, before
-	if d.replication.viewIndex() >= d.index {
-		t.Error("the state has it, and no check is answered from that")
+	node.checker, node.replication.checker = emptyChecker, emptyChecker
+	if node.replication.viewIndex() >= node.index {
+		t.Error("an empty view counts as up to date")
 	}
-	if err := d.reloadState(); err != nil {
+	if err := node.reloadState(); err != nil {
 		t.Fatal(err)
 	}
-	if d.replication.viewIndex() != d.index {
-		t.Error("the view that was built does not have it")
+	if node.replication.viewIndex() != node.index {
+		t.Error("the rebuilt view does not count as up to date")
 	}
 }

@@ -24,7 +24,7 @@ func commandWithItems(t *testing.T, item risk.Item, count int) *risk.Signed {
 
 func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 	report := risk.Item{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 99, Level: 2, List: risk.ListBlack, Expiry: 1}
-	lift := risk.Item{Op: risk.ItemLift, Target: risk.ListingID{Leaf: 1}}
+	removal := risk.Item{Op: risk.ItemLift, Target: risk.ListingID{Leaf: 1}}
 	for _, c := range []struct {
 		name        string
 		command     *risk.Signed
@@ -37,7 +37,7 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 		{"import, follower always claims a lag", commandWithItems(t, report, 512), time.Second, time.Minute, maxImportDelay},
 		{"import, follower is stuck", commandWithItems(t, report, 512), time.Hour, time.Minute, 0},
 		{"single entry", commandWithItems(t, report, 1), time.Second, time.Minute, 0},
-		{"many removals", commandWithItems(t, lift, 512), time.Second, time.Minute, 0},
+		{"many removals", commandWithItems(t, removal, 512), time.Second, time.Minute, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 	}
 }
 
-func TestPauseEndsIfTheFollowerFallsSilent(t *testing.T) {
+func TestImportResumesIfFollowerStopsReportingLag(t *testing.T) {
 	var pace importPace
 	start := time.Unix(1_800_000_000, 0)
 	pace.recordLag("slow", start, time.Second, 30*time.Second)

@@ -7,15 +7,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// Each time a node starts without data, it begins a new incarnation, numbered by the clock. A raft
+// server id consists of the node id and that number.
 func TestServerIDOfALaterIncarnationIsRecognised(t *testing.T) {
 	self, other := risk.ID{1}, risk.ID{2}
 	now := time.UnixMilli(1_750_000_000_000)
 	const number = 1_749_999_999_000
-	life := incarnation{Node: self, Number: number}
+	current := incarnation{Node: self, Number: number}
 	for name, test := range map[string]struct {
-		server string
-		want   uint64
-		later  bool
+		server     string
+		wantNumber uint64
+		wantLater  bool
 	}{
 		"this incarnation":       {serverID(self, number), number, false},
 		"an earlier one":         {serverID(self, number-1), number, false},
@@ -26,9 +28,9 @@ func TestServerIDOfALaterIncarnationIsRecognised(t *testing.T) {
 		"another node":           {serverID(other, number+500), number, false},
 		"no server id":           {"evil", number, false},
 	} {
-		got, later := laterIncarnation(test.server, life, now)
-		if got.Number != test.want || later != test.later {
-			t.Errorf("%s: incarnation %d, %v; want %d, %v", name, got.Number, later, test.want, test.later)
+		got, later := laterIncarnation(test.server, current, now)
+		if got.Number != test.wantNumber || later != test.wantLater {
+			t.Errorf("%s: incarnation %d, %v; want %d, %v", name, got.Number, later, test.wantNumber, test.wantLater)
 		}
 	}
 }

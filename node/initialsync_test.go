@@ -18,7 +18,7 @@ func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 	n9 := raftPeer{replication: node.replication, identity: Identity{Institution: "hub", Name: "n9", Role: RoleNode}}
 	expectMayUse := func(p raftPeer, server string, want bool) {
 		t.Helper()
-		if err := p.SpeaksFor(server); (err == nil) != want {
+		if err := p.SpeaksFor(server); (err == nil) != want { // verifies that p may use this server id
 			t.Errorf("%s using server id %s: unexpected result %v", p.identity.Name, server, err)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// While a check is running, an epoch may be opened whose key this node lacks, and a subject may be listed
-// in this epoch. The check must not be answered from the new state, because it has no token for this
-// listing.
+// Identifiers are hashed into tokens with a secret key, which changes with each epoch. During a
+// check, the hub opens an epoch whose key this node lacks, and the payee is blacklisted with that
+// key. The node cannot find this listing, so it must not answer from the new state.
 func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 	t.Parallel()
 	const phone = "+8613800138000"
@@ -27,7 +27,7 @@ func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	request := &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: phone}}}
-	for range 14 { // it takes long to normalize them
+	for range 14 { // these domains are slow to normalize, which prolongs each check
 		request.Subjects = append(request.Subjects, &apiv1.Subject{Kind: "domain", Value: strings.Repeat("ü.", 28) + "example"})
 	}
 	for range 20 {
@@ -44,22 +44,22 @@ func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 			d.entry(d.acquirer, &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 12, Level: 1, List: risk.ListBlack,
 				Expiry: d.at.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()}}, []risk.Body{body}),
 		}
-		s, before := d.newChecks(), d.store.Head().Size
-		under, done := make(chan struct{}, 1), make(chan struct{})
+		service, initialSize := d.newChecks(), d.store.Head().Size
+		checksStarted, done := make(chan struct{}, 1), make(chan struct{})
 		go func() {
 			defer close(done)
 			for d.keys.Err() == nil {
-				answer, err := s.Answer(t.Context(), request, d.creds.Identity)
-				if err == nil && answer.Size > before && !answer.Listed {
-					t.Errorf("the state of size %d lists the payee, and the answer is %s", answer.Size, answer.Advice)
+				answer, err := service.Answer(t.Context(), request, d.creds.Identity)
+				if err == nil && answer.Size > initialSize && !answer.Listed {
+					t.Errorf("the payee is listed at ledger size %d, but the check missed the listing and advised %s", answer.Size, answer.Advice)
 				}
 				select {
-				case under <- struct{}{}:
+				case checksStarted <- struct{}{}:
 				default:
 				}
 			}
 		}()
-		<-under
+		<-checksStarted
 		for _, a := range d.store.Apply(entries) {
 			if a.Err != nil || a.Result.Refusal != nil {
 				t.Fatal(a.Err, a.Result.Refusal)

@@ -10,6 +10,9 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
+// A node answers checks from a view of its data. It polls the leader for the commit index. The view
+// is fresh as of the latest poll whose index it has reached, and its age is the time since then.
+
 // polledLeader simulates the leader for a node that is at log index 7.
 type polledLeader struct {
 	// respond returns the delay, the commit index and the validity of a response.
@@ -45,7 +48,7 @@ func (l *polledLeader) recordFresh(at time.Time, _ bool) {
 	l.freshAt = append(l.freshAt, at)
 }
 
-func TestSlowResponsesCountOnceInTheAge(t *testing.T) {
+func TestViewAgeIsAtMostResponseDelayPlusPollInterval(t *testing.T) {
 	leader := &polledLeader{respond: func(int64) (time.Duration, uint64, bool) { return 1200 * time.Millisecond, 7, true }}
 	leader.pollFor(t, 10*time.Second)
 	if want := 1450 * time.Millisecond; leader.maxAge != want {
@@ -53,6 +56,7 @@ func TestSlowResponsesCountOnceInTheAge(t *testing.T) {
 	}
 }
 
+// Each poll reports the node's lag. The leader pauses imports if a lag reaches minLagToPause.
 func TestOnlyUnusuallySlowResponsesPauseAnImport(t *testing.T) {
 	for name, c := range map[string]struct {
 		firstDelay time.Duration
@@ -86,7 +90,7 @@ func TestLateResponseDoesNotMakeTheViewOlder(t *testing.T) {
 	}
 }
 
-func TestViewIsNotFreshWithoutAValidMarkThatItHasReached(t *testing.T) {
+func TestViewIsNotRefreshedIfResponseIsInvalidOrLeaderIsAhead(t *testing.T) {
 	for name, respond := range map[string]func(int64) (time.Duration, uint64, bool){
 		"invalid response":    func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 7, false },
 		"the leader is ahead": func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 8, true },

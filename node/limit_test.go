@@ -33,15 +33,15 @@ func openIdleConnections(t *testing.T, address string, count int) []net.Conn {
 	return conns
 }
 
-// Ten thousand idle connections, half of them at each port, must cost little. They are closed if they
-// send nothing. Each certificate may have only a limited number.
+// The API port and the HTTP port each get 5,000 idle connections. The node must use little memory for
+// them, and close those that never send anything. It must also limit the connections per certificate.
 func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 	n := newStoppedNode(t)
 	n.cfg, n.health, n.closing = DefaultConfig(), newHealth(), make(chan struct{})
 	n.metrics = n.newMetrics()
 	n.creds.LimitConnections(n.cfg.Limits.ConnectionsEach)
-	guest := n.credentials("n2")
-	var silenced []net.Conn
+	clientCreds := n.credentials("n2")
+	var leftOpen []net.Conn
 	for _, c := range []struct {
 		name  string
 		at    *net.Listener
@@ -60,15 +60,15 @@ func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- c.serve(ctx) }()
 		before := heapSize()
-		strangers := openIdleConnections(t, tcp.Addr().String(), 5000)
-		known := openKnownConnections(t, guest, tcp.Addr().String(), c.hello)
+		anonymous := openIdleConnections(t, tcp.Addr().String(), 5000)
+		authenticated := openKnownConnections(t, clientCreds, tcp.Addr().String(), c.hello)
 		grown := heapSize() - before
-		t.Logf("%s: %d silent and %d known connections take %d KiB, both ends together", c.name, len(strangers), len(known), grown>>10)
-		if grown > 64<<20 || len(known) != n.cfg.Limits.ConnectionsEach {
-			t.Errorf("%s: the heap has grown by %d MiB; one certificate has %d connections", c.name, grown>>20, len(known))
+		t.Logf("%s: %d anonymous and %d authenticated connections take %d KiB, both ends together", c.name, len(anonymous), len(authenticated), grown>>10)
+		if grown > 64<<20 || len(authenticated) != n.cfg.Limits.ConnectionsEach {
+			t.Errorf("%s: the heap has grown by %d MiB; one certificate has %d connections", c.name, grown>>20, len(authenticated))
 		}
-		silenced = append(silenced, strangers[len(strangers)-1])
-		for _, conn := range append(known, strangers[:len(strangers)-1]...) {
+		leftOpen = append(leftOpen, anonymous[len(anonymous)-1])
+		for _, conn := range append(authenticated, anonymous[:len(anonymous)-1]...) {
 			conn.Close()
 		}
 		defer func() {
@@ -78,15 +78,15 @@ func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 			}
 		}()
 	}
-	for _, conn := range silenced {
+	for _, conn := range leftOpen {
 		_ = conn.SetReadDeadline(time.Now().Add(await.Patience))
 		if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("%s: a connection that says nothing stays", conn.RemoteAddr())
+			t.Errorf("%s: the node did not close an idle connection", conn.RemoteAddr())
 		}
 	}
 }
 
-// openKnownConnections opens connections that send hello and then nothing, until one is refused.
+// openAuthenticatedConnections opens TLS connections that send hello and then nothing, until one is refused.
 func openKnownConnections(t *testing.T, creds *Credentials, address, hello string) (conns []net.Conn) {
 	t.Helper()
 	for range 1000 {

@@ -71,7 +71,7 @@ func risknetMetrics(t *testing.T) (list []metric) {
 	return list
 }
 
-func TestPageOfMetrics(t *testing.T) {
+func TestPageOfMetricsIsUpToDate(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Metrics
 

@@ -11,13 +11,12 @@ import (
 // must match the permissions that nodes enforce.
 func TestClientMethodTableMatchesPermissions(t *testing.T) {
 	for _, row := range permissions {
-		// row.Door is the name of a resource. For an RPC method, it begins with a slash.
+		// Door is the endpoint that the row protects. RPC methods begin with a slash.
 		if row.listener() != apiListener || !strings.HasPrefix(row.Door, "/") {
 			continue
 		}
 		for _, role := range Roles {
-			// Extent says which callers with this role may call the method. The constant "all"
-			// means those of every institution.
+			// Extent returns the role's access scope. scopeAll admits callers from any institution.
 			if isOpen := row.Extent(role) == scopeAll; identity.CanCallOtherInstitutions(role, row.Door) != isOpen {
 				t.Errorf("%s for role %s: the client's table should say %v; update internal/identity/openmethods.go", row.Door, role, isOpen)
 			}

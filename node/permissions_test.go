@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// doors returns all methods and patterns that a node answers, with or without a row in the table.
+// registeredEndpoints returns all RPC methods and HTTP patterns that a node serves. The permissions
+// table calls them doors.
 func doors(t *testing.T) []string {
 	t.Helper()
 	n := newStoppedNode(t).Node
@@ -34,11 +35,11 @@ func TestEachMethodHasAPermission(t *testing.T) {
 	}
 	for _, row := range permissions {
 		if !slices.Contains(registered, row.Door) {
-			t.Errorf("%s has a row and is nowhere registered", row.Door)
+			t.Errorf("%s is in the permissions table, but is not registered", row.Door)
 		}
 	}
 	if len(byDoor) != len(permissions) {
-		t.Errorf("%d rows are of %d doors", len(permissions), len(byDoor))
+		t.Errorf("got %d rows for %d endpoints, want one row each", len(permissions), len(byDoor))
 	}
 }
 
@@ -58,14 +59,14 @@ func TestMethodWithoutAPermissionIsRefused(t *testing.T) {
 var everyListener = []listener{raftListener, apiListener, httpListener, redisListener}
 
 func TestListenersAdmitOnlyRolesWithAPermission(t *testing.T) {
-	for at, want := range map[listener]string{raftListener: "node", apiListener: "hub member auditor operator node", httpListener: "hub member auditor operator node", redisListener: "hub member auditor operator"} {
-		if got := strings.Join(rolesAllowedOnPort(at), " "); got != want {
-			t.Errorf("%s is for %s, want %s", at, got, want)
+	for port, want := range map[listener]string{raftListener: "node", apiListener: "hub member auditor operator node", httpListener: "hub member auditor operator node", redisListener: "hub member auditor operator"} {
+		if got := strings.Join(rolesAllowedOnPort(port), " "); got != want {
+			t.Errorf("%s is for %s, want %s", port, got, want)
 		}
 	}
 }
 
-// The page in the docs is written from the tables.
+// docs/permissions.md is generated from the permission tables in the code.
 func TestPermissionsPageMatchesTheTables(t *testing.T) {
 	docs.Check(t, "../docs/permissions.md", permissionsPage())
 }
@@ -97,10 +98,10 @@ An institution can also issue certificates from its own CA (setting ` + "`tls.pr
 func permissionsPage() string {
 	page := &strings.Builder{}
 	page.WriteString(permissionsHead)
-	for _, at := range everyListener {
-		fmt.Fprintf(page, "\n### %s\n\nRoles that may connect: %s.\n\n| | %s |\n|---|%s\n", at, strings.Join(rolesAllowedOnPort(at), ", "), strings.Join(Roles, " | "), strings.Repeat("---|", len(Roles)))
+	for _, port := range everyListener {
+		fmt.Fprintf(page, "\n### %s\n\nRoles that may connect: %s.\n\n| | %s |\n|---|%s\n", port, strings.Join(rolesAllowedOnPort(port), ", "), strings.Join(Roles, " | "), strings.Repeat("---|", len(Roles)))
 		for _, row := range permissions {
-			if row.listener() != at {
+			if row.listener() != port {
 				continue
 			}
 			fmt.Fprintf(page, "| `%s` |", strings.TrimPrefix(row.Door, "/risknet.v1."))
@@ -122,11 +123,11 @@ func permissionsPage() string {
 		if a.Quorum {
 			keys = "the founding threshold"
 		}
-		if a.Least > 0 {
-			keys += fmt.Sprintf(", and at least %d", a.Least)
+		if minKeys := a.Least; minKeys > 0 {
+			keys += fmt.Sprintf(", and at least %d", minKeys)
 		}
-		if len(a.To) > 0 {
-			keys += " for a move to " + wordsOf(a.To)
+		if targetStages := a.To; len(targetStages) > 0 {
+			keys += " for a move to " + wordsOf(targetStages)
 		}
 		fmt.Fprintf(page, "| %s | %s | %s |\n", a.Kind, wordsOf(a.Roles), keys)
 	}
@@ -154,7 +155,7 @@ The stage of an institution limits the commands that its role may send. The hub 
 |---|---|---|
 `)
 	for _, row := range risk.Stages() {
-		sends := wordsOf(row.May)
+		sends := wordsOf(row.May) // May lists the allowed commands, and Ways the next stages
 		if row.Stage == risk.StageQuarantined {
 			sends = strings.Replace(sends, risk.KindListings.String(), risk.KindListings.String()+" (only to lift its own)", 1)
 			sends = strings.Replace(sends, risk.KindUndo.String(), risk.KindUndo.String()+" (only if it restores no listing)", 1)

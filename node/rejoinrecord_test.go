@@ -13,7 +13,7 @@ import (
 // stored both in the data directory and in a separate directory, called the anchor.
 
 // newCommittedRejoin sets up a node whose Rejoin was interrupted right after writing its record.
-// One command must be submitted again.
+// The network lacks three of the node's commands, one of them from the node's own institution.
 func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 	t.Helper()
 	cfg := newIncarnationConfig(t, 1)
@@ -39,7 +39,7 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 			return fmt.Errorf("reading the saved data: got %q, %w", text, err)
 		}
 	}
-	if !strings.HasPrefix(filepath.Base(info.SavedDir), keptPrefix) {
+	if !strings.HasPrefix(filepath.Base(info.SavedDir), keptPrefix) { // marks directories with old data
 		return fmt.Errorf("the data is in %s", info.SavedDir)
 	}
 	if info.Server == "" || info.Commands != 3 || len(info.OtherInstitutions) != 1 || len(info.OwnCommands) != 1 || info.OwnCommands[0].Leaf != 7 {

@@ -27,16 +27,16 @@ func TestServeAPIStopsAllGoroutinesOnFailure(t *testing.T) {
 	}
 	n.listeners.api = listener
 	if err := n.serveAPI(t.Context()); err == nil {
-		t.Error("it is served")
+		t.Error("serveAPI returned no error for a closed listener")
 	}
 	if err := goleak.Find(before); err != nil {
 		t.Error(err)
 	}
 }
 
-// The load balancer in a client asks for the health of the service that it calls. Others ask for the
-// whole node.
-func TestHealthHasEachService(t *testing.T) {
+// A client's load balancer asks for the health of one service. Other callers ask about the whole
+// node, with an empty service name.
+func TestHealthIsReportedForEachService(t *testing.T) {
 	n := newStoppedNode(t).Node
 	n.health, n.metrics = newHealth(), n.newMetrics()
 	services := n.newServer(n.newChecks()).GetServiceInfo()

@@ -9,7 +9,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
+// The ledger has a record for each node. A change to raft's list of servers must agree with these
+// records. A node that loses its data rejoins as a new server, called a new incarnation.
+func TestRaftConfigChangeMustMatchNodeRecords(t *testing.T) {
 	a, b, c := risk.ID{1}, risk.ID{2}, risk.ID{3}
 	nodes := []*risk.NodeRecord{
 		{Node: a, Name: "a", Raft: "a:1", Suffrage: risk.Voter},
@@ -23,7 +25,7 @@ func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
 	for _, test := range []struct {
 		name          string
 		before, after []consensus.Server
-		says          string // empty: it follows
+		wantError     string // empty if the change is valid
 	}{
 		{"add a node", list(first), list(first, server(b, 1, "b:2", false)), ""},
 		{"add a node in a later incarnation", list(first), list(first, server(b, 9, "b:2", false)), ""},
@@ -41,8 +43,8 @@ func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
 		{"remove a node", list(first, server(b, 1, "b:2", false)), list(first), ""},
 	} {
 		err := verifyAgainstRecords(nodes, test.before, test.after)
-		if (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {
-			t.Errorf("%s: %v, want %q in it", test.name, err, test.says)
+		if (err == nil) != (test.wantError == "") || err != nil && !strings.Contains(err.Error(), test.wantError) {
+			t.Errorf("%s: %v, want %q in it", test.name, err, test.wantError)
 		}
 	}
 	if err := verifyAgainstRecords(nil, list(first), list(first, server(c, 1, "c:1", false))); err != nil {
@@ -50,6 +52,7 @@ func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
 	}
 }
 
+// The raft servers in a snapshot must agree with the node records in that snapshot.
 func TestServersOfASnapshotMustFollowFromItsRecords(t *testing.T) {
 	var nodes []*risk.NodeRecord
 	var all []consensus.Server
@@ -61,37 +64,38 @@ func TestServersOfASnapshotMustFollowFromItsRecords(t *testing.T) {
 	add := func(list []consensus.Server, s ...consensus.Server) []consensus.Server {
 		return append(list[:len(list):len(list)], s...)
 	}
-	evil := consensus.Server{ID: serverID(risk.ID{66}, 1), Address: "evil:1", Voter: true}
-	watcher := evil
-	watcher.Voter = false
-	renewed := consensus.Server{ID: serverID(nodes[4].Node, 7), Address: nodes[4].Raft, Voter: true}
+	unrecordedVoter := consensus.Server{ID: serverID(risk.ID{66}, 1), Address: "evil:1", Voter: true}
+	unrecordedNonVoter := unrecordedVoter
+	unrecordedNonVoter.Voter = false
+	newIncarnation := consensus.Server{ID: serverID(nodes[4].Node, 7), Address: nodes[4].Raft, Voter: true}
 	moved := consensus.Server{ID: all[4].ID, Address: "evil:1", Voter: true}
 	for _, test := range []struct {
 		name           string
 		known, servers []consensus.Server
-		says           string
+		wantError      string
 	}{
 		{"unchanged", all, all, ""},
 		{"unchanged, in a small recovered network", all[:2], all[:2], ""},
 		{"more servers", all[:2], all, ""},
 		{"a voter is missing", all, all[:4], ""},
-		{"a voter has a new incarnation", all, add(all[:4], renewed), ""},
-		{"a known voter without a record", add(all, evil), add(all, evil), ""},
-		{"a known voter without a record, and a missing voter", add(all, evil), add(all[:4], evil), ""},
-		{"an unknown server without a vote", all, add(all, watcher), ""},
+		{"a voter has a new incarnation", all, add(all[:4], newIncarnation), ""},
+		{"a known voter without a record", add(all, unrecordedVoter), add(all, unrecordedVoter), ""},
+		{"a known voter without a record, and a missing voter", add(all, unrecordedVoter), add(all[:4], unrecordedVoter), ""},
+		{"an unknown server without a vote", all, add(all, unrecordedNonVoter), ""},
 		{"only the leader", all, all[:1], "only 1 of the 5 recorded voters"},
 		{"fewer than half", all, all[:2], "only 2 of the 5 recorded voters"},
-		{"an unknown voter", all, add(all, evil), "no node record confirms this"},
+		{"an unknown voter", all, add(all, unrecordedVoter), "no node record confirms this"},
 		{"a voter at a wrong address", all, add(all[:4], moved), "no node record confirms this"},
 	} {
 		err := verifyServers(nodes, test.known, test.servers)
-		if (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {
-			t.Errorf("%s: %v, want %q in it", test.name, err, test.says)
+		if (err == nil) != (test.wantError == "") || err != nil && !strings.Contains(err.Error(), test.wantError) {
+			t.Errorf("%s: %v, want %q in it", test.name, err, test.wantError)
 		}
 	}
 }
 
-// A leader must name itself in its stamps. Otherwise, another node would be accused of a wrong stamp.
+// The leader stamps each log entry with the time and its own node id. If it could use another id,
+// that node would be blamed for a wrong time.
 func TestLeaderMustStampInItsOwnName(t *testing.T) {
 	now := time.UnixMilli(1_750_000_000_000)
 	r := &replication{base: &base{now: func() time.Time { return now }}}
@@ -104,8 +108,8 @@ func TestLeaderMustStampInItsOwnName(t *testing.T) {
 	}
 }
 
-// One voter at a time may begin a new incarnation. The remaining ones must be a majority of the recorded
-// voters.
+// The leader may remove a voter, for example one that has lost its data. But the remaining voters
+// must be a majority of the voters in the node records.
 func TestLeaderCannotRemoveTheVotersOneByOne(t *testing.T) {
 	record := func(id byte, s risk.Suffrage) *risk.NodeRecord {
 		return &risk.NodeRecord{Node: risk.ID{id}, Name: string('a' + id), Suffrage: s}
@@ -144,13 +148,13 @@ func TestInvalidEntriesAreRefused(t *testing.T) {
 	}
 	good := entry(0)
 	for name, test := range map[string]struct {
-		payload []byte
-		says    string
+		payload   []byte
+		wantError string
 	}{
 		"an entry":               {good, ""},
 		"a stamp slightly ahead": {entry(29 * time.Second), ""},
 		"a stamp of tomorrow":    {entry(24 * time.Hour), "is 24h0m0s ahead"},
-		"a stamp of yesterday":   {entry(-24 * time.Hour), ""}, // the time of the state does not go back with it
+		"a stamp of yesterday":   {entry(-24 * time.Hour), ""}, // harmless, because the state's clock never goes back
 		"nothing":                {nil, "entry"},
 		"a stamp and no command": {good[:9], "entry"},
 		"a byte too few":         {good[:len(good)-1], "entry"},
@@ -159,8 +163,8 @@ func TestInvalidEntriesAreRefused(t *testing.T) {
 		"two megabytes":          {append(good[:len(good):len(good)], make([]byte, 2<<20)...), "entry"},
 	} {
 		err := r.admitEntry("", test.payload)
-		if (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {
-			t.Errorf("%s: %v, want %q in it", name, err, test.says)
+		if (err == nil) != (test.wantError == "") || err != nil && !strings.Contains(err.Error(), test.wantError) {
+			t.Errorf("%s: %v, want %q in it", name, err, test.wantError)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestAnswersLostToFullDiskAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer logs.Close()
-	recorder := &gapRecorder{log: logs.Advised, from: startTime} // Advised holds the answers stricter than "allow"
+	recorder := &gapRecorder{log: logs.Advised, from: startTime} // Advised is the log of answers stricter than "allow"
 	storeAnswer := func() {
 		t.Helper()
 		if !logs.Advised.Append(startTime, [2]uint64{1, 2}, []byte{kindDecision}) {
@@ -49,8 +49,8 @@ func TestAnswersLostToFullDiskAreCounted(t *testing.T) {
 	recorder.record(startTime+5_000, 0)
 	archive := NewArchive(logs, "n1", func() int64 { return startTime }, func(string) bool { return false })
 	page, err := archive.List(context.Background(), parseFilter(t, &apiv1.ListDecisionsRequest{Advice: "deny"}))
-	if err != nil || page.LeftOut != 3 {
-		t.Errorf("got %d missing answers, want 3: %v", page.GetLeftOut(), err)
+	if missingAnswers := page.GetLeftOut(); err != nil || missingAnswers != 3 {
+		t.Errorf("got %d missing answers, want 3: %v", missingAnswers, err)
 	}
 }
 

@@ -18,7 +18,8 @@ func withSubjects(subjects ...*apiv1.Subject) func(*apiv1.Decision) {
 
 // A decision is a node's stored answer to the check of a payment.
 //
-// Three payments have the transaction id 42. The second payment was checked twice.
+// Three payments have the transaction id 42, which error messages call "the number". The second
+// payment was checked twice.
 func TestReportWithAmbiguousTransactionID(t *testing.T) {
 	node := newTestNode(t, "n1")
 	first := node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1), newSubject("payer", "phone", 7)))

@@ -66,10 +66,11 @@ func newAnsweredQuery(tb testing.TB) (*check.Query, *apiv1.CheckResponse) {
 	}
 	payerFacts := &q.Facts().ByRole[risk.RolePayer]
 	payerFacts.Listed, payerFacts.Codes, payerFacts.Level, payerFacts.Advice = true, []uint16{4, 300}, 2, risk.Deny
-	payerFacts.Moves.Count[1], payerFacts.Moves.Amount[5] = 12, 1<<40 // counters of recent payments
+	payerFacts.Moves.Count[1], payerFacts.Moves.Amount[5] = 12, 1<<40 // Moves counts recent payments
 	return q, &apiv1.CheckResponse{Advice: "deny", Size: 7, Reasons: []*apiv1.Reason{{Rule: "night", Advice: "deny", Subject: -1, Text: "why"}}}
 }
 
+// emptySource is a [check.Source] without listings. Its method Standing looks up a token's listings.
 type emptySource struct{}
 
 func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {

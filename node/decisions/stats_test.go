@@ -57,8 +57,8 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	node.recordAnswers(t, 30, 500, "allow") // 5 MB an hour
 
 	stats := recorder.Stats(time.UnixMilli(node.now))
-	// stats.Advised describes the answers stricter than "allow". Its field Current is the current age
-	// of the oldest answer. Reach is a deprecated copy of that age.
+	// Advised describes the answers stricter than "allow". Current is the oldest answer's age now, and
+	// Expected is its eventual age at this load. Reach is a deprecated copy of Advised.Current.
 	if stats.Reach != stats.Advised.Current || stats.Advised.Current != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
 		t.Errorf("stricter answers: got unexpected age %+v", stats.Advised)
 	}

@@ -15,6 +15,7 @@ import (
 // back to which it has read every answer.
 func (node *testNode) walkTransactions(t *testing.T, start int64, isDone func(since int64) bool) (seen []string, since int64) {
 	t.Helper()
+	// The walk calls See for each answer, and continues while More returns true.
 	w := &Walk{Institution: "acme", From: start, To: node.now + 1, More: func(since int64) bool { return !isDone(since) },
 		See: func(decision *apiv1.Decision) error { seen = append(seen, decision.Payment.TransactionId); return nil }}
 	since, err := node.Walk(t.Context(), w)

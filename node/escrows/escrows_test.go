@@ -30,9 +30,10 @@ const day = 24 * time.Hour
 // testNode is a node of the acquirer "bank" with one blacklisted merchant. It also serves as the
 // fake implementation of Merchants and Holds.
 //
-// An escrow is the acquirer's own decision to pay the merchant only after delivery. It needs
-// blacklist entries (listings) from two sources or an authority. A hold is another institution's request not to
-// pay out one order.
+// An escrow is the acquirer's own decision to pay the merchant only after delivery. It requires
+// that either an authority or two independent sources have blacklisted the merchant.
+//
+// A hold is another institution's request not to pay out one order.
 type testNode struct {
 	*Service
 	t       *testing.T
@@ -178,12 +179,12 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 	_, err := n.box.Handle("escrow-decide-"+n.id, inbox.StateDone, "li", "") // older releases let a person close this entry
 	n.must(err)
 	n.advanceAndExpect(10*day, "running 2000 escrow_decide")
-	// Words is the reason that the person gives.
-	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Postpone, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
-	_, err = n.ChangeEscrow(t.Context(), keep)
+	// The field Words contains the person's reason.
+	postponement := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Postpone, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
+	_, err = n.ChangeEscrow(t.Context(), postponement)
 	n.wantError(err, "at most 90 days ahead")
-	keep.UntilMs = n.clock.Add(20 * day).UnixMilli()
-	_, err = n.ChangeEscrow(t.Context(), keep)
+	postponement.UntilMs = n.clock.Add(20 * day).UnixMilli()
+	_, err = n.ChangeEscrow(t.Context(), postponement)
 	n.must(err)
 	n.advanceAndExpect(0, "running 2000")
 	n.advanceAndExpect(17*day, "running 2000 escrow_decide")

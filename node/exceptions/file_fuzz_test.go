@@ -14,7 +14,7 @@ import (
 // FuzzExceptionsFile checks that rewriting a file preserves its contents, and that trailing garbage
 // never causes a complete frame to be lost.
 func FuzzExceptionsFile(f *testing.F) {
-	// Keep is the time until which a change must be stored, even after it has expired.
+	// The field Keep says until when a change stays stored, even if it has expired.
 	withoutListing := check.ExceptionChange{Tokens: []risk.Token{{1}, {2}}, Exception: check.Exception{Kind: risk.KindIP, Epoch: 1, Advice: risk.Deny,
 		Scope: risk.Scope{Family: risk.FamilyIPv4, Length: 24}, Expires: 9, Keep: 9, Changed: 3, By: 4, Comment: "fraud ring"}}
 	withListing := withoutListing

@@ -58,7 +58,7 @@ func TestIdentityChecksAreReplicated(t *testing.T) {
 	}
 	expiry := node.now.Add(time.Hour).UnixMilli()
 	for part := range encodeParts(node.addIdentityChecks(keys, expiry), nil) {
-		peer.handlePeerRequest(&apiv1.IdentityChecksRequest{News: part})
+		peer.handlePeerRequest(&apiv1.IdentityChecksRequest{News: part}) // News carries changes that a node pushes
 	}
 	if peer.countValid(keys) != 4 {
 		t.Error("the peer did not store the pushed identity checks")

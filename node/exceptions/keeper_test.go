@@ -180,11 +180,10 @@ func TestExceptionsFileIsCompacted(t *testing.T) {
 func TestImportKeepsManualExceptions(t *testing.T) {
 	node := newTestNode(t)
 	manual := node.addException(risk.KindPhone, "+8613800138000", risk.Allow)
-	server := node
 	imported := &apiv1.Override{Kind: "phone", Tokens: manual.Tokens, Advice: "deny", Comment: "c", ExpiresAtMs: manual.ExpiresAtMs, Reporter: risk.ID{9}.String()}
 	batch := &apiv1.OverrideBatch{Overrides: []*apiv1.Override{imported}}
 	for name, call := range map[string]func(context.Context, *apiv1.OverrideBatch) (*apiv1.OverrideBatchResponse, error){
-		"put": server.PutOverrides, "remove": server.RemoveOverrides} {
+		"put": node.PutOverrides, "remove": node.RemoveOverrides} {
 		if response, err := call(t.Context(), batch); err != nil || response.Changed != 0 {
 			t.Errorf("%s: got %d changes (%v), want 0", name, response.GetChanged(), err)
 		}
@@ -193,7 +192,7 @@ func TestImportKeepsManualExceptions(t *testing.T) {
 		t.Errorf("got %v, want allow with one reason", verdict)
 	}
 	node.removeException(manual)
-	if response, err := server.PutOverrides(t.Context(), batch); err != nil || response.Changed != 1 {
+	if response, err := node.PutOverrides(t.Context(), batch); err != nil || response.Changed != 1 {
 		t.Errorf("after removing the manual exception: got %d changes (%v), want 1", response.GetChanged(), err)
 	}
 }

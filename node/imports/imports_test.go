@@ -141,7 +141,7 @@ func TestFindPaidMergesAllNodes(t *testing.T) {
 	if err != nil || !proto.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	thisNodeOnly := &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Alone: true}
+	thisNodeOnly := &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Alone: true} // Alone skips the other nodes
 	if got, err := service.FindPaid(t.Context(), thisNodeOnly); err != nil || !slices.Equal(got.Paid, []uint32{1, 4}) {
 		t.Errorf("asking this node only: got %v, %v; want indexes 1 and 4", got, err)
 	}
@@ -165,6 +165,7 @@ func TestInvalidFindPaidRequestsAreRefused(t *testing.T) {
 // is unusual, and the ID of any inbox entry created.
 func (service *testService) importList(t *testing.T, list string, subjects, subjectsInPayments uint64, confirmed bool) (unusual bool, entryID string) {
 	t.Helper()
+	// ImportShare says what share of a list appeared in recent payments.
 	importCounts := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: subjectsInPayments}
 	verdict, err := service.JudgeImport(t.Context(), importCounts)
 	if err != nil {

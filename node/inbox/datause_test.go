@@ -10,6 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// The hub decides for which purposes an institution may use the blacklist, such as onboarding. One
+// inbox entry shows the current purposes and the withdrawn ones.
 func TestEndedPurposesAccumulateUntilEntryIsDone(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	changePurposes := func(member int, from, to risk.Purpose, want string) {

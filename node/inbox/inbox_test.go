@@ -209,7 +209,7 @@ func TestMigratedEntriesKeepCursors(t *testing.T) {
 	file, err := recordfile.Create(b.path, func(yield func([]byte) bool) {
 		for _, r := range []*apiv1.InboxRecord{
 			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 3}},
-			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 4}}, {Gone: "m2"},
+			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 4}}, {Gone: "m2"}, // deletes m2
 			{Entry: &apiv1.InboxEntry{Id: "p", What: "payments_passed", State: StateNew, AtMs: nowMillis, Cursor: 5, Payments: 7}},
 			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateClaimed, By: "Li", AtMs: nowMillis, Cursor: 6}}, {Size: 9, Alert: 2},
 		} {

@@ -305,7 +305,7 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 
 // An undone import lowers the institution's credibility, so its reports count less in checks. The
 // entry "word_lost_weight" announces this once, not once per listing.
-func TestUndoneImportMakesOneWeightEntry(t *testing.T) {
+func TestLossOfCredibilityIsAnnouncedOncePerImport(t *testing.T) {
 	inbox := newTestInbox(t, reporterID)
 	first := inbox.Report(inbox.Members[0], 2, phoneToken(0), phoneToken(1))
 	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, first)

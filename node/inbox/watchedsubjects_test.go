@@ -53,7 +53,8 @@ func newTokens(from, count int) (tokens []*apiv1.AskedToken) {
 	return tokens
 }
 
-// A request with Anew set replaces the list of one kind. Other requests add to the list.
+// If a request's field Anew is true, the request replaces all subjects of its kind. Otherwise it
+// adds to them.
 func TestReplacingOneKindKeepsOtherKindsWatched(t *testing.T) {
 	watcher := newTestWatcher(t)
 	for _, step := range []struct {

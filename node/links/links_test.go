@@ -38,7 +38,7 @@ func (i fakeInbox) Put(id string, change func(*apiv1.InboxEntry) bool) error {
 	return nil
 }
 
-// oldState is the state of a network that uses protocol 7.
+// protocol7State is the state of a network that uses protocol 7.
 type oldState struct{ State }
 
 func (oldState) Network() (*risk.Network, error) { return &risk.Network{Protocol: 7}, nil }
@@ -49,7 +49,7 @@ type testHub struct {
 	*Keeper
 	t      *testing.T
 	ledger *ledgertest.Ledger
-	source risk.ListingID // the listing of a case's credit code
+	source risk.ListingID // the case that answers refer to
 }
 
 func requireNoError(t *testing.T, err error) {

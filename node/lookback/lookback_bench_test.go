@@ -12,9 +12,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkCheckAndItsNote measures a check with and without the journal, while the journal is written at the same
-// time. The share of dropped notes shows how much of this load the journal could take.
-func BenchmarkCheckAndItsNote(b *testing.B) {
+// Each check queues a note about the payment, which is written to a journal in the background. When
+// a listing changes, the node searches the journal and creates alerts for the affected payments.
+
+// BenchmarkCheckWithJournal measures checks with the journal on and off. The percentage of dropped
+// notes shows how well the journal keeps up.
+func BenchmarkCheckWithJournal(b *testing.B) {
 	for _, mode := range []string{"off", "on"} {
 		b.Run("journal="+mode, func(b *testing.B) {
 			d := newTestNode(b)
@@ -52,8 +55,8 @@ func BenchmarkCheckAndItsNote(b *testing.B) {
 	}
 }
 
-// BenchmarkLookAtANote measures the cost of each note when the whole journal is searched, such as after a crash.
-func BenchmarkLookAtANote(b *testing.B) {
+// BenchmarkExamineNote measures the cost of each note when the whole journal is searched, such as after a crash.
+func BenchmarkExamineNote(b *testing.B) {
 	d := newTestNode(b)
 	for i := range b.N {
 		d.checkPayment("member", fmt.Sprint("T-", i), fmt.Sprintf("138%08d", i))
@@ -62,14 +65,14 @@ func BenchmarkLookAtANote(b *testing.B) {
 		}
 	}
 	d.writeNotes()
-	d.keeper.backlog.add(0, true)
+	d.keeper.backlog.add(0, true) // requests a full search
 	b.ResetTimer()
 	d.searchListingChanges()
 }
 
-// BenchmarkFromAChangeToItsAlert measures the time from a command that lists or lifts until the alert is on disk, so
-// that a reader may have it.
-func BenchmarkFromAChangeToItsAlert(b *testing.B) {
+// BenchmarkAlertLatency measures the time from adding or removing a listing until the alert is on
+// disk, where clients can read it.
+func BenchmarkAlertLatency(b *testing.B) {
 	for _, change := range []string{"listed", "lifted"} {
 		b.Run(change, func(b *testing.B) {
 			d := newTestNode(b)
@@ -88,13 +91,13 @@ func BenchmarkFromAChangeToItsAlert(b *testing.B) {
 			defer func() { stop(); <-done }()
 			b.ResetTimer()
 			for i := range b.N {
-				more := d.keeper.journal.Changed()
+				alertAdded := d.keeper.journal.Changed()
 				if change == "listed" {
 					d.reportPhones(d.Members[0], 1, fmt.Sprintf("138%08d", i))
 				} else {
 					d.lift(d.Members[0], ids[i])
 				}
-				<-more
+				<-alertAdded
 			}
 		})
 	}
@@ -102,12 +105,12 @@ func BenchmarkFromAChangeToItsAlert(b *testing.B) {
 
 func TestPauseGrowsWithWriteTime(t *testing.T) {
 	for took, want := range map[time.Duration]time.Duration{
-		time.Millisecond:      99 * time.Millisecond, // the pace
+		time.Millisecond:      99 * time.Millisecond, // determined by minTimePerNote
 		10 * time.Millisecond: 90 * time.Millisecond,
-		30 * time.Millisecond: 270 * time.Millisecond, // the share
+		30 * time.Millisecond: 270 * time.Millisecond, // determined by pauseFactor
 	} {
 		if got := notePause(500, took); got != want {
-			t.Errorf("500 notes in %v: a rest of %v, not %v", took, got, want)
+			t.Errorf("500 notes in %v: got a pause of %v, want %v", took, got, want)
 		}
 	}
 }

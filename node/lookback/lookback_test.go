@@ -46,7 +46,7 @@ func TestLaterListingCreatesOneAlert(t *testing.T) {
 		alert.Currency != "CNY" || alert.CheckedAtMs != node.At.UnixMilli() || alert.Size != node.Store.Head().Size {
 		t.Errorf("got unexpected alert %v", alert)
 	}
-	node.keeper.backlog.add(0, true)
+	node.keeper.backlog.add(0, true) // requests a full search
 	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
@@ -66,7 +66,7 @@ func TestLiftCreatesAlertAndExpiryDoesNot(t *testing.T) {
 	node.checkPayment("member", "T-3", otherPhone)
 	node.searchListingChanges()
 	node.At = node.At.Add(25 * time.Hour) // past the listing's expiry
-	node.keeper.backlog.add(0, true)
+	node.keeper.backlog.add(0, true)      // requests a full search
 	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
@@ -163,7 +163,7 @@ func TestRestartNeitherMissesNorRepeatsAlerts(t *testing.T) {
 	if _, searchAll, _ := node.keeper.backlog.take(); searchAll {
 		t.Error("want no full search after a clean restart")
 	}
-	node.keeper.backlog.add(0, true)
+	node.keeper.backlog.add(0, true) // requests a full search
 	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
@@ -207,7 +207,7 @@ func TestRebuiltNodeCreatesNoFalseAlerts(t *testing.T) {
 		t.Fatal(err)
 	}
 	node.open()
-	node.keeper.backlog.add(0, true)
+	node.keeper.backlog.add(0, true) // requests a full search
 	node.searchListingChanges()
 	node.wantAlerts(cursor)
 }
@@ -402,7 +402,7 @@ func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 	} {
 		e := node.keeper.newExaminer()
 		e.current = []store.NotifiedListing{{Listing: id, Advice: c.current}}
-		// Told holds the listings that the institution already knows from an answer or an alert.
+		// The field Told contains the listings that the institution already knows from an answer or an alert.
 		note := &store.PaymentNote{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.NotifiedListing{{Listing: id, Advice: c.previous}}}
 		if alerts := e.compare(note, 0); len(alerts) != c.alerts {
 			t.Errorf("%s: got unexpected number of alerts: %d", name, len(alerts))

@@ -53,7 +53,7 @@ func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
 			}
 			return time.Since(start)
 		}
-		keeper.HandleTransaction(&store.TransactionChanges{Linked: make([]store.TokenChange, 512)})
+		keeper.HandleTransaction(&store.TransactionChanges{Linked: make([]store.TokenChange, 512)}) // this many new listings count as an import
 		if got := timeStep(); got != 20*time.Millisecond {
 			t.Errorf("during an import: step took %v, want 20ms", got)
 		}

@@ -88,7 +88,7 @@ func TestSubjectsOfFirstCheckStayWatched(t *testing.T) {
 func TestCaseSeenByTwoChecksCreatesOneAlert(t *testing.T) {
 	shop, owner := risk.ListingID{Leaf: 9}, risk.ListingID{Leaf: 9, Item: 1}
 	sharedCase := &risk.Case{Members: []risk.CaseMember{{Listing: shop}, {Listing: owner}}}
-	newEntry := func(id risk.ListingID, advice risk.Advice) store.NotifiedListing {
+	knownListing := func(id risk.ListingID, advice risk.Advice) store.NotifiedListing {
 		return store.NotifiedListing{Listing: id, Advice: advice, Level: 2, Expires: 100}
 	}
 	for name, c := range map[string]struct {
@@ -96,10 +96,10 @@ func TestCaseSeenByTwoChecksCreatesOneAlert(t *testing.T) {
 		reasons  []risk.Reason
 		want     []store.Change
 	}{
-		"the note has both listings":              {[]store.NotifiedListing{newEntry(shop, risk.StepUp), newEntry(owner, risk.Deny)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, nil},
-		"the note has the other listing":          {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2, Case: sharedCase}}, nil},
-		"the advice is stricter than in the note": {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, []store.Change{store.Escalated}},
-		"the two listings are unrelated":          {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2}}, []store.Change{store.Listed, store.Lifted}},
+		"the note has both listings":              {[]store.NotifiedListing{knownListing(shop, risk.StepUp), knownListing(owner, risk.Deny)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, nil},
+		"the note has the other listing":          {[]store.NotifiedListing{knownListing(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2, Case: sharedCase}}, nil},
+		"the advice is stricter than in the note": {[]store.NotifiedListing{knownListing(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, []store.Change{store.Escalated}},
+		"the two listings are unrelated":          {[]store.NotifiedListing{knownListing(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2}}, []store.Change{store.Listed, store.Lifted}},
 		"the note has neither listing":            {nil, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2, Case: sharedCase}}, []store.Change{store.Listed}},
 	} {
 		e := &noteExaminer{verdict: risk.Verdict{Reasons: c.reasons}}

@@ -62,7 +62,7 @@ func (node *testNode) open() {
 		}
 	}
 	var err error
-	// Nobody recognizes values that identify no one, such as placeholders.
+	// The option Nobody is a function that recognizes placeholder identifiers.
 	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: check.NewVelocityCounters(100)})
 	must(err)
 	// The store calls OnCut after each transaction.
@@ -98,7 +98,7 @@ func (node *testNode) close() {
 	}
 }
 
-// absorb passes a store transaction to the checker and the keeper, as a real node does.
+// handleTransaction passes a store transaction to the checker and the keeper, as a real node does.
 func (node *testNode) absorb(tx store.TransactionChanges) {
 	if tx.ScopesChanged || tx.EpochsChanged {
 		if err := node.keys.Refresh(node.Store); err != nil {

@@ -17,6 +17,7 @@ import (
 
 const wallet, acquirer = "Wallet", "Acquirer"
 
+// testBox wraps a [Box], which stores the messages exchanged with partner institutions.
 type testBox struct {
 	testing.TB
 	*Box
@@ -82,7 +83,7 @@ func (box *testBox) put(messages ...*apiv1.KeptMessage) (changed int) {
 
 func (box *testBox) tick() (changed int) {
 	box.Helper()
-	changedIDs, err := box.Tick(true)
+	changedIDs, err := box.Tick(true) // true: the clock is trusted
 	if err != nil {
 		box.Fatal(err)
 	}
@@ -102,7 +103,7 @@ func (box *testBox) changesAfter(after uint64) (got []string, last uint64) {
 		} else if warning := partner.WarningOf(t.Messages, box.now.UnixMilli()); warning != nil {
 			text = fmt.Sprint("warning ", warning.EndedAtMs != 0)
 		}
-		if t.Waiting {
+		if isUndelivered := t.Waiting; isUndelivered {
 			text += "*"
 		}
 		got, last = append(got, text), t.Cursor

@@ -36,7 +36,7 @@ func TestPermissionCoversOnlyKnownRequest(t *testing.T) {
 	}
 	member.deliverAs("acquirer", member.signAs("acquirer", newExtension(10)))
 	secondRequest := newExtension(300)
-	member.answerAfterSecond(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow, Said: 4}) // the person has seen 4 messages, not the second request
+	member.answerAfterSecond(holdRequest.About, &apiv1.AnswerHoldRequest{Answer: partner.Allow, Said: 4}) // Said counts the messages seen; the second request is not among them
 	member.deliverAs("acquirer", member.signAs("acquirer", secondRequest))
 	if h, err := member.findHold(holdRequest.About); err != nil || h.ToDo != "" {
 		t.Errorf("got task %s until %s (%v), want none before a person has seen the request", h.GetToDo(), time.UnixMilli(h.GetWantedUntilMs()), err)
@@ -91,9 +91,11 @@ func TestCursorBeyondLastChangeStartsOver(t *testing.T) {
 	}
 }
 
-// Two colleagues request the same hold at two nodes. Only the first request stays open. If the
-// partner already holds money for one request, copying cancels neither request. The node that sent
-// the duplicate cancels it when it replies to its caller.
+// Two colleagues request the same hold at different nodes. When the nodes exchange their messages,
+// only the first request stays open.
+//
+// If the partner has already frozen money for one request, the exchange leaves both open. The node
+// that sent the duplicate then withdraws it before replying to its client.
 func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 	member := newTestMember(t)
 	ownNode, _ := member.findNode(risk.ID{1}.String())
@@ -177,7 +179,7 @@ func TestAnswerCoversOnlyKnownRequest(t *testing.T) {
 				secondRequest.AtMs -= 1500
 			}
 			member.deliverAs("acquirer", member.signAs("acquirer", secondRequest))
-			// h.Longer is the state of the request for an extension.
+			// The field Longer is the state of the extension request.
 			if h, err := member.findHold(holdRequest.About); err != nil || h.Longer != partner.Asked || h.ToDo != "" {
 				t.Errorf("the second request is %s, to do: %q (%v)", h.GetLonger(), h.GetToDo(), err)
 			}

@@ -29,7 +29,7 @@ func (f *fullPartner) DeliverMessages(_ context.Context, req *apiv1.DeliverMessa
 		} else {
 			f.others++
 		}
-		// Later is the reason why the sender must try again later.
+		// The field Later tells the sender why it must retry.
 		response.Results = append(response.Results, &apiv1.DeliveredMessage{Later: "2000 holds already wait for an answer"})
 	}
 	return response, nil

@@ -115,7 +115,7 @@ func TestGroupDoesNotProlongHolds(t *testing.T) {
 	}
 	member.answerAfterSecond(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
 	member.answerAfterSecond(first[1], &apiv1.AnswerHoldRequest{Answer: partner.Returned})
-	// Right counts the holds whose money went back to the payer.
+	// The field Right counts justified holds, whose money went back to the payer.
 	if record := member.partnerSummary("acquirer").Received; record.Right != 1 || record.Expired != 1 {
 		t.Errorf("got record %v, want Right 1 and Expired 1", record)
 	}
