@@ -79,7 +79,8 @@ func TestReturnAfterHoldEnded(t *testing.T) {
 			t.Errorf("%s: got hold %v", name, &h.Hold)
 		}
 		record := &apiv1.PartnerRecord{}
-		// Right counts the holds after which the payer got the money back.
+		// Right counts the holds after which the payer got the money back. Wrong counts those
+		// after which the money was released to the merchant.
 		if CountHold(record, &h.Hold); c.state == Returned && (record.Right != 1 || record.Wrong+record.Expired != 0) {
 			t.Errorf("%s: counted as %v", name, record)
 		}

@@ -17,6 +17,8 @@ const (
 	holdID                     = "00112233445566778899aabbccddeeff"
 )
 
+// In a message, What is its kind, and About is the ID of the hold or warning that it concerns. The
+// kind Ask is a request for a hold.
 type message = apiv1.PartnerMessage
 
 // stampAtHour makes m a message about the test's hold. It dates m the given number of hours after

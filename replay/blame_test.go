@@ -24,7 +24,7 @@ func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 		if err != nil {
 			return nil, err
 		}
-		// sim.desk simulates the institutions' nightly reporting of frauds.
+		// sim.fraudReporter simulates the institutions' nightly reporting of frauds.
 		sim.fraudReporter.applyFlags = applyFlags
 		err = sim.run(t.Context(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
 		return sim.tallies[Default], err

@@ -15,6 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// defaultOptions returns options under which a fraud is reported after a week. Under the baseline
+// policies, the report stays in force for 28 days.
 func defaultOptions() Options {
 	return Options{Institutions: 10, Delay: 168 * time.Hour, Life: 28 * 24 * time.Hour}
 }
@@ -28,9 +30,10 @@ func mustRun(t *testing.T, payments []Payment, o Options) *Result {
 	return r
 }
 
-// The three baseline policies are simple enough to compute directly: they stop a payment if the own
-// institution, any institution, or two institutions have reported the terminal. The replay uses the
-// real store, checker and rules, and must produce the same counts.
+// The three baseline policies are simple enough to compute directly: they stop a payment at a
+// reported terminal. Alone needs a report by the payer's institution, SharedOne a report by any
+// institution, and SharedTwo reports by two. The replay uses the real store, checker and rules, and
+// must produce the same counts.
 func TestBaselinePoliciesMatchDirectComputation(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers, w.Terminals, w.Radius = 50, 120, 150, 25
@@ -76,12 +79,12 @@ func TestSharingCatchesMoreAndStopsFewerGoodPayments(t *testing.T) {
 	w := DefaultWorld()
 	w.Seed, w.Days, w.Customers, w.Terminals = 7, 75, 400, 800
 	r := mustRun(t, w.Generate(), defaultOptions())
-	alone, two, shared, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
+	alone, twoReporters, shared, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
 	switch {
 	case 2*shared.Caught() < 3*alone.Caught() || 6*shared.Stopped > alone.Stopped:
 		t.Errorf("default catches %d and stops %d, alone %d and %d", shared.Caught(), shared.Stopped, alone.Caught(), alone.Stopped)
-	case shared.Caught() <= two.Caught() || shared.Stopped >= two.Stopped:
-		t.Errorf("default catches %d and stops %d, two institutions %d and %d", shared.Caught(), shared.Stopped, two.Caught(), two.Stopped)
+	case shared.Caught() <= twoReporters.Caught() || shared.Stopped >= twoReporters.Stopped:
+		t.Errorf("default catches %d and stops %d, two institutions %d and %d", shared.Caught(), shared.Stopped, twoReporters.Caught(), twoReporters.Stopped)
 	case 3*shared.Caught() < 4*unshared.Caught():
 		t.Errorf("sharing adds too little: %d frauds caught with it and %d without", shared.Caught(), unshared.Caught())
 	}

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// When three institutions find a reported terminal clean, its listings rest. A resting listing stops no
-// payments until the next fraud is reported. This should stop fewer good payments and let through hardly
-// any more frauds.
+// Once three institutions find no more fraud at a reported terminal, its listings stop no payments
+// until the next fraud is reported. They are then said to be "at rest". This should stop fewer good
+// payments and let through hardly any more frauds.
 //
 // The result must also withstand two simultaneous attacks. Two of ten institutions falsely report
 // every terminal as clean, and a thief makes small payments with stolen cards from three banks.

@@ -9,6 +9,7 @@ import (
 // newApplication returns an application that the applicant has also signed.
 func (network *testNetwork) newApplication(name string) *Command {
 	key := actorNamed("spare", "1", "2", "3")
+	// newPermittedCommand needs the applicant "comer", whose key must differ from that of "new".
 	if name == "comer" {
 		key.keys = key.keys[2:]
 	}
@@ -18,7 +19,7 @@ func (network *testNetwork) newApplication(name string) *Command {
 	return c
 }
 
-// newProtocol2World returns a network under protocol 2.
+// newProtocol2Network returns a network under protocol 2.
 func newProtocol2World(t *testing.T) *testNetwork {
 	network := newTestNetwork(t)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 2}), nil)
@@ -27,14 +28,14 @@ func newProtocol2World(t *testing.T) *testNetwork {
 
 var allStages = []Stage{StageApplied, StageVetted, StageSandbox, StageShadow, StageSigned, StageLive, StageQuarantined, StageSuspended, StageExited}
 
-// bringTo admits a new institution, and moves it to a stage on an allowed way.
+// admitAtStage admits a new institution and takes it through the permitted moves to the given stage.
 func (network *testNetwork) bringTo(stage Stage) actor {
 	network.t.Helper()
 	network.mustAccept(network.newApplication("new"), nil)
-	way := map[Stage][]Stage{StageApplied: nil, StageQuarantined: append(slices.Clone(allStages[1:6]), StageQuarantined),
+	specialPaths := map[Stage][]Stage{StageApplied: nil, StageQuarantined: append(slices.Clone(allStages[1:6]), StageQuarantined),
 		StageSuspended: {StageSuspended}, StageExited: {StageSuspended, StageExited}}
-	steps, special := way[stage]
-	if !special {
+	steps, hasSpecialPath := specialPaths[stage]
+	if !hasSpecialPath {
 		steps = allStages[1 : slices.Index(allStages, stage)+1]
 	}
 	for _, to := range steps {
@@ -43,7 +44,7 @@ func (network *testNetwork) bringTo(stage Stage) actor {
 	return actor{id: idNamed("new"), keys: actorNamed("spare", "1").keys}
 }
 
-// newAdvance returns a move to a stage, with the fields that this move needs.
+// newStageChange returns a valid command that moves the institution "new" to a stage.
 func newAdvance(to Stage) *ChangeStage {
 	p := &ChangeStage{Reporter: idNamed("new"), To: to, Comment: "as agreed"}
 	switch to {
@@ -58,20 +59,20 @@ func newAdvance(to Stage) *ChangeStage {
 // The test tries every move from every stage. Only the moves in the table are accepted, and no move
 // leads out of a terminal stage.
 func TestEveryMoveBetweenStages(t *testing.T) {
-	lead := map[Stage]string{
+	allowedTargets := map[Stage]string{
 		StageApplied: "vetted suspended", StageVetted: "sandbox suspended", StageSandbox: "shadow suspended",
 		StageShadow: "signed suspended", StageSigned: "live suspended", StageLive: "quarantined suspended",
 		StageQuarantined: "live suspended", StageSuspended: "exited", StageExited: "",
 	}
 	for _, from := range allStages {
-		var there []string
+		var reachedStages []string
 		for _, to := range allStages {
 			network := newProtocol2World(t)
 			network.bringTo(from)
 			before := network.state.clone()
 			res := network.signAndApply(network.command(hub, 2, newAdvance(to)), nil)
 			if res.Refusal == nil {
-				there = append(there, to.String())
+				reachedStages = append(reachedStages, to.String())
 				if inst, err := LoadInstitution(network.state, idNamed("new")); err != nil || inst.Stage != to {
 					t.Errorf("%s to %s leaves %+v, %v", from, to, inst, err)
 				}
@@ -87,11 +88,12 @@ func TestEveryMoveBetweenStages(t *testing.T) {
 			if res.Refusal.Kind != want {
 				t.Errorf("%s to %s: %v, want %s", from, to, res.Refusal, want)
 			}
+			// A refused command may change nothing but the record of its outcome.
 			checkTrace(t, before, network.state, res)
 		}
-		slices.Sort(there)
-		if got, want := fmt.Sprint(there), fmt.Sprint(sortedWords(lead[from])); got != want {
-			t.Errorf("from %s the way leads to %s, not to %s", from, want, got)
+		slices.Sort(reachedStages)
+		if got, want := fmt.Sprint(reachedStages), fmt.Sprint(sortedWords(allowedTargets[from])); got != want {
+			t.Errorf("from %s: want moves to %s, got %s", from, want, got)
 		}
 	}
 }
@@ -122,6 +124,8 @@ func splitWords(text string) (words []string) {
 	return words
 }
 
+// Moves with serious consequences, such as going live or being suspended, need two hub keys. The
+// other moves need only one.
 func TestGraveMovesNeedTwoHubKeys(t *testing.T) {
 	for _, c := range []struct{ from, to Stage }{{StageShadow, StageSigned}, {StageSigned, StageLive}, {StageQuarantined, StageLive},
 		{StageLive, StageSuspended}, {StageSuspended, StageExited}} {
@@ -137,7 +141,7 @@ func TestGraveMovesNeedTwoHubKeys(t *testing.T) {
 	}
 }
 
-// For each kind of command, the table has the stages in which an institution may send it.
+// The test sends every kind of command in every stage, and verifies which ones are accepted.
 func TestCommandsAllowedInEachStage(t *testing.T) {
 	for _, stage := range allStages {
 		for kind := CommandKind(2); kind < commandKindCount; kind++ {
@@ -159,7 +163,7 @@ func TestCommandsAllowedInEachStage(t *testing.T) {
 				t.Errorf("%s when %s: %v", kind, stage, res.Refusal)
 			}
 			if kind == KindListings && stage == StageQuarantined && (res.Outcomes[0].Status != Refused || res.Outcomes[0].Refusal != NotPermitted) {
-				t.Errorf("a quarantined institution's report came to %v", res.Outcomes[0])
+				t.Errorf("report by a quarantined institution: got %v, want not_permitted", res.Outcomes[0])
 			}
 		}
 	}
@@ -171,31 +175,31 @@ func TestQuarantinedInstitutionCanLiftItsListings(t *testing.T) {
 	res := network.publish(who, 1, reportOn(KindPhone, 1, network.now))
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
 	if res.Outcomes[0].Status != Created {
-		t.Fatalf("the report came to %v", res.Outcomes[0])
+		t.Fatalf("report: got %v, want created", res.Outcomes[0])
 	}
 	network.mustAccept(network.command(hub, 1, newAdvance(StageQuarantined)), nil)
 	item, body := newLiftItem(id, LiftWrongReport)
 	if res := network.mustAccept(network.command(who, 1, &Listings{}, item), []Body{body}); res.Outcomes[0].Status != Lifted {
-		t.Errorf("the lift came to %v", res.Outcomes[0])
+		t.Errorf("lift: got %v, want lifted", res.Outcomes[0])
 	}
 }
 
 // When an institution is excluded, its listings stay in force, and the hub can lift them.
 func TestListingsOutliveTheirReporter(t *testing.T) {
-	for _, ways := range [][]Stage{{StageQuarantined}, {StageSuspended}, {StageSuspended, StageExited}} {
+	for _, stages := range [][]Stage{{StageQuarantined}, {StageSuspended}, {StageSuspended, StageExited}} {
 		network := newProtocol2World(t)
 		who := network.bringTo(StageLive)
 		network.publish(who, 1, reportOn(KindPhone, 1, network.now))
 		id := ListingID{Leaf: uint64(len(network.log) - 1)}
-		for _, to := range ways {
+		for _, to := range stages {
 			network.mustAccept(network.command(hub, 2, newAdvance(to)), nil)
 		}
 		if l, err := LoadListing(network.state, id); err != nil || l == nil || !l.ActiveAt(network.now) {
-			t.Errorf("after %v the listing is %+v, %v", ways, l, err)
+			t.Errorf("after %v the listing is %+v, %v", stages, l, err)
 		}
 		item, body := newLiftItem(id, LiftWrongReport)
 		if res := network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body}); res.Outcomes[0].Status != Lifted {
-			t.Errorf("after %v the hub's lift came to %v", ways, res.Outcomes[0])
+			t.Errorf("lift by the hub after %v: got %v, want lifted", stages, res.Outcomes[0])
 		}
 	}
 }
@@ -219,27 +223,27 @@ func TestApplicationsAreSignedByTheApplicant(t *testing.T) {
 func TestKeysOfAnApplicationSignNothingElse(t *testing.T) {
 	network := newProtocol2World(t)
 	before := network.state.digest()
-	alone := network.newApplication("new")
-	alone.Author, alone.Signers = idNamed("new"), alone.Signers[1:]
-	forHub := network.newApplication("new") // it names the hub as its author, but has no key of the hub
-	forHub.Params.(*RecordApplication).Reporter = hub.id
-	forHub.Signers = forHub.Signers[1:]
-	forHub.Signers[0].Reporter = hub.id
-	beside := network.newApplication("new") // from a member, with a false second signature
-	beside.Params.(*RecordApplication).Reporter = wallet.id
-	beside.Author, beside.Signers = acquirer.id, append(acquirer.signers(1), beside.Signers[1])
-	beside.Signers[1].Reporter = wallet.id
-	for name, c := range map[string]*Command{"somebody's own": alone, "the hub's": forHub, "a member's beside another": beside} {
+	applicantOnly := network.newApplication("new")
+	applicantOnly.Author, applicantOnly.Signers = idNamed("new"), applicantOnly.Signers[1:]
+	posingAsHub := network.newApplication("new") // it names the hub as its author, but has no key of the hub
+	posingAsHub.Params.(*RecordApplication).Reporter = hub.id
+	posingAsHub.Signers = posingAsHub.Signers[1:]
+	posingAsHub.Signers[0].Reporter = hub.id
+	forgedCosigner := network.newApplication("new") // from a member, with a false second signature
+	forgedCosigner.Params.(*RecordApplication).Reporter = wallet.id
+	forgedCosigner.Author, forgedCosigner.Signers = acquirer.id, append(acquirer.signers(1), forgedCosigner.Signers[1])
+	forgedCosigner.Signers[1].Reporter = wallet.id
+	for name, c := range map[string]*Command{"signed only by the applicant": applicantOnly, "posing as the hub": posingAsHub, "with a forged cosigner": forgedCosigner} {
 		if res := network.mustRefuse(c, nil, UnknownKey); res.Leaf || network.state.digest() != before {
-			t.Errorf("%s left something", name)
+			t.Errorf("application %s: the ledger or the state changed", name)
 		}
 		if _, err := Verify(network.state, network.sign(c, nil), network.now); err == nil {
-			t.Errorf("a node takes %s", name)
+			t.Errorf("application %s: Verify accepted it", name)
 		}
 	}
 }
 
-// To change the keys of who has left is refused too.
+// Not even the hub can add a key for an institution that has left.
 func TestInstitutionThatHasLeftCannotChangeKeys(t *testing.T) {
 	network := newProtocol2World(t)
 	who := network.bringTo(StageExited)
@@ -247,18 +251,18 @@ func TestInstitutionThatHasLeftCannotChangeKeys(t *testing.T) {
 }
 
 func TestMovesWithWrongFieldsAreRefused(t *testing.T) {
-	for name, spoil := range map[string]func(*ChangeStage){
-		"a proof":        func(p *ChangeStage) { p.Proof = Hash{1} },
-		"a head":         func(p *ChangeStage) { p.Size, p.Root = 3, Hash{1} },
-		"half a head":    func(p *ChangeStage) { p.Size = 3 },
-		"purposes":       func(p *ChangeStage) { p.Purposes = PurposeAML },
-		"a line break":   func(p *ChangeStage) { p.Comment = "a\nb" },
-		"nobody's stage": func(p *ChangeStage) { p.To = 77 },
+	for name, makeInvalid := range map[string]func(*ChangeStage){
+		"a proof":                      func(p *ChangeStage) { p.Proof = Hash{1} },
+		"a ledger size and root":       func(p *ChangeStage) { p.Size, p.Root = 3, Hash{1} },
+		"a ledger size without a root": func(p *ChangeStage) { p.Size = 3 },
+		"purposes":                     func(p *ChangeStage) { p.Purposes = PurposeAML },
+		"a line break":                 func(p *ChangeStage) { p.Comment = "a\nb" },
+		"an unknown stage":             func(p *ChangeStage) { p.To = 77 },
 	} {
 		network := newProtocol2World(t)
 		network.bringTo(StageApplied)
 		p := newAdvance(StageVetted)
-		spoil(p)
+		makeInvalid(p)
 		if res := network.signAndApply(network.command(hub, 2, p), nil); res.Refusal == nil || res.Refusal.Kind != BadField {
 			t.Errorf("%s: %v", name, res.Refusal)
 		}
@@ -270,14 +274,14 @@ func TestMovesWithWrongFieldsAreRefused(t *testing.T) {
 	}
 }
 
-// A program of protocol 1 does not recognise these commands. So this program must also ignore them
-// under protocol 1.
+// Releases that support only protocol 1 do not recognise these commands. Newer releases must
+// therefore ignore them too while the network is at protocol 1.
 func TestProtocol1IgnoresCommandsOfAdmission(t *testing.T) {
 	network := newTestNetwork(t)
 	before := network.state.digest()
 	for _, c := range []*Command{network.newApplication("new"), network.command(hub, 2, newAdvance(StageVetted)), network.command(hub, 2, &RevokeCertificate{Fingerprint: Hash{1}})} {
 		if res := network.mustRefuse(c, nil, Malformed); res.Leaf || network.state.digest() != before {
-			t.Errorf("a %s command left something", c.Params.Kind())
+			t.Errorf("a %s command changed the ledger or the state", c.Params.Kind())
 		}
 	}
 	network.mustAccept(network.command(hub, 1, &Admit{Reporter: idNamed("old"), Role: RoleMember, Keys: []PublicKey{publicOf(keyNamed("spare 2"))}}), nil)
@@ -291,7 +295,7 @@ func TestACertificateIsRevokedOnce(t *testing.T) {
 	network.mustRefuse(network.command(hub, 1, &RevokeCertificate{}), nil, BadField)
 	network.mustRefuse(network.command(hub, 1, &RevokeCertificate{Fingerprint: Hash{5}, Reason: "a\nb"}), nil, BadField)
 	raw, err := network.state.Record((&Revocation{Fingerprint: p.Fingerprint}).key())
-	if r, bad := ReadRevocation((&Revocation{Fingerprint: p.Fingerprint}).key(), raw); err != nil || bad != nil || r.At == 0 || r.Reason != "stolen" {
-		t.Errorf("the record is %+v, %v, %v", r, err, bad)
+	if r, decodeErr := ReadRevocation((&Revocation{Fingerprint: p.Fingerprint}).key(), raw); err != nil || decodeErr != nil || r.At == 0 || r.Reason != "stolen" {
+		t.Errorf("the record is %+v, %v, %v", r, err, decodeErr)
 	}
 }

@@ -311,7 +311,7 @@ func (network *testNetwork) caseKey(l *Listing) string {
 			network.t.Fatal(err)
 		}
 		key := other.indexKey(content.Token)
-		key.Beside = ListingID{} // Beside only tells apart listings of one identifier
+		key.Beside = ListingID{} // ignore the field that distinguishes parallel listings
 		keys = append(keys, string(key.AppendTo(nil)))
 	}
 	slices.Sort(keys)

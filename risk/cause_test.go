@@ -2,9 +2,8 @@ package risk
 
 import "testing"
 
-// A command that suspends, resumes or ends listings includes a free text that says why. The stored
-// text is called the cause, and Listing.Cause is its ID. Item.Reason is different: it is a code for
-// why a listing is ended.
+// A cause is a free text that explains why a listing was suspended, resumed or ended. It is stored
+// separately, and Listing.Cause is its ID.
 
 // addCause returns item with a body that contains the text of a cause.
 func addCause(item Item, text string) (Item, Body) {
@@ -34,7 +33,7 @@ func TestCauseIsStoredAndExpires(t *testing.T) {
 		var bodies []Body
 		for _, id := range ids {
 			item, body := addCause(Item{Op: op, Target: id, Reason: LiftWithdrawn}, text)
-			if op != ItemLift {
+			if op != ItemLift { // only a lift has a reason code
 				item.Reason = 0
 			}
 			items, bodies = append(items, item), append(bodies, body)

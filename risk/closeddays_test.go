@@ -5,6 +5,7 @@ import (
 	"time"
 )
 
+// An institution closes a day by publishing the hash of that day's payment totals.
 func TestCloseDays(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)

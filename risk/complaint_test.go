@@ -76,9 +76,9 @@ func (network *testNetwork) countPenaltyPoints(reporter actor) uint64 {
 // refused.
 var complaintParties = map[string]actor{"reporter": acquirer, "filer": wallet, "hub": hub, "auditor": auditor}
 
-// tryShare sends a ShareKeys action, which gives another reader access to the complaint's encrypted
-// texts. It sends the action as the given role, and verifies that the complaint's state does not
-// change. The prepare function first moves the complaint into the given state.
+// tryShareKeys sends a ShareKeys action, which gives another reader access to the complaint's
+// encrypted texts. It sends the action as the given role, and verifies that the complaint's state
+// does not change. The prepare function first moves the complaint into the given state.
 func tryShare(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
 	t.Helper()
 	network, id, _ := newNetworkWithListing(t)
@@ -97,6 +97,7 @@ func tryShare(t *testing.T, state ComplaintState, role string, prepare func(netw
 // This test tries every action by every party in every state. Each string in nextStates lists the
 // resulting states, in the order of acts. A "-" means that the action must be refused.
 func TestComplaintTransitions(t *testing.T) {
+	// With AskPapers, the reporter requests supporting documents. With SendPapers, the filer sends them.
 	acts := []ComplaintAct{Concede, ConfirmListing, AskPapers, SendPapers, Cancel, Uphold, Amend, Overturn}
 	runSteps := func(network *testNetwork, steps ...func()) {
 		for _, step := range steps {
@@ -119,7 +120,7 @@ func TestComplaintTransitions(t *testing.T) {
 		{Upheld, func(network *testNetwork) {
 			runSteps(network, func() { network.answerComplaint(acquirer, "one", ConfirmListing) }, func() { network.answerComplaint(hub, "one", Uphold) })
 		}, nil},
-		{Mitigated, func(network *testNetwork) { // the state "amended"
+		{Mitigated, func(network *testNetwork) { // printed as "amended"
 			runSteps(network, func() { network.answerComplaint(acquirer, "one", ConfirmListing) }, func() { network.answerComplaint(hub, "one", Amend) })
 		}, nil},
 		{Overturned, func(network *testNetwork) {
@@ -263,7 +264,7 @@ func TestAskPapersPostponesDeadline(t *testing.T) {
 	}
 	network.now += 3 * day
 	network.answerComplaint(wallet, "one", SendPapers)
-	// Dispute.Late is the listing's copy of the complaint's deadline, c.By.
+	// The listing keeps a copy of the deadline in Dispute.Late.
 	if c := network.complaint("one"); c.By < deadline+3*day-hour || c.By > deadline+3*day+hour || network.listing(id).Dispute.Late != c.By {
 		t.Errorf("after SendPapers: the deadline moved by %d h, want 3 days", (c.By-deadline)/hour)
 	}
@@ -346,7 +347,7 @@ func TestSecondComplaintNeeds90DaysOrRevision(t *testing.T) {
 func TestTextsCanBeSharedUntilTheyAreDestroyed(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	// The last KeySharesReservedForHub of the permitted ShareKeys actions are reserved for the hub.
+	// A complaint allows a limited number of ShareKeys actions. Only the hub may use the last few.
 	for n := range MaxKeyShares - KeySharesReservedForHub {
 		if got := network.answerComplaint(acquirer, "one", ShareKeys); got != "noted" {
 			t.Fatalf("share %d: got %s, want noted", n+1, got)

@@ -35,7 +35,7 @@ func TestRollbackPolicyNeedsOneKey(t *testing.T) {
 	network.mustRefuse(network.command(hub, 1, &RollbackPolicy{From: 0}), nil, NothingToDo)
 	network.mustAccept(network.command(hub, 1, &RollbackPolicy{From: 1}), nil)
 	network.expectPolicy(2, builtIn.Deny)
-	// Copied is one of the policy's weights. It stands for the fields that the test did not change.
+	// The other fields must be unchanged. As a sample, compare the weight of copied reports.
 	if active := network.policy(); active.Copied != builtIn.Copied {
 		t.Errorf("got restored policy %+v, want %+v", active, builtIn)
 	}

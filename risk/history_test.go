@@ -13,7 +13,7 @@ import (
 // runRandomHistory makes a network with random commands. Members report the same few subjects with
 // different contents, expiries and source dates. They lift listings of their own and of others, and
 // send commands twice. Sometimes much time passes. For the commands of later protocols see
-// drawLater and drawRulesChange.
+// drawNewerCommand and drawRulesChange.
 func runRandomHistory(t *rapid.T) *testNetwork {
 	network := newTestNetwork(t)
 	network.raiseProtocol(rapid.SampledFrom([]uint32{1, 2, 3, 3, 5, 6, 6, 7, 7, 8, 8, 8}).Draw(t, "protocol"))
@@ -57,7 +57,7 @@ func drawRulesChange(t *rapid.T, network *testNetwork) *Command {
 	return network.command(hub, rapid.IntRange(1, 2).Draw(t, "keys"), params)
 }
 
-// drawLater draws a command that came with protocol 2 or later.
+// drawNewerCommand draws a command that came with protocol 2 or later.
 func drawLater(t *rapid.T, network *testNetwork) *Signed {
 	id := func() ItemID {
 		return ItemID{Leaf: rapid.Uint64Range(4, uint64(len(network.log))).Draw(t, "leaf"), Item: rapid.Uint16Range(0, 2).Draw(t, "item")}
@@ -110,7 +110,7 @@ func drawLater(t *rapid.T, network *testNetwork) *Signed {
 	}
 }
 
-// drawUndo draws an undo of one reporter's changes in some of the last leaves.
+// drawUndo draws an undo of one reporter's changes in a range of recent ledger entries.
 func drawUndo(t *rapid.T, network *testNetwork) *Command {
 	author := rapid.SampledFrom([]actor{acquirer, wallet, hub}).Draw(t, "undoes")
 	size := uint64(len(network.log))
@@ -127,8 +127,8 @@ func drawUndo(t *rapid.T, network *testNetwork) *Command {
 	return network.command(author, 1+len(author.keys)/3, p)
 }
 
-// drawPermits draws commands about two products, for codes that are in the directory only some of
-// the time.
+// drawPermits draws commands about permits for two products. The acquirer codes that it uses may
+// or may not be in the directory of institution codes.
 func drawPermits(t *rapid.T, now int64) Params {
 	if rapid.IntRange(0, 4).Draw(t, "enter") == 0 {
 		return &SetProducts{Products: []Product{{"mini", rapid.SampledFrom([]string{"Mini", "Mini program"}).Draw(t, "name"), "小程序"}}}
@@ -196,11 +196,11 @@ func drawExtraIdentifier(t *rapid.T, network *testNetwork, kind Kind) (Item, Bod
 func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		network := runRandomHistory(rt)
-		counts := map[Scope]uint64{}
-		bodies, links, acts := 0, 0, 0
+		actualScopeCounts := map[Scope]uint64{}
+		listingCount, indexEntryCount, measureCount := 0, 0, 0
 		for _, l := range network.state.listings() {
 			if l.Item.Scope.Family != FamilyNone {
-				counts[l.Item.Scope]++
+				actualScopeCounts[l.Item.Scope]++
 			}
 			body := network.state.bodies[l.Rev]
 			if !l.MatchesBody(&body) {
@@ -208,64 +208,66 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 			}
 			content, err := DecodeListingBody(body.Data)
 			if err != nil || !slices.Contains(network.state.index[l.indexKey(content.Token)], l.ID) {
-				rt.Fatalf("listing %s cannot be found by what it is about: %v", l.ID, err)
+				rt.Fatalf("listing %s is not indexed under its token: %v", l.ID, err)
 			}
-			bodies++
-			taken := CountsByMeasure{}
+			listingCount++
+			recordedMeasures := CountsByMeasure{}
+			// A measure is an action that an institution took because of a listing. l.Taken counts the
+			// measures, and Takers returns the institutions.
 			reporters, err := network.state.Takers(l.ID, l.Taken.Total())
 			if err != nil {
 				rt.Fatal(err)
 			}
 			for _, reporter := range reporters {
-				one := &MeasureRecord{Target: l.ID, Reporter: reporter}
-				if err := readRecord(network.state.records[string(one.key())], one.read); err != nil {
+				measure := &MeasureRecord{Target: l.ID, Reporter: reporter}
+				if err := readRecord(network.state.records[string(measure.key())], measure.read); err != nil {
 					rt.Fatal(err)
 				}
-				taken[one.Action]++
+				recordedMeasures[measure.Action]++
 			}
-			if taken != l.Taken {
-				rt.Fatalf("listing %s counts %v, and %v are there", l.ID, l.Taken, taken)
+			if recordedMeasures != l.Taken {
+				rt.Fatalf("listing %s counts the measures %v, but the records add up to %v", l.ID, l.Taken, recordedMeasures)
 			}
-			acts += len(reporters)
+			measureCount += len(reporters)
 		}
-		if acts != network.state.count(TableActs) {
-			rt.Fatalf("%d acts on listings, %d in all", acts, network.state.count(TableActs))
+		if measureCount != network.state.count(TableActs) {
+			rt.Fatalf("the listings count %d measures, but %d are stored", measureCount, network.state.count(TableActs))
 		}
 		for _, ids := range network.state.index {
-			links += len(ids)
+			indexEntryCount += len(ids)
 		}
 		table, err := LoadScopes(network.state)
 		if err != nil {
 			rt.Fatal(err)
 		}
-		said := map[Scope]uint64{}
+		storedScopeCounts := map[Scope]uint64{}
 		for _, c := range table.Counts {
-			said[c.Scope] = c.Listings
+			storedScopeCounts[c.Scope] = c.Listings
 		}
-		if !maps.Equal(said, counts) {
-			rt.Fatalf("the scopes are counted as %v and are %v", said, counts)
+		if !maps.Equal(storedScopeCounts, actualScopeCounts) {
+			rt.Fatalf("the scopes are counted as %v and are %v", storedScopeCounts, actualScopeCounts)
 		}
-		if links != bodies || len(network.state.bodies) != bodies+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableTextRecords) {
-			rt.Fatalf("%d listings, %d links, %d bodies", bodies, links, len(network.state.bodies))
+		if indexEntryCount != listingCount || len(network.state.bodies) != listingCount+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableTextRecords) {
+			rt.Fatalf("%d listings, %d links, %d bodies", listingCount, indexEntryCount, len(network.state.bodies))
 		}
 		for key, value := range network.state.records {
 			if due, err := DueOf([]byte(key), value); err != nil || due != network.state.dues[key] {
-				rt.Fatalf("record %x is due at %d, %v; it was put for %d", key, due, err, network.state.dues[key])
+				rt.Fatalf("record %x: DueOf = %d, %v; want the stored removal time %d", key, due, err, network.state.dues[key])
 			}
 			if network.state.counted[key+string(value)] != 1 {
-				rt.Fatalf("record %x is %d times in the multiset", key, network.state.counted[key+string(value)])
+				rt.Fatalf("record %x is counted %d times, want 1", key, network.state.counted[key+string(value)])
 			}
 		}
 		if len(network.state.counted) != len(network.state.records) {
-			rt.Fatal("the multiset holds more than the records")
+			rt.Fatal("some counted records do not exist")
 		}
 	})
 }
 
-// earlierWords counts the bodies that are kept for earlier listings.
+// countEarlierBodies counts the bodies that are kept for earlier versions of listings.
 func (network *testNetwork) earlierWords() (bodies int) {
 	for key, value := range network.state.records {
-		if key[0] == TableEarlierVersions && EarlierVersionHasWords(value) {
+		if key[0] == TableEarlierVersions && EarlierVersionHasWords(value) { // the version has a body
 			bodies++
 		}
 	}
@@ -276,21 +278,21 @@ func TestTokenHasOneCurrentListing(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		network := runRandomHistory(rt)
 		for key, ids := range network.state.index {
-			standing := 0
+			currentCount := 0
 			for _, id := range ids {
 				if !network.listing(id).StateAt(network.now).Terminal() {
-					standing++
+					currentCount++
 				}
 			}
-			if standing > 1 {
-				rt.Fatalf("%d listings of %v stand at once", standing, key)
+			if currentCount > 1 {
+				rt.Fatalf("got %d current listings of %v, want at most 1", currentCount, key)
 			}
 		}
 	})
 }
 
-// replay applies the ledger again, with the bodies for which left returns true.
-func (network *testNetwork) replay(t rapid.TB, recorded bool, left func(i int, id ItemID) bool) *memState {
+// replay applies the ledger again, erasing the bodies for which keepBody returns false.
+func (network *testNetwork) replay(t rapid.TB, useRecordedOutcomes bool, keepBody func(i int, id ItemID) bool) *memState {
 	st := newMemState()
 	for n, h := range network.log {
 		l, err := DecodeLeaf(h.leaf.Encode())
@@ -299,13 +301,13 @@ func (network *testNetwork) replay(t rapid.TB, recorded bool, left func(i int, i
 		}
 		bodies := slices.Clone(h.bodies)
 		for i := range bodies {
-			if !left(i, ItemID{Leaf: uint64(n), Item: uint16(i)}) {
+			if !keepBody(i, ItemID{Leaf: uint64(n), Item: uint16(i)}) {
 				bodies[i] = Body{}
 			}
 		}
 		e := &Entry{At: l.At, Proposer: l.Proposer, Signed: &Signed{Header: l.Header, Signatures: l.Signatures, Bodies: bodies}}
 		outcomes := l.Outcomes
-		if !recorded {
+		if !useRecordedOutcomes {
 			outcomes = nil
 		}
 		res, err := Step(st, e, uint64(n), outcomes)
@@ -330,8 +332,8 @@ func TestAReplayGivesTheSameStateAtEachLeaf(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		network := runRandomHistory(rt)
 		all := func(int, ItemID) bool { return true }
-		for _, recorded := range []bool{false, true} {
-			again := network.replay(rt, recorded, all)
+		for _, useRecordedOutcomes := range []bool{false, true} {
+			again := network.replay(rt, useRecordedOutcomes, all)
 			if !reflect.DeepEqual(again.index, network.state.index) || !reflect.DeepEqual(again.bodies, network.state.bodies) || !slices.Equal(again.byDue, network.state.byDue) {
 				rt.Fatal("index, bodies or due times are not the same")
 			}
@@ -374,7 +376,7 @@ func TestReplayFindsAFalseOutcomeOfAnErasedItem(t *testing.T) {
 			}
 			if lie {
 				if bytes.Equal(appendOutcomes(nil, res.Outcomes), appendOutcomes(nil, outcomes)) && st.digest() == h.state {
-					rt.Fatalf("leaf %d: %+v passes for %+v", n, outcomes, h.leaf.Outcomes)
+					rt.Fatalf("leaf %d: the replay accepted the false outcomes %+v in place of %+v", n, outcomes, h.leaf.Outcomes)
 				}
 				return
 			}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// newNetworkWithVoters returns a network with five voters and one non-voter, and the keys of all
-// six nodes. Two of the voters belong to the hub.
+// newNetworkWithVoters returns a network with five Raft voters and one non-voter, and the keys of
+// all six nodes. Two of the voters belong to the hub.
 func newNetworkWithVoters(t *testing.T) (*testNetwork, []ed25519.PrivateKey) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
@@ -34,7 +34,7 @@ func newReplacement(network *testNetwork) *ReplaceHubKeys {
 	// institution, here the hub.
 	p := &ReplaceHubKeys{Until: network.now + day, Keys: hubWithNewKeys().publicKeys(), Absent: []ID{newNodeRecord(0, 0).Node, newNodeRecord(1, 0).Node}}
 	for _, key := range hub.publicKeys() {
-		p.Ended = append(p.Ended, key.ID())
+		p.Ended = append(p.Ended, key.ID()) // the keys to retire
 	}
 	return p
 }

@@ -33,12 +33,14 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, Ledger: ledgertest.New(t)}
 	secret := TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
+	// Stage says how the institution may use answers. The zero value permits every use.
 	config := Config{Institution: nodeCaller.Institution, Now: func() time.Time { return f.At }, Keys: NewKeys([]TokenKey{secret}, nil),
 		Stage: &AnswerUsage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
 		CallerOf:   func(context.Context) identity.Identity { return nodeCaller },
 		IsServed:   func(caller identity.Identity) bool { return caller == nodeCaller },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
-	// Nobody is the callback that detects placeholder values, such as "unknown".
+	// The callback Nobody detects placeholder values, such as "unknown". The callback Noted counts
+	// the fields that have an unrecognized value.
 	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountBadField}
 	for _, edit := range edits {
 		edit(&config, &checkConfig)
@@ -59,11 +61,11 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	if err := config.Keys.Refresh(f.Store); err != nil {
 		t.Fatal(err)
 	}
-	view, err := WholeState(f.Store)
+	initialBatch, err := WholeState(f.Store)
 	if err != nil {
 		t.Fatal(err)
 	}
-	config.Checker.Begin(Source(f.Store.Reader()), view)
+	config.Checker.Begin(Source(f.Store.Reader()), initialBatch)
 	config.Checker.MarkViewComplete(f.At)
 	f.Service = New(config)
 	f.CreateNetwork(secret.Secret) // founds the network
@@ -92,6 +94,7 @@ func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind ri
 	if err != nil {
 		f.t.Fatal(err)
 	}
+	// Part is the role of the listed subject, such as suspect or victim.
 	content := risk.ListingBody{Token: listingToken.Token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 	data, err := content.Encode()
 	if err != nil {

@@ -26,7 +26,7 @@ func TestContainsPersonalIdentifier(t *testing.T) {
 	}
 }
 
-// Old stored answers contain tokens computed with older keys.
+// A search of stored answers needs a token for each key, because old answers used older keys.
 func TestExactTokensReturnsOnePerKey(t *testing.T) {
 	secrets := []TokenKey{{Epoch: 1, Secret: [32]byte{1}}, {Epoch: 2, Secret: [32]byte{2}}, {Epoch: 3, Secret: [32]byte{3}}}
 	keys := NewKeys(secrets, nil)

@@ -137,7 +137,8 @@ func TestCallsThatNeverStartDoNotBlockOthers(t *testing.T) {
 	shedder.arriveAll(context.Background(), minQueueToShed)
 }
 
-// See maxTimeLeftForEarlyRefusal for the reason.
+// If a call is refused on arrival, gRPC keeps a timer until its deadline. To save that memory, a
+// call with a long deadline is refused later.
 func TestLongDeadlineCallsAreRefusedWhenDequeued(t *testing.T) {
 	shedder := newTestShedder(t)
 	shedder.startAll(shedder.arriveAll(context.Background(), 100), time.Millisecond)
@@ -213,7 +214,8 @@ func TestOverloadErrorHasRetryDelay(t *testing.T) {
 	}
 }
 
-// messageStream is a stream whose other messages all arrive while the first answer is being sent.
+// messageStream is a fake stream. It delivers its first message at once, and all the rest while
+// the first answer is being sent.
 type messageStream struct {
 	ctx           context.Context
 	messages      [][]byte
@@ -347,7 +349,7 @@ func TestBatchStopsWhenCanceled(t *testing.T) {
 	}
 }
 
-func BenchmarkAdmission(b *testing.B) {
+func BenchmarkLoadShedder(b *testing.B) {
 	shedder := newLoadShedder(maxQueueTime, newMonotonicClock(), NewMetrics(prometheus.NewRegistry()).refused)
 	b.ReportAllocs()
 	for b.Loop() {

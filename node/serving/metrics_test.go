@@ -80,7 +80,7 @@ func TestAnswersAreCountedByCause(t *testing.T) {
 	registry.MustRegister(rules)
 
 	f.checkPhone("pre", 1, cleanPhone)
-	f.checkPhone("in", 200, cleanPhone)  // "trial" matches in shadow
+	f.checkPhone("in", 200, cleanPhone)  // "trial" matches, but a shadow rule does not affect the advice
 	f.checkPhone("pre", 900, cleanPhone) // "large" matches
 	f.checkPhone("in", 900, cleanPhone)  // all three rules match; "large" counts as the cause
 	f.checkPhone("in", 1, listedPhone)

@@ -32,7 +32,7 @@ rules:
 // currency PTS.
 func newFieldValueFixture(t *testing.T) *fixture {
 	f := newFixture(t, func(nodeConfig *Config, checks *check.Config) {
-		// Words lists the institution's custom values for payment fields.
+		// Words lists the institution's custom values for payment fields. Known looks them up.
 		nodeConfig.Words = config.Words{Scene: []string{"counter"}, Currency: []string{"PTS"}}
 		checks.Known = nodeConfig.Words.Contains
 	})
@@ -173,8 +173,8 @@ func TestPaymentTimeDefaultsToNodeClock(t *testing.T) {
 	}
 }
 
-// A Historical answers past requests again, as a node did at that time. Earlier versions accepted these
-// payments, so it must accept them too.
+// The type Historical replays past requests. Earlier versions of the node accepted these payments,
+// so a replay must accept them too.
 func TestHistoricalAcceptsOldTimesAndCodes(t *testing.T) {
 	f := newFieldValueFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)

@@ -25,8 +25,9 @@ func (r *recordedPayments) Count(_ string, certain, uncertain *[risk.Deny + 1]ui
 
 func (r *recordedPayments) RecordStoppedPayment(*check.Query, *risk.Verdict) { r.stoppedPayments++ }
 
-// Three denials come from a listing, a rule and a local override. Four come from stale data,
-// damaged data, an error and an unreadable field, so they count as uncertain.
+// An answer is uncertain if its cause is stale data, damaged data, an error or an unreadable field.
+// The test has one denial for each of these four causes. It also has three ordinary denials, caused
+// by a listing, a rule and a local override.
 func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 	recorded := &recordedPayments{}
 	s := &Service{config: Config{Payments: recorded}}

@@ -42,8 +42,8 @@ func TestRulesReadTheProductsOfThePayeesAcquirer(t *testing.T) {
 		s.Tokens, s.Acquirer = []*apiv1.AskedToken{{Epoch: 1, Token: make([]byte, 16)}}, acquirer
 		return s
 	}
-	// want maps each subject to its advice. The suffix "noted" expects a warning that the acquirer
-	// is unknown.
+	// want maps each subject to its advice. "deny noted" means that the answer must also have a
+	// note that the acquirer is unknown.
 	expect := func(when string, want map[*apiv1.Subject]string) {
 		t.Helper()
 		for subject, advice := range want {
@@ -108,6 +108,6 @@ func TestStrictestListingAdviceIgnoresRules(t *testing.T) {
 	}
 	f.At = f.At.Add(time.Hour)
 	if _, _, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: "0102/2"}}}, nodeCaller); err == nil || !strings.Contains(err.Error(), "lost contact with the network") {
-		t.Errorf("stale node: got %v, want an out of touch error", err)
+		t.Errorf("stale node: got %v, want an error about lost contact", err)
 	}
 }

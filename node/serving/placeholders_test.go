@@ -122,8 +122,9 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 	return result
 }
 
-// The fast path quickWhyNonIdentifying must agree with token.WhyLookupIgnored.
-func TestQuickWhyNonIdentifyingMatchesSlowPath(t *testing.T) {
+// Some values, such as placeholders, identify nobody. The fast path for detecting them must give
+// the same reason as token.WhyLookupIgnored.
+func TestFastPlaceholderDetectionMatchesSlowPath(t *testing.T) {
 	f := newFixture(t)
 	keys := f.keys.Current()
 	fastPathCount := 0

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// wholeRequest returns a request in which all fields are set.
+// newRequestWithAllFields returns a request in which all fields are set.
 func wholeRequest() *apiv1.CheckRequest {
 	return &apiv1.CheckRequest{
 		Payment: &apiv1.Payment{TransactionId: "t-1", TimeMs: 5, Amount: 100, Currency: "CNY", Mcc: "5411", Channel: "netsunion",
@@ -110,12 +110,12 @@ func TestErrorOfAnInvalidRequestNamesTheField(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := new(decodedRequest).decode(data); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, not %q", err, want)
+			t.Errorf("got error %v, want %q", err, want)
 		}
 	}
 }
 
-// The decoder must read the same values as the generated code from any bytes.
+// Whenever the decoder accepts an input, it must agree with the generated protobuf code.
 func FuzzRequest(f *testing.F) {
 	data, err := proto.Marshal(wholeRequest())
 	if err != nil {

@@ -174,6 +174,7 @@ func FuzzCommand(f *testing.F) {
 }
 
 func BenchmarkPipeline(b *testing.B) {
+	// Members is the size of the cache of listed tokens.
 	f := newFixture(b, func(_ *Config, checks *check.Config) { checks.Now, checks.Members = time.Now, ListedTokenCacheSize })
 	f.checker.MarkViewComplete(time.Now())
 	server, c := f.redis(), &respConn{}

@@ -32,11 +32,11 @@ func describeRuleSets(t *testing.T, st *store.Store, institution string) string 
 	if b.StagedSet.Version != 0 {
 		text += fmt.Sprintf(", shadow %d%s", b.StagedSet.Version, b.StagedSet.Text)
 	}
-	for _, off := range b.Off {
-		text += ", off " + off.Rule
+	for _, disabled := range b.Off {
+		text += ", off " + disabled.Rule
 	}
-	for _, off := range b.FormerRulesOff {
-		text += ", off in previous " + off.Rule
+	for _, disabled := range b.FormerRulesOff {
+		text += ", off in previous " + disabled.Rule
 	}
 	return text
 }

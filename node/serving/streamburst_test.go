@@ -90,7 +90,8 @@ func TestStreamSendsEarlierResponsesBeforeItWaits(t *testing.T) {
 	}
 }
 
-// Redis commands reuse the memory of gRPC requests, but must not reuse their time.
+// A checkScratch caches the current time during a gRPC request. A Redis command that later reuses
+// the scratch must read the clock again.
 func TestReleasedScratchForgetsItsTime(t *testing.T) {
 	f := newFixture(t)
 	scratch := f.takeScratch(nodeCaller)

@@ -15,7 +15,7 @@ func TestCoversAllListings(t *testing.T) {
 	newSubject := func(kind risk.Kind, epochs ...risk.Epoch) check.Subject {
 		s := check.Subject{Kind: kind}
 		for _, e := range epochs {
-			s.Asked = append(s.Asked, risk.TokenLookup{Kind: kind, Epoch: e})
+			s.Asked = append(s.Asked, risk.TokenLookup{Kind: kind, Epoch: e}) // the tokens to look up
 		}
 		return s
 	}

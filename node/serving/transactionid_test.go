@@ -33,6 +33,7 @@ func TestPlaceholdersAndRoundedNumbersAreUnusableIDs(t *testing.T) {
 // Four payers pay the same amount to the same merchant. Without a usable transaction id, the node must
 // still count four payments, and the rule then stops the fourth one.
 func TestPaymentsWithoutTransactionIDAreCountedSeparately(t *testing.T) {
+	// Dynamics holds the counters of recent payments.
 	f := newFixture(t, func(_ *Config, checks *check.Config) { checks.Dynamics = check.NewVelocityCounters(1000) })
 	f.activateRules(`
 name: counting

@@ -92,7 +92,8 @@ func TestEmptyRequestIsRefused(t *testing.T) {
 			"a phone that cannot be read": {Subjects: newPhonePayees(damagedPhone)},
 			"a phone without its value":   {Subjects: newPhonePayees("")},
 			// A huge ScopesVersion claims that the client has computed all the tokens that are needed.
-			"a phone with neither value nor token":   {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
+			"a phone with neither value nor token": {ScopesVersion: 1 << 40, Subjects: newPhonePayees("")},
+			// Unread is the caller's reason why it could not read the identifier.
 			"a phone that the caller could not read": {ScopesVersion: 1 << 40, Subjects: []*apiv1.Subject{{Kind: "phone", Unread: "has no country code"}}},
 		} {
 			if resp, err := check(req); status.Code(err) != codes.InvalidArgument || strings.Contains(err.Error(), damagedPhone) {
@@ -257,8 +258,8 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 	}
 }
 
-// A Historical answers past requests again, as a node did at that time. Earlier versions answered these
-// requests, so it must answer them too.
+// The type Historical replays past requests. Earlier versions of the node answered these requests,
+// so a replay must answer them too.
 func TestHistoricalAnswersRequestsThatNodesRefuseToday(t *testing.T) {
 	f := newStrictFixture(t)
 	historical, err := NewHistorical(t.Context(), f.Store, f.keys.Secrets(), f.At)

@@ -35,6 +35,7 @@ func TestSmallCountIsReportedAsFew(t *testing.T) {
 		"1,000 payments to 100 payees":  {newCount(1000, 100), false},
 	} {
 		testAnonymizer.blurCount(c.count)
+		// Few is the number of institutions that hid their count because it was small.
 		if isFew := c.count.Few == 1 && c.count.Payments == 0; isFew != c.wantFew {
 			t.Errorf("%s: got unexpected count %v", name, c.count)
 		}
@@ -105,7 +106,7 @@ func TestAnonymizedTrialContainsOnlyCounts(t *testing.T) {
 			}
 		}
 		result := trial.Result()
-		result.Reach.Missing = []*apiv1.Missing{{Name: "secret-node", Why: "cannot be reached"}} // the nodes that the result does not cover
+		result.Reach.Missing = []*apiv1.Missing{{Name: "secret-node", Why: "cannot be reached"}} // Reach describes what the trial covered
 		testAnonymizer.AnonymizeTrial(result, 0)
 		if text := prototext.Format(result); strings.Contains(text, "secret-") || strings.Contains(text, "payees") || strings.Contains(text, "sum") {
 			rt.Fatal(text)

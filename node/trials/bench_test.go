@@ -38,11 +38,12 @@ func BenchmarkTrial(b *testing.B) {
 	started := cpuTime(b)
 	for range b.N {
 		trial := New(active, candidate, 5, func(uint32) *rules.NeededFacts { return active.NeededFacts() })
+		// The walk calls See for each recorded decision, and continues while More returns true.
 		walk := &decisions.Walk{Institution: "acme", To: time.Now().UnixMilli() + 1, See: trial.Add, More: func(int64) bool { return !trial.Full() }}
 		if _, err := archive.Walk(b.Context(), walk); err != nil {
 			b.Fatal(err)
 		}
-		// Reach describes the payments that the trial covered.
+		// Reach describes the payments that the trial covered. All.All is the total row, with any outcome.
 		if result := trial.Result(); result.Reach.Payments.Payments != answerCount || result.Stopped.All.All.Payments != answerCount/20 {
 			b.Fatalf("got %v payments and %v stopped", result.Reach.Payments.Payments, result.Stopped.All.All.Payments)
 		}
@@ -83,8 +84,8 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 	var requestState decisions.RequestState
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
 	for i := range answerCount {
-		// Let the disk catch up regularly. The answers are recorded in the Advised log, which is
-		// normally for stricter answers, because that log has no rate limit.
+		// Let the disk catch up regularly. The Advised log normally holds only answers stricter than
+		// allow. The benchmark uses it because it has no rate limit.
 		if i%10_000 == 0 {
 			if err := logs.Advised.Flush(); err != nil {
 				b.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// Each day, the hub asks a member how many payments its rules have refused. The answer holds these
-// counts in Refusals.
+// Each day, the hub asks a member how many payments its rules have refused. The question is a
+// CountHitsRequest, and the answer holds the counts in Refusals.
 func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 	node := newMemberNode(t)
 	runErr := make(chan error)

@@ -17,8 +17,10 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
+// emptySource is an empty blacklist.
 type emptySource struct{}
 
+// Standing returns a token's listings.
 func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, nil
 }

@@ -57,8 +57,8 @@ func (g *paymentGenerator) ordinaryPayment() *apiv1.Decision {
 	})
 	if g.random.IntN(3) > 0 {
 		payments := int64(1 + g.random.IntN(60))
-		// Excess is how far the amount lies above the payer's mean, in hundredths of a standard
-		// deviation.
+		// The Habit fields describe the payer's earlier payments. Excess is how far this amount lies
+		// above their mean, in hundredths of a standard deviation.
 		d.Facts = []*apiv1.Facts{{About: "payer", HabitPayments: payments, HabitMean: 8_000, HabitSpread: 8_000, Excess: int64(100 * g.random.NormFloat64())}}
 	}
 	return d

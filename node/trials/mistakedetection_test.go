@@ -109,7 +109,7 @@ func trialExceedsStopLimit(t *testing.T, active, program *rules.Program, payment
 	return exceedsStopLimit(int(result.Stopped.All.All.Payments), int(result.Passing.Payments))
 }
 
-// isBraked reports whether the brake reverts a rule within a day. It simulates 50 payments a
+// brakeRevertsRule reports whether the brake reverts a rule within a day. It simulates 50 payments a
 // second, each from a different payer.
 func isBraked(rule string, passing, stopped []*apiv1.Decision) bool {
 	random, counter := rand.New(rand.NewPCG(3, 50)), brake.NewDayCounter(risk.DefaultStopLimit)

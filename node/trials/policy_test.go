@@ -57,11 +57,12 @@ func newPolicyNode(t *testing.T) *policyNode {
 		IsServed:   func(identity.Identity) bool { return true },
 		MaySendRaw: func(identity.Identity) error { return nil },
 		Record:     func(*identity.Identity, *check.Query, *risk.Verdict) bool { return true },
-		Unrecorded: func(uint64) {},
+		Unrecorded: func(uint64) {}, // receives the number of answers that were not recorded
 		Decisions:  decisions.NewRecorder(decisions.NodeIDPrefix{1}, node.logs, 1_000_000)})
 	return node
 }
 
+// applyChanges updates the keys and the checker after a store transaction.
 func (node *policyNode) absorb(tx store.TransactionChanges) {
 	if err := node.keys.Refresh(node.Store); err != nil {
 		node.t.Error(err)
@@ -132,7 +133,7 @@ func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome
 	}
 	for _, o := range outcomes {
 		if trial.WantsOutcome(o) {
-			trial.SeeOutcome(o)
+			trial.SeeOutcome(o) // attaches the outcome to its payment
 		}
 	}
 	result := trial.Result()
@@ -145,7 +146,7 @@ const goodPayeePhone, fraudsterPhone, unlistedPhone, laterListedPhone = "1380013
 func makeLenient(p *risk.Policy) { p.StepUp, p.Hold = 600, 600 } // a single report stops nothing
 func makeStrict(p *risk.Policy)  { p.StepUp, p.Hold = 350, 500 }
 
-// wantCounts verifies a trial's totals. Stopped counts the payments that only the tried policy
+// expectTotals verifies a trial's totals. Stopped counts the payments that only the tried policy
 // stops, and Released counts the payments that only the active policy stops. In All.All, the first
 // All selects the total row, and the second selects payments with any outcome.
 func (node *policyNode) wantCounts(name string, got *apiv1.TrialResult, wantStopped, wantReleased, wantUnknown uint64) {

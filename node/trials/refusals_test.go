@@ -56,8 +56,8 @@ func newRefusalTestNode(t *testing.T) *refusalTestNode {
 	return node
 }
 
-// newRefusal returns an answer from rule set 1. It gives the first reason the same advice as the
-// answer. That makes it the deciding reason, under which the refusal is counted.
+// newRefusal returns an answer from rule set 1. A refusal is counted under the reason that decided
+// it, so newRefusal copies the advice to the first reason.
 func newRefusal(advice string, reasons ...*apiv1.Reason) *apiv1.CheckResponse {
 	reasons[0].Advice = advice
 	return &apiv1.CheckResponse{Advice: advice, RulesVersion: 1, Reasons: reasons}

@@ -31,7 +31,7 @@ func compileRules(t testing.TB, lines ...string) *rules.Program {
 
 const noon = int64(1_790_000_000_000)
 
-// newAnswer returns a recorded decision that allows a payment. amount is in units of 10 yuan.
+// newDecision returns a recorded decision that allows a payment. amount is in units of 10 yuan.
 func newAnswer(number int, transactionID string, amount int64, payee byte, options ...func(*apiv1.Decision)) *apiv1.Decision {
 	var id decisions.ID
 	atMillis := noon + int64(number)
@@ -57,9 +57,8 @@ func newOutcome(transactionID, result string, atMillis int64) *apiv1.PaymentOutc
 	return &apiv1.PaymentOutcome{TransactionId: transactionID, Result: result, AtMs: atMillis}
 }
 
-// runTrial feeds answers and outcomes to trial and returns the exact result. StripTrialMergeData removes
-// only empty rows and the fields for merging results. The result's Reach counts all payments in the
-// trial.
+// runTrial feeds answers and outcomes to trial and returns the exact counts, without empty rows.
+// In the result, Reach counts all payments in the trial.
 func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
 	t.Helper()
 	for _, d := range answers {
@@ -192,8 +191,8 @@ func TestRuleWithoutCountersIsReported(t *testing.T) {
 		return nil // no longer stored
 	}), []*apiv1.Decision{newAnswer(1, "a", 1, 1), newAnswer(2, "b", 1, 1), newAnswer(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
 	var got []string
-	for _, tally := range result.Blind { // the untestable rules
-		got = append(got, fmt.Sprint(tally.Name, " ", tally.All.Payments))
+	for _, untestableRule := range result.Blind {
+		got = append(got, fmt.Sprint(untestableRule.Name, " ", untestableRule.All.Payments))
 	}
 	if want := []string{"daily 3", "often 1", "payees 3"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

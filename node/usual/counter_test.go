@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// This package counts payments to detect when a node stops more of them than usual.
+// A Keeper counts a node's payments to detect when the node stops more of them than usual.
 
 // Concurrent checks update the counter while the node drains it. Counting must neither lose a
 // payment nor allocate.

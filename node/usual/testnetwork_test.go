@@ -210,7 +210,7 @@ func (node *testNode) closeEntries() {
 	}
 }
 
-// wantStoppedEntry checks the inbox entry about stopped payments: its start time, its state, and
+// expectStoppedPaymentsEntry checks the inbox entry about stopped payments: its start time, its state, and
 // the blacklist import that it blames.
 func (node *testNode) wantStoppedEntry(wantStart, want string) {
 	node.network.Helper()
@@ -230,8 +230,8 @@ func (node *testNode) wantStoppedEntry(wantStart, want string) {
 	}
 }
 
-// wantEntries compares the node's inbox entries with want. e.Tenths is the share of the stopped
-// payments that have the reported cause, in tenths.
+// wantEntries compares the node's inbox entries with want. An entry's kind is in e.What. Of every
+// ten stopped payments, e.Tenths have the reported cause.
 func (node *testNode) wantEntries(want ...string) {
 	node.network.Helper()
 	entries, _ := node.inbox.After(0, 100, nil)

@@ -28,8 +28,8 @@ import (
 //
 //	KIND STATE: USUAL-SHARE -> SHARE since TIME, CAUSE TENTHS, IMPORT in [LEDGER RANGE)
 //
-// Shares of stopped payments are in basis points. TENTHS says how many of ten stopped payments have
-// that CAUSE. The cause "nothing" means that no change in the ledger explains them.
+// Shares of stopped payments are in basis points. "listings 8" means that listings caused eight
+// tenths of the stops. The cause "nothing" means that no change in the ledger explains the stops.
 func TestImportThatStopsMostPaymentsIsReported(t *testing.T) {
 	network, hub, wallet, acquirer := newTestNetwork(t)
 	wallet.answerHours(24*7, 993, 7)
@@ -228,8 +228,8 @@ func TestUsualHoursCreateNoEntry(t *testing.T) {
 	}
 }
 
-// An unusual period must not mask the next. A period ends soon after its cause disappears, and
-// after a day at the latest.
+// In an unusual period, a node stops far more payments than usual. One such period must not hide
+// the next. A period ends soon after its cause disappears, and after a day at the latest.
 func TestEachUnusualPeriodGetsEntry(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerHours(24*7, 990, 10)

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// saveYear copies the hourly counts into the long-term day records.
+// saveDayRecords copies the hourly counts into the long-term day records.
 func (node *testNode) saveYear() {
 	node.network.Helper()
 	if err := node.updateYear(node.network.At.Unix()); err != nil {
@@ -79,9 +79,9 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	wallet.wantHours("wallet", start.Add(-time.Hour), third)
 }
 
-// A node may advise against a payment just because it could not read a field. Such an answer is
-// called uncertain. Such answers are reported, since they reveal integration bugs. They must not
-// raise the share of stopped payments.
+// An answer is uncertain if, for example, the node advised against a payment only because it could
+// not read a field. CountPayments includes these answers, since they reveal integration bugs. But
+// they must not raise the share of stopped payments.
 func TestUncertainAnswersAreCounted(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerHours(24, 1_000, 1)
@@ -134,7 +134,7 @@ func TestInvalidCountRequestIsRefused(t *testing.T) {
 	unknownFieldReq.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1))
 	for want, req := range map[string]*apiv1.CountPaymentsRequest{
 		"to_ms: 1000 is not after from_ms (2000)": {FromMs: 2000, ToMs: 1000},
-		"fields that this node does not know":    unknownFieldReq,
+		"fields that this node does not know":     unknownFieldReq,
 	} {
 		if _, err := wallet.CountPayments(t.Context(), req); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -66,9 +66,8 @@ func BenchmarkStart(b *testing.B) {
 	}
 }
 
-// BenchmarkMinute measures the bytes written per minute in steady state, at 1,000 payments a
-// second.
-func BenchmarkMinute(b *testing.B) {
+// BenchmarkBytesWrittenPerMinute measures the steady state at 1,000 payments a second.
+func BenchmarkBytesWrittenPerMinute(b *testing.B) {
 	for _, subjects := range []int{32_768, 2_000_000} {
 		b.Run(fmt.Sprintf("subjects=%d", subjects), func(b *testing.B) {
 			node, random := newTestNode(b, subjects), rand.New(rand.NewPCG(1, 1))

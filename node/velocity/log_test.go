@@ -40,10 +40,10 @@ rules:
   - {id: many, phase: in, when: payer.count_1h + payer.amount_30d + payee.parties_24h < 0, advice: limit, reason: {en: a, zh: 一}}
 `
 
-// emptyState is an empty blacklist. Its method Standing looks up a token's listings, and finds
-// none.
+// emptyState is an empty blacklist.
 type emptyState struct{}
 
+// Standing returns a token's listings.
 func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, nil
 }
@@ -59,7 +59,7 @@ func newTestNode(t testing.TB, subjects int) *testNode {
 }
 
 // restart simulates a crash and restart. The old log is not closed. The new log writes nothing
-// while its option Hold returns an error.
+// while node.writeError is set.
 func (node *testNode) restart() {
 	node.t.Helper()
 	velocityCounters := check.NewVelocityCounters(node.subjects)
@@ -397,7 +397,7 @@ func FuzzFindBlocks(f *testing.F) {
 	f.Add(append(finishBlock(bytes.Clone(data), 2, 1, 0, 5), finishBlock(bytes.Clone(data), 1, 1, 1, 5)...))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		var skipped skippedPages
-		buffer := make([]byte, check.MaxPortion)
+		buffer := make([]byte, check.MaxPortion) // the maximum size of the data in a block
 		for _, b := range findBlocks(bytes.NewReader(file), int64(len(file)), 1, 1, &skipped) {
 			if data := b.read(bytes.NewReader(file), buffer); len(data) > len(file) {
 				t.Errorf("read %d bytes from a file of %d", len(data), len(file))

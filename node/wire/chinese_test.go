@@ -8,8 +8,8 @@ import (
 )
 
 // An answer has two kinds of text that need a translation. An Exit tells a blacklisted subject how
-// to appeal. A Weight explains how credible a subject's listings are, and the strictest advice that
-// they justify.
+// to appeal, whom to contact, and which documents (Papers) to provide. A Weight explains how
+// credible a subject's listings are, and the strictest advice that they justify.
 
 func TestAddChineseFillsMissingTexts(t *testing.T) {
 	defaultAppeal := risk.DefaultAppealInstructions()

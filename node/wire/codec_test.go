@@ -16,11 +16,11 @@ func TestUnknownFieldsAreRefused(t *testing.T) {
 	}
 	m.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 999, protowire.VarintType), 1))
 	if err := KnownFieldsOnly(m); err == nil {
-		t.Error("a field that nobody knows was taken")
+		t.Error("an unknown field was accepted")
 	}
 }
 
-// The codec must write the same bytes as the one with reflection, and read them back.
+// Both the codec and the reflection-based proto.Unmarshal must be able to read what the codec writes.
 func TestCodecWritesTheSameBytesAsReflection(t *testing.T) {
 	codec := NewCodec()
 	for _, m := range []*apiv1.CheckRequest{

@@ -12,7 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The test takes its fields from the descriptor, so it fails if isPlain ignores a new field.
+// RawResponse has a fast encoder for simple answers, and isPlain decides which answers qualify. The
+// test takes its fields from the descriptor, so it fails if isPlain ignores a new field.
 func TestRawResponseMatchesGeneratedEncoding(t *testing.T) {
 	random := rand.New(rand.NewPCG(47, 4))
 	fields := (&apiv1.CheckResponse{}).ProtoReflect().Descriptor().Fields()
