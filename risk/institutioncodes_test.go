@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// institutionCode returns a directory entry. The first name is the code. An entry without kinds
+// removes the code from the directory.
 func institutionCode(kinds KindSet, names ...string) InstitutionCodeEntry {
 	code := InstitutionCodeEntry{Kinds: kinds}
 	for _, name := range names {
@@ -76,9 +78,8 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 	}
 }
 
-// A query that a client built before a directory change does not cover the new names. A node
-// detects such a query by comparing the query's ledger size with Scopes.Since, so a directory
-// change must update Scopes.Since.
+// A query that a client built before a directory change does not cover the new names. To detect
+// such a query, a node keeps the ledger size of the last change in Scopes.Since.
 func TestSetInstitutionCodesUpdatesScopesSince(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)

@@ -12,8 +12,8 @@ import (
 // listing of the credit code, which is called its source.
 type linkNetwork struct {
 	*testNetwork
-	number, source ListingID // the listings of the merchant number and the credit code
-	reports        []report
+	merchantListing, source ListingID // source is the listing of the credit code
+	reports                 []report
 }
 
 func newLinkNetwork(t *testing.T, protocol uint32) *linkNetwork {
@@ -22,8 +22,8 @@ func newLinkNetwork(t *testing.T, protocol uint32) *linkNetwork {
 	network.reports = []report{reportOn(KindMerchant, 1, network.now), reportOn(KindCompany, 1, network.now)}
 	network.reports[1].item.Op = ItemAddIdentifier
 	network.publish(acquirer, 1, network.reports...)
-	network.number = ListingID{Leaf: uint64(len(network.log) - 1)}
-	network.source = ListingID{Leaf: network.number.Leaf, Item: 1}
+	network.merchantListing = ListingID{Leaf: uint64(len(network.log) - 1)}
+	network.source = ListingID{Leaf: network.merchantListing.Leaf, Item: 1}
 	return network
 }
 
@@ -69,19 +69,19 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 		want     ListingState
 		isErased bool
 	}{
-		"withdrawn":                {func(n *linkNetwork) { n.lift(acquirer, n.number, LiftWithdrawn) }, Withdrawn, false},
+		"withdrawn":                {func(n *linkNetwork) { n.lift(acquirer, n.merchantListing, LiftWithdrawn) }, Withdrawn, false},
 		"credit code alone":        {func(n *linkNetwork) { n.lift(acquirer, n.source, LiftKeepingCase) }, Withdrawn, false},
-		"lifted as a false report": {func(n *linkNetwork) { n.lift(hub, n.number, LiftWrongReport) }, LiftedError, true},
-		"undone":                   {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.number.Leaf))) }, Undone, true},
+		"lifted as a false report": {func(n *linkNetwork) { n.lift(hub, n.merchantListing, LiftWrongReport) }, LiftedError, true},
+		"undone":                   {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.merchantListing.Leaf))) }, Undone, true},
 		"expired":                  {func(n *linkNetwork) { n.now += 31 * day }, Expired, false},
-		"complaint is ignored":     {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "one", WrongFacts); n.now += 29 * day }, Expired, false},
+		"complaint is ignored":     {func(n *linkNetwork) { n.fileComplaint(wallet, n.merchantListing, "one", WrongFacts); n.now += 29 * day }, Expired, false},
 		"complaint is conceded": {func(n *linkNetwork) {
-			n.fileComplaint(wallet, n.number, "one", WrongFacts)
+			n.fileComplaint(wallet, n.merchantListing, "one", WrongFacts)
 			n.answerComplaint(acquirer, "one", Concede)
 		}, LiftedError, true},
 		"erased": {func(n *linkNetwork) {
 			n.now += 31 * day
-			n.mustAccept(n.command(hub, 2, &Erase{Listings: []ListingID{n.number}}), nil)
+			n.mustAccept(n.command(hub, 2, &Erase{Listings: []ListingID{n.merchantListing}}), nil)
 		}, Expired, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -126,8 +126,8 @@ func TestLinkFollowsRenewalAndSuspension(t *testing.T) {
 		target ListingID
 		want   ListingState
 	}{
-		{ItemSuspend, network.number, Suspended}, {ItemResume, network.number, Active},
-		{ItemSuspend, id, Suspended}, {ItemSuspend, network.number, Suspended}, {ItemResume, network.number, Suspended}, {ItemResume, id, Active},
+		{ItemSuspend, network.merchantListing, Suspended}, {ItemResume, network.merchantListing, Active},
+		{ItemSuspend, id, Suspended}, {ItemSuspend, network.merchantListing, Suspended}, {ItemResume, network.merchantListing, Suspended}, {ItemResume, id, Active},
 	} {
 		if network.changeSuspension(step.op, step.target); network.listing(id).State != step.want {
 			t.Fatalf("after %+v the link is %s", step, network.listing(id).State)
@@ -162,7 +162,7 @@ func TestFalseLinkDoesNotAffectReputation(t *testing.T) {
 		network.now += 31 * day
 		network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
 	}
-	if network.lift(acquirer, network.number, LiftWithdrawn); network.complaint("open").State != Void {
+	if network.lift(acquirer, network.merchantListing, LiftWithdrawn); network.complaint("open").State != Void {
 		t.Errorf("after the case ended: got complaint state %s, want void", network.complaint("open").State)
 	}
 	network.verifyReplays()
@@ -183,13 +183,13 @@ func TestInvalidLinksAreRefused(t *testing.T) {
 	expectRefusal("by a member", wallet, func(*Item) {}, NotPermitted)
 	expectRefusal("of a phone", hub, func(item *Item) { item.Kind = KindPhone }, BadField)
 	expectRefusal("with another code", hub, func(item *Item) { item.Code++ }, BadField)
-	expectRefusal("to a merchant", hub, func(item *Item) { item.Origin = LinkOrigin(network.number) }, BadField)
+	expectRefusal("to a merchant", hub, func(item *Item) { item.Origin = LinkOrigin(network.merchantListing) }, BadField)
 	expectRefusal("to an unknown listing", hub, func(item *Item) { item.Origin = LinkOrigin(ListingID{Leaf: 999}) }, NotFound)
 	for number := range uint64(MaxLinks) {
 		network.addLink(2 + number)
 	}
 	expectRefusal("one too many", hub, func(*Item) {}, TooMany)
-	network.lift(acquirer, network.number, LiftWithdrawn)
+	network.lift(acquirer, network.merchantListing, LiftWithdrawn)
 	expectRefusal("to an ended case", hub, func(*Item) {}, Ended)
 	network.verifyReplays()
 }

@@ -10,8 +10,8 @@ import (
 	"slices"
 )
 
-// memState is a [State] in memory. It refuses a change with a wrong old value or due time. So a
-// store can compute the digest of all records from the changes alone.
+// memState is a [State] in memory. It refuses a change with a wrong old value or due time,
+// because a real store relies on the changes alone to update its digest of all records.
 type memState struct {
 	records map[string][]byte
 	dues    map[string]int64
@@ -66,9 +66,9 @@ func (m *memState) Put(c Change) error {
 	case m.countCall() != nil:
 		return errBroken
 	case isCurrent != (c.Old != nil) || !bytes.Equal(previous, c.Old):
-		return fmt.Errorf("a change of %x names the old value %x, %x stands", key, c.Old, previous)
+		return fmt.Errorf("a change of %x has the old value %x, but %x is stored", key, c.Old, previous)
 	case m.dues[key] != c.OldDue:
-		return fmt.Errorf("a change of %x names the old due time %d, %d stands", key, c.OldDue, m.dues[key])
+		return fmt.Errorf("a change of %x has the old due time %d, but %d is stored", key, c.OldDue, m.dues[key])
 	case c.NewDue < 0 || c.OldDue < 0:
 		return fmt.Errorf("a change of %x has a due time before 1970", key)
 	}
@@ -116,6 +116,7 @@ func (m *memState) Due(table byte, now int64, limit int) ([][]byte, error) {
 
 func (m *memState) Count(table byte) (int, error) { return m.count(table), m.countCall() }
 
+// Takers returns the first n institutions that took a measure because of the listing.
 func (m *memState) Takers(id ListingID, n int) ([]ID, error) {
 	var reporters []ID
 	for _, key := range slices.Sorted(maps.Keys(m.records)) {
@@ -127,7 +128,7 @@ func (m *memState) Takers(id ListingID, n int) ([]ID, error) {
 		}
 	}
 	if len(reporters) < n {
-		return nil, fmt.Errorf("%d acts on listing %s, and it counts %d", len(reporters), id, n)
+		return nil, fmt.Errorf("found %d measure records for listing %s, want %d", len(reporters), id, n)
 	}
 	return reporters, m.countCall()
 }
@@ -140,17 +141,18 @@ func (m *memState) Find(key ListingKey) (ListingID, bool, error) {
 	return ids[len(ids)-1], true, m.countCall()
 }
 
+// Beside returns the listings that exist in parallel with the one under key.
 func (m *memState) Beside(key ListingKey) ([]ListingID, error) {
-	var beside []ListingID
+	var parallelIDs []ListingID
 	for one := range m.index {
 		if id := one.Beside; id != (ListingID{}) {
 			if one.Beside = (ListingID{}); one == key {
-				beside = append(beside, id)
+				parallelIDs = append(parallelIDs, id)
 			}
 		}
 	}
-	slices.SortFunc(beside, func(a, b ListingID) int { return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item)) })
-	return beside, m.countCall()
+	slices.SortFunc(parallelIDs, func(a, b ListingID) int { return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item)) })
+	return parallelIDs, m.countCall()
 }
 
 func (m *memState) Link(key ListingKey, id ListingID) error {
@@ -188,7 +190,7 @@ func (m *memState) DropBody(id ItemID) error {
 	return m.countCall()
 }
 
-// digest replaces the real state digest. Two digests are equal only if all records are equal.
+// digest is a simple substitute for the real state digest. Two digests are equal only if all records are equal.
 func (m *memState) digest() Hash {
 	h := sha256.New()
 	for _, key := range slices.Sorted(maps.Keys(m.records)) {

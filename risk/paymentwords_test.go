@@ -21,10 +21,10 @@ func TestValidPaymentCacheMatchesOnlyCachedValues(t *testing.T) {
 		}
 		cache.Set(first)
 		if cache.Matches(second) && cachedValues(first) != cachedValues(second) {
-			t.Fatalf("the words %v match the cached words %v", cachedValues(second), cachedValues(first))
+			t.Fatalf("the values %v match the cached values %v", cachedValues(second), cachedValues(first))
 		}
 		if n := len(first.Currency + first.Country + first.PayerCountry + first.Channel + first.Scene); cache.Matches(first) != (n <= len(cache.text)) {
-			t.Fatalf("the cached words do not match %v", cachedValues(first))
+			t.Fatalf("the cached values do not match %v", cachedValues(first))
 		}
 	})
 }

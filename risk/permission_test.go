@@ -9,13 +9,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// newPreparedWorld returns a network in which each kind of command can be accepted. It has a voter
-// and another node, two rule sets of which the second is active, two token epochs, a retired key of
-// the acquirer, and a policy that the hub has set.
+// newPreparedNetwork returns a network in which each kind of command can be accepted. It has a
+// voter and another node, two rule sets of which the second is active, two token epochs, a retired
+// key of the acquirer, and a policy that the hub has set.
 func newPreparedWorld(t rapid.TB) *testNetwork {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
-	network.mustAccept(network.newApplication("comer"), nil)
+	network.mustAccept(network.newApplication("comer"), nil) // an applicant, for ChangeStage
 	for i, suffrage := range []Suffrage{Voter, NonVoter} {
 		network.mustAccept(network.command(hub, 1, newNodeRecord(i, suffrage)), nil)
 	}
@@ -43,7 +43,7 @@ func publishRules(network *testNetwork, source []byte) Result {
 	return network.mustAccept(network.command(hub, 1, &PublishRules{Hash: sha(source)}, Item{Op: ItemDocument, Commitment: body.Commit()}), []Body{body})
 }
 
-// newPermittedCommand returns the parts of a command. The network of newPreparedWorld accepts it
+// newPermittedCommand returns the parts of a command. The network of newPreparedNetwork accepts it
 // from an author with permission.
 func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item, []Body) {
 	spare := publicOf(keyNamed("spare 1"))
@@ -143,13 +143,14 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 	case KindPermits:
 		return &Permits{Changes: []PermitChange{{"app", "0102", GrantPermit, network.now + day, 0}}}, nil, nil
 	default:
-		network.t.Fatalf("no lawful %s command is known", kind)
+		network.t.Fatalf("the test has no example of a permitted %s command", kind)
 		return nil, nil, nil
 	}
 }
 
-// whoMay has the result of a command for six authors: the hub with a quorum of its keys, the hub
-// with one key, the acquirer, an auditor, an unknown author, and the acquirer with its retired key.
+// resultsByAuthor has the result of a command for six authors: the hub with a quorum of its keys,
+// the hub with one key, the acquirer, an auditor, an unknown author, and the acquirer with its
+// retired key.
 var whoMay = map[CommandKind][6]Refusal{
 	KindFoundNetwork:  {AlreadyExists, AlreadyExists, AlreadyExists, AlreadyExists, UnknownKey, KeyRetired},
 	KindAdmit:         {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
@@ -207,8 +208,8 @@ func TestWhoMaySendWhat(t *testing.T) {
 	}{{"hub with a quorum", hub, 2}, {"hub with one key", hub, 1}, {"member", acquirer, 1}, {"auditor", auditor, 1},
 		{"unknown", nobody, 1}, {"retired key", retired, 1}}
 	for kind := CommandKind(1); kind < commandKindCount; kind++ {
-		want, told := whoMay[kind]
-		if !told {
+		want, ok := whoMay[kind]
+		if !ok {
 			t.Fatalf("the table does not say who may send a %s command", kind)
 		}
 		for i, author := range authors {
@@ -233,8 +234,8 @@ func TestWhoMaySendWhat(t *testing.T) {
 	}
 }
 
-// checkTrace compares the state before and after a command. Without a leaf, nothing may change. A
-// refused leaf may only add its outcome.
+// checkStateChange compares the state before and after a command. A command that gets no ledger
+// entry (leaf) must change nothing. A refused command that gets one may only record its outcome.
 func checkTrace(t *testing.T, before, after *memState, res Result) {
 	t.Helper()
 	leaf := res.Refusal == nil || res.Refusal.Kind != UnknownKey && res.Command.Params.Kind() != KindResetTime
@@ -242,12 +243,12 @@ func checkTrace(t *testing.T, before, after *memState, res Result) {
 		t.Errorf("leaf is %t, want %t", res.Leaf, leaf)
 	}
 	if !leaf && after.digest() != before.digest() {
-		t.Error("what is no leaf changed the state")
+		t.Error("a command without a ledger entry changed the state")
 	}
 	if leaf && res.Refusal != nil {
 		delete(after.records, string((&CommandOutcome{ID: res.ID}).key()))
 		if after.digest() != before.digest() {
-			t.Error("a refused command changed more than what is remembered")
+			t.Error("a refused command changed more than the record of its outcome")
 		}
 	}
 }
@@ -344,15 +345,15 @@ func TestInvalidFoundingsAreRefused(t *testing.T) {
 		"a hub of no id": {func(c *Command, _ *FoundNetwork) {
 			c.Author, c.Signers[0].Reporter, c.Signers[1].Reporter = ID{}, ID{}, ID{}
 		}, BadField},
-		"no protocol":                    {func(_ *Command, p *FoundNetwork) { p.Protocol = 0 }, Unsupported},
-		"a protocol to come":             {func(_ *Command, p *FoundNetwork) { p.Protocol = ProtocolVersion + 1 }, Unsupported},
-		"no threshold":                   {func(_ *Command, p *FoundNetwork) { p.Threshold = 0 }, BadField},
-		"a threshold beyond the keys":    {func(_ *Command, p *FoundNetwork) { p.Threshold = 4 }, BadField},
-		"fewer signatures than it needs": {func(_ *Command, p *FoundNetwork) { p.Threshold = 3 }, NeedsCosigner},
-		"a key given twice":              {func(_ *Command, p *FoundNetwork) { p.HubKeys[2] = p.HubKeys[0] }, BadField},
-		"a signer of another":            {func(c *Command, _ *FoundNetwork) { c.Signers[1].Reporter = acquirer.id }, BadField},
-		"a key that is not the hub's":    {func(c *Command, _ *FoundNetwork) { c.Signers[1].Key = acquirer.signers(1)[0].Key }, UnknownKey},
-		"a network that has a name":      {func(c *Command, _ *FoundNetwork) { c.Network = Hash{1} }, WrongNetwork},
+		"no protocol":                      {func(_ *Command, p *FoundNetwork) { p.Protocol = 0 }, Unsupported},
+		"a future protocol":                {func(_ *Command, p *FoundNetwork) { p.Protocol = ProtocolVersion + 1 }, Unsupported},
+		"no threshold":                     {func(_ *Command, p *FoundNetwork) { p.Threshold = 0 }, BadField},
+		"a threshold beyond the keys":      {func(_ *Command, p *FoundNetwork) { p.Threshold = 4 }, BadField},
+		"fewer signatures than it needs":   {func(_ *Command, p *FoundNetwork) { p.Threshold = 3 }, NeedsCosigner},
+		"a key given twice":                {func(_ *Command, p *FoundNetwork) { p.HubKeys[2] = p.HubKeys[0] }, BadField},
+		"a signer of another institution":  {func(c *Command, _ *FoundNetwork) { c.Signers[1].Reporter = acquirer.id }, BadField},
+		"a key that is not the hub's":      {func(c *Command, _ *FoundNetwork) { c.Signers[1].Key = acquirer.signers(1)[0].Key }, UnknownKey},
+		"a network id that is already set": {func(c *Command, _ *FoundNetwork) { c.Network = Hash{1} }, WrongNetwork},
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := &testNetwork{t: t, state: newMemState(), now: foundingTime}
@@ -366,13 +367,13 @@ func TestInvalidFoundingsAreRefused(t *testing.T) {
 	}
 }
 
-// The table of authors that people see must match the permissions that the network enforces.
+// CommandPermissions is only for display. It must match the permissions that the network enforces.
 func TestTableOfAuthorsMatchesThePermissions(t *testing.T) {
-	elsewhere := map[CommandKind]bool{KindAddKey: true, KindRecordApplication: true, KindUndo: true} // their rules are below the table
+	specialCases := map[CommandKind]bool{KindAddKey: true, KindRecordApplication: true, KindUndo: true} // explained below the displayed table
 	for _, a := range CommandPermissions() {
 		one := whoMay[a.Kind][1] // the result with one hub key
-		if always := a.Quorum && len(a.To) == 0; always != (one == NeedsCosigner) && !elsewhere[a.Kind] {
-			t.Errorf("%s: the table says quorum %v, and one hub key comes to %s", a.Kind, a.Quorum, one)
+		if always := a.Quorum && len(a.To) == 0; always != (one == NeedsCosigner) && !specialCases[a.Kind] {
+			t.Errorf("%s: the table has Quorum = %v, but the result with one hub key is %s", a.Kind, a.Quorum, one)
 		}
 	}
 	for _, row := range Stages() {

@@ -159,7 +159,7 @@ func TestUnconfirmedReportsDoNotRaiseTheWeight(t *testing.T) {
 	}
 }
 
-// liftAll lifts (removes) as false reports all listings that some commands created. firstIDs holds
+// liftAsFalseReports lifts (removes) all listings that some commands created. firstIDs holds
 // the first listing of each command, and perCommand is the number of listings per command.
 func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...ListingID) {
 	network.t.Helper()
@@ -249,7 +249,7 @@ func testWeeklyReportAndLift(t *testing.T, reason LiftReason) {
 }
 
 // undoAll undoes all listings that some commands created, with one Undo per command. perCommand and
-// firstIDs are as in liftAll.
+// firstIDs are as in liftAsFalseReports.
 func (network *testNetwork) undoAll(author actor, keyCount, perCommand int, abuse bool, firstIDs ...ListingID) {
 	network.t.Helper()
 	for _, id := range firstIDs {

@@ -27,7 +27,7 @@ var restMembers = func() (members []actor) {
 func newRestNetwork(t *testing.T) *restNetwork {
 	network := &restNetwork{testNetwork: newNetworkAtNewestProtocol(t), members: restMembers}
 	p := *PolicyOf(ProtocolVersion)
-	p.Version, p.RestThreshold = 1, 3 // how many institutions must find a place clean
+	p.Version, p.RestThreshold = 1, 3 // how many institutions must find the terminal clean
 	network.mustAccept(network.command(hub, 2, &SetPolicy{Policy: p}), nil)
 	for _, a := range restMembers {
 		network.mustAccept(network.command(hub, 2, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publicKeys()}), nil)

@@ -199,7 +199,7 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 	}
 }
 
-// drawPermitParams draws the fields of commands that came with protocol 7, and of [SetRulesStage].
+// drawRemainingParams draws the fields of the protocol 7 commands and of [SetRulesStage].
 func drawPermitParams(t *rapid.T, kind CommandKind) Params {
 	switch kind {
 	case KindSetProducts:
@@ -361,10 +361,10 @@ func TestEveryRecordIsReadBack(t *testing.T) {
 		case readable:
 			fresh := reflect.New(reflect.TypeOf(rec).Elem()).Interface().(readable)
 			if err = readRecord(value, fresh.read); err == nil && string(fresh.appendTo(nil)) != string(value) {
-				t.Errorf("%s does not come back as it was", name)
+				t.Errorf("%s changed when it was decoded and encoded again", name)
 			}
 			if readRecord(value[:len(value)-1], fresh.read) == nil || readRecord(append(value, 0), fresh.read) == nil {
-				t.Errorf("%s is read with a byte less or more", name)
+				t.Errorf("%s was accepted with a missing or an extra byte", name)
 			}
 		default:
 			t.Errorf("%s cannot be read", name)

@@ -31,7 +31,7 @@ func (network *testNetwork) activeRules() uint32 {
 
 func (network *testNetwork) disabledRules() (ids []string) {
 	network.t.Helper()
-	f, err := LoadRulesActivation(network.state)
+	activation, err := LoadRulesActivation(network.state)
 	if err != nil {
 		network.t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func (network *testNetwork) disabledRules() (ids []string) {
 	if err != nil {
 		network.t.Fatal(err)
 	}
-	for _, o := range f.RulesOffAt(set.Hash, network.now) {
+	for _, o := range activation.RulesOffAt(set.Hash, network.now) {
 		ids = append(ids, o.Rule)
 	}
 	return ids
@@ -94,10 +94,10 @@ func TestRestoreRulesActivatesAnyEarlierSet(t *testing.T) {
 	network.mustRefuse(restoreCommand(3, 0), nil, NotFound)
 	network.mustAccept(restoreCommand(3, 1), nil)
 	network.mustRefuse(restoreCommand(3, 1), nil, NothingToDo)
-	f, err := LoadRulesActivation(network.state)
+	activation, err := LoadRulesActivation(network.state)
 	// TookBack is the version of the set that was replaced.
-	if err != nil || f.TookBack != 3 || f.Since != network.now-1 || network.activeRules() != 1 {
-		t.Errorf("set %d is in force: %+v, %v", network.activeRules(), f, err)
+	if err != nil || activation.TookBack != 3 || activation.Since != network.now-1 || network.activeRules() != 1 {
+		t.Errorf("set %d is in force: %+v, %v", network.activeRules(), activation, err)
 	}
 	if replaced, err := LoadRuleSet(network.state, 3); err != nil || replaced.State != RulesRolledBack {
 		t.Errorf("the replaced set is %+v, %v", replaced, err)
@@ -180,8 +180,8 @@ func TestResetTimeTurnsRulesOn(t *testing.T) {
 	wrongTime := network.now
 	network.now = realTime
 	network.mustAccept(network.command(hub, 2, &ResetTime{Time: realTime}), nil)
-	if f, err := LoadRulesActivation(network.state); err != nil || len(f.Off) != 0 {
-		t.Errorf("after the reset: %+v, %v", f, err)
+	if activation, err := LoadRulesActivation(network.state); err != nil || len(activation.Off) != 0 {
+		t.Errorf("after the reset: %+v, %v", activation, err)
 	}
 	if network.now = wrongTime + 1; network.disabledRules() != nil {
 		t.Error("the rule is off again a year later")

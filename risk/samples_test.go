@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// sample is one command of a kind, as in the frozen vectors.
+// sampleCommand is an example command. Its encoding is recorded in testdata/vectors.json.
 type sample struct {
 	name    string
 	command *Command
@@ -54,14 +54,14 @@ func sampleItems() ([]Item, []Body) {
 	return []Item{publish, lift}, []Body{body, note}
 }
 
-// laterItems returns items with the operations of later protocols.
+// itemsAddedAfterProtocol1 returns sample items with operations that protocol 1 lacks.
 func laterItems() map[string]Item {
 	note := bodyOf([]byte("looked at again"))
 	suspend := Item{Op: ItemSuspend, Target: ListingID{Leaf: 77, Item: 3}, Commitment: note.Commit()}
 	resume := suspend
 	resume.Op = ItemResume
-	also := Item{Op: ItemAddIdentifier, Kind: KindIP, Scope: Scope{Family: FamilyIPv4, Length: 24}, Commitment: note.Commit()}
-	return map[string]Item{"suspend": suspend, "resume": resume, "also": also}
+	addIdentifier := Item{Op: ItemAddIdentifier, Kind: KindIP, Scope: Scope{Family: FamilyIPv4, Length: 24}, Commitment: note.Commit()}
+	return map[string]Item{"suspend": suspend, "resume": resume, "also": addIdentifier}
 }
 
 func fullProtection() *ProtectionBody {
@@ -172,20 +172,20 @@ func samples() []sample {
 func sampleLeaves() map[string]*Leaf {
 	signed := samples()[6].signed()
 	base := Leaf{Header: signed.Header, Signatures: signed.Signatures, At: foundingTime + 7, Proposer: idNamed("node"), State: Hash{0xfe, 31: 0xef}}
-	accepted, refused, later := base, base, base
+	accepted, refused, protocol2 := base, base, base
 	target := ListingID{Leaf: 0x0102030405060708, Item: 0x090a}
 	accepted.Outcomes = []Outcome{{Status: Created}, {Status: Unchanged, Target: target}, {Status: Revised, Target: target},
 		{Status: Extended, Target: target}, {Status: Lifted, Target: target}, {Status: Refused, Refusal: BadExpiry}, {Status: Kept}}
-	later.Outcomes = []Outcome{{Status: WasSuspended, Target: target}, {Status: WasResumed, Target: target},
+	protocol2.Outcomes = []Outcome{{Status: WasSuspended, Target: target}, {Status: WasResumed, Target: target},
 		{Status: WasRenewed, Target: target}, {Status: Noted, Target: target}}
 	refused.Refusal, refused.Outcomes = NotPermitted, []Outcome{}
-	cases := base
-	cases.Outcomes = []Outcome{{Status: Created}, {Status: CreatedAdditional}, {Status: TooManyListings, Target: target}}
+	protocol3 := base
+	protocol3.Outcomes = []Outcome{{Status: Created}, {Status: CreatedAdditional}, {Status: TooManyListings, Target: target}}
 	erased := base
 	erased.Outcomes = []Outcome{{Status: Erased, Target: target, Left: string(make([]byte, remainsLength)) + strings.Repeat("x", remainsLength)}}
 	undone := base
 	undone.Outcomes = []Outcome{{Status: StatusUndone, Target: target, Left: strings.Repeat("x", remainsLength)}, {Status: StatusRestored, Target: target}}
-	return map[string]*Leaf{"protocol_8": &undone, "protocol_6": &erased, "accepted": &accepted, "refused": &refused, "protocol_2": &later, "protocol_3": &cases}
+	return map[string]*Leaf{"protocol_8": &undone, "protocol_6": &erased, "accepted": &accepted, "refused": &refused, "protocol_2": &protocol2, "protocol_3": &protocol3}
 }
 
 func sampleCase() *Case {

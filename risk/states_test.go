@@ -12,11 +12,11 @@ import (
 // while the listing is in force, while it is suspended, and after it has ended. A single word
 // applies to all three.
 type attempt struct {
-	name  string
-	late  bool // after the review
-	do    func(*testNetwork, actor, ListingID, report) Result
-	roles map[string]string
-	state map[string]ListingState // the new state after an outcome; all other outcomes change nothing
+	name           string
+	isReviewDue    bool // the action happens after the listing's review date
+	do             func(*testNetwork, actor, ListingID, report) Result
+	outcomesByRole map[string]string
+	state          map[string]ListingState // the new state after an outcome; all other outcomes change nothing
 }
 
 func reportNews(network *testNetwork, by actor, _ ListingID, r report) Result {
@@ -42,9 +42,9 @@ func reportHold(network *testNetwork, by actor, id ListingID, _ report) Result {
 }
 
 var attempts = []attempt{
-	{"report news", false, reportNews, map[string]string{
+	{"report new evidence", false, reportNews, map[string]string{
 		"reporter": "revised revised created", "hub": "created", "another member": "created", "auditor": "not_permitted"}, nil},
-	{"report news after the review", true, reportNews, map[string]string{
+	{"report new evidence after the review", true, reportNews, map[string]string{
 		"reporter": "renewed revised created", "hub": "created", "another member": "created", "auditor": "not_permitted"},
 		map[string]ListingState{"renewed": Renewed}},
 	{"lift", false, liftAsError, map[string]string{
@@ -56,14 +56,14 @@ var attempts = []attempt{
 	{"resume", false, sendSuspensionItem(ItemResume), map[string]string{
 		"reporter": "not_permitted", "hub": "nothing_to_do resumed ended", "another member": "not_permitted", "auditor": "not_permitted"},
 		map[string]ListingState{"resumed": Active}},
-	{"say what was done", false, reportHold, map[string]string{
+	{"report a measure", false, reportHold, map[string]string{
 		"reporter": "noted noted ended", "hub": "noted noted ended", "another member": "noted noted ended", "auditor": "not_permitted"}, nil},
 }
 
 var attemptRoles = map[string]actor{"reporter": acquirer, "hub": hub, "another member": wallet, "auditor": auditor}
 
 // The test tries every action of every role in every state, under protocol 2.
-func TestEveryStateMeetsEveryRole(t *testing.T) {
+func TestActionsByStateAndRole(t *testing.T) {
 	for state := Submitted; state < listingStateCount; state++ {
 		for _, d := range attempts {
 			for role := range attemptRoles {
@@ -86,36 +86,36 @@ func testAttempt(t *testing.T, state ListingState, d attempt, role string, expir
 	switch {
 	case expired:
 		network.now = previous.Item.Expiry
-	case d.late:
+	case d.isReviewDue:
 		network.now = previous.Item.Expiry - day
 	}
-	words, at := strings.Fields(d.roles[role]), 0
+	outcomes, column := strings.Fields(d.outcomesByRole[role]), 0
 	switch {
 	case expired || state.Terminal():
-		at = 2
+		column = 2
 	case state == Suspended:
-		at = 1
+		column = 1
 	}
-	want := words[min(at, len(words)-1)]
+	want := outcomes[min(column, len(outcomes)-1)]
 	if want == "renewed" && state != Active && state != Renewed {
 		want = "revised" // no protocol leads to such a state yet
 	}
 	res := d.do(network, attemptRoles[role], id, r)
 	if got := resultOf(res); got != want {
-		t.Fatalf("it is %s, want %s", got, want)
+		t.Fatalf("got outcome %s, want %s", got, want)
 	}
-	now := network.listing(id)
-	if at == 2 && !bytes.Equal(now.appendTo(nil), previous.appendTo(nil)) {
-		t.Fatalf("a listing that had ended changed from %+v to %+v", previous, now)
+	updated := network.listing(id)
+	if column == 2 && !bytes.Equal(updated.appendTo(nil), previous.appendTo(nil)) {
+		t.Fatalf("a listing that had ended changed from %+v to %+v", previous, updated)
 	}
 	wantState := state
 	if to, changes := d.state[want]; changes {
 		wantState = to
 	}
-	if now.State != wantState {
-		t.Fatalf("it is %s now, want %s", now.State, wantState)
+	if updated.State != wantState {
+		t.Fatalf("got state %s, want %s", updated.State, wantState)
 	}
-	if inForce := at != 2 && !now.State.Terminal() && now.State != Suspended; now.ActiveAt(network.now) != inForce {
+	if inForce := column != 2 && !updated.State.Terminal() && updated.State != Suspended; updated.ActiveAt(network.now) != inForce {
 		t.Fatalf("in force: %t, want %t", !inForce, inForce)
 	}
 }
@@ -138,19 +138,20 @@ func TestSuspendedListingExpires(t *testing.T) {
 	network.publish(acquirer, 1, r)
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
 	if got := resultOf(sendSuspensionItem(ItemSuspend)(network, hub, id, r)); got != "suspended" || network.listing(id).ActiveAt(network.now) {
-		t.Fatalf("it is %s, in force %t", got, network.listing(id).ActiveAt(network.now))
+		t.Fatalf("suspension: got outcome %s, in force %t", got, network.listing(id).ActiveAt(network.now))
 	}
 	if got := network.publish(acquirer, 1, r, reportOn(KindPhone, 2, network.now), r); !slices.Equal(got.Suspended, []uint16{0, 2}) || network.listing(id).ActiveAt(network.now) {
-		t.Fatalf("a report of it does not say that it stays suspended: %v", got.Suspended)
+		t.Fatalf("got suspended items %v, want the two reports about the suspended listing", got.Suspended)
 	}
 	network.now = r.item.Expiry
 	if got := resultOf(sendSuspensionItem(ItemResume)(network, hub, id, r)); got != "ended" || network.listing(id).StateAt(network.now) != Expired {
-		t.Fatalf("an expired listing is %s by a resumption", got)
+		t.Fatalf("resuming an expired listing: got %s, want ended", got)
 	}
 }
 
-// The body can have a date for the review. Without it, the review is half way to the expiry. Only a
-// report with other content and a newer date renews the listing, and moves the review.
+// A listing is due for review on the date that its report names, or else halfway to its expiry.
+// After that, a report with new content and a newer date renews the listing and postpones the
+// review.
 func TestOnlyNewEvidenceAfterTheReviewRenews(t *testing.T) {
 	news := func(r *report, network *testNetwork) { r.item.SourceDate, r.body.Note = network.now, "more" }
 	for name, c := range map[string]struct {
@@ -159,9 +160,9 @@ func TestOnlyNewEvidenceAfterTheReviewRenews(t *testing.T) {
 		change     func(*report, *testNetwork)
 		want       Status
 	}{
-		"before the half of its life": {0, 14 * day, false, news, Revised},
-		"after it":                    {0, 16 * day, true, news, WasRenewed},
-		"of no newer date":            {0, 16 * day, true, func(r *report, _ *testNetwork) { r.body.Note = "more" }, Revised},
+		"in the first half of the lifetime": {0, 14 * day, false, news, Revised},
+		"in the second half":                {0, 16 * day, true, news, WasRenewed},
+		"without a newer date":              {0, 16 * day, true, func(r *report, _ *testNetwork) { r.body.Note = "more" }, Revised},
 		"the same again": {0, 16 * day, true, func(r *report, network *testNetwork) {
 			r.item.SourceDate, r.item.Expiry = network.now, network.now+30*day
 		}, Extended},
@@ -184,7 +185,7 @@ func TestOnlyNewEvidenceAfterTheReviewRenews(t *testing.T) {
 			}
 			c.change(&r, network)
 			if out := network.publish(acquirer, 1, r).Outcomes[0]; out != (Outcome{Status: c.want, Target: id}) {
-				t.Fatalf("it is %s", out.Status)
+				t.Fatalf("unexpected outcome %s", out.Status)
 			}
 			if l := network.listing(id); (l.State == Renewed) != (c.want == WasRenewed) || !l.ActiveAt(network.now) {
 				t.Errorf("the listing is %s", l.State)
@@ -207,7 +208,7 @@ func TestRenewalMovesTheReview(t *testing.T) {
 	}
 }
 
-func TestTheNewestActOfAnInstitutionCounts(t *testing.T) {
+func TestOnlyLatestMeasureOfAnInstitutionCounts(t *testing.T) {
 	network := newProtocol2World(t)
 	network.publish(acquirer, 1, reportOn(KindPhone, 1, network.now))
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
@@ -267,7 +268,7 @@ func TestListingIsDeletedWithItsActs(t *testing.T) {
 	}
 }
 
-func TestEachCodeHasALongestExpiry(t *testing.T) {
+func TestMaxLifetimePerRiskCode(t *testing.T) {
 	network := newProtocol2World(t)
 	network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{Lives: []MaxLifetime{{3, 20}, {4, 40}}}), nil)
 	r := reportOn(KindPhone, 1, network.now)
@@ -287,7 +288,7 @@ func TestEachCodeHasALongestExpiry(t *testing.T) {
 	}
 	far := &Item{Code: 3, Expiry: network.now + 21*day}
 	if err := lives.Check(far, network.now); err == nil || !strings.Contains(err.Error(), "20 days") {
-		t.Errorf("the refusal does not name the longest life: %v", err)
+		t.Errorf("the refusal does not name the maximum lifetime: %v", err)
 	}
 	for _, bad := range [][]MaxLifetime{{{4, 1}, {3, 1}}, {{3, 1}, {3, 2}}, {{3, 0}}, {{3, math.MaxUint16}}} {
 		network.mustRefuse(network.command(hub, 2, &SetMaxLifetimes{Lives: bad}), nil, BadField)
@@ -296,19 +297,19 @@ func TestEachCodeHasALongestExpiry(t *testing.T) {
 	network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{}), nil)
 }
 
-// Under protocol 1, a command with later items is no command, and adds no leaf.
+// Under protocol 1, operations of later protocols are malformed and get no ledger entry.
 func TestProtocol1IgnoresLaterItems(t *testing.T) {
 	network := newTestNetwork(t)
 	network.publish(acquirer, 1, reportOn(KindPhone, 1, network.now))
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
 	for _, d := range []func(*testNetwork, actor, ListingID, report) Result{sendSuspensionItem(ItemSuspend), sendSuspensionItem(ItemResume), reportHold} {
 		if res := d(network, hub, id, report{}); refusalKindOf(res) != Malformed || res.Leaf {
-			t.Errorf("it is %s, a leaf: %t", refusalKindOf(res), res.Leaf)
+			t.Errorf("got %s, added to the ledger: %t; want malformed, false", refusalKindOf(res), res.Leaf)
 		}
 	}
 	r := reportOn(KindPhone, 1, network.now)
 	network.now += 29 * day
 	if got := resultOf(reportNews(network, acquirer, id, r)); got != "revised" {
-		t.Errorf("news under protocol 1 are %s", got)
+		t.Errorf("new evidence under protocol 1: got %s, want revised", got)
 	}
 }

@@ -158,8 +158,8 @@ func TestUndoRevertsRandomImports(t *testing.T) {
 			network.apply(drawImport(rt, network))
 		}
 		var results []string
-		// A listing cannot be restored while a newer listing of its subject exists. If the first
-		// pass ends the newer listing too late, the second pass restores the older one.
+		// A listing cannot be restored while a newer listing of its subject exists. The first
+		// undo may reach the older listing before it ends the newer one, so a second undo is needed.
 		for range 2 {
 			results = network.sendUndo(network.undoCommand(from))
 		}

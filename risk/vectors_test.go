@@ -71,7 +71,8 @@ func vectors() map[string]string {
 	return all
 }
 
-// numbers returns the number of each name. Leaves and records have these numbers.
+// enumVectors returns the numeric value of each enumeration constant. These values are stored in
+// the ledger and in records.
 func numbers() map[string]string {
 	all := map[string]string{}
 	for what, names := range enumerations() {
@@ -122,19 +123,19 @@ func readVectors(t *testing.T) map[string]string {
 }
 
 func TestTheFormatsAreFrozen(t *testing.T) {
-	frozen, now := readVectors(t), vectors()
-	for _, name := range slices.Sorted(maps.Keys(now)) {
+	frozen, current := readVectors(t), vectors()
+	for _, name := range slices.Sorted(maps.Keys(current)) {
 		want, known := frozen[name]
 		switch {
 		case !known:
-			t.Errorf("%s has no frozen vector: a new format gets one, by hand, in the commit that adds it:\n%q: %q", name, name, now[name])
-		case want != now[name]:
-			t.Errorf("%s is not what is frozen: ledgers hold these bytes for ever, so change the design, not the vector\n got %s\nwant %s", name, now[name], want)
+			t.Errorf("%s has no frozen vector; add this line by hand in the commit that adds the format:\n%q: %q", name, name, current[name])
+		case want != current[name]:
+			t.Errorf("%s differs from its frozen vector; ledgers keep these bytes forever, so change the design, not the vector\n got %s\nwant %s", name, current[name], want)
 		}
 	}
 	for name := range frozen {
-		if _, made := now[name]; !made {
-			t.Errorf("%s is frozen and nothing makes it any more: change the design, not the vector", name)
+		if _, made := current[name]; !made {
+			t.Errorf("%s has a frozen vector but is no longer produced; change the design, not the vector", name)
 		}
 	}
 }
@@ -163,7 +164,7 @@ func TestFrozenVectorsAreRead(t *testing.T) {
 		}
 	}
 	if key := raw("listing_key"); len(key) != ListingKeyBytes || ParseListingKey(key).Code != 0x0304 {
-		t.Errorf("the listing key %x is not %d bytes that can be taken apart", key, ListingKeyBytes)
+		t.Errorf("the listing key %x does not have %d bytes, or is parsed incorrectly", key, ListingKeyBytes)
 	}
 }
 

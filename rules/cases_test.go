@@ -33,7 +33,7 @@ func TestRunTestsNamesTheDifferences(t *testing.T) {
 	}
 }
 
-func TestListingOfOneSubjectCountsForAny(t *testing.T) {
+func TestAnyFactsCombineAllSubjects(t *testing.T) {
 	p := compile(t, "any.level == 1 && any.reporters == 3 && 2 in any.codes && 46 in any.codes && any.black && any.hint && any.advice == DENY")
 	results, err := rules.RunTests(p, []byte(`
 - name: two listings
@@ -48,7 +48,7 @@ func TestListingOfOneSubjectCountsForAny(t *testing.T) {
 	}
 }
 
-func TestFaultsOfATestFile(t *testing.T) {
+func TestRunTestsRejectsInvalidFiles(t *testing.T) {
 	p := compile(t, "payee.listed")
 	head := "- name: t\n  phase: in\n  "
 	for text, want := range map[string]string{

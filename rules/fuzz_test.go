@@ -23,8 +23,8 @@ func addSeeds(f *testing.F) {
 	}
 }
 
-// For any text, Compile must return a program that can decide, or problems with their place in the
-// file.
+// For any text, Compile must return either a working program or problems with their line and
+// column.
 func FuzzCompile(f *testing.F) {
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, source []byte) {

@@ -55,7 +55,7 @@ func TestCommentsThatHideNothingAreAccepted(t *testing.T) {
 
 // The active rule set must behave the same on nodes of all versions, so it is accepted even if a
 // comment hides part of a condition.
-func TestKnownRuleMayHaveHidingComment(t *testing.T) {
+func TestActiveRuleMayHaveCommentThatHidesCondition(t *testing.T) {
 	stored := []byte(newSetWithCondition(hiddenCondition))
 	if _, err := rules.Compile(stored); err != nil {
 		t.Error(err)

@@ -33,29 +33,29 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	home := func(p risk.Payment) risk.Payment {
+	domestic := func(p risk.Payment) risk.Payment {
 		p.Country, p.Time = "CN", -1
 		return p
 	}
-	three := int64(dayMillis + 3*hourMillis - defaultOffset.Milliseconds())
+	threeAM := int64(dayMillis + 3*hourMillis - defaultOffset.Milliseconds())
 	for _, test := range []struct {
 		name    string
 		payment risk.Payment
 		listed  func(f *Facts) *SubjectFacts
 		visited int
 	}{
-		{"nothing known", home(risk.Payment{}), nil, 1},
-		{"a category of two rules", home(risk.Payment{MCC: "7995"}), nil, 3},
-		{"a category of one rule", home(risk.Payment{MCC: "7800"}), nil, 2},
-		{"a scene that asks for a listing", home(risk.Payment{Scene: "inbound"}), nil, 1},
-		{"a scene of an alternative", home(risk.Payment{Scene: "gate"}), nil, 2},
-		{"an hour of two rules", risk.Payment{Country: "CN", Time: three}, nil, 3},
-		{"an hour of one rule", risk.Payment{Country: "CN", Time: three + 2*hourMillis}, nil, 2},
+		{"nothing known", domestic(risk.Payment{}), nil, 1},
+		{"a category of two rules", domestic(risk.Payment{MCC: "7995"}), nil, 3},
+		{"a category of one rule", domestic(risk.Payment{MCC: "7800"}), nil, 2},
+		{"a scene whose rule also needs a listing", domestic(risk.Payment{Scene: "inbound"}), nil, 1},
+		{"a scene on one side of ||", domestic(risk.Payment{Scene: "gate"}), nil, 2},
+		{"an hour of two rules", risk.Payment{Country: "CN", Time: threeAM}, nil, 3},
+		{"an hour of one rule", risk.Payment{Country: "CN", Time: threeAM + 2*hourMillis}, nil, 2},
 		{"a condition that four rules share", risk.Payment{Country: "SG", Time: -1}, nil, 5},
-		{"something listed", home(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.Any }, 1},
-		{"something listed in the scene", home(risk.Payment{Scene: "inbound"}), func(f *Facts) *SubjectFacts { return &f.Any }, 2},
-		{"the payee listed", home(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.ByRole[risk.RolePayee] }, 2},
-		{"one of two who are asked about listed", home(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.ByKind[risk.KindIP] }, 2},
+		{"something listed", domestic(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.Any }, 1},
+		{"something listed in the scene", domestic(risk.Payment{Scene: "inbound"}), func(f *Facts) *SubjectFacts { return &f.Any }, 2},
+		{"the payee listed", domestic(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.ByRole[risk.RolePayee] }, 2},
+		{"only the IP listed, for payer.listed || ip.black", domestic(risk.Payment{}), func(f *Facts) *SubjectFacts { return &f.ByKind[risk.KindIP] }, 2},
 	} {
 		f := &Facts{Payment: test.payment}
 		if test.listed != nil {
@@ -86,7 +86,7 @@ func TestSharedConditionIsEvaluatedOnce(t *testing.T) {
 	for _, r := range p.rules {
 		for _, g := range r.remainingGuards {
 			if g.text == `payment.country != "CN"` {
-				t.Errorf("%s asks it again", r.ID)
+				t.Errorf("rule %s evaluates the shared condition again", r.ID)
 			}
 		}
 	}
@@ -95,15 +95,15 @@ func TestSharedConditionIsEvaluatedOnce(t *testing.T) {
 	}
 }
 
-// No fact of one check may remain for the next one.
+// Facts are reused, so values must not leak from one payment check into the next.
 func TestResetClearsAllFacts(t *testing.T) {
 	f := &Facts{Payment: risk.Payment{Amount: 1}, Any: SubjectFacts{Present: true, Listed: true, Codes: []uint16{1}}}
 	f.ByRole[risk.RolePayer] = SubjectFacts{Present: true, Moves: Velocity{Mean: 1}}
 	f.ByKind[risk.KindIP] = SubjectFacts{Listed: true, Level: 1, AtMost: risk.Deny}
 	f.Reset()
-	for _, name := range newTable(0).facts {
-		if got, want := name.value(f), name.value(&Facts{}); got.Equal(want).Value() != true {
-			t.Errorf("%s is %v after Reset", name.name, got)
+	for _, fact := range newTable(0).facts {
+		if got, want := fact.value(f), fact.value(&Facts{}); got.Equal(want).Value() != true {
+			t.Errorf("%s is %v after Reset", fact.name, got)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 // A newer rule reads a payment counter that did not exist when a past payment was checked. The rule
 // might have stopped that payment, unless one of its other conditions is false.
-// Conditions on the channel are never taken as false, because Decide tries several spellings of a
-// channel.
+//
+// MayHaveStopped ignores conditions on the channel, because Decide tries several spellings of it.
 func TestMayHaveStopped(t *testing.T) {
 	earlierProgram, err := rules.Compile(newRuleSet("payee.count_1h > 5"))
 	if err != nil {

@@ -60,7 +60,7 @@ var documentedCalls = []struct {
 	{"`payee.codes.exists(c, c > 40)`, `.all(…)`, `.exists_one(…)`, `.filter(…)`, `.map(…)`", "a loop over a list; loops do not nest", []string{operators.Exists, operators.All, operators.ExistsOne, operators.Filter, operators.Map}},
 }
 
-// meanings explains the values of string facts. Obvious values have no entry.
+// wordMeanings explains the values of string facts. Obvious values have no entry.
 var wordMeanings = map[string]string{
 	"qr_static": "静态码, a printed code of the payee", "qr_dynamic": "动态码, a code made for one payment", "app": "in an app (App 支付)",
 	"web": "on a web page (网页支付)", "mini_program": "in a mini-program (小程序)", "pos": "a card at a terminal (刷卡)", "ecny": "digital yuan (数字人民币)",

@@ -227,7 +227,7 @@ func TestWarnVelocityInPhasePost(t *testing.T) {
 
 // If a warning claims that a rule is never true or is redundant, the claim must hold for every
 // payment.
-func TestProofsAboutRulesHoldForAnyPayment(t *testing.T) {
+func TestWarningsHoldForAnyPayment(t *testing.T) {
 	impossibleRules, redundantRules := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := grammar{t: t}
@@ -257,14 +257,14 @@ func TestProofsAboutRulesHoldForAnyPayment(t *testing.T) {
 		for range 40 {
 			f, d := makeConsistent(drawFacts(t)), rules.Decision{}
 			p.Decide(f, &d)
-			otherAdvice := risk.Allow
+			adviceWithoutRedundant := risk.Allow
 			for i, r := range d.Fired {
 				if !hasWarning(r, "changes no advice") {
-					otherAdvice = max(otherAdvice, d.Given[i])
+					adviceWithoutRedundant = max(adviceWithoutRedundant, d.Given[i])
 				}
 			}
 			for i, r := range d.Fired {
-				if hasWarning(r, "can never be true") || hasWarning(r, "changes no advice") && d.Given[i] > otherAdvice {
+				if hasWarning(r, "can never be true") || hasWarning(r, "changes no advice") && d.Given[i] > adviceWithoutRedundant {
 					t.Fatalf("rule %s: %s\nfires: %s\n%s\n%+v", r.ID, warningTexts[r.ID], describeRules(&d), strings.Join(lines, "\n"), f)
 				}
 				if hasWarning(r, "changes no advice") {

@@ -152,10 +152,10 @@ func quoteWords(words []string) string {
 
 func TestRuleAffectedByUnknownWords(t *testing.T) {
 	for _, test := range []struct {
-		name, when string
-		payment    risk.Payment
-		unknown    int
-		missed     bool
+		name, when       string
+		payment          risk.Payment
+		unknown          int
+		wantAffectedRule bool
 	}{
 		{"a rule for one channel", `payment.channel == "qr_static" && payment.amount > 1`, risk.Payment{Channel: "qrcode", Amount: 2}, 1, true},
 		{"a rule whose other conditions do not hold", `payment.channel == "qr_static" && payment.amount > 1`, risk.Payment{Channel: "qrcode"}, 1, false},
@@ -178,8 +178,8 @@ func TestRuleAffectedByUnknownWords(t *testing.T) {
 		test.payment.Phase = risk.PhaseIn
 		f, d := &rules.Facts{Payment: test.payment}, &rules.Decision{}
 		p.Decide(f, d)
-		if missed := p.RuleAffectedByUnknownWords(f, d); len(d.Unknown) != test.unknown || (missed != nil) != test.missed {
-			t.Errorf("%s: got unknown words %v and missed rule %v", test.name, d.Unknown, missed)
+		if affected := p.RuleAffectedByUnknownWords(f, d); len(d.Unknown) != test.unknown || (affected != nil) != test.wantAffectedRule {
+			t.Errorf("%s: got unknown words %v and affected rule %v", test.name, d.Unknown, affected)
 		}
 		if f.Payment != test.payment {
 			t.Errorf("%s: the payment was modified: %+v", test.name, f.Payment)

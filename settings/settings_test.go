@@ -14,16 +14,16 @@ import (
 
 // sample has a field of each type.
 type sample struct {
-	Text    string            `yaml:"text"`
-	Usual   string            `yaml:"usual"`
-	List    []string          `yaml:"list"`
-	On      bool              `yaml:"on"`
-	Wait    time.Duration     `yaml:"wait"`
-	Count   int               `yaml:"count"`
-	Small   uint16            `yaml:"small"`
-	Shares  map[string]uint16 `yaml:"shares"`
-	Pairs   []pair            `yaml:"pairs"`
-	Section struct {
+	Text            string            `yaml:"text"`
+	TextWithDefault string            `yaml:"usual"`
+	List            []string          `yaml:"list"`
+	On              bool              `yaml:"on"`
+	Wait            time.Duration     `yaml:"wait"`
+	Count           int               `yaml:"count"`
+	Small           uint16            `yaml:"small"`
+	Shares          map[string]uint16 `yaml:"shares"`
+	Pairs           []pair            `yaml:"pairs"`
+	Section         struct {
 		Inner uint32 `yaml:"inner"`
 	} `yaml:"section"`
 }
@@ -32,7 +32,7 @@ type pair struct {
 	Code uint16 `yaml:"code"`
 }
 
-func defaults() sample { return sample{Usual: "usual", Wait: time.Second, Count: 7} }
+func defaults() sample { return sample{TextWithDefault: "usual", Wait: time.Second, Count: 7} }
 
 func TestDecodeAcceptsUnambiguousValues(t *testing.T) {
 	for text, applyChanges := range map[string]func(*sample){
@@ -45,7 +45,7 @@ func TestDecodeAcceptsUnambiguousValues(t *testing.T) {
 		"text: 'true'":                     func(s *sample) { s.Text = "true" },
 		"text:":                            func(*sample) {},
 		"usual:\nwait: ~\ncount:\non:":     func(*sample) {},
-		"usual: ''":                        func(s *sample) { s.Usual = "" },
+		"usual: ''":                        func(s *sample) { s.TextWithDefault = "" },
 		"list: [a, 5]":                     func(s *sample) { s.List = []string{"a", "5"} },
 		"list: a, b":                       func(s *sample) { s.List = []string{"a, b"} },
 		"list:\n# - a\n":                   func(*sample) {},
@@ -65,7 +65,7 @@ func TestDecodeAcceptsUnambiguousValues(t *testing.T) {
 		"section:":                         func(*sample) {},
 		"section:\n  # inner: 3\n":         func(*sample) {},
 		"section: {}":                      func(*sample) {},
-		"text: &a x\nusual: *a":            func(s *sample) { s.Text, s.Usual = "x", "x" },
+		"text: &a x\nusual: *a":            func(s *sample) { s.Text, s.TextWithDefault = "x", "x" },
 		"section: {inner: 3}\non: &b true": func(s *sample) { s.Section.Inner, s.On = 3, true },
 	} {
 		got, want := defaults(), defaults()
@@ -186,7 +186,7 @@ func TestEncodedSettingsAreDecodedUnchanged(t *testing.T) {
 	word := rapid.OneOf(rapid.SampledFrom([]string{"", "null", "~", "true", "no", "5", "0x1", "1e3", "<<", "- a", "a: b", "#", "*a", "&a", "!b", "\xff", "[", " a ", "'", `"`, "é中文"}),
 		rapid.StringMatching(`[ -~]{0,12}`))
 	rapid.Check(t, func(t *rapid.T) {
-		s := sample{Text: word.Draw(t, "text"), Usual: word.Draw(t, "usual"), On: rapid.Bool().Draw(t, "on"),
+		s := sample{Text: word.Draw(t, "text"), TextWithDefault: word.Draw(t, "usual"), On: rapid.Bool().Draw(t, "on"),
 			Wait: time.Duration(rapid.Int64().Draw(t, "wait")), Count: rapid.Int().Draw(t, "count"), Small: rapid.Uint16().Draw(t, "small")}
 		s.Section.Inner = rapid.Uint32().Draw(t, "inner")
 		for _, item := range rapid.SliceOfN(word, 0, 3).Draw(t, "list") {

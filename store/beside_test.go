@@ -11,16 +11,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// countBodies returns how many bodies are stored in the record of their listing, and how many in
-// records of their own.
-func countBodies(t *testing.T, s *Store) (beside, apart int) {
+// countBodies returns how many bodies (the contents of listings) are stored in the record of their
+// listing, and how many in records of their own.
+func countBodies(t *testing.T, s *Store) (inline, separate int) {
 	t.Helper()
 	err := s.queryNewest(func(_ *meta, txn *badger.Txn) error {
 		err := walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 			return item.Value(func(raw []byte) error {
 				_, body, err := splitListing(raw)
 				if body != nil {
-					beside++
+					inline++
 				}
 				return err
 			})
@@ -28,15 +28,15 @@ func countBodies(t *testing.T, s *Store) (beside, apart int) {
 		if err != nil {
 			return err
 		}
-		return walk(txn, []byte{prefixBody}, func(*badger.Item) error { apart++; return nil })
+		return walk(txn, []byte{prefixBody}, func(*badger.Item) error { separate++; return nil })
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return beside, apart
+	return inline, separate
 }
 
-// readImageParts returns everything in an image after its header.
+// readImageParts returns all keys and values of an image (a snapshot of the state) as text.
 func readImageParts(t *testing.T, image []byte) string {
 	t.Helper()
 	r := newImageReader(bytes.NewReader(image))
@@ -56,17 +56,17 @@ func readImageParts(t *testing.T, image []byte) string {
 	}
 }
 
-// A body is short or long, revised, extended, lifted, deleted with its listing, or restored from an
-// image. A reader always finds it, and no copy is left over.
+// Where a body is stored depends on its length and on the history of its listing. After each change,
+// and after a restore from an image, every body must be found and no stale copy may remain.
 func TestBodyIsFoundInEachPlace(t *testing.T) {
 	long := strings.Repeat("x", maxInlineBodyBytes)
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	for _, step := range []struct {
-		what          string
-		do            func()
-		beside, apart int
+		what             string
+		do               func()
+		inline, separate int
 	}{
 		{"two short ones and a long one", func() { log.publish(log.acquirer, "", 0, 1); log.publish(log.acquirer, long, 2) }, 2, 1},
 		// The body before a revision is kept for a week.
@@ -76,7 +76,7 @@ func TestBodyIsFoundInEachPlace(t *testing.T) {
 		// The reason of a lift is also a body.
 		{"one is lifted", func() { log.liftAll(3, 2) }, 1, 5},
 		{"and listed anew", func() { log.publish(log.acquirer, "", 0) }, 2, 5},
-		{"what was lifted goes", func() { log.now += 400 * day; log.publish(log.acquirer, long, 9) }, 0, 1},
+		{"the ended listings are deleted", func() { log.now += 400 * day; log.publish(log.acquirer, long, 9) }, 0, 1},
 	} {
 		from := len(log.entries)
 		step.do()
@@ -84,18 +84,18 @@ func TestBodyIsFoundInEachPlace(t *testing.T) {
 			from = 0 // the founding too
 		}
 		mustApply(t, s, log.entries[from:])
-		if beside, apart := countBodies(t, s); beside != step.beside || apart != step.apart {
-			t.Errorf("%s: %d bodies beside their records and %d apart, want %d and %d", step.what, beside, apart, step.beside, step.apart)
+		if inline, separate := countBodies(t, s); inline != step.inline || separate != step.separate {
+			t.Errorf("%s: %d inline and %d separate bodies, want %d and %d", step.what, inline, separate, step.inline, step.separate)
 		}
 		verifyAll(t, s)
-		imaged := openFromSnapshotOf(t, t.TempDir(), s)
-		if beside, apart := countBodies(t, imaged); beside != step.beside || apart != step.apart {
-			t.Errorf("%s: the image has %d bodies beside their records and %d apart", step.what, beside, apart)
+		restored := openFromSnapshotOf(t, t.TempDir(), s)
+		if inline, separate := countBodies(t, restored); inline != step.inline || separate != step.separate {
+			t.Errorf("%s: the image has %d inline and %d separate bodies", step.what, inline, separate)
 		}
-		verifyAll(t, imaged)
-		if readImageParts(t, imageOf(t, s)) != readImageParts(t, imageOf(t, imaged)) {
+		verifyAll(t, restored)
+		if readImageParts(t, imageOf(t, s)) != readImageParts(t, imageOf(t, restored)) {
 			t.Errorf("%s: the image of the restored state differs from the first image", step.what)
 		}
-		mustClose(t, imaged)
+		mustClose(t, restored)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// subjects returns n consecutive numbers of subjects.
+// subjectRange returns n consecutive subject numbers, starting at from.
 func subjects(from, n int) []int {
 	list := make([]int, n)
 	for i := range list {
@@ -26,8 +26,8 @@ func subjects(from, n int) []int {
 	return list
 }
 
-// tokensOf counts the tokens for a filter. Some damage makes badger panic. This ends a node, so it
-// is no wrong answer.
+// countTokens scans and counts the tokens of all listed subjects. It treats a panic in badger as
+// detected damage, because a node that crashes gives no wrong answer.
 func tokensOf(s *Store) (n int, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -38,22 +38,22 @@ func tokensOf(s *Store) (n int, err error) {
 	return n, err
 }
 
-// If a scan ended early without an error, the filter would be incomplete, and checks would miss
-// listed subjects.
+// A node builds its filter of listed subjects from a scan. If the scan ended early without an
+// error, payment checks would miss listed subjects.
 func TestScanOfADamagedStateFails(t *testing.T) {
 	const each, commands = 500, 8
 	log := newTestLog()
 	for i := range commands {
 		log.publish(log.acquirer, "", subjects(i*each, each)...)
 	}
-	sound := t.TempDir()
-	s := openStore(t, sound, Options{})
+	intactDir := t.TempDir()
+	s := openStore(t, intactDir, Options{})
 	mustApply(t, s, log.entries)
 	mustClose(t, s)
 	found := 0
 	for part := range 16 {
 		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(sound)); err != nil {
+		if err := os.CopyFS(dir, os.DirFS(intactDir)); err != nil {
 			t.Fatal(err)
 		}
 		tables, err := filepath.Glob(filepath.Join(dir, "state-1", "*.sst"))
@@ -88,7 +88,7 @@ func TestScanOfADamagedStateFails(t *testing.T) {
 		mustClose(t, damaged)
 	}
 	if found == 0 {
-		t.Error("no damage met the links; this test shows nothing")
+		t.Error("no damage was detected, so the test verified nothing")
 	}
 }
 
@@ -99,7 +99,7 @@ func TestOnlyPanicsOfBadgerBecomeErrors(t *testing.T) {
 	gen := s.committed.Load().gen
 	err := s.queryNewest(func(*meta, *badger.Txn) error { return gen.db.Update(nil) }) // not in managed mode
 	if !errors.Is(err, ErrDamaged) {
-		t.Errorf("badger's: %v", err)
+		t.Errorf("panic in badger: got %v, want ErrDamaged", err)
 	}
 	defer func() {
 		if p := recover(); p != "ours" {
@@ -116,7 +116,8 @@ func forgeImage(image []byte, change func(image []byte) []byte) []byte {
 	return append(body, sum[:]...)
 }
 
-// findPart returns the offsets of a record in an image: its kind, key and value with their lengths.
+// findImageRecord returns the byte range of a record in an image. The range includes the record's
+// kind, its key and value, and their lengths.
 func findPart(t *testing.T, image, key []byte) (from, to int) {
 	t.Helper()
 	framed := append(binary.BigEndian.AppendUint32([]byte{key[0]}, uint32(len(key))), key...)
@@ -128,8 +129,9 @@ func findPart(t *testing.T, image, key []byte) (from, to int) {
 	return from, value + 4 + int(binary.BigEndian.Uint32(image[value:]))
 }
 
-// The digest in the last leaf covers neither links nor bodies. So this digest alone would accept an
-// image that lacks one of them, and checks would miss a listed subject.
+// The last ledger entry has a digest of the state. The digest covers neither links (index entries)
+// nor bodies (the contents of listings). If an image without one of them were accepted, payment
+// checks would miss a listed subject.
 func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 	log := newTestLogOf(7) // each body is a part of its own
 	rules := risk.NewBody([]byte("rules"))
@@ -144,7 +146,7 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 		from, to := findPart(t, image, link)
 		return append(image[:from], image[to:]...)
 	}
-	count := func(image []byte, by int) []byte {
+	addToLinkCount := func(image []byte, by int) []byte {
 		links := image[len(imageMagic)+32+4+1+6*8:]
 		binary.BigEndian.PutUint64(links, binary.BigEndian.Uint64(links)+uint64(by))
 		return image
@@ -159,14 +161,14 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 	leaf := source.Head().Size - 1
 	for what, change := range map[string]func([]byte) []byte{
 		"a link is missing":                     without,
-		"a link is missing and was not counted": func(image []byte) []byte { return count(without(image), -1) },
+		"a link is missing and was not counted": func(image []byte) []byte { return addToLinkCount(without(image), -1) },
 		"a link leads to another listing":       flipped(link),
 		"a link leads to a listing about something else": func(image []byte) []byte {
 			from, to := findPart(t, image, log.linkOf(3))
 			extra := bytes.Replace(image[from:to], log.linkOf(3), log.linkOf(9), 1)
-			return count(slices.Concat(image[:to], extra, image[to:]), 1)
+			return addToLinkCount(slices.Concat(image[:to], extra, image[to:]), 1)
 		},
-		"a rule set says something else": flipped(bodyKey(risk.ItemID{Leaf: leaf - 1})),
+		"a rule set is altered": flipped(bodyKey(risk.ItemID{Leaf: leaf - 1})),
 		"a body is missing": func(image []byte) []byte {
 			from, to := findPart(t, image, bodyKey(risk.ItemID{Leaf: leaf, Item: 1}))
 			return append(image[:from], image[to:]...)
@@ -178,7 +180,7 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 			extra = append(binary.BigEndian.AppendUint32(extra, 16), make([]byte, 16)...)
 			return slices.Concat(image[:to], extra, image[to:])
 		},
-		"a body says something else": flipped(bodyKey(risk.ItemID{Leaf: leaf, Item: 1})),
+		"a body is altered": flipped(bodyKey(risk.ItemID{Leaf: leaf, Item: 1})),
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
@@ -194,12 +196,12 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	if err := install(s, forgeImage(image, bytes.Clone), source.Position()); err != nil {
-		t.Errorf("the image as it was: %v", err)
+		t.Errorf("the unchanged image was refused: %v", err)
 	}
 }
 
-// The sender of an image can compute the digest of its changed records. But it cannot change the
-// digest in the last leaf, which the other nodes have signed.
+// An image's digest must match the digest in its last ledger entry (leaf). A forger can recompute
+// the former, but cannot change the latter, which the other nodes have signed.
 func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	log := newTestLog()
 	node := &risk.NodeRecord{Node: risk.ID{7}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
@@ -227,7 +229,7 @@ func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	}
 }
 
-// deleteNewest deletes a key in the newest version, without the store's knowledge.
+// deleteKeyDirectly deletes a key in the newest version, without the store's knowledge.
 func deleteNewest(t *testing.T, s *Store, key []byte) {
 	t.Helper()
 	c := s.begin()
@@ -239,11 +241,11 @@ func deleteNewest(t *testing.T, s *Store, key []byte) {
 	}
 }
 
-// If a command meets damage, this replica would differ from the others after it. So the store keeps
-// the entries before it, and applies nothing more.
+// Applying a command to damaged data would make this replica differ from the others. So the store
+// keeps the entries before that command, and applies nothing more.
 func TestDamageStopsTheStoreForGood(t *testing.T) {
 	for what, lost := range map[string]struct {
-		note string // a long one keeps the body apart
+		note string // a long note puts the body in a separate record
 		key  func(risk.ListingID) []byte
 	}{
 		"record": {"", risk.ListingRecordKey},
@@ -274,12 +276,13 @@ func TestDamageStopsTheStoreForGood(t *testing.T) {
 				t.Errorf("the store says %v", s.Err())
 			}
 			if r := s.Apply(log.entries[from+2:]); !errors.Is(r[0].Err, ErrDamaged) {
-				t.Errorf("it went on: %+v", r[0])
+				t.Errorf("a later entry: got %+v, want ErrDamaged", r[0])
 			}
 		})
 	}
 }
 
+// Open loads the small tables, such as the institutions, and must notice a missing record.
 func TestASmallRecordThatIsLostStopsTheStart(t *testing.T) {
 	log := newTestLog()
 	dir := t.TempDir()
@@ -294,7 +297,7 @@ func TestASmallRecordThatIsLostStopsTheStart(t *testing.T) {
 
 func TestFailedCommitAppliesNothing(t *testing.T) {
 	log := newTestLog()
-	s := openStore(t, t.TempDir(), Options{OnCut: func(TransactionChanges) { t.Error("a cut was told of") }})
+	s := openStore(t, t.TempDir(), Options{OnCut: func(TransactionChanges) { t.Error("OnCut was called although the commit failed") }})
 	mustClose(t, s) // badger takes no commit any more
 	for i, r := range s.Apply(log.addOtherEntries(2)) {
 		if r.Err == nil || r.Result.Leaf {

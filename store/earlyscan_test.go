@@ -11,6 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// An early scan verifies listings while a snapshot is still being received.
+
 // openWithManyListings opens a store with enough ordinary listings for an early scan, one revised
 // listing (subject 2) and one with a long body (subject 0). It returns the last ledger entry that
 // created ordinary ones.

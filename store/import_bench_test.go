@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkBulkImport applies an import in the same way as consensus does: full commands about new
-// subjects, four in a batch. It also measures the CPU time of badger's background work, and the
-// disk space.
+// BenchmarkBulkImport applies an import in batches of four commands, as consensus does. Each
+// command lists as many new subjects as fit. The benchmark reports the disk space and the CPU time,
+// including badger's background work.
 func BenchmarkBulkImport(b *testing.B) {
 	const commands, batch = 400, 4
 	log := newTestLog()
@@ -39,8 +39,9 @@ func BenchmarkBulkImport(b *testing.B) {
 	}
 }
 
-// This measures a check of a listed token after an import, when there are tables of every age.
-func BenchmarkStandingBehindAnImport(b *testing.B) {
+// BenchmarkLookupAfterImport looks up listed tokens while they are spread over old and new badger
+// tables.
+func BenchmarkLookupAfterImport(b *testing.B) {
 	const commands = 600
 	log := newTestLog()
 	for i := range commands {
@@ -64,12 +65,12 @@ func BenchmarkStandingBehindAnImport(b *testing.B) {
 // ones.
 func (log *testLog) publishNew(command int) { log.publishMany(command, startTime) }
 
-// publishMany does the same as publishNew, with a date of the source.
-func (log *testLog) publishMany(command int, source int64) {
+// publishMany is like publishNew, but sets the reports' source date.
+func (log *testLog) publishMany(command int, sourceDate int64) {
 	var items []risk.Item
 	var bodies []risk.Body
 	for i := range risk.MaxItems {
-		item, body := log.newListing(i, "", 30*day, source)
+		item, body := log.newListing(i, "", 30*day, sourceDate)
 		content, err := risk.DecodeListingBody(body.Data)
 		if err != nil {
 			panic(err)

@@ -31,7 +31,8 @@ func openTestJournal(t fataler, dir string, o JournalOptions) *Journal {
 	return j
 }
 
-// newPaymentNote returns the note of a check of the n-th subject with the given number of tokens.
+// newPaymentNote returns a note, the journal's record of a checked payment. The payee is subject
+// n, with the given number of tokens.
 func newPaymentNote(n, tokens int, at int64) *PaymentNote {
 	note := &PaymentNote{At: at, Transaction: fmt.Sprintf("T-%03d", n), Amount: 9900, Currency: "CNY", Phase: risk.PhaseIn,
 		Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: 7}
@@ -49,7 +50,7 @@ func (j *Journal) mustWrite(t fataler, now int64, notes ...*PaymentNote) {
 	}
 }
 
-// findOneAlert is an Examine function that finds one alert for each note.
+// findOneAlert is a search callback that raises one alert per note, on the first visit only.
 func findOneAlert(n *PaymentNote) ([]Alert, bool) {
 	if len(n.Told) > 0 {
 		return nil, false
@@ -89,7 +90,7 @@ func TestNoteIsReadBackUnchanged(t *testing.T) {
 		}
 	}
 	if _, err := decodeNote(append(encoded, 0)); err == nil {
-		t.Error("a byte too many passes")
+		t.Error("a note with an extra byte was accepted")
 	}
 }
 
@@ -141,7 +142,7 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 		t.Errorf("%d alerts, %d lost, %v; want %d", len(list), lost, err, many)
 	}
 	if err := j.SearchAll(cancelled(), findOneAlert); !errors.Is(err, context.Canceled) {
-		t.Errorf("a search that is given up says %v", err)
+		t.Errorf("cancelled search: got %v, want context.Canceled", err)
 	}
 }
 
@@ -184,11 +185,11 @@ func TestLostAlertsAreCounted(t *testing.T) {
 	}{0: {7, 107, 5}, 99: {7, 107, 5}, 103: {3, 107, 5}, 106: {0, 107, 5}, 109: {0, 110, 2}} {
 		list, lost, err := j.Alerts(after, 100)
 		if err != nil || lost != want.lost || len(list) != want.count || list[0].Cursor != want.first {
-			t.Errorf("behind %d: %d alerts, %d lost, %v; want %+v", after, len(list), lost, err, want)
+			t.Errorf("after cursor %d: %d alerts, %d lost, %v; want %+v", after, len(list), lost, err, want)
 		}
 	}
 	if list, lost, err := j.Alerts(111, 100); err != nil || lost != 0 || len(list) != 0 {
-		t.Errorf("behind the last: %d, %d, %v", len(list), lost, err)
+		t.Errorf("after the last alert: %d, %d, %v", len(list), lost, err)
 	}
 	j.mustWrite(t, startTime+11*minute, newPaymentNote(20, 1, startTime+11*minute))
 	if s := j.Stats(); s.Alerts != 0 {
@@ -207,7 +208,7 @@ func TestJournalContinuesAfterARestart(t *testing.T) {
 	defer j.Close()
 	j.mustWrite(t, startTime, newPaymentNote(2, 2, startTime))
 	if j.Cursor() != 7 {
-		t.Errorf("the cursor is %d; a note of size 7 has come behind it", j.Cursor())
+		t.Errorf("got cursor %d, want it rewound to 7, the ledger size of the new note", j.Cursor())
 	}
 	if err := j.SearchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
@@ -218,6 +219,7 @@ func TestJournalContinuesAfterARestart(t *testing.T) {
 	}
 }
 
+// A damaged journal is replaced by an empty one, which must not reuse alert numbers.
 func TestDamagedJournalStartsEmptyWithHigherNumbers(t *testing.T) {
 	dir := t.TempDir()
 	j := openTestJournal(t, dir, JournalOptions{First: 50})
@@ -267,8 +269,7 @@ func TestAlertIsReturnedAgainAfterAFailedSync(t *testing.T) {
 	}
 }
 
-// If one alert cannot be read, the journal and the other alerts still can. Alerts of older programs
-// have no cause and no token.
+// Alerts of older programs have no cause and no token.
 func TestAlertsOfOlderProgramsAreRead(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{First: 7})
 	old := `{"Cursor":7,"At":5,"What":"lifted","Kind":1,"Listing":{"Leaf":4,"Item":1},"Code":12,"Level":1,"List":1,"Transaction":"T-1","CheckedAt":3,"Amount":9900,"Currency":"CNY","Then":6,"Now":0,"Size":9}`
@@ -333,7 +334,7 @@ func BenchmarkJournal(b *testing.B) {
 	b.ReportMetric(float64(size)/float64(b.N), "disk-B/note")
 }
 
-// tokenLike returns a token that is as random as a real one.
+// realisticToken returns a token that is as random as a real one.
 func tokenLike(n int) risk.Token {
 	hash := sha(numberedKey(0, uint64(n)))
 	return risk.Token(hash[:16])

@@ -14,7 +14,8 @@ import (
 
 // The newest changes are in a table that is damaged while the node runs. Badger then returns older
 // values from other tables without an error: an expired listing instead of its renewal, one
-// reporter of two, or a listing that was lifted since. The sum of the token shows that.
+// reporter of two, or a listing that was lifted since. A checksum over the token's links (index
+// entries) must reveal this.
 func TestOlderLinksOfATokenAreRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		after  int64
@@ -40,7 +41,7 @@ func TestOlderLinksOfATokenAreRefused(t *testing.T) {
 			log.now += c.after
 			c.change(log, first)
 			mustApply(t, s, log.entries)
-			sound, want, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(120))
+			intactList, intactSum, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(120))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,10 +56,10 @@ func TestOlderLinksOfATokenAreRefused(t *testing.T) {
 			switch {
 			case err != nil && !errors.Is(err, ErrDamaged):
 				t.Error(err)
-			case err == nil && reflect.DeepEqual(list, sound):
-				t.Error("the rot has struck nothing")
-			case err == nil && sum == want:
-				t.Errorf("%v is taken for %v", list, sound)
+			case err == nil && reflect.DeepEqual(list, intactList):
+				t.Error("the damage had no effect, so the test verified nothing")
+			case err == nil && sum == intactSum:
+				t.Errorf("the stale listings %v have the same checksum as %v", list, intactList)
 			}
 			_ = s.Close() // closing may find the damage, too
 		})
@@ -104,7 +105,7 @@ func TestTokenSumsEqualThoseOfTheScan(t *testing.T) {
 		}
 	}
 	if gone == 0 || len(read) == 0 {
-		t.Errorf("%d tokens are gone, %d are there: nothing was purged, or all", gone, len(read))
+		t.Errorf("got %d purged and %d remaining tokens, want some of each", gone, len(read))
 	}
 	mustClose(t, s)
 }
@@ -116,7 +117,7 @@ func idOf(t *testing.T, log *testLog, signed *risk.Signed) risk.ListingID {
 			return risk.ListingID{Leaf: uint64(i)}
 		}
 	}
-	t.Fatal("nobody has proposed it")
+	t.Fatal("the command is not in the log")
 	return risk.ListingID{}
 }
 

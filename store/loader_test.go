@@ -14,7 +14,8 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// An item number that is too high for a command would break the order of the index of due times.
+// A listing's item number must be below MaxItems. A higher one would sort incorrectly in the
+// due-time index.
 func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 0)
@@ -50,7 +51,7 @@ func requireImageError(t *testing.T, what func() error) {
 			t.Error(err)
 		}
 	case <-time.After(await.Patience):
-		t.Fatal("it is neither taken nor refused")
+		t.Fatal("timed out waiting for the image to be refused")
 	}
 }
 
@@ -65,7 +66,7 @@ func TestBadRecordBeforeManyOthersIsRefused(t *testing.T) {
 	}
 	bad := bytes.Clone(image[:head])
 	for i := range 100_000 {
-		table := byte(risk.TableCommandOutcomes) // the first cannot be read
+		table := byte(risk.TableCommandOutcomes) // the first record is invalid in this table
 		if i > 0 {
 			table = risk.TableMaxLifetimes // records of this table have no due time
 		}
@@ -91,7 +92,7 @@ func TestArchiveWithAFlippedBitIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustClose(t, source)
-	key := risk.ListingRecordKey(risk.ListingID{Leaf: 3, Item: 499}) // the last of its leaf, so that the order holds
+	key := risk.ListingRecordKey(risk.ListingID{Leaf: 3, Item: 499}) // its command's last item, so the keys stay sorted
 	at := bytes.Index(archive.Bytes(), append([]byte{risk.TableListings, 0, 0, 0, byte(len(key))}, key...))
 	if at < 0 {
 		t.Fatal("the listing is not in the archive")

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// reviseLargest adds the command that needs the largest transaction. It revises as many listings as
-// possible, each with the longest body that still fits into one entry.
+// addLargestCommand adds the command that needs the largest transaction. It revises as many
+// listings as possible, each with the longest body that still fits into one entry.
 func (log *testLog) reviseLargest(note string) {
 	text := strings.Repeat("x", risk.MaxTextBytes)
 	var items []risk.Item
@@ -31,8 +31,8 @@ func (log *testLog) reviseLargest(note string) {
 	log.propose(log.acquirer, &risk.Listings{}, items, bodies)
 }
 
-// publishCaseMembers adds as many listings as one command can change without naming them. Each is
-// in a case with a listing that the largest command revises.
+// publishCaseMembers adds cases with two listings each. The largest command revises one listing of
+// each case, and so changes the other indirectly. The number of cases is the limit for such changes.
 func (log *testLog) publishCaseMembers() {
 	text := strings.Repeat("y", 300)
 	for n := range risk.MaxIndirectChanges {
@@ -43,8 +43,8 @@ func (log *testLog) publishCaseMembers() {
 	}
 }
 
-// Even with the smallest table in memory, a node accepts every command and every chunk that others
-// accept.
+// Badger's memtable limits the size of a transaction. Even with the smallest memtable, a node must
+// accept every command and every downloaded chunk of the ledger that other nodes accept.
 func TestSmallestTableInMemoryHoldsTheLargestCommand(t *testing.T) {
 	log := newTestLog()
 	log.publishCaseMembers()
@@ -73,6 +73,6 @@ func TestSmallestTableInMemoryHoldsTheLargestCommand(t *testing.T) {
 	fetch(t, small, s)
 	verifyAll(t, small)
 	if _, err := Open(t.TempDir(), Options{MemTableBytes: MinMemTableBytes - 1, Logger: discardLogger}); err == nil || !strings.Contains(err.Error(), "10485760") {
-		t.Errorf("a smaller one: %v", err)
+		t.Errorf("memtable below the minimum: got %v, want an error that names the minimum", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// applyMany applies the given number of small commands in batches.
+// applySmallCommands applies the given number of small commands in batches.
 func applyMany(t *testing.T, s *Store, log *testLog, commands int) {
 	t.Helper()
 	for i := range commands {

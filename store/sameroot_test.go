@@ -15,8 +15,8 @@ import (
 
 func sha(b []byte) risk.Hash { return sha256.Sum256(b) }
 
-// commitRecorder has the changes of links from all calls of OnCut. It knows every token that has a
-// link, and also some tokens that have none any more.
+// commitRecorder tracks links (index entries) through OnCut, which the store calls after each
+// commit. It remembers every token that has ever had a link.
 type commitRecorder struct {
 	version uint64
 	linked  map[Key]bool
@@ -45,9 +45,10 @@ func (k *commitRecorder) sum(version uint64, of Key) (uint16, bool) {
 	return sum, version == k.version && sum != 0
 }
 
-// This is the most important property of replication. The same entries give the same root and
-// digest, whatever transactions, restarts and images come in between, and whether links are read
-// from disk or known from earlier calls of OnCut. Rapid prints the seed.
+// This is the most important property of replication. The same entries must give the same root and
+// digest. It must not matter how they are split into transactions, or whether the store restarts or
+// installs an image. Nor may it matter whether links come from disk or from a commitRecorder. Rapid
+// prints the seed.
 func TestTheSameEntriesGiveTheSameRoot(t *testing.T) {
 	t.Parallel()
 	base := t.TempDir()
@@ -64,8 +65,8 @@ func TestTheSameEntriesGiveTheSameRoot(t *testing.T) {
 		wanted := headsOf(mustApply(t, want, log.entries))
 
 		k := rapid.IntRange(1, len(log.entries)).Draw(t, "k")
-		knows := &commitRecorder{}
-		cuts := openStore(t, filepath.Join(dir, "cuts"), Options{OnCut: knows.onCut, Lacks: knows.isUnlisted, Sum: knows.sum})
+		recorder := &commitRecorder{}
+		batched := openStore(t, filepath.Join(dir, "cuts"), Options{OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
 		var got []risk.Head
 		var image []byte
 		var at Position
@@ -74,24 +75,24 @@ func TestTheSameEntriesGiveTheSameRoot(t *testing.T) {
 			if from < k {
 				to = min(to, k)
 			}
-			got = append(got, headsOf(mustApply(t, cuts, log.entries[from:to]))...)
+			got = append(got, headsOf(mustApply(t, batched, log.entries[from:to]))...)
 			if to == k { // an image, a restart, and raft delivers some entries again
-				image, at = imageOf(t, cuts), cuts.Position()
-				mustClose(t, cuts)
-				cuts = openStore(t, filepath.Join(dir, "cuts"), Options{Network: log.network, OnCut: knows.onCut, Lacks: knows.isUnlisted, Sum: knows.sum})
-				if !mustApply(t, cuts, log.entries[from:to])[0].Skipped {
+				image, at = imageOf(t, batched), batched.Position()
+				mustClose(t, batched)
+				batched = openStore(t, filepath.Join(dir, "cuts"), Options{Network: log.network, OnCut: recorder.onCut, Lacks: recorder.isUnlisted, Sum: recorder.sum})
+				if !mustApply(t, batched, log.entries[from:to])[0].Skipped {
 					t.Fatalf("an entry was applied twice")
 				}
 			}
 			from = to
 		}
-		defer cuts.Close()
+		defer batched.Close()
 		for i := range wanted {
 			if got[i] != wanted[i] {
-				t.Fatalf("after entry %d the head is %v with cuts, %v without", i+1, got[i], wanted[i])
+				t.Fatalf("after entry %d the head is %v in several batches, but %v in one", i+1, got[i], wanted[i])
 			}
 		}
-		requireSameState(t, "other cuts and a restart", cuts, want)
+		requireSameState(t, "several batches and a restart", batched, want)
 
 		imaged := openStore(t, filepath.Join(dir, "imaged"), Options{Network: log.network})
 		defer imaged.Close()
@@ -106,14 +107,14 @@ func TestTheSameEntriesGiveTheSameRoot(t *testing.T) {
 		}
 		requireSameState(t, "an image", imaged, want)
 		if _, err := imaged.VerifyAll(ctx); err != nil {
-			t.Fatalf("what the image became does not hold together: %v", err)
+			t.Fatalf("the store restored from the image is inconsistent: %v", err)
 		}
 
 		replayed := openStore(t, filepath.Join(dir, "replayed"), Options{Network: log.network})
 		defer replayed.Close()
 		replayFrom(t, replayed, want)
 		if replayed.Head() != want.Head() || replayed.Digest() != want.Digest() {
-			t.Fatalf("a replay comes to %v, the node is at %v", replayed.Head(), want.Head())
+			t.Fatalf("after the replay: got head %v, want %v", replayed.Head(), want.Head())
 		}
 	})
 }
@@ -159,12 +160,12 @@ func sentImageOf(t fataler, s *Store) []byte {
 	defer image.Close()
 	data, err := io.ReadAll(image)
 	if err != nil || int64(len(data)) != image.Size() {
-		t.Fatalf("image of %d bytes says %d, %v", len(data), image.Size(), err)
+		t.Fatalf("read %d bytes of the image, want %d (error: %v)", len(data), image.Size(), err)
 	}
 	return data
 }
 
-// makeImage returns an image of a world, and its position.
+// makeImage applies the log to a new store, and returns that store's image and position.
 func makeImage(t *testing.T, log *testLog) (image []byte, at Position) {
 	t.Helper()
 	source := openStore(t, t.TempDir(), Options{})
@@ -255,7 +256,7 @@ func TestADamagedImageIsRefusedAndTheOldStateStays(t *testing.T) {
 		refused("a flipped bit", damaged, source.Position())
 		refused("a cut tail", image[:i], source.Position())
 	}
-	refused("more behind the end", append(bytes.Clone(image), 0), source.Position())
+	refused("a trailing byte", append(bytes.Clone(image), 0), source.Position())
 	refused("another position", image, Position{Index: source.Position().Index + 1, Term: 1})
 
 	found, _, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(2))
@@ -263,9 +264,9 @@ func TestADamagedImageIsRefusedAndTheOldStateStays(t *testing.T) {
 		t.Fatalf("the old state answers %v, %v", found, err)
 	}
 	if err := install(s, image, source.Position()); err != nil {
-		t.Fatalf("the sound image: %v", err)
+		t.Fatalf("the intact image: %v", err)
 	}
-	requireSameState(t, "the sound image", s, source)
+	requireSameState(t, "the intact image", s, source)
 	s.backgroundTasks.Wait()
 	entries, err := os.ReadDir(dir)
 	if err != nil {

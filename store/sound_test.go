@@ -12,13 +12,15 @@ import (
 	"github.com/risknet/risknet/store/sst"
 )
 
-// manyTables makes and closes a state whose tables are separated by prefix, as in a large state.
-func manyTables(t testing.TB, dir string) (log *testLog, bulky, other []tableRef) {
+// createManyTables creates and closes a state whose badger tables are separated by key prefix, as
+// in a large state. It returns the tables that are fully verified only after Open, and those that
+// are verified before.
+func manyTables(t testing.TB, dir string) (log *testLog, verifiedLater, verifiedFirst []tableRef) {
 	t.Helper()
 	log = newTestLog()
 	const each = 256
 	old := tableBytes
-	tableBytes = 2 << 20 // so that a few listings have some
+	tableBytes = 2 << 20 // small, so that these listings fill several tables
 	t.Cleanup(func() { tableBytes = old })
 	for i := range 128 {
 		var items []risk.Item
@@ -36,12 +38,12 @@ func manyTables(t testing.TB, dir string) (log *testLog, bulky, other []tableRef
 	mergeTables(t, gen.db)
 	mustClose(t, s)
 	options := badgerOptions(gen.dir, 32<<20, discardLogger)
-	bulky, err := verifyBeforeOpen(gen.dir, options, false)
+	verifiedLater, err := verifyBeforeOpen(gen.dir, options, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	later := map[uint64]bool{}
-	for _, ref := range bulky {
+	for _, ref := range verifiedLater {
 		later[ref.id] = true
 	}
 	manifest, err := readManifest(gen.dir, options)
@@ -50,13 +52,13 @@ func manyTables(t testing.TB, dir string) (log *testLog, bulky, other []tableRef
 	}
 	for _, ref := range manifestTables(gen.dir, manifest) {
 		if !later[ref.id] {
-			other = append(other, ref)
+			verifiedFirst = append(verifiedFirst, ref)
 		}
 	}
-	if len(bulky) == 0 || len(other) == 0 {
-		t.Fatalf("%d tables in bulk and %d others", len(bulky), len(other))
+	if len(verifiedLater) == 0 || len(verifiedFirst) == 0 {
+		t.Fatalf("got %d tables verified later and %d verified first, want some of each", len(verifiedLater), len(verifiedFirst))
 	}
-	return log, bulky, other
+	return log, verifiedLater, verifiedFirst
 }
 
 // damageFirstBlock damages the first block of a table.
@@ -86,8 +88,8 @@ func damageAt(t *testing.T, path string, at int64) {
 // checks, but applies nothing.
 func TestNothingIsAppliedToADamagedTable(t *testing.T) {
 	dir := t.TempDir()
-	log, bulky, _ := manyTables(t, dir)
-	damageMiddleBlock(t, bulky[0].path)
+	log, verifiedLater, _ := manyTables(t, dir)
+	damageMiddleBlock(t, verifiedLater[0].path)
 	s := openStore(t, dir, Options{})
 	at := s.Position()
 	log.publish(log.acquirer, "later", 3)
@@ -97,7 +99,7 @@ func TestNothingIsAppliedToADamagedTable(t *testing.T) {
 		}
 	}
 	if err := s.WaitForChecksums(ctx); !errors.Is(err, ErrDamaged) || s.Position().Index != at.Index {
-		t.Errorf("it stands at %d, was at %d, and is %v", s.Position().Index, at.Index, err)
+		t.Errorf("got index %d, want %d and ErrDamaged (error: %v)", s.Position().Index, at.Index, err)
 	}
 	if _, err := s.OpenImage(ctx.Err); !errors.Is(err, ErrDamaged) {
 		t.Errorf("an image of it: %v", err)
@@ -109,8 +111,8 @@ func TestNothingIsAppliedToADamagedTable(t *testing.T) {
 // are read before the first check.
 func TestDamagedTableOfLinksStopsTheStart(t *testing.T) {
 	dir := t.TempDir()
-	_, _, other := manyTables(t, dir)
-	for _, ref := range other {
+	_, _, verifiedFirst := manyTables(t, dir)
+	for _, ref := range verifiedFirst {
 		sound, err := os.ReadFile(ref.path)
 		if err != nil {
 			t.Fatal(err)
@@ -118,7 +120,7 @@ func TestDamagedTableOfLinksStopsTheStart(t *testing.T) {
 		damageFirstBlock(t, ref.path)
 		if s, err := Open(dir, Options{Logger: discardLogger}); err == nil {
 			mustClose(t, s)
-			t.Errorf("table %s was taken", filepath.Base(ref.path))
+			t.Errorf("Open accepted the damaged table %s", filepath.Base(ref.path))
 		} else if !errors.Is(err, ErrDamaged) {
 			t.Errorf("table %s: %v", filepath.Base(ref.path), err)
 		}
@@ -129,15 +131,15 @@ func TestDamagedTableOfLinksStopsTheStart(t *testing.T) {
 	mustClose(t, openStore(t, dir, Options{}))
 }
 
-// If a merge begins at an unreadable block, it also loses the tables behind it, such as those of
-// links. So the first block of each table is read at the start.
+// If badger starts to merge tables at an unreadable block, it also loses the following tables, such
+// as the index of listings. So Open reads the first block of each table.
 func TestTableWithADamagedFirstBlockStopsTheStart(t *testing.T) {
 	dir := t.TempDir()
-	_, bulky, _ := manyTables(t, dir)
-	damageFirstBlock(t, bulky[0].path)
+	_, verifiedLater, _ := manyTables(t, dir)
+	damageFirstBlock(t, verifiedLater[0].path)
 	if s, err := Open(dir, Options{Logger: discardLogger}); err == nil {
 		mustClose(t, s)
-		t.Error("it was taken")
+		t.Error("Open accepted the damaged table")
 	} else if !errors.Is(err, ErrDamaged) {
 		t.Error(err)
 	}
@@ -166,19 +168,19 @@ func TestMergedTableIsKeptUntilItWasRead(t *testing.T) {
 	mustClose(t, s)
 }
 
-// If badger has merged a table before the store could keep it, only the digest shows missing
-// records.
+// Badger may merge and delete a table before the store has verified its checksums. Lost records can
+// then be detected only by recomputing the state's digest.
 func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		dir := t.TempDir()
-		_, bulky, _ := manyTables(t, dir)
+		_, verifiedLater, _ := manyTables(t, dir)
 		s := openStore(t, dir, Options{})
 		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
 		}
 		gen := s.committed.Load().gen
 		if damaged {
-			damageMiddleBlock(t, bulky[0].path)
+			damageMiddleBlock(t, verifiedLater[0].path)
 		}
 		mergeTables(t, gen.db)
 		gen.startVerification([]tableRef{{id: 1 << 40}}, false)
@@ -204,9 +206,9 @@ func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(filepath.Join(gen.dir, unverifiedFile)); !errors.Is(err, os.ErrNotExist) {
-			t.Fatalf("all was read, and the note is there: %v", err)
+			t.Fatalf("all tables are verified, but unverifiedFile remains: %v", err)
 		}
-		if damaged { // as a merge that met a damaged block would leave it: an entry of what is due is gone
+		if damaged { // imitate a merge that lost a key in a damaged block
 			deleteDueKey(t, gen)
 		}
 		mustClose(t, s)
@@ -218,7 +220,7 @@ func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 			t.Errorf("damaged is %v: %v", damaged, err)
 		}
 		if _, err := os.Stat(filepath.Join(gen.dir, unverifiedFile)); (err == nil) != damaged {
-			t.Errorf("damaged is %v, and of the note: %v", damaged, err)
+			t.Errorf("damaged is %v, but Stat of unverifiedFile returned %v", damaged, err)
 		}
 		mustClose(t, s)
 	}
@@ -265,7 +267,7 @@ func BenchmarkOpen(b *testing.B) {
 }
 
 // If an image replaces a state while its tables are read, the node must not stop.
-func TestReplacedStateIsNotVerifiedToTheEnd(t *testing.T) {
+func TestReplacingTheStateAbandonsItsVerification(t *testing.T) {
 	small := newTestLog()
 	small.publish(small.acquirer, "", 1)
 	image, at := makeImage(t, small)
@@ -278,12 +280,12 @@ func TestReplacedStateIsNotVerifiedToTheEnd(t *testing.T) {
 	defer mustClose(t, s)
 	old := s.committed.Load().gen
 	if err := old.waitVerified(ctx); !errors.Is(err, errMergedUnverified) {
-		t.Fatalf("there is nothing to prove: %v", err)
+		t.Fatalf("setup: got %v, want errMergedUnverified", err)
 	}
 	if err := install(s, image, at); err != nil {
 		t.Fatal(err)
 	}
-	old.verification.end() // as leave does, some time
+	old.verification.end() // as closing the old state eventually does
 	if err := s.verifyByDigest(old); !errors.Is(err, errStateClosed) {
 		t.Errorf("of the old state: %v", err)
 	}

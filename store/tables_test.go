@@ -26,13 +26,13 @@ func TestTablesOfAProtocolDoNotChange(t *testing.T) {
 
 // If a table is missing in package store, a node that has applied a record of it cannot start
 // again.
-func TestEachTableOfTheLawIsStored(t *testing.T) {
-	law, err := os.ReadFile("../risk/record.go")
+func TestEachTableOfPackageRiskIsStored(t *testing.T) {
+	source, err := os.ReadFile("../risk/record.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var known []byte
-	for _, table := range regexp.MustCompile(`(?m)^\ttable\w+ *= '(.)'`).FindAllSubmatch(law, -1) {
+	for _, table := range regexp.MustCompile(`(?m)^\ttable\w+ *= '(.)'`).FindAllSubmatch(source, -1) {
 		known = append(known, table[1][0])
 	}
 	if slices.Sort(known); string(known) != string(tables) {

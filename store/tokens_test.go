@@ -11,8 +11,9 @@ import (
 	"github.com/risknet/risknet/store/sst"
 )
 
-// With any number of readers, each token is returned once, with the sum of all its links. There are
-// tokens at both ends of each part, kinds without tokens, and tokens with several links.
+// Tokens splits the key range into parts and reads them concurrently. It must return each token
+// once, with the checksum of all its links (index entries). The test data has tokens at both ends
+// of each part, kinds without tokens, and tokens with several links.
 func TestTokensAreReadInParts(t *testing.T) {
 	dir := t.TempDir()
 	w := sst.NewWriter(dir, badgerOptions(dir, MinMemTableBytes, discardLogger), 3)
@@ -91,6 +92,6 @@ func requireTokensStop(t *testing.T, r *Reader, after int) {
 		return nil
 	})
 	if !errors.Is(err, enough) {
-		t.Errorf("a reader that has enough is told %v", err)
+		t.Errorf("got %v, want the callback's error", err)
 	}
 }

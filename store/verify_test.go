@@ -12,36 +12,37 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If any record, link, body, due time, leaf or hash is lost or changed, a scan finds and names it.
+// If any stored value is lost or changed, VerifyAll must find and name it. A link is an index
+// entry, a body is a listing's content, and a leaf is a ledger entry.
 func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 	log := newTestLog()
 	publishManyLeaves(log, 3)
 	command := log.publish(log.bank, "", 2).ID()
 	id := risk.ListingID{Leaf: 3}
-	alone := recordAlone(t, log, id)
+	record := recordAlone(t, log, id)
 	for what, one := range map[string]struct {
-		key   []byte
-		value []byte // nil loses it
-		names string
+		key      []byte
+		value    []byte // nil deletes the key
+		wantText string
 	}{
-		"a listing is lost":       {risk.ListingRecordKey(id), nil, "1 of 2 listings"},
-		"an institution is lost":  {append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...), nil, "small tables"},
-		"an outcome is forgotten": {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not match the digest"},
-		"a link is lost":          {log.linkOf(1), nil, "1 of 2 links"},
-		"a link leads elsewhere":  {log.linkOf(1), risk.ItemID{Leaf: 6}.AppendTo(nil), "listing 6.0"},
-		"a link leads nowhere":    {log.linkOf(1), listingAt(1<<48+3, 0).AppendTo(nil), "listing 281474976710659.0"},
-		"a body is lost":          {risk.ListingRecordKey(id), joinListing(alone, nil), "body 3.0"},
-		"a body is changed":       {risk.ListingRecordKey(id), joinListing(alone, make([]byte, 40)), "body 3.0"},
-		"a body is there twice":   {bodyKey(id), make([]byte, 40), "3 bodies for 2"},
-		"a listing is cut short":  {risk.ListingRecordKey(id), joinListing(alone, nil)[:20], "cut short"},
-		"a body too many":         {bodyKey(risk.ItemID{Leaf: 1}), make([]byte, 40), "3 bodies for 2"},
-		"what is due is unknown":  {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of the index of due times"},
-		"a leaf is lost":          {numberedKey(prefixLeaf, 2), nil, "leaf 2"},
-		"a leaf is changed":       {numberedKey(prefixLeaf, 2), []byte{1}, "leaf 2"},
-		"a hash is lost":          {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), nil, "hash 2"},
-		"a hash is changed":       {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), make([]byte, 32), "hash 2"},
-		"the position is another": {[]byte(keyMeta), []byte{1}, "position"},
-		"a cut is lost":           {numberedKey(prefixLastTxn, 2), []byte{}, "after entry 2"},
+		"a listing is lost":                           {risk.ListingRecordKey(id), nil, "1 of 2 listings"},
+		"an institution is lost":                      {append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...), nil, "small tables"},
+		"an outcome is forgotten":                     {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not match the digest"},
+		"a link is lost":                              {log.linkOf(1), nil, "1 of 2 links"},
+		"a link leads elsewhere":                      {log.linkOf(1), risk.ItemID{Leaf: 6}.AppendTo(nil), "listing 6.0"},
+		"a link leads nowhere":                        {log.linkOf(1), listingAt(1<<48+3, 0).AppendTo(nil), "listing 281474976710659.0"},
+		"a body is lost":                              {risk.ListingRecordKey(id), joinListing(record, nil), "body 3.0"},
+		"a body is changed":                           {risk.ListingRecordKey(id), joinListing(record, make([]byte, 40)), "body 3.0"},
+		"a body is there twice":                       {bodyKey(id), make([]byte, 40), "3 bodies for 2"},
+		"a listing is cut short":                      {risk.ListingRecordKey(id), joinListing(record, nil)[:20], "cut short"},
+		"a body too many":                             {bodyKey(risk.ItemID{Leaf: 1}), make([]byte, 40), "3 bodies for 2"},
+		"an extra due key":                            {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of the index of due times"},
+		"a leaf is lost":                              {numberedKey(prefixLeaf, 2), nil, "leaf 2"},
+		"a leaf is changed":                           {numberedKey(prefixLeaf, 2), []byte{1}, "leaf 2"},
+		"a hash is lost":                              {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), nil, "hash 2"},
+		"a hash is changed":                           {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), make([]byte, 32), "hash 2"},
+		"the position is changed":                     {[]byte(keyMeta), []byte{1}, "position"},
+		"the marker of the last transaction is wrong": {numberedKey(prefixLastTxn, 2), []byte{}, "after entry 2"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
@@ -58,16 +59,16 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 			if err := errors.Join(err, c.txn.CommitAt(s.Version(), nil)); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := s.VerifyAll(ctx); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), one.names) {
-				t.Errorf("verified: %v; want it to name %q", err, one.names)
+			if _, err := s.VerifyAll(ctx); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), one.wantText) {
+				t.Errorf("verified: %v; want it to name %q", err, one.wantText)
 			}
 		})
 	}
 }
 
-// All records are there and intact, but some are in a wrong place. A count cannot find this, and a
-// sum cannot tell which records they are. The scan also looks at listings that were revised or
-// replaced.
+// All records are there and intact, but some are in a wrong place. Counting them would not reveal
+// this, and a checksum would not say which records are affected. VerifyAll must name them, even for
+// listings that were revised or replaced.
 func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 0, 1, 2) // leaf 3
@@ -75,29 +76,29 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 	log.liftAll(3, 2)
 	log.publish(log.acquirer, "again", 1, 3) // leaf 6
 	first, old, sound := listingAt(3, 0), listingAt(3, 1), listingAt(3, 2)
-	again, due, together := listingAt(6, 0), findDueKey(t, log, sound), []byte{0, 0, 0, 0, 0, 0, 0, 4}
+	again, due, dueBitmap := listingAt(6, 0), findDueKey(t, log, sound), []byte{0, 0, 0, 0, 0, 0, 0, 4}
 	for what, one := range map[string]struct {
 		lost, put, value []byte
-		names            string
+		wantText         string
 	}{
-		"the body of a revision is lost":       {lost: bodyKey(listingAt(4, 0)), names: "body 4.0"},
-		"the body of a revision is changed":    {put: bodyKey(listingAt(4, 0)), value: make([]byte, 40), names: "body 4.0"},
-		"the body before a revision is there":  {lost: bodyKey(listingAt(4, 0)), put: bodyKey(first), value: make([]byte, 40), names: "body 3.0"},
-		"why it was lifted is lost":            {lost: bodyKey(listingAt(5, 0)), names: "body 5.0"},
-		"a body beside its record is lost":     {put: risk.ListingRecordKey(again), value: joinListing(recordAlone(t, log, again), nil), names: "body 6.0"},
-		"a body stands beside a revision":      {put: risk.ListingRecordKey(first), value: joinListing(recordAlone(t, log, first), make([]byte, 40)), names: "stored with its first body"},
-		"a link leads to an older listing":     {put: log.linkOf(1), value: old.AppendTo(nil), names: "listing 6.0"},
-		"a link is of another subject":         {lost: log.linkOf(1), put: log.linkOf(9), value: again.AppendTo(nil), names: "listing 6.0"},
-		"a link of a listing that stands":      {lost: log.linkOf(2), put: log.linkOf(9), value: sound.AppendTo(nil), names: "listing 3.2"},
-		"a link is written again":              {put: log.linkOf(2), value: sound.AppendTo(nil), names: "listing 3.2"},
-		"what is due is due at another time":   {lost: due, put: dueIndexKey(startTime, sound), value: together, names: "30002 is due"},
-		"what is due names another":            {lost: due, put: dueIndexKey(startTime, listingAt(9, 9)), value: together, names: "30002 is due"},
-		"what is due has another of its leaf":  {put: due, value: []byte{0, 0, 0, 0, 0, 0, 0, 2}, names: "30002 is due"},
-		"what is due has one too many":         {put: due, value: []byte{0, 0, 0, 0, 0, 0, 1, 4}, names: "30008 of the index of due times"},
-		"what is due is cut short":             {put: due, value: []byte{0, 0, 5}, names: "names no record"},
-		"what is due names no record":          {put: []byte{prefixDueTime, risk.TableListings}, value: []byte{}, names: "names no record"},
-		"what is due names what is never due":  {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, names: "index of due times"},
-		"a hash of the tree has a longer tail": {put: numberedKey(prefixHash, 3), value: make([]byte, 33), names: "hash 3"},
+		"the body of a revision is lost":              {lost: bodyKey(listingAt(4, 0)), wantText: "body 4.0"},
+		"the body of a revision is changed":           {put: bodyKey(listingAt(4, 0)), value: make([]byte, 40), wantText: "body 4.0"},
+		"the body before a revision is there":         {lost: bodyKey(listingAt(4, 0)), put: bodyKey(first), value: make([]byte, 40), wantText: "body 3.0"},
+		"why it was lifted is lost":                   {lost: bodyKey(listingAt(5, 0)), wantText: "body 5.0"},
+		"a body beside its record is lost":            {put: risk.ListingRecordKey(again), value: joinListing(recordAlone(t, log, again), nil), wantText: "body 6.0"},
+		"a body stands beside a revision":             {put: risk.ListingRecordKey(first), value: joinListing(recordAlone(t, log, first), make([]byte, 40)), wantText: "stored with its first body"},
+		"a link leads to an older listing":            {put: log.linkOf(1), value: old.AppendTo(nil), wantText: "listing 6.0"},
+		"a link is of another subject":                {lost: log.linkOf(1), put: log.linkOf(9), value: again.AppendTo(nil), wantText: "listing 6.0"},
+		"the link of an unchanged listing is moved":   {lost: log.linkOf(2), put: log.linkOf(9), value: sound.AppendTo(nil), wantText: "listing 3.2"},
+		"a link is written again":                     {put: log.linkOf(2), value: sound.AppendTo(nil), wantText: "listing 3.2"},
+		"a due key has the wrong time":                {lost: due, put: dueIndexKey(startTime, sound), value: dueBitmap, wantText: "30002 is due"},
+		"a due key names another listing":             {lost: due, put: dueIndexKey(startTime, listingAt(9, 9)), value: dueBitmap, wantText: "30002 is due"},
+		"a due bitmap has the wrong item":             {put: due, value: []byte{0, 0, 0, 0, 0, 0, 0, 2}, wantText: "30002 is due"},
+		"a due bitmap has an extra item":              {put: due, value: []byte{0, 0, 0, 0, 0, 0, 1, 4}, wantText: "30008 of the index of due times"},
+		"a due bitmap is truncated":                   {put: due, value: []byte{0, 0, 5}, wantText: "names no record"},
+		"a due key names no record":                   {put: []byte{prefixDueTime, risk.TableListings}, value: []byte{}, wantText: "names no record"},
+		"a due key names a record without a due time": {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, wantText: "index of due times"},
+		"a hash of the tree has a longer tail":        {put: numberedKey(prefixHash, 3), value: make([]byte, 33), wantText: "hash 3"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
@@ -105,7 +106,7 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 			for i := range log.entries { // so that each is of a version of its own
 				mustApply(t, s, log.entries[i:i+1])
 			}
-			// The two bodies without a listing are the reason of a lift and the words before a
+			// The two bodies without a listing are the reason of a lift and the text before a
 			// revision.
 			if v := verifyAll(t, s); v.Listings != 5 || v.Links != 4 || v.Bodies != 7 {
 				t.Fatalf("verified %+v", v)
@@ -121,8 +122,8 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 			if err := errors.Join(err, c.txn.CommitAt(s.Version(), nil)); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := s.VerifyAll(ctx); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), one.names) {
-				t.Errorf("verified: %v; want it to name %q", err, one.names)
+			if _, err := s.VerifyAll(ctx); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), one.wantText) {
+				t.Errorf("verified: %v; want it to name %q", err, one.wantText)
 			}
 		})
 	}
@@ -132,20 +133,20 @@ func listingAt(leaf uint64, item uint16) risk.ListingID {
 	return risk.ListingID{Leaf: leaf, Item: item}
 }
 
-// recordAlone returns the record of a listing without its body.
-func recordAlone(t *testing.T, log *testLog, id risk.ListingID) (alone []byte) {
+// recordWithoutBody returns the record of a listing without its body.
+func recordAlone(t *testing.T, log *testLog, id risk.ListingID) (record []byte) {
 	t.Helper()
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	mustApply(t, s, log.entries)
 	err := s.queryNewest(func(_ *meta, txn *badger.Txn) (err error) {
-		alone, err = getRecord(txn, risk.ListingRecordKey(id))
+		record, err = getRecord(txn, risk.ListingRecordKey(id))
 		return err
 	})
-	if err != nil || alone == nil {
+	if err != nil || record == nil {
 		t.Fatalf("listing %s has no record: %v", id, err)
 	}
-	return alone
+	return record
 }
 
 // dueIndexKey returns the key of a listing in the index of due times.
@@ -180,7 +181,7 @@ func findDueKey(t *testing.T, log *testLog, id risk.ListingID) []byte {
 func TestAListingWithoutALinkAfterAResetOfTimeIsNoDamage(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1)
-	log.now += 30 * day // a bad stamp
+	log.now += 30 * day // the clock is wrong
 	newer := log.publish(log.acquirer, "", 1)
 	log.now = startTime + minute
 	log.propose(log.hub, &risk.ResetTime{Time: log.now}, nil, nil)

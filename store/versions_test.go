@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// addOtherEntries adds n entries that change nothing, and returns them.
+// addNoOpEntries adds n entries that change nothing, and returns them.
 func (log *testLog) addOtherEntries(n int) []Entry {
 	from := len(log.entries)
 	for range n {
@@ -21,8 +21,8 @@ func (log *testLog) addOtherEntries(n int) []Entry {
 	return log.entries[from:]
 }
 
-// Thousands of transactions are written while a filter is built. If its version were deleted, a
-// busy network would never get a new filter.
+// A node scans one version of the state to build its filter of listed subjects. Thousands of
+// transactions may commit meanwhile. If they deleted that version, a busy node would never finish.
 func TestALongScanKeepsItsVersion(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2, 3)
@@ -40,7 +40,7 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 			mustApply(t, s, []Entry{e})
 		}
 		if list, _, err := s.Reader().Standing(version, risk.KindIP, tokenOf(1)); err != nil || len(list) != 1 {
-			t.Errorf("the version answers %v, %v during the scan", list, err)
+			t.Errorf("lookup during the scan: got %v, %v; want one listing", list, err)
 		}
 		return nil
 	})
@@ -49,7 +49,7 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 	}
 	mustApply(t, s, log.addOtherEntries(1))
 	if err := s.Reader().Tokens(version, nil); !errors.Is(err, ErrVersionGone) {
-		t.Errorf("after the scan the version answers %v", err)
+		t.Errorf("after the scan: got %v, want ErrVersionGone", err)
 	}
 	if _, err := s.committed.Load().gen.versions.pin(version); !errors.Is(err, ErrVersionGone) {
 		t.Errorf("a version that is gone can be pinned: %v", err)
@@ -59,15 +59,15 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 // Each version has one note about subject 1, in the listing and in the body. A reader must always
 // see the same note in both.
 func TestConcurrentReadersSeeOneVersion(t *testing.T) {
-	const cuts = 60
+	const commits = 60
 	log := newTestLog()
 	want := map[uint64]string{}
-	for i := range cuts {
+	for i := range commits {
 		note := fmt.Sprint("note ", i)
 		log.publish(log.acquirer, note, 1)
 		want[log.index] = note
 	}
-	versions := make(chan uint64, cuts)
+	versions := make(chan uint64, commits)
 	s := openStore(t, t.TempDir(), Options{OnCut: func(c TransactionChanges) { versions <- c.Version }})
 	defer s.Close()
 	var group errgroup.Group
@@ -108,8 +108,8 @@ func TestReadsWorkWhileAnImageIsInstalled(t *testing.T) {
 	mustApply(t, source, log.entries)
 	image := imageOf(t, source)
 
-	told := 0
-	s := openStore(t, t.TempDir(), Options{OnRestore: func() error { told++; return nil }})
+	restoreCalls := 0
+	s := openStore(t, t.TempDir(), Options{OnRestore: func() error { restoreCalls++; return nil }})
 	defer s.Close()
 	mustApply(t, s, log.entries[:len(log.entries)-1])
 	old, version := s.Reader(), s.Version()
@@ -139,8 +139,8 @@ func TestReadsWorkWhileAnImageIsInstalled(t *testing.T) {
 			}
 		}
 	})
-	if err := group.Wait(); err != nil || told != 1 {
-		t.Fatalf("%v; OnRestore was called %d times", err, told)
+	if err := group.Wait(); err != nil || restoreCalls != 1 {
+		t.Fatalf("%v; OnRestore was called %d times", err, restoreCalls)
 	}
 	s.backgroundTasks.Wait() // a state that was replaced is closed when its readers are done
 	if _, _, err := old.Standing(version, risk.KindIP, tokenOf(1)); !errors.Is(err, ErrVersionGone) {
@@ -172,7 +172,7 @@ func TestReadIsRepeatedAfterARestore(t *testing.T) {
 		return m.gen.view(m.version(), func(*badger.Txn) error { return nil })
 	})
 	if err != nil || len(sizes) != 2 || sizes[1] != source.Head().Size {
-		t.Errorf("asked at sizes %v: %v", sizes, err)
+		t.Errorf("the read ran at ledger sizes %v, want one retry on the new state (error: %v)", sizes, err)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestLinksAreCounted(t *testing.T) {
 	}{
 		{func() error { return c.Link(a, first) }, 1},
 		{func() error { return c.Link(a, second) }, 1},
-		{func() error { return c.Unlink(a, first) }, 1}, // a newer one has its place
+		{func() error { return c.Unlink(a, first) }, 1}, // the key now points to second, so the link stays
 		{func() error { return find(b) }, 1},
 		{func() error { return c.Link(a, second) }, 1},
 		{func() error { return c.Link(b, first) }, 2},
@@ -206,7 +206,7 @@ func TestLinksAreCounted(t *testing.T) {
 	}
 }
 
-// publishedBy returns a signed command that is not in the log.
+// newUnsentReport returns a signed command that is not in the log.
 func (log *testLog) publishedBy(a author) *risk.Signed {
 	item, body := log.newListing(9, "", day, 0)
 	return log.sign(a, &risk.Listings{}, []risk.Item{item}, []risk.Body{body})
@@ -233,16 +233,16 @@ func FuzzMeta(f *testing.F) {
 	})
 }
 
-// As long as a reader may need replaced values, badger merges them again and again. So fewer
-// versions are kept if their transactions are large.
+// Keeping old versions for readers is costly, because badger rewrites their values in every
+// compaction. So the store keeps fewer versions if the transactions are large.
 func TestFewerVersionsAreKeptOfLargeTransactions(t *testing.T) {
 	for what, c := range map[string]struct {
 		writes int64
 		want   uint64
 	}{
-		"small cuts":        {writes: 10, want: maxKeptVersions},
-		"cuts of an import": {writes: 2_000, want: minKeptVersions},
-		"cuts in between":   {writes: maxKeptWrites / 200, want: 200},
+		"small transactions":  {writes: 10, want: maxKeptVersions},
+		"large transactions":  {writes: 2_000, want: minKeptVersions},
+		"medium transactions": {writes: maxKeptWrites / 200, want: 200},
 	} {
 		t.Run(what, func(t *testing.T) {
 			const last = 3 * maxKeptVersions
@@ -255,7 +255,7 @@ func TestFewerVersionsAreKeptOfLargeTransactions(t *testing.T) {
 				t.Errorf("%d versions are kept, want %d", kept, c.want)
 			}
 			if _, err := v.pin(last - c.want); !errors.Is(err, ErrVersionGone) {
-				t.Errorf("the one before them: %v", err)
+				t.Errorf("version before the oldest kept one: got %v, want ErrVersionGone", err)
 			}
 		})
 	}

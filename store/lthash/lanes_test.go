@@ -20,7 +20,7 @@ func TestPortableArithmeticAgrees(t *testing.T) {
 			addWords(&portable, &element)
 		}
 		if native != portable {
-			t.Fatalf("the lanes differ after step %d", step)
+			t.Fatalf("the native and portable sums differ after step %d", step)
 		}
 	}
 }

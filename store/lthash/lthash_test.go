@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// plainLanes computes the lanes by the definition, one at a time.
+// plainLanes is a reference implementation of [Lanes]. It updates one 16-bit sum (lane) at a time.
 type plainLanes [Size / 2]uint16
 
 func (l *plainLanes) change(e *Hasher, key, value []byte, add bool) {
@@ -41,28 +41,28 @@ func TestLanesAddAndRemoveAsTheDefinitionSays(t *testing.T) {
 		var fast Lanes
 		var plain plainLanes
 		type record struct{ key, value []byte }
-		var in []record
+		var added []record
 		for range rapid.IntRange(1, 20).Draw(t, "steps") {
-			if len(in) > 0 && rapid.Bool().Draw(t, "remove") {
-				r := in[0]
-				in = in[1:]
+			if len(added) > 0 && rapid.Bool().Draw(t, "remove") {
+				r := added[0]
+				added = added[1:]
 				fast.Remove(e, r.key, r.value)
 				plain.change(e, r.key, r.value, false)
 				continue
 			}
 			r := record{rapid.SliceOf(rapid.Byte()).Draw(t, "key"), rapid.SliceOf(rapid.Byte()).Draw(t, "value")}
-			in = append(in, r)
+			added = append(added, r)
 			fast.Add(e, r.key, r.value)
 			plain.change(e, r.key, r.value, true)
 		}
 		if !plain.equal(&fast) {
 			t.Fatal("the lanes differ from the definition")
 		}
-		for i := len(in) - 1; i >= 0; i-- {
-			fast.Remove(e, in[i].key, in[i].value)
+		for i := len(added) - 1; i >= 0; i-- {
+			fast.Remove(e, added[i].key, added[i].value)
 		}
 		if fast != (Lanes{}) {
-			t.Fatal("what was added and removed again has left a trace")
+			t.Fatal("the lanes are not zero after all records were removed")
 		}
 	})
 }
@@ -87,7 +87,7 @@ func TestStateDigestVectors(t *testing.T) {
 
 // The output is the same as with another BLAKE3 library. The lengths of the records are around the
 // limits of its blocks, of its chunks, and of the 16 chunks that are hashed at once.
-func TestElementsAreThoseOfAnotherBLAKE3(t *testing.T) {
+func TestRecordHashMatchesAnotherBLAKE3(t *testing.T) {
 	e, other := NewHasher(), zeebo.New()
 	data := make([]byte, 40_000)
 	for i := range data {
@@ -105,7 +105,7 @@ func TestElementsAreThoseOfAnotherBLAKE3(t *testing.T) {
 		want := make([]byte, Size)
 		_, _ = other.Digest().Read(want)
 		if !bytes.Equal(e.bytes[:], want) {
-			t.Fatalf("a record of %d bytes has another element", n)
+			t.Fatalf("the libraries disagree on a record of %d bytes", n)
 		}
 	}
 }
@@ -133,12 +133,12 @@ func TestDigestIsNotSlowedByElements(t *testing.T) {
 		return best
 	}
 	alone := quickest(func() {})
-	if behind := quickest(func() { lanes.Add(e, record[:11], record) }); behind > 20*alone {
-		t.Fatalf("a digest takes %v, and %v behind an element", alone, behind)
+	if afterAdd := quickest(func() { lanes.Add(e, record[:11], record) }); afterAdd > 20*alone {
+		t.Fatalf("Digest takes %v alone, but %v after Add", alone, afterAdd)
 	}
 }
 
-func BenchmarkDigestBehindAdd(b *testing.B) {
+func BenchmarkDigestAfterAdd(b *testing.B) {
 	e := NewHasher()
 	var lanes Lanes
 	record := make([]byte, 160)
