@@ -8,15 +8,15 @@ import (
 )
 
 // A replay of an earlier part of the ledger lacks the bodies (contents) that have since been
-// deleted. The store must report the affected listings and protections.
+// deleted. VisitListingsWithoutBody and ProtectionsWithoutBody must report the affected records.
 func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	log, original := newTestLog(), openStore(t, t.TempDir(), Options{})
 	defer original.Close()
 	lifted := log.publish(log.acquirer, "", 1)
 	current := log.publish(log.acquirer, "", 2)
 	twoSubjects := log.report(log.bank, "", 0, 4, 5)
-	// The numbers 4 and 5 are subjects. The report above listed both as one case, so this report about 4
-	// also replaces the body of 5.
+	// Subjects 4 and 5 were reported together, as one case. So revising the listing of subject 4 also
+	// revises the listing of subject 5.
 	log.report(log.bank, "again", 0, 4)
 	log.protect(7, 30*day)
 	mustApply(t, original, log.entries)

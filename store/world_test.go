@@ -50,7 +50,7 @@ type testLog struct {
 // newTestLog founds a network under the newest protocol, and admits two members.
 func newTestLog() *testLog { return newTestLogOf(risk.ProtocolVersion) }
 
-// newTestLogOf founds a network under the given protocol, and admits two members.
+// newTestLogWithProtocol founds a network under the given protocol, and admits two members.
 func newTestLogOf(protocol uint32) *testLog {
 	log := &testLog{hub: newAuthor('h', 2), acquirer: newAuthor('a', 1), bank: newAuthor('b', 1), now: startTime}
 	found := &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: protocol, Threshold: 2,
@@ -95,7 +95,8 @@ func (log *testLog) addEntry(kind Kind, data []byte) {
 // tokenOf returns the token of the n-th subject.
 func tokenOf(n int) risk.Token { return risk.Token{byte(n), byte(n >> 8), 1, byte(n >> 16)} }
 
-// These notes mark listings that come from the lists of two authorities. All others are own cases.
+// These notes mark listings that come from the lists of two authorities. With any other note,
+// the listing is based on the reporter's own findings.
 const listOne, listTwo = "list one", "list two"
 
 func originOf(note string) risk.Origin {
@@ -120,7 +121,7 @@ func (log *testLog) newListing(n int, note string, expires, source int64) (risk.
 		Origin: originOf(note), Commitment: body.Commit()}, body
 }
 
-// linkOf returns the key of the link of the n-th subject, as acq lists it.
+// lookupKeyOf returns the database key that links the n-th subject's token to the acquirer's listing.
 func (log *testLog) linkOf(n int) []byte {
 	return linkKey(risk.ListingKey{Kind: risk.KindIP, Token: tokenOf(n), Reporter: log.acquirer.id, List: risk.ListBlack, Code: 12})
 }
@@ -130,7 +131,7 @@ func (log *testLog) publish(a author, note string, subjects ...int) *risk.Signed
 	return log.publishFrom(a, note, 0, subjects...)
 }
 
-// publishFrom does the same as publish, with the date of the source.
+// publishWithSourceDate is like publish, but sets the SourceDate of each item to source.
 func (log *testLog) publishFrom(a author, note string, source int64, subjects ...int) *risk.Signed {
 	var items []risk.Item
 	var bodies []risk.Body
@@ -145,7 +146,7 @@ func (log *testLog) publishFrom(a author, note string, source int64, subjects ..
 // their number.
 var caseKinds = []risk.Kind{risk.KindIP, risk.KindPhone, risk.KindMerchant, risk.KindPerson}
 
-// report lists all subjects as one case. Each has another kind.
+// report lists all subjects as one case. The subjects must be of different kinds.
 func (log *testLog) report(a author, note string, source int64, subjects ...int) *risk.Signed {
 	var items []risk.Item
 	var bodies []risk.Body
@@ -206,7 +207,7 @@ func (log *testLog) unprotect(id risk.ItemID) *risk.Signed {
 	return log.propose(log.hub, &risk.Protect{}, []risk.Item{item}, []risk.Body{body})
 }
 
-// growLater adds a random command of a kind that a later protocol has introduced.
+// addRandomNewerCommand adds a random command of a kind that a later protocol has introduced.
 func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 	id := func() risk.ListingID {
 		return risk.ListingID{Leaf: uint64(rapid.IntRange(0, int(log.index)).Draw(t, "leaf")), Item: rapid.Uint16Range(0, 2).Draw(t, "item")}
@@ -243,7 +244,7 @@ func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 	}
 }
 
-// growRules publishes a rule set, activates one, or turns a rule off.
+// addRandomRulesCommand publishes a rule set, activates one, or turns a rule off.
 func (log *testLog) growRules(t *rapid.T) *risk.Signed {
 	version := rapid.Uint32Range(1, 2).Draw(t, "version")
 	params := []risk.Params{&risk.ActivateRules{Version: version}, &risk.SwitchRule{Version: version, Rule: "a", Millis: day},
@@ -256,7 +257,7 @@ func (log *testLog) growRules(t *rapid.T) *risk.Signed {
 	return log.propose(log.hub, &risk.PublishRules{Hash: sha(source)}, []risk.Item{{Op: risk.ItemDocument, Commitment: body.Commit()}}, []risk.Body{body})
 }
 
-// grow adds random entries: reports, repeated commands, lifts, rule sets, commands that are
+// addRandomEntries adds random entries: reports, repeated commands, lifts, rule sets, commands that are
 // refused, entries that are no commands, and raft's own entries.
 func (log *testLog) grow(t *rapid.T, count int) {
 	authors := []author{log.acquirer, log.bank, log.hub}
@@ -283,8 +284,7 @@ func (log *testLog) grow(t *rapid.T, count int) {
 		case 5:
 			sent = append(sent, log.lift(a, risk.ListingID{Leaf: uint64(rapid.IntRange(0, int(log.index)).Draw(t, "leaf"))}))
 		case 6:
-			// Some of these times are after the not-after time of commands, or after the retention
-			// of listings.
+			// The larger steps make commands expire, or exceed the retention period of listings.
 			log.now += rapid.SampledFrom([]int64{minute, 20 * minute, 13 * 60 * minute, day, 200 * day}).Draw(t, "later")
 		default:
 			subjects := rapid.SliceOfN(rapid.IntRange(0, 12), 1, 6).Draw(t, "subjects")
@@ -304,7 +304,7 @@ func cancelled() context.Context {
 
 var discardLogger = slog.New(slog.NewTextHandler(io.Discard, nil))
 
-// fataler has the common methods of tests and property tests.
+// fataler is implemented by both *testing.T and *rapid.T.
 type fataler interface {
 	Helper()
 	Fatalf(format string, args ...any)

@@ -17,7 +17,7 @@ import (
 // A payment system (a client.Asker) starts before its node, and keeps working across node restarts
 // and certificate renewals. Whenever a check goes unanswered, the fallback answer states the
 // reason.
-func TestAskerContinuesAfterRestartAndWithNewCertificate(t *testing.T) {
+func TestPaymentClientSurvivesNodeRestartAndCertificateRenewal(t *testing.T) {
 	n := start(t, 2, 1)
 	ledgerSize := n.report("member-1", "n2", risk.KindDevice, "stolen").Size
 	n.check("n2", "device", "stolen", ledgerSize)

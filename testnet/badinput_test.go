@@ -35,15 +35,15 @@ func (n *network) submit(profile, nodeName string, signed []byte) (*apiv1.Receip
 }
 
 // wantRefused asserts that err has the given status code and contains the text want. It also
-// asserts that the ledger of each running node still has the head before.
-func (n *network) wantRefused(name string, err error, code codes.Code, want string, before risk.Head) {
+// asserts that the ledger head of each running node still equals oldHead.
+func (n *network) wantRefused(name string, err error, code codes.Code, want string, oldHead risk.Head) {
 	n.t.Helper()
 	if status.Code(err) != code || !strings.Contains(status.Convert(err).Message(), want) {
 		n.t.Errorf("%s: %v; want %s and %q", name, err, code, want)
 	}
 	for _, nodeName := range n.runningNames() {
-		if head := n.Node(nodeName).Head(); head != before {
-			n.t.Errorf("%s: the ledger of %s went from %v to %v", name, nodeName, before, head)
+		if head := n.Node(nodeName).Head(); head != oldHead {
+			n.t.Errorf("%s: the ledger of %s went from %v to %v", name, nodeName, oldHead, head)
 		}
 	}
 }
@@ -172,7 +172,7 @@ func TestRepeatedCommandReturnsFirstReceipt(t *testing.T) {
 
 // The largest possible WaitMs must not overflow into no wait at all. A follower applies a command a
 // moment after the leader, so without the wait the caller would not see its own write.
-func TestLongestWaitReturnsVisibleReceipt(t *testing.T) {
+func TestMaximumWaitMsWaitsUntilCommandIsApplied(t *testing.T) {
 	n := start(t, 2, 1)
 	for i := range 5 {
 		items, bodies := newListing(time.Now().Add(time.Hour), fmt.Sprint(i))
@@ -281,8 +281,8 @@ func TestLimitsOfCheck(t *testing.T) {
 	}
 }
 
-// fault sends a command to the node's fault control socket. The command "cut" disconnects the node
-// from the other nodes, and "heal" reconnects it.
+// sendFaultCommand writes to the node's fault control socket. The command "cut" disconnects the
+// node from the other nodes, and "heal" reconnects it.
 func (n *network) fault(name, command string) {
 	n.t.Helper()
 	planned, err := n.planned(name)
@@ -295,7 +295,7 @@ func (n *network) fault(name, command string) {
 	}
 }
 
-// until polls a condition until it is true.
+// waitUntil polls a condition until it is true.
 func (n *network) until(description string, condition func() bool) {
 	n.t.Helper()
 	await.Condition(n.t, description, condition)
@@ -404,8 +404,8 @@ func TestOnlyOwnInstitutionChangesException(t *testing.T) {
 		Tokens: []*apiv1.AskedListing{{Epoch: 1, Token: make([]byte, 16)}}}
 	_, putErr := overrides.PutOverride(n.ctx, o)
 	_, removeErr := overrides.RemoveOverride(n.ctx, o)
-	_, list := overrides.ListOverrides(n.ctx, &apiv1.OverridesRequest{})
-	for name, err := range map[string]error{"put": putErr, "remove": removeErr, "list": list} {
+	_, listErr := overrides.ListOverrides(n.ctx, &apiv1.OverridesRequest{})
+	for name, err := range map[string]error{"put": putErr, "remove": removeErr, "list": listErr} {
 		if status.Code(err) != codes.PermissionDenied {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -104,7 +104,8 @@ func TestRemovedNodeCannotRecoverNetwork(t *testing.T) {
 	}
 }
 
-func TestNodeGetsWitnessesOnlyAboutItself(t *testing.T) {
+// The Witness RPC tells a node how far its log had reached when a peer last saw it.
+func TestNodeMayAskPeersOnlyAboutItself(t *testing.T) {
 	n := start(t, 2, 1)
 	ask := func(institution, name, about string) error {
 		planned, err := n.planned(about)
@@ -151,21 +152,21 @@ func TestCommandSignedWithRetiredKeyIsRefused(t *testing.T) {
 	hub := n.author(hubName)
 	hub.Keys = hub.Keys[:1]
 	for _, c := range []struct {
-		by     *client.Author
-		stolen *client.Author
-		id     risk.ID
+		retirer   *client.Author
+		keyHolder *client.Author
+		keyID     risk.ID
 	}{{ownerWithKey(0), thief, stolen}, {hub, ownerWithKey(0), publicKey(spare.keys[0]).ID()}} {
-		if got := report(c.stolen); got != risk.Accepted.String() && !strings.Contains(got, "unchanged") {
+		if got := report(c.keyHolder); got != risk.Accepted.String() && !strings.Contains(got, "unchanged") {
 			t.Fatalf("report before the key was retired: %s", got)
 		}
 		size := n.Node("n1").Head().Size
-		if _, err := c.by.Do(n.ctx, &risk.RetireKey{Reporter: thief.Reporter, Key: c.id}, nil, nil); err != nil {
+		if _, err := c.retirer.Do(n.ctx, &risk.RetireKey{Reporter: thief.Reporter, Key: c.keyID}, nil, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got := n.Node("n1").Head().Size; got != size+1 {
 			t.Errorf("retiring the key took %d commands, want 1", got-size)
 		}
-		if got := report(c.stolen); !strings.Contains(got, risk.KeyRetired.String()) {
+		if got := report(c.keyHolder); !strings.Contains(got, risk.KeyRetired.String()) {
 			t.Errorf("report signed with the retired key: %s", got)
 		}
 	}

@@ -122,7 +122,7 @@ var (
 	statusText  = explain.Textf("nobody leads", "尚无主节点")
 )
 
-// The test replaces the network with a function that returns its state at each poll.
+// A stub function stands in for the network. Each poll calls it to get the current state.
 func TestWaitTimesOutOnlyWithoutProgress(t *testing.T) {
 	changingNetwork := func(n int) (string, error) { return fmt.Sprint("size ", n/200), nil }
 	idleNetwork := func(int) (string, error) { return "size 7", nil }

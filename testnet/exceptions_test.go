@@ -38,7 +38,7 @@ func (n *network) reportWithExceptions(kind risk.Kind, values ...string) {
 		Own:    &client.OwnExceptions{Advice: risk.Deny, To: c.PutOverrides}}
 	result, err := importer.Run(n.ctx, rows)
 	n.must(err)
-	if result.Own != len(values) { // number of exceptions added
+	if result.Own != len(values) { // Own counts the exceptions that the import added
 		n.t.Fatalf("got %d exceptions for %v, want one each", result.Own, values)
 	}
 }
@@ -90,7 +90,7 @@ var exceptionCases = []struct {
 	{"allow", []string{"ip", "203.0.113.99"}},
 	{"hold_funds", []string{"email", "a@www.shop.example"}},
 	{"limit", []string{"payee.phone", phone(1), "payer.phone", phone(3)}},
-	{"step_up", []string{"payee.email", "a@www.shop.example", "payer.phone", phone(7)}}, // the payee's money is held as well
+	{"step_up", []string{"payee.email", "a@www.shop.example", "payer.phone", phone(7)}}, // the answer also holds the payee's money
 }
 
 // While an institution's node is down, another institution's node must give the same answers,

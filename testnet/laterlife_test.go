@@ -16,9 +16,9 @@ import (
 //
 // Here n4 joins by invitation while its clock is ahead. It then loses its data, and restarts with a
 // correct clock. So its new incarnation number is lower than the old one. n4 knows no other node
-// that it could ask. It can learn the old number only from the server id by which the leader
-// addresses it.
-func TestLostNodeWithFastClockCanRejoin(t *testing.T) {
+// that it could ask for the old number. But the leader still addresses it by its old server id, so
+// n4 must read the number from that id.
+func TestNodeWithFastClockRejoinsAfterDataLoss(t *testing.T) {
 	var clockOffset atomic.Int64
 	clockOffset.Store(int64(25 * time.Second))
 	t.Parallel()

@@ -56,15 +56,15 @@ func start(t *testing.T, nodes, voters int) *network {
 	return startAlone(t, nodes, voters)
 }
 
-// startQuick starts a network with short election timeouts, for tests in which a leader dies.
+// startWithShortElections is like start, for tests in which a leader dies.
 func startQuick(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	t.Parallel()
 	return startWithOptions(t, Options{Nodes: nodes, Voters: voters, Tune: shortElections})
 }
 
-// startAlone starts a network without marking the test as parallel. It is for tests that measure
-// the whole process, such as its heap.
+// startNonParallel starts a network without marking the test as parallel. It is for tests that
+// measure the whole process, such as its heap.
 func startAlone(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	return startWithOptions(t, Options{Nodes: nodes, Voters: voters})
@@ -134,7 +134,7 @@ func (n *network) tryReport(profile, nodeName string, kind risk.Kind, values ...
 	return importer.Run(n.ctx, rows)
 }
 
-// check checks one identifier at one node. The node answers once its ledger has at least minSize
+// check asks a node about one identifier. The node answers once its ledger has at least minSize
 // entries.
 func (n *network) check(nodeName string, field, value string, minSize uint64) *apiv1.CheckResponse {
 	n.t.Helper()
@@ -213,10 +213,10 @@ func TestEachNodeKnowsListingsOfAllInstitutions(t *testing.T) {
 	}
 	for _, name := range n.runningNames() {
 		if answer := n.check(name, "ip", "198.18.2.7", result.Size); !answer.Listed || answer.Advice != "step_up" || len(answer.Reasons) == 0 {
-			t.Errorf("%s: a listed address is answered %v", name, answer)
+			t.Errorf("%s: got %v for a listed address", name, answer)
 		}
 		if answer := n.check(name, "ip", "203.0.113.9", result.Size); answer.Listed || answer.Advice != "allow" {
-			t.Errorf("%s: a clean address is answered %v", name, answer)
+			t.Errorf("%s: got %v for a clean address", name, answer)
 		}
 	}
 	again := n.report("member-1", "n5", risk.KindIP, testIPs(0, 1500)...)
@@ -282,12 +282,12 @@ func TestListedPrefixesAndParentDomainsMatch(t *testing.T) {
 	}
 	r := n.report("hub", "n1", risk.KindIP, "203.0.113.0/24")
 	if answer := n.check("n1", "ip", "203.0.113.77", r.Size); !answer.Listed {
-		t.Errorf("an address in a listed prefix is answered %v", answer)
+		t.Errorf("got %v for an address in a listed prefix", answer)
 	}
 	r = n.report("hub", "n1", risk.KindDomain, "fraud.example")
 	for field, value := range map[string]string{"domain": "pay.fraud.example", "email": "a@pay.fraud.example", "url": "https://pay.fraud.example/x"} {
 		if answer := n.check("n1", field, value, r.Size); !answer.Listed {
-			t.Errorf("%s %s under a listed domain is answered %v", field, value, answer)
+			t.Errorf("%s %s is under a listed domain, but got %v", field, value, answer)
 		}
 	}
 }
@@ -313,7 +313,7 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 	}
 	for _, name := range n.runningNames() {
 		if answer := n.check(name, "ip", "203.0.113.9", receipt.Leaf+1); answer.RulesVersion != version {
-			t.Errorf("%s answers by rule set %d, not %d", name, answer.RulesVersion, version)
+			t.Errorf("%s uses rule set %d, want %d", name, answer.RulesVersion, version)
 		}
 	}
 	if _, err := c.RollbackRules(n.ctx, author); err != nil {
@@ -325,9 +325,8 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 	}
 }
 
-// If a node needs entries that were truncated from the Raft log, it gets an image (a Raft
-// snapshot).
-func TestNodeThatIsFarBehindGetsImage(t *testing.T) {
+// If a node needs entries that were truncated from the Raft log, it gets a Raft snapshot instead.
+func TestNodeThatIsFarBehindGetsSnapshot(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
@@ -353,7 +352,7 @@ func TestNodeThatIsFarBehindGetsImage(t *testing.T) {
 	}
 	for value, listed := range map[string]bool{"198.18.0.7": true, "198.18.5.100": true, "203.0.113.9": false} {
 		if answer := n.check("n3", "ip", value, last.Size); answer.Listed != listed {
-			t.Errorf("%s is answered %v at n3", value, answer)
+			t.Errorf("check of %s at n3: got %v", value, answer)
 		}
 	}
 	if images := n.Node("n3").ImagesReceived(); images == 0 {
@@ -390,7 +389,7 @@ func TestEpochNeedsItsTokenKey(t *testing.T) {
 	}
 	before := n.Node("n1").Head()
 	if _, err := author.Do(n.ctx, &risk.OpenEpoch{Epoch: 2, Commitment: risk.Hash{2}}, nil, nil); err == nil || !strings.Contains(err.Error(), "does not have the key of epoch 2") {
-		t.Errorf("opened without the key: %v", err)
+		t.Errorf("opening an epoch without its key: got %v, want a refusal", err)
 	}
 	if head := n.Node("n1").Head(); head != before {
 		t.Errorf("after the refused command the ledger head is %v, want %v", head, before)
@@ -409,7 +408,7 @@ func TestEpochNeedsItsTokenKey(t *testing.T) {
 	fresh := n.report("hub", "n1", risk.KindPhone, "+8613800138001")
 	for value, size := range map[string]uint64{"+8613800138000": old.Size, "+8613800138001": fresh.Size} {
 		if answer := n.check("n1", "phone", value, size); !answer.Listed {
-			t.Errorf("%s, listed under one of two epochs, is answered %v", value, answer)
+			t.Errorf("%s is listed under one of two epochs, but got %v", value, answer)
 		}
 	}
 	if err := n.tryRestartWithKeys(func(keys []node.TokenKey) []node.TokenKey { return keys[:1] }); err == nil || !strings.Contains(err.Error(), "the key of epoch 2 is missing") {
@@ -459,7 +458,7 @@ func TestListingAppliesOnceItsReceiptIsReturned(t *testing.T) {
 				t.Errorf("%s: the receipt is for ledger entry %d, but the node has only %d entries", name, last.Size-1, size)
 			}
 			if answer := n.check(name, "ip", value, 0); !answer.Listed {
-				t.Fatalf("%s: its own listing %d is answered %v", name, i, answer)
+				t.Fatalf("%s: check of its own listing %d: got %v", name, i, answer)
 			}
 		}
 	}

@@ -217,9 +217,9 @@ func (n *network) metrics(name string) string {
 	return string(text)
 }
 
-// A node's anchor directory proves that its data is up to date. Deleting the directory makes the data
-// untrusted. The node then answers no checks until it has been rebuilt from the other nodes. Afterwards,
-// its metrics show the reason for the outage.
+// A node trusts its data only if a separate directory, the anchor, confirms that the data is
+// current. The test deletes the anchor. The node then answers no checks until it has been rebuilt
+// from the other nodes. Afterwards, its metrics show the reason for the outage.
 func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n := start(t, 3, 3)
 	planned, err := n.planned("n3")

@@ -63,7 +63,7 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	n.startCopy(dir)
 	for _, name := range []string{leader, thirdNode} {
 		n.eventually(name+" reports both processes", func() bool { return n.duplicateAlarm(name) != "" })
-		// The anchor is a directory that a node keeps apart from its data, to detect an outdated copy.
+		// The alarm must name both processes, and say which directories to delete.
 		for _, want := range []string{original + " runs twice", "answers at the recorded address " + n.plannedAPI(original), "connects from 127.0.0.1", "delete its data and anchor"} {
 			if alarm := n.duplicateAlarm(name); !strings.Contains(alarm, want) {
 				t.Errorf("%s: got alarm %q, want it to contain %q", name, alarm, want)

@@ -8,10 +8,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Raising the protocol version to 3 or higher also stores an empty table of institution codes. Releases
-// that support only versions 1 and 2 cannot read that table, so they stop safely. An earlier release may
-// have raised the version without storing the table. Repeating the command with the same version then
-// stores it.
+// Releases that support only protocols 1 and 2 stop safely when they meet a table of institution
+// codes. So client.RaiseProtocol stores an empty table when it raises the protocol to 3 or higher.
+//
+// An earlier release may have raised the protocol without storing the table. In that case, calling
+// RaiseProtocol with the current version must store it.
 func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ raisedBefore, raiseTo uint32 }{
@@ -45,7 +46,8 @@ func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 	}
 }
 
-// If the raise needs a second signature, the draft must contain both the raise and the record.
+// If a second signature is needed, the draft must contain two commands. One raises the protocol, and
+// the other stores the empty table of institution codes.
 func TestRaiseProtocolDraftLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: 2})

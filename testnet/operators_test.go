@@ -51,7 +51,7 @@ func findLeader(rows map[string]*apiv1.StatusRow) string {
 	return ""
 }
 
-// The anchor directory holds the files with which a node detects a rollback of its data.
+// A node records its progress in the anchor directory, so that it can detect a rollback of its data.
 func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 	t.Parallel()
 	var fullNode atomic.Pointer[string]
@@ -78,8 +78,8 @@ func startWithClocks(t *testing.T, nodes int) (n *network, setClock func(name st
 	var clockOffsets sync.Map
 	tune := func(cfg *node.Config) {
 		shortElections(cfg)
-		// A node waits this long to see a submitted command applied. With a slow clock, it waits in vain.
-		cfg.Limits.SubmitWait = 2 * time.Second // a node with a slow clock does not see its own reports
+		// Keep the wait short, because a node with a slow clock never sees its own commands applied.
+		cfg.Limits.SubmitWait = 2 * time.Second
 	}
 	n = startWithOptions(t, Options{Nodes: nodes, Voters: nodes, Tune: tune, Environment: func(name string) node.Environment {
 		return node.Environment{Now: func() time.Time {

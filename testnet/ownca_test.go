@@ -71,14 +71,14 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 		certificate := privateCA.issueCertificate(role, subject)
 		id := node.Identity{Network: n.Plan.Network, Institution: "member-1", Role: role}
 		ownNode, otherNode := n.callerWith("n2", id, certificate), n.callerWith("n1", id, certificate)
-		for _, row := range node.Permissions() {
-			if row.Door == "raft" { // Door is the endpoint
+		for _, row := range node.Permissions() { // one row per endpoint, named by row.Door
+			if row.Door == "raft" {
 				if err := ownNode.tryRaft(); err == nil {
 					t.Errorf("%s was admitted on the Raft port", role)
 				}
 				continue
 			}
-			// Extent is the role's access to the endpoint. A dash means no access.
+			// A dash means that the role has no access.
 			ownNode.wantAccess(n.ctx, row.Door, row.Extent(role).String() != "–")
 		}
 		for _, endpoint := range []string{"/risknet.v1.Registry/Network", "GET /livez", "the Redis door", "raft"} {

@@ -29,7 +29,7 @@ func (n *network) must(err error) {
 	}
 }
 
-// restart starts a node and waits until it is ready.
+// startAndAwaitReady starts a node and waits until it is ready.
 func (n *network) restart(name string) {
 	n.t.Helper()
 	n.must(n.Start(name))
@@ -129,7 +129,8 @@ func TestNodeWithoutDataGetsNewServerID(t *testing.T) {
 	}
 }
 
-// A node that has just started without data knows no listings, so it must not answer checks.
+// A node that starts without data knows no listings, so it must not answer checks until it has
+// received the state.
 func TestRebuiltNodeAnswersOnlyOnceItHasState(t *testing.T) {
 	n := startQuick(t, 3, 3)
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)

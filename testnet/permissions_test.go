@@ -52,9 +52,8 @@ func (n *network) certificate(id node.Identity) tls.Certificate {
 	return pair
 }
 
-// caller is a client that presents one certificate to one node. It can try each of the node's
-// doors. A door is anything that has a row in node.Permissions, such as a gRPC method, an HTTP
-// route or the Raft port.
+// caller is a client that presents one certificate to one node. It can try each endpoint
+// (Door) in node.Permissions, such as a gRPC method, an HTTP route or the Raft port.
 type caller struct {
 	t                       *testing.T
 	target                  *PlannedNode
@@ -95,19 +94,19 @@ func (n *network) callerWith(nodeName string, id node.Identity, certificate tls.
 	return &caller{n.t, planned, id.Role, id.Institution, id.Name, config, conn, &http.Client{Transport: transport, Timeout: 20 * time.Second}}
 }
 
-// try sends a minimal request to a door. It returns nil if the caller gets access, even if the
+// try sends a minimal request to an endpoint. It returns nil if the caller gets access, even if the
 // request then fails for another reason.
-func (c *caller) try(ctx context.Context, door string) error {
+func (c *caller) try(ctx context.Context, endpoint string) error {
 	switch {
-	case door == "raft":
+	case endpoint == "raft":
 		return c.tryRaft()
-	case strings.HasPrefix(door, "GET "):
-		return c.get(strings.Replace(strings.TrimPrefix(door, "GET "), "{leaf}", "0", 1))
-	case door == "POST /{service}/{method}":
+	case strings.HasPrefix(endpoint, "GET "):
+		return c.get(strings.Replace(strings.TrimPrefix(endpoint, "GET "), "{leaf}", "0", 1))
+	case endpoint == "POST /{service}/{method}":
 		return c.post("/risknet.v1.Registry/Network") // each method also has its own row
-	case strings.HasPrefix(door, "/"):
-		return c.tryGRPC(ctx, door)
-	case door == "the Redis door":
+	case strings.HasPrefix(endpoint, "/"):
+		return c.tryGRPC(ctx, endpoint)
+	case endpoint == "the Redis door":
 		return c.tryRedis(ctx)
 	}
 	_, err := apiv1.NewChecksClient(c.conn).Check(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "device", Value: "x"}}})
@@ -177,9 +176,9 @@ func (c *caller) tryRaft() error {
 	return err
 }
 
-// The test tries every door with every role, over real TLS. The callers come from the node's own
+// The test tries every endpoint with every role, over real TLS. The callers come from the node's own
 // institution, from an institution that the node serves, and from another institution. A caller
-// must get access exactly if node.Permissions allows it. A refusal must name the role and the door.
+// must get access exactly if node.Permissions allows it. A refusal must name the role and the endpoint.
 func TestPermissionsOfEachRole(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
@@ -191,11 +190,11 @@ func TestPermissionsOfEachRole(t *testing.T) {
 	for _, role := range node.Roles {
 		for _, from := range []struct {
 			institution, name string
-			scopes            []string // the access scopes that include this caller
+			scopes            []string // the names of the node.AccessScope values that include this caller
 		}{
 			{"member-1", "n2", []string{"own", "served", "all", "recorded"}},
 			{"guest", "n3", []string{"served", "all"}},
-			{"hub", "n1", []string{"all", "recorded"}},
+			{"hub", "n1", []string{"all", "recorded"}}, // "recorded" means that the ledger lists the node
 		} {
 			c := n.caller("n2", role, from.institution, from.name)
 			for _, row := range node.Permissions() {
@@ -204,30 +203,30 @@ func TestPermissionsOfEachRole(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d combinations of caller and door were tried", attempts)
+	t.Logf("%d combinations of caller and endpoint were tried", attempts)
 }
 
-func (c *caller) wantAccess(ctx context.Context, door string, allowed bool) {
-	wantText := fmt.Sprintf("role %q of %s may not use %s", c.role, c.institution, door)
+func (c *caller) wantAccess(ctx context.Context, endpoint string, allowed bool) {
+	wantText := fmt.Sprintf("role %q of %s may not use %s", c.role, c.institution, endpoint)
 	switch {
-	case door == "raft", door == "the Redis door" && c.role == node.RoleNode:
+	case endpoint == "raft", endpoint == "the Redis door" && c.role == node.RoleNode:
 		wantText = "bad certificate" // TLS gives the client no more detail
-	case strings.HasPrefix(door, "raw ") && c.role == node.RoleNode:
+	case strings.HasPrefix(endpoint, "raw ") && c.role == node.RoleNode: // "raw identifiers in a check"
 		allowed = false // nodes never send checks as clients
 		fallthrough
-	case strings.HasPrefix(door, "raw ") && c.role == node.RoleOperator:
+	case strings.HasPrefix(endpoint, "raw ") && c.role == node.RoleOperator:
 		wantText = "may not use /risknet.v1.Checks/Check" // this permission is tested first
 	}
-	if allowed && strings.Contains(door, "/Watch") { // an accepted caller waits for an event
+	if allowed && strings.Contains(endpoint, "/Watch") { // an accepted caller waits for an event
 		short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 		defer cancel()
 		ctx = short
 	}
-	err := c.try(ctx, door)
+	err := c.try(ctx, endpoint)
 	if allowed && err != nil {
-		c.t.Errorf("%s of %s is refused at %s: %v", c.role, c.institution, door, err)
+		c.t.Errorf("%s of %s is refused at %s: %v", c.role, c.institution, endpoint, err)
 	}
 	if !allowed && (err == nil || !strings.Contains(err.Error(), wantText)) {
-		c.t.Errorf("%s of %s at %s: %v; want %q", c.role, c.institution, door, err, wantText)
+		c.t.Errorf("%s of %s at %s: %v; want %q", c.role, c.institution, endpoint, err, wantText)
 	}
 }

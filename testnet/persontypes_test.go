@@ -49,7 +49,7 @@ func TestPersonRiskTypesRequireProtocol8(t *testing.T) {
 		t.Fatalf("protocol 8: got rejection %q and error %v, want neither", rejection, err)
 	}
 	for _, name := range n.runningNames() {
-		// receipt.Leaf is the ledger index of the raise. The report follows it, so wait for size Leaf+2.
+		// RaiseProtocol is ledger entry receipt.Leaf. The report is the next entry, so wait for both.
 		got := n.check(name, "card", "6222021234567890128", receipt.Leaf+2)
 		if got.Advice != "step_up" || len(got.Reasons) == 0 || got.Reasons[0].Code != 1004 {
 			t.Errorf("%s: got %v, want step_up with code 1004", name, got)

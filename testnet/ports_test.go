@@ -24,11 +24,12 @@ func TestFreeAddressesDoesNotRepeatPorts(t *testing.T) {
 	firstReservedPort, _ := reserveWindow()
 	if listener, err := listenOn(firstReservedPort); err == nil {
 		_ = listener.Close()
-		t.Errorf("the window at port %d is not reserved", firstReservedPort)
+		t.Errorf("the port range starting at %d is not reserved", firstReservedPort)
 	}
 }
 
-func TestWindowWithListenerIsInUse(t *testing.T) {
+// A window is the range of ports that one process reserves for its nodes.
+func TestPortRangeWithListenerIsInUse(t *testing.T) {
 	firstReservedPort, _ := reserveWindow()
 	if !isUnusedWindow(firstReservedPort) {
 		t.Skip("another program listens in this range")
@@ -39,6 +40,6 @@ func TestWindowWithListenerIsInUse(t *testing.T) {
 	}
 	defer nodeListener.Close()
 	if isUnusedWindow(firstReservedPort) {
-		t.Errorf("port %d is in use, but the window at %d counts as unused", firstReservedPort+7, firstReservedPort)
+		t.Errorf("port %d is in use, but the range starting at %d counts as unused", firstReservedPort+7, firstReservedPort)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Once isRunning has returned false, a caller may start a replacement. So isRunning must not return
-// true again at the moment when the old process is reaped.
+// Once isRunning has returned false, a caller may start a replacement. So the result must stay
+// false, even if the old process is reaped in the middle of a call.
 func TestEndedProcessIsNotRunning(t *testing.T) {
 	for range 100 {
 		cmd := exec.Command("true")
@@ -55,7 +55,7 @@ func TestTimeoutErrorNamesLogFile(t *testing.T) {
 		p.Nodes = append(p.Nodes, ProcessNode{Name: n.Name, API: n.API, HTTP: n.HTTP, Config: n.Config, PID: os.Getpid()})
 	}
 	fewVoters := &fewVotersError{have: []string{"n1"}, want: 2}
-	silent := &fewVotersError{statusErr: errors.New("no answer"), want: 2}
+	noStatusErr := &fewVotersError{statusErr: errors.New("no answer"), want: 2}
 	twoNodes := &Processes{Dir: p.Dir, Nodes: append(slices.Clone(p.Nodes), ProcessNode{Name: "n2", Config: "nodes/n2/node.yaml"})}
 	_, addErr := p.Add(expiredContext(t), false)
 	for name, test := range map[string]struct {
@@ -65,7 +65,7 @@ func TestTimeoutErrorNamesLogFile(t *testing.T) {
 		"timeout while a node joins": {addErr, []string{"the new node is not running yet", "testnet add --dir", "n1/node.log"}},
 		"node is not ready":          {p.awaitReady(expiredContext(t), &p.Nodes[0]), []string{"n1 is not ready", "n1/node.log"}},
 		"node is not a voter yet":    {twoNodes.missingVoterError(fewVoters), []string{"n2 is not ready: it is not a voter yet; 1 of 2", "n2/node.log"}},
-		"status request fails":       {twoNodes.missingVoterError(silent), []string{"n1 is not ready: failed to get", "no answer", "n1/node.log"}},
+		"status request fails":       {twoNodes.missingVoterError(noStatusErr), []string{"n1 is not ready: failed to get", "no answer", "n1/node.log"}},
 		"timeout before any status":  {awaitVoters(expiredContext(t), net.client(hubName, ""), 2), []string{"the list of voters", "no node has answered yet"}},
 	} {
 		for _, want := range test.want {

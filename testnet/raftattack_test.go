@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// intruder is a raft.StreamLayer through which a test sends forged Raft messages to a node. It
-// presents the certificate in config.
+// forgerStreamLayer is a raft.StreamLayer through which a test sends forged Raft messages to a node.
+// It presents the certificate in config.
 type intruder struct {
 	config   *tls.Config
 	serverID string // Raft server id of the node to connect to

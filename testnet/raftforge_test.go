@@ -99,14 +99,14 @@ func (n *network) entryProposedBy(at time.Time, proposer string) *raft.Log {
 func TestHugeMessagesUseLittleMemory(t *testing.T) {
 	n := startAlone(t, 3, 3)
 	leader, attacker, _ := n.leaderAndFollowers()
-	i := &intruder{config: n.tlsConfigOf(attacker), serverID: n.Node(leader).Server()}
+	dialer := &intruder{config: n.tlsConfigOf(attacker), serverID: n.Node(leader).Server()}
 	for _, message := range []struct{ name, head, block string }{
 		{"one entry", "\x00\x81\xa7Entries\x91\x81\xa4Data\xc6\x04\x20\x00\x00", strings.Repeat("x", 64<<10)},
 		{"large entries", "\x00\x81\xa7Entries\xdc\x00\x20", "\x81\xa4Data\xc6\x00\x10\x00\x00" + strings.Repeat("x", 1<<20)},
 		{"empty entries", "\x00\x81\xa7Entries\xdd\x04\x00\x00\x00", strings.Repeat("\x80", 64<<10)},
 	} {
 		before := heapInUse()
-		conn, err := i.Dial(raft.ServerAddress(n.raftAddress(leader)), time.Minute)
+		conn, err := dialer.Dial(raft.ServerAddress(n.raftAddress(leader)), time.Minute)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -110,7 +110,7 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 		t.Errorf("the recovery returns %v, want a hint to use --fetch-from", err)
 	}
 	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n3"}, log); err == nil {
-		t.Error("a state is fetched from a node that is down")
+		t.Error("fetching from a stopped node succeeded, want an error")
 	}
 	if again, err := node.Inspect(n.ctx, cfg); err != nil || again.Size != restored.Size {
 		t.Errorf("after the refusals the node has %d ledger entries, %v", again.Size, err)
@@ -130,7 +130,7 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	n.awaitEqualRoots()
 }
 
-// If no other node confirms the data that a node claims to have, the claim may be false. So the
+// A node claims to have newer data, but no other node confirms this. The claim may be false, so the
 // recovery names the node and continues.
 func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n := start(t, 4, 3)

@@ -65,7 +65,7 @@ func newListing(expires time.Time, note string) ([]risk.Item, []risk.Body) {
 }
 
 // Each bad command gets a clear error, and leaves the ledger unchanged.
-func TestBadCommandIsRefusedWithoutTrace(t *testing.T) {
+func TestBadCommandIsRefusedAndNotRecorded(t *testing.T) {
 	n := start(t, 1, 1)
 	member := n.author("member-1")
 	commands := apiv1.NewCommandsClient(n.conn("member-1", "n1"))
@@ -250,7 +250,7 @@ func TestAnswerFromOldDataIsStale(t *testing.T) {
 	}
 }
 
-func TestStreamAnswersInOrderWithErrorsInPlace(t *testing.T) {
+func TestStreamKeepsOrderOfAnswersAndErrors(t *testing.T) {
 	n := start(t, 1, 1)
 	stream, err := apiv1.NewChecksClient(n.conn(hubName, "n1")).CheckStream(n.ctx)
 	if err != nil {

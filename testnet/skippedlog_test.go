@@ -48,6 +48,7 @@ func (n *network) corruptState(name string) {
 	n.must(state.Close())
 }
 
+// An old release skipped all entries of the Raft log. The node must apply them when it restarts.
 func TestNodeReplaysSkippedLog(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "", risk.KindIP, "192.0.2.1")

@@ -10,7 +10,7 @@ import (
 
 // Under protocol versions without undo, an import can be retracted only by removing its blacklist
 // entries (listings) as false reports. Each of these counts against the reporter's reputation.
-func TestRetractImportBeforeUndoProtocol(t *testing.T) {
+func TestRetractImportWhenProtocolLacksUndo(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: client.UndoProtocol - 1})
 	earlierImport := n.report("hub", "", risk.KindDevice, "true-1")
@@ -23,7 +23,7 @@ func TestRetractImportBeforeUndoProtocol(t *testing.T) {
 	if earlierImport.Size != wrongImport.From || plan.NewListings.Total() != 2 || plan.Changes() != 2 {
 		t.Fatalf("got plan %+v, want 2 new listings", plan)
 	}
-	undo := client.UndoRun{Sender: author} // Sender is the author that sends the undo commands
+	undo := client.UndoRun{Sender: author}
 	_, err = undo.Undo(n.ctx, plan, false)
 	if err == nil || !strings.Contains(err.Error(), "raise the protocol first") {
 		t.Errorf("undo under protocol %d: got %v, want an error that asks to raise the protocol", client.UndoProtocol-1, err)

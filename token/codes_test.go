@@ -17,8 +17,8 @@ const acquirers = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<
 
 const retiredAt = int64(1_700_000_000_000)
 
-// newDirectory returns a directory with an acquirer, a retired acquirer and two banks. A † marks a
-// retired name.
+// newInstitutionCodes returns a directory with an acquirer, a retired acquirer and two banks. A †
+// marks a retired name.
 func newDirectory() *risk.InstitutionCodes {
 	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCodeEntry) {
 		code.Kinds = kinds

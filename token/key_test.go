@@ -25,8 +25,8 @@ var rewrite = flag.Bool("rewrite", false, "write testdata/vectors.txt anew")
 
 func secretOf(fill byte) [32]byte { return [32]byte(bytes.Repeat([]byte{fill}, 32)) }
 
-// vectors has spellings of each kind. The file has their normal forms, scopes and tokens under the
-// key of 32 bytes 0x01.
+// vectors has sample identifiers of each kind. testdata/vectors.txt records their normal forms,
+// scopes and tokens. Every byte of the secret key is 0x01.
 var vectors = []struct {
 	kind risk.Kind
 	raw  string
@@ -88,7 +88,7 @@ func TestFrozenVectors(t *testing.T) {
 	}
 }
 
-// plainToken computes a token as the definition describes it, without any short cut.
+// referenceToken computes a token as the definition describes it, without any short cut.
 func plainToken(secret [32]byte, kind risk.Kind, value string) risk.Token {
 	mac := hmac.New(sha256.New, secret[:])
 	mac.Write([]byte{1, byte(kind)})
@@ -111,7 +111,7 @@ func TestTokenIsTheKeyedHash(t *testing.T) {
 	})
 }
 
-func TestCommitment(t *testing.T) {
+func TestKeyCommitmentIsHashOfSecret(t *testing.T) {
 	secret := secretOf(9)
 	want := risk.Hash(sha256.Sum256(append([]byte("risknet/v1 epoch key\x00"), secret[:]...)))
 	if got := token.NewKey(3, secret).Commitment(); got != want {
@@ -121,19 +121,19 @@ func TestCommitment(t *testing.T) {
 
 func TestKeyPrintsNoSecret(t *testing.T) {
 	key := token.NewKey(42, secretOf(0xa7))
-	inside := struct {
+	structWithKey := struct {
 		k token.Key
 		p *token.Key
 	}{key, &key}
 	var log bytes.Buffer
-	slog.New(slog.NewJSONHandler(&log, nil)).Info("admitted", "key", key, "in", fmt.Sprint(inside))
+	slog.New(slog.NewJSONHandler(&log, nil)).Info("admitted", "key", key, "in", fmt.Sprint(structWithKey))
 	encoded, err := json.Marshal(key)
 	if err != nil {
 		t.Fatal(err)
 	}
 	texts := []string{log.String(), string(encoded)}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d"} {
-		texts = append(texts, fmt.Sprintf(verb, key), fmt.Sprintf(verb, &key), fmt.Sprintf(verb, inside),
+		texts = append(texts, fmt.Sprintf(verb, key), fmt.Sprintf(verb, &key), fmt.Sprintf(verb, structWithKey),
 			fmt.Sprintf(verb, token.NewHasher(key)))
 	}
 	for _, text := range texts {
@@ -168,22 +168,22 @@ func TestHasherFromManyGoroutines(t *testing.T) {
 
 func TestTokensAllocateNothing(t *testing.T) {
 	if raceEnabled {
-		t.Log("the race detector makes sync.Pool drop items; only the answers count here")
+		t.Log("allocations are not measured, because the race detector makes sync.Pool drop items")
 		return
 	}
 	ring := keyringWithEpochs(t, 1, 2)
 	h := token.NewHasher(token.NewKey(1, secretOf(1)))
 	dst := make([]risk.TokenLookup, 0, risk.MaxTokenLookups)
-	none := func(what string, f func()) {
+	wantNoAllocs := func(what string, f func()) {
 		if n := testing.AllocsPerRun(200, f); n != 0 {
 			t.Errorf("%s: %v allocations", what, n)
 		}
 	}
-	none("token", func() { h.Token(risk.KindEmail, "someone@example.org") })
+	wantNoAllocs("token", func() { h.Token(risk.KindEmail, "someone@example.org") })
 	for kind, raw := range map[risk.Kind]string{
 		risk.KindDomain: "a.b.example.org", risk.KindEmail: "someone@example.org", risk.KindDevice: "wx01",
 	} {
-		none("ask "+kind.String(), func() {
+		wantNoAllocs("ask "+kind.String(), func() {
 			if asked, err := ring.AppendLookups(dst, kind, raw, token.AllScopes()); err != nil || len(asked) == 0 {
 				t.Error(err)
 			}

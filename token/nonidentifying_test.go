@@ -120,7 +120,8 @@ func TestNonIdentifyingTokens(t *testing.T) {
 }
 
 // A client may send only tokens (keyed hashes) instead of identifiers. The node must then recognise
-// a placeholder by its token, or by the token of the substitute that [SubjectForLookup] returns.
+// a placeholder by its token. Some placeholders, such as masked numbers, are too numerous to list.
+// So [SubjectForLookup] replaces them with a substitute whose token the node knows.
 func TestSubstitutesHaveKnownTokens(t *testing.T) {
 	ring := newTestKeyring(t, 1)
 	tokens := ring.NonIdentifyingTokens()

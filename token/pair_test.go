@@ -8,8 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// newPairRings returns two keyrings, without and with a directory of institutions. They are used to
-// hash pairs. A pair is an identifier of the form CODE/number.
+// In this file, a pair is an identifier of the form CODE/number.
+
+// newPairKeyrings returns two keyrings. Only the second has a directory of institutions.
 func newPairRings(t testing.TB) (rings []*Keyring) {
 	t.Helper()
 	ring, err := NewKeyring(NewKey(1, [32]byte{7}), NewKey(2, [32]byte{8}))

@@ -73,10 +73,10 @@ func TestCompanyAndAgent(t *testing.T) {
 	}
 }
 
-// The check characters of credit codes and identity numbers must show each wrong character, and
-// each exchange of two neighbours.
-func TestCheckCharactersNoticeSlips(t *testing.T) {
-	slips := func(kind risk.Kind, prefix, good, digits string, from, to int) {
+// The check characters of credit codes and identity numbers must detect any single wrong character,
+// and any swap of two adjacent characters.
+func TestCheckCharactersDetectTypos(t *testing.T) {
+	wantTyposRefused := func(kind risk.Kind, prefix, good, digits string, from, to int) {
 		for i := from; i < to; i++ {
 			for _, digit := range digits {
 				if bad := good[:i] + string(digit) + good[i+1:]; bad != good {
@@ -89,9 +89,9 @@ func TestCheckCharactersNoticeSlips(t *testing.T) {
 			}
 		}
 	}
-	slips(risk.KindCompany, "", "91350100M000100Y43", "0123456789ABCDEFGHJKLMNPQRTUWXY", 0, 17)
-	slips(risk.KindPerson, "CN-ID/", "11010519491231002X", "0123456789", 0, 5)
-	slips(risk.KindPerson, "CN-ID/", "11010519491231002X", "0123456789", 14, 16)
+	wantTyposRefused(risk.KindCompany, "", "91350100M000100Y43", "0123456789ABCDEFGHJKLMNPQRTUWXY", 0, 17)
+	wantTyposRefused(risk.KindPerson, "CN-ID/", "11010519491231002X", "0123456789", 0, 5)
+	wantTyposRefused(risk.KindPerson, "CN-ID/", "11010519491231002X", "0123456789", 14, 16)
 }
 
 func TestPerson(t *testing.T) {
@@ -125,7 +125,7 @@ func TestPerson(t *testing.T) {
 	})
 }
 
-func TestAcquired(t *testing.T) {
+func TestMerchantTerminalAndStore(t *testing.T) {
 	for _, kind := range []risk.Kind{risk.KindMerchant, risk.KindTerminal, risk.KindStore} {
 		testAccepted(t, kind, []acceptedCase{
 			{"48021000/898440358120123", "48021000/898440358120123"},

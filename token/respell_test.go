@@ -181,7 +181,7 @@ func TestOlderListingsAreFound(t *testing.T) {
 			t.Fatalf("%s %q: a node of the first release would not find it as %q", kind, raw, oldForm.Value)
 		}
 		if firstReleaseForm, err := token.NormaliseLegacy(kind, s.Value); (err != nil || firstReleaseForm.Value != s.Value) && !strings.HasPrefix(s.Value, "wxp://") {
-			t.Fatalf("%s %q: the first release computes %q from the normal form %q", kind, raw, firstReleaseForm.Value, s.Value)
+			t.Fatalf("%s %q: the first release computes %q from the normal form %q, want it unchanged", kind, raw, firstReleaseForm.Value, s.Value)
 		}
 	})
 }

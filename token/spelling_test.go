@@ -10,7 +10,7 @@ import (
 // All usual spellings of an identifier have the same normal form, and similar identifiers have
 // different ones.
 func TestSpellingsOfOneIdentifier(t *testing.T) {
-	script := strings.Repeat("\x2a", 20)
+	scriptHash := strings.Repeat("\x2a", 20)
 	for _, c := range []struct {
 		kind      risk.Kind
 		spellings []string
@@ -21,7 +21,7 @@ func TestSpellingsOfOneIdentifier(t *testing.T) {
 		{risk.KindWallet, []string{"eth:0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed", "celo:0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
 			"mantle:0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed", "erc20:0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed", "bep20:0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed"}},
 		{risk.KindWallet, []string{"tron:TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t", "trc20:TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t"}},
-		{risk.KindWallet, []string{"ltc:" + encodeBase58Check([]byte(litecoinScript+script)), "ltc:" + encodeBase58Check([]byte(litecoinOldScript+script))}},
+		{risk.KindWallet, []string{"ltc:" + encodeBase58Check([]byte(litecoinScript+scriptHash)), "ltc:" + encodeBase58Check([]byte(litecoinOldScript+scriptHash))}},
 		{risk.KindPerson, []string{"CN-ID/11010519491231002X", "CN/ID/11010519491231002X", "CN / ID / 11010519491231002x", "CN/ID /11010519491231002X", "CN/ID\u3000/11010519491231002X"}},
 		{risk.KindPerson, []string{"name/葛城", "name/葛\U000E0100城", "name/葛\ufe0f城\u200b"}},
 		{risk.KindPhone, []string{"+8613800138006", "８６１３８００１３８００６", "（＋８６）１３８００１３８００６", "０１３８００１３８００６", "13800138006"}},
@@ -34,7 +34,7 @@ func TestSpellingsOfOneIdentifier(t *testing.T) {
 			}
 		}
 	}
-	for kind, invisible := range map[risk.Kind][]string{
+	for kind, invalidSpellings := range map[risk.Kind][]string{
 		risk.KindMerchant: {"102/898440358120123\u200b", "102/8984\u00ad40358120123"},
 		risk.KindTerminal: {"\ufeff102/1234"},
 		risk.KindStore:    {"102/12\u206034"},
@@ -43,7 +43,7 @@ func TestSpellingsOfOneIdentifier(t *testing.T) {
 		risk.KindEmail:    {"\ufeffa.b@x.org", "john\u200b.doe@x.org"},
 		risk.KindWallet:   {"trc20:T", "bitcoincash:x", "tron:0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed"},
 	} {
-		for _, raw := range invisible {
+		for _, raw := range invalidSpellings {
 			if s, err := Normalise(kind, raw); err == nil {
 				t.Errorf("%s: %q gives %q", kind, raw, s.Value)
 			}

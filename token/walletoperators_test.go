@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-func TestSpellingsOfOperatorWallets(t *testing.T) {
+func TestSpellingsOfEWallets(t *testing.T) {
 	const kplus, ecny, tng = "kplus:0812345678", "ecny:0022000012345678", "touchngo:0123456789"
 	testAccepted(t, risk.KindWallet, []acceptedCase{
 		{"kplus:0812345678", kplus}, {"KPLUS:081-234-5678", kplus}, {"K PLUS:0812345678", kplus}, {"K PLUS：0812345678", kplus},

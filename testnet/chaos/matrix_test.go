@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// TestMatrix measures the selected rows and writes the results page. A row is one kind of fault.
+// TestMatrix injects the selected kinds of fault, and writes a results page with one row per kind.
 // The package comment lists the environment variables.
 func TestMatrix(t *testing.T) {
 	root := moduleRoot(t)
@@ -27,9 +27,9 @@ func TestMatrix(t *testing.T) {
 	if m.points, err = CrashPoints(root); err != nil {
 		t.Fatal(err)
 	}
-	all := m.points
+	allCrashPoints := m.points
 	if names := os.Getenv("RISKNET_CHAOS_POINTS"); names != "" {
-		m.points = slices.DeleteFunc(slices.Clone(all), func(p string) bool {
+		m.points = slices.DeleteFunc(slices.Clone(allCrashPoints), func(p string) bool {
 			return !slices.ContainsFunc(strings.Split(names, ","), func(pkg string) bool { return strings.HasPrefix(p, pkg+":") })
 		})
 	}
@@ -79,7 +79,7 @@ func TestMatrix(t *testing.T) {
 	if path := os.Getenv("RISKNET_CHAOS_PAGE"); path != "" {
 		page = path
 	}
-	writePage(t, resultsFile, page, all)
+	writePage(t, resultsFile, page, allCrashPoints)
 }
 
 // selectRows returns the rows that RISKNET_CHAOS_ROWS selects. The first result has the rows that

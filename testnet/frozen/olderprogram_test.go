@@ -74,7 +74,7 @@ func (n *mixedNetwork) wantNewerDataRefused(i int, oldProgram, subject string) {
 		}
 		out, _ := n.run(oldProgram, "member-2", "check", "--subject", subject, "-o", "json")
 		if strings.Contains(out, `"stale":false`) {
-			n.t.Fatalf("an older program answers from the state of a newer one: %s", out)
+			n.t.Fatalf("the older program gave an answer that is not marked as stale: %s", out)
 		}
 		for _, message := range newerDataMessages {
 			if strings.Contains(string(text), message) {

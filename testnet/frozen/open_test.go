@@ -109,8 +109,8 @@ func verifySavedProof(t *testing.T, profiles string) {
 }
 
 // missingInBackups lists the types of facts (pieces of a node's state) that a backup does not restore.
-// factPartner holds the limits up to which another institution's requests are approved automatically.
-// Operators must set these limits again after a restore.
+// For example, operators must set the limits for approving requests automatically (factPartner)
+// again after a restore.
 var missingInBackups = []string{factAlert, factInbox, factForwardedRequest, factDraft, factVerifiedPayerAdvice, factPartner}
 
 // filesSavedWithBackup are the files that the manual tells operators to save along with a backup.
@@ -151,7 +151,7 @@ func withoutTypes(facts []Fact, types ...string) []Fact {
 // wantFacts fails unless each recorded fact is unchanged. New fields are allowed.
 func (n *openedRelease) wantFacts(t *testing.T, facts []Fact) {
 	t.Helper()
-	currentFacts, err := survey(t.Context(), n.hub, n.localClient, n.now())
+	currentFacts, err := survey(t.Context(), n.hub, n.localClient, n.now()) // reads the state as facts
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func isUnchanged(t *testing.T, current, earlier json.RawMessage) bool {
 	return contains(currentValue, earlierValue)
 }
 
-// contains reports whether current equals earlier, ignoring additional object fields.
+// equalIgnoringNewFields reports whether current equals earlier, ignoring additional object fields.
 func contains(current, earlier any) bool {
 	switch earlier := earlier.(type) {
 	case map[string]any:
@@ -312,7 +312,7 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 	}
 }
 
-// wantAlerts blacklists or clears identifiers that the released program saw in payments, and
+// provokeAlerts blacklists or clears identifiers that the released program saw in payments, and
 // expects an alert for each of those payments.
 func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
 	t.Helper()

@@ -23,7 +23,7 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	}
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
-	n.makeOneKeyProfile()
+	n.makeOneKeyProfile() // the profile "one" signs with a single hub key
 	protocol := n.protocol(newProgram)
 	latestProtocol := int(risk.ProtocolVersion)
 	profile := "hub"

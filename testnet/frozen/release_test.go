@@ -34,7 +34,7 @@ var discardLog = slog.New(slog.DiscardHandler)
 
 // release is the saved data of one release, a directory in testdata.
 type release struct {
-	Release
+	Release // the decoded contents of releaseFile
 	dir     string
 	answers []CheckedIdentifier
 	facts   []Fact // the node's recorded state, one item per fact
@@ -303,8 +303,8 @@ func readCertificate(t *testing.T, file string) *x509.Certificate {
 	return cert
 }
 
-// author timestamps the hub's commands with the node's clock, whereas [client.Author] would use the
-// real time.
+// nodeClockAuthor timestamps the hub's commands with the node's clock, whereas [client.Author] would
+// use the real time.
 type author struct {
 	*client.Author
 	now func() time.Time

@@ -20,7 +20,6 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 	newProgram := buildCurrentProgram(t)
 	n := startMixedNetwork(t, oldProgram, newProgram)
 	if protocol := n.protocol(newProgram); protocol < 7 {
-		// A permit allows an acquirer to use a payment product.
 		t.Skipf("the released program creates a network with protocol %d, which is too old for complaints and product permits", protocol)
 	}
 	for profile, program := range map[string]string{"hub": oldProgram, "member-1": newProgram, "member-2": oldProgram} {
@@ -32,6 +31,7 @@ func TestOldAndNewProgramsExchangeRequests(t *testing.T) {
 		n.closeDay(oldProgram, pair.askerProgram, pair.asker)
 	}
 	n.wantResult(oldProgram, "hub", "", "institution", "code", "add", "0102", "member-1", "--kind", "merchant")
+	// member-1 applies for a permit, which allows an acquirer to use a payment product.
 	n.wantResult(newProgram, "member-1", "", "permit", "ask", "--product", "app", "--acquirer", "0102")
 	n.awaitOutput("member-1 asks for app", oldProgram, "hub", "permit", "list")
 	n.wantResult(oldProgram, "hub", "", "permit", "grant", "--product", "app", "--acquirer", "0102", "--until", time.Now().AddDate(1, 0, 0).Format(time.DateOnly))

@@ -122,9 +122,9 @@ func (network *paymentNetwork) setBrakeOff(m *machine, off bool) {
 }
 
 // The brake makes a node revert a changed rule that stops too many payments. Here the hub activates
-// a rule set that refuses every payment. Each node must revert the rule, stay reverted after a
-// restart, and report this in its inbox. Then one institution opts into the new rule by switching
-// its brake off.
+// a rule set that refuses every payment. Each node must revert the rule and report this in its
+// inbox. The rule must stay reverted after a restart. Then one institution opts into the new rule
+// by switching its brake off.
 func TestBrakeLimitsDamageOfRuleSetThatRefusesAll(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

@@ -23,8 +23,8 @@ type disputedMerchant struct {
 	openedOn int                          // day of the complaint
 	listing  int                          // 1 or 2 to dispute only that listing; 0 for both
 	answers  map[int]risk.ComplaintAnswer // answers to the complaint, by day
-	// advices is the expected advice on each of checkDays. A * marks a disputed listing, and "clear"
-	// means not blacklisted.
+	// adviceByDay is the expected advice on each of checkDays. A * marks a disputed listing, and
+	// "clear" means not blacklisted.
 	advices    string
 	finalState string
 }
@@ -39,7 +39,7 @@ var confirmAnswer = risk.ComplaintAnswer{Act: risk.ConfirmListing, Basis: risk.F
 
 const leavingReporterCase = "a reporter leaves, and the hub does nothing"
 
-// merchants covers the rows of the table in docs/complaints.md, and some special cases.
+// complaintCases covers the rows of the table in docs/complaints.md, and some special cases.
 var merchants = []disputedMerchant{
 	{name: "neither reporter answers", advices: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
 	{name: "only one reporter is asked, and does not answer", listing: 1, advices: "deny* deny* step_up* step_up step_up step_up step_up", finalState: "lapsed"},
@@ -63,7 +63,7 @@ var merchants = []disputedMerchant{
 	{name: "a reporter has left", openedOn: 58, answers: map[int]risk.ComplaintAnswer{58: confirmAnswer}, advices: "deny deny deny deny deny deny* step_up*", finalState: "confirmed"},
 }
 
-// longRun is a simulated network for tests that span months.
+// longRunNetwork is a simulated network for tests that span months.
 type longRun struct {
 	*testing.T
 	*World
@@ -74,7 +74,7 @@ type longRun struct {
 	complaints map[string][]risk.ID
 }
 
-// newLongRun starts a network with one node per given institution, or four nodes by default.
+// newLongRunNetwork starts a network with one node per given institution, or four nodes by default.
 func newLongRun(t *testing.T, dir string, institutions ...string) (w *longRun, cleanup func()) {
 	t.Helper()
 	world, err := newWorld(settings{seed: 1, dir: dir, nodes: max(4, len(institutions)), institutions: institutions, log: simLog()})
@@ -369,11 +369,11 @@ func TestComplaintsOverMonths(t *testing.T) {
 // compareInboxes checks the reporter's and the filer's inbox entries for an unanswered complaint.
 func (w *longRun) compareInboxes() {
 	w.Helper()
-	for index, entryTypes := range map[int]map[int]string{1: {4: "complaint_waits", 8: "complaint_late", 22: "complaint_ended"}, 3: {4: "complaint_moved", 8: "complaint_moved", 22: "complaint_ended"}} {
-		if entryTypes[w.day] == "" {
+	for nodeIndex, entryTypeByDay := range map[int]map[int]string{1: {4: "complaint_waits", 8: "complaint_late", 22: "complaint_ended"}, 3: {4: "complaint_moved", 8: "complaint_moved", 22: "complaint_ended"}} {
+		if entryTypeByDay[w.day] == "" {
 			continue
 		}
-		c, err := w.dial("clerk", w.machines[index].Institution, w.machines[index])
+		c, err := w.dial("clerk", w.machines[nodeIndex].Institution, w.machines[nodeIndex])
 		if err != nil {
 			w.Fatal(err)
 		}
@@ -386,8 +386,8 @@ func (w *longRun) compareInboxes() {
 				}
 				return nil
 			})
-			if err == nil && got != "new "+entryTypes[w.day] {
-				err = fmt.Errorf("the inbox of %s has %s, want new %s", c.Profile().Institution, got, entryTypes[w.day])
+			if err == nil && got != "new "+entryTypeByDay[w.day] {
+				err = fmt.Errorf("the inbox of %s has %s, want new %s", c.Profile().Institution, got, entryTypeByDay[w.day])
 			}
 			return err
 		}); err != nil {

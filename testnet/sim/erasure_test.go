@@ -24,8 +24,8 @@ const (
 	sealedText = "the terminal changed hands in March"
 )
 
-// wantTextInFiles searches the file or directory at path for the texts. If wantPresent is true, at
-// least one must occur. Otherwise none may occur.
+// checkTextPresence searches the file or directory at path for the texts. If wantPresent is true,
+// at least one must occur. Otherwise none may occur.
 func (w *longRun) wantTextInFiles(path string, wantPresent bool, texts ...[]byte) {
 	w.Helper()
 	var files []string
@@ -65,7 +65,7 @@ func readWithoutHoles(path string) (data []byte, err error) {
 	return data, nil
 }
 
-// splitBytes cuts ciphertext into pieces to search for, because a file may not store it
+// searchFragments cuts ciphertext into pieces to search for, because a file may not store it
 // contiguously.
 func splitBytes(ciphertext []byte) (pieces [][]byte) {
 	for offset := 0; offset+32 <= len(ciphertext); offset += 32 {

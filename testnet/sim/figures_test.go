@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// dayCloser submits institutions' encrypted daily payment totals, which is called closing a day.
+// dailyTotalsNetwork is a network in which institutions submit encrypted daily payment totals. To
+// submit a day's totals is called closing the day.
 type dayCloser struct {
 	*longRun
 	keys map[string]string // paths of the keys, by institution
@@ -64,7 +65,7 @@ func (c *dayCloser) closeDay(institution, date string, amount int64) error {
 	})
 }
 
-// wantMonth checks the report for January 2000 as an institution sees it.
+// wantMonthReport checks the report for January 2000 as an institution sees it.
 func (c *dayCloser) wantMonth(institution, want string) {
 	c.Helper()
 	var got string

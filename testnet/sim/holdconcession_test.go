@@ -69,11 +69,11 @@ func (network *paymentNetwork) wantEntry(node *machine, want string) {
 	}
 }
 
-// A wallet provider with two nodes concedes complaints about three merchants: while both nodes run,
-// while one is down, and while both are down. Each concession withdraws the provider's requests to
-// hold that merchant's money. The acquirer must receive each withdrawal once. Neither the hub's
-// node nor the ledger may contain data about the holds.
-func TestConcessionWithdrawsHoldsOnceAtAnyNode(t *testing.T) {
+// A wallet provider admits that it wrongly blacklisted three merchants. Both of its nodes are up
+// for the first merchant, one for the second, and neither for the third. Each admission withdraws
+// the provider's requests to hold that merchant's money. The acquirer must receive each withdrawal
+// once. Neither the hub's node nor the ledger may contain data about the holds.
+func TestConcessionWithdrawsHoldsExactlyOnce(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		network, cleanup := newHoldNetwork(t, dir, "hub", "member-2", "member-3", "member-1", "member-1")

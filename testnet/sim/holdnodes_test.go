@@ -121,8 +121,8 @@ func (network *redundantNetwork) testBrokenConnections() {
 	}
 }
 
-// A node's clock is further ahead than the acquirer tolerates in a hold request. The node corrects
-// for this by comparing clocks with other nodes, so its request is accepted.
+// A node's clock is ten minutes fast. The acquirer would refuse a request with such a timestamp, so
+// the node must correct the time by comparing clocks with other nodes.
 func (network *redundantNetwork) testFastClock() {
 	network.wallet = network.wallets[1]
 	network.wallet.clock.set(10 * time.Minute)
@@ -133,9 +133,9 @@ func (network *redundantNetwork) testFastClock() {
 	network.wallet = network.wallets[0]
 }
 
-// The wallet's second node cannot reach the first, and learns of a request from the acquirer
-// instead. Then the first node dies and is removed before its next request reaches the acquirer.
-// The second node must deliver that request.
+// The wallet's first node sends a request while it cannot reach the second node. The acquirer tells
+// the second node about it instead. Then the first node dies and is removed before its next request
+// reaches the acquirer. The second node must deliver that request.
 func (network *redundantNetwork) testLostNode() {
 	reconnect := network.disconnect(network.wallets[0], network.wallets[1])
 	id := network.askHold("A-2", 500_00)

@@ -27,9 +27,8 @@ func (network *paymentNetwork) sendToHub(node *machine, payload string) {
 	}
 }
 
-// deleteAndAwaitRequests deletes the requests with removedIDs at one of the hub's nodes. It then waits until
-// the payloads of the remaining requests, joined by spaces, equal want. It returns the ids of those
-// requests.
+// awaitHubRequests waits until the requests at one of the hub's nodes have the space-separated
+// payloads in want, and returns their ids. It first deletes the requests in removedIDs, if any.
 func (network *paymentNetwork) deleteAndAwaitRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {

@@ -101,7 +101,7 @@ func TestNodesOfInstitutionShareOneInbox(t *testing.T) {
 		defer cleanup()
 		firstNode, secondNode := network.nodes[0], network.nodes[1]
 		network.must(network.runAt(firstNode, func(ctx context.Context, node *client.Client) error {
-			// NameSubjects hashes the merchant numbers into tokens.
+			// Hash the merchant numbers into tokens, and watch them for new listings.
 			_, tokens, err := node.NameSubjects(ctx, risk.KindMerchant, strings.NewReader(merchantNumbers([]string{"shop", "stall"})), func(_ int, err error) { t.Error(err) })
 			if err == nil {
 				_, err = node.WatchSubjects(ctx, risk.KindMerchant, tokens)

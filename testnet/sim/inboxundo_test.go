@@ -15,15 +15,15 @@ import (
 
 // member-2 blacklists three of member-1's merchants by mistake, which creates three entries in
 // member-1's inbox. It undoes the mistake while one of member-1's nodes is down. Both nodes must
-// close the untouched entry. The other two entries must reopen, because an employee had claimed
-// one, and money was withheld for the other.
+// close the untouched entry. The other two need attention, so they must be marked as new. An
+// employee had claimed one of them, and money was withheld for the other.
 func TestUndoneReportClosesEntriesAtAllNodes(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		network, cleanup := newInboxNetwork(t, dir)
 		defer cleanup()
 		network.must(network.runAt(network.nodes[0], func(ctx context.Context, node *client.Client) error {
-			// NameSubjects hashes the merchant numbers into tokens.
+			// Hash the merchant numbers into tokens, and watch them for new listings.
 			_, tokens, err := node.NameSubjects(ctx, risk.KindMerchant, strings.NewReader(merchantNumbers([]string{"shop", "stall", "barber"})), func(_ int, err error) { t.Error(err) })
 			if err == nil {
 				_, err = node.WatchSubjects(ctx, risk.KindMerchant, tokens)

@@ -25,7 +25,7 @@ func checkAheadOfNetwork(m *machine, want risk.Head) error {
 	return nil
 }
 
-// replaceData stops some nodes, copies their directories to saveDir, and starts them with the
+// saveAndReplaceData stops some nodes, copies their directories to saveDir, and starts them with the
 // directories in loadDir.
 func (w *longRun) replaceData(nodes []*machine, saveDir, loadDir string) {
 	w.Helper()

@@ -122,8 +122,8 @@ func simulateMistake(t *testing.T, dir string, paidMerchants int) map[string]str
 	return texts
 }
 
-// In one run, a member's payments to 40 merchants are stopped. In the other, its payments to 300
-// are. The hub and the other members must not be able to tell the two runs apart.
+// A member's payments are stopped at 40 merchants in one run, and at 300 merchants in another.
+// The hub and the other members must not be able to tell the two runs apart.
 func TestMemberCannotReadPaymentsOfOtherMember(t *testing.T) {
 	var with40, with300 map[string]string
 	dirs := []string{t.TempDir(), t.TempDir()}

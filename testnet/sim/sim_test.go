@@ -46,8 +46,8 @@ func startWatchdog(t *testing.T, run *Run) (stop func()) {
 	return func() { timer.Stop() }
 }
 
-// runScenario runs a scenario, and fails the test if an invariant is violated. Seeds from FirstLong
-// on simulate an hour, so their nodes send fewer heartbeats to save time.
+// runScenario runs a scenario, and fails the test if an invariant is violated. If seed >= FirstLong,
+// the scenario simulates an hour, so the nodes send fewer heartbeats to save time.
 func runScenario(t *testing.T, s *Scenario, seed uint64) *Result {
 	t.Helper()
 	dir, startedAt := t.TempDir(), time.Now()

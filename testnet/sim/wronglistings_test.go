@@ -50,8 +50,8 @@ func (network *paymentNetwork) countAllowed(nodes []*machine, names []string) (a
 	return allowed
 }
 
-// wantWrongListingWarnings waits until the warnings in a node's inbox equal want. It considers only warnings about
-// listings that may be wrong.
+// wantWrongListingWarnings collects a node's inbox warnings about possibly wrong listings, and waits
+// until they equal want.
 func (network *paymentNetwork) wantWrongListingWarnings(m *machine, want string) {
 	network.Helper()
 	if err := network.await(3*time.Minute, func() error {
