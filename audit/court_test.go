@@ -29,32 +29,32 @@ type offlineNetwork struct {
 // institution. The hub adds 20 keys and then signs with the last one, so evidence can omit the
 // other 19.
 func newOfflineNetwork(t testing.TB, nodes int) *offlineNetwork {
-	network := &offlineNetwork{t: t, hub: risk.ID{1}, hubKey: keyOf(0)}
-	network.addHubCommand(&risk.FoundNetwork{Name: "big", Origin: offlineLedgerName, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(network.hubKey)}})
+	network := &offlineNetwork{t: t, hub: risk.ID{1}, hubKey: privateKeyFromSeed(0)}
+	network.addHubCommand(&risk.FoundNetwork{Name: "big", Origin: offlineLedgerName, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicKeyOf(network.hubKey)}})
 	for i := range 20 {
-		network.addHubCommand(&risk.AddKey{Reporter: network.hub, Key: publicOf(keyOf(100 + i))})
+		network.addHubCommand(&risk.AddKey{Reporter: network.hub, Key: publicKeyOf(privateKeyFromSeed(100 + i))})
 	}
-	network.hubKey = keyOf(119)
+	network.hubKey = privateKeyFromSeed(119)
 	for i := range nodes {
-		network.nodeKeys = append(network.nodeKeys, keyOf(200+i))
-		network.addHubCommand(network.record(i))
+		network.nodeKeys = append(network.nodeKeys, privateKeyFromSeed(200+i))
+		network.addHubCommand(network.recordOfNode(i))
 	}
 	return network
 }
 
-func keyOf(n int) ed25519.PrivateKey {
+func privateKeyFromSeed(n int) ed25519.PrivateKey {
 	seed := make([]byte, ed25519.SeedSize)
 	seed[0], seed[1] = byte(n), byte(n>>8)
 	return ed25519.NewKeyFromSeed(seed)
 }
 
-func publicOf(key ed25519.PrivateKey) risk.PublicKey {
+func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-func (network *offlineNetwork) record(i int) *risk.NodeRecord {
+func (network *offlineNetwork) recordOfNode(i int) *risk.NodeRecord {
 	return &risk.NodeRecord{Node: risk.ID{2, byte(i)}, Name: fmt.Sprintf("node-%d", i), Institution: fmt.Sprintf("bank-%d", i),
-		Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.Voter, LogKey: publicOf(network.nodeKeys[i])}
+		Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.Voter, LogKey: publicKeyOf(network.nodeKeys[i])}
 }
 
 // addHubCommand signs a command as the hub and adds it to the chain. The id of the first command
@@ -62,7 +62,7 @@ func (network *offlineNetwork) record(i int) *risk.NodeRecord {
 func (network *offlineNetwork) addHubCommand(params risk.Params) {
 	network.t.Helper()
 	command := &risk.Command{Network: network.id, Author: network.hub, Time: 1, NotAfter: 2, Params: params,
-		Signers: []risk.Signer{{Reporter: network.hub, Key: publicOf(network.hubKey).ID(), Algorithm: risk.Ed25519}}}
+		Signers: []risk.Signer{{Reporter: network.hub, Key: publicKeyOf(network.hubKey).ID(), Algorithm: risk.Ed25519}}}
 	signed, err := risk.Sign(command, nil, network.hubKey)
 	if err != nil {
 		network.t.Fatal(err)
@@ -132,7 +132,7 @@ func (network *offlineNetwork) backdatedEvidence(cosigned map[int]time.Time) *Ev
 	if err != nil {
 		network.t.Fatal(err)
 	}
-	leaf := (&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: 60_000, Proposer: network.record(0).Node}).Encode()
+	leaf := (&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: 60_000, Proposer: network.recordOfNode(0).Node}).Encode()
 	var edge ledger.Edge
 	edge.Append(nil, ledger.Hash{1})
 	before := ledger.Checkpoint{Origin: offlineLedgerName, Size: 1, Root: edge.Root()}
@@ -145,7 +145,7 @@ func (network *offlineNetwork) backdatedEvidence(cosigned map[int]time.Time) *Ev
 			network.t.Fatal(err)
 		}
 		for nodeIndex, at := range cosigned {
-			cosigner, err := ledger.NewCosigner(cosignerName(offlineLedgerName, network.record(nodeIndex)), network.nodeKeys[nodeIndex])
+			cosigner, err := ledger.NewCosigner(cosignerName(offlineLedgerName, network.recordOfNode(nodeIndex)), network.nodeKeys[nodeIndex])
 			if err != nil {
 				network.t.Fatal(err)
 			}
@@ -179,8 +179,8 @@ func TestEvidenceIsSmallInALargeNetwork(t *testing.T) {
 func TestNewNodeRecordDoesNotHideEvidence(t *testing.T) {
 	network := newOfflineNetwork(t, 3)
 	e := network.brokenPromise()
-	network.nodeKeys[0] = keyOf(300)
-	network.addHubCommand(network.record(0))
+	network.nodeKeys[0] = privateKeyFromSeed(300)
+	network.addHubCommand(network.recordOfNode(0))
 	network.wantFinding(e, "node-0")
 	network.wantFinding(network.brokenPromise(), "node-0") // a promise signed with the new key
 }
@@ -198,8 +198,8 @@ func TestBackdatingTakesTwoOtherInstitutions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := newOfflineNetwork(t, 3)
-			network.nodeKeys = append(network.nodeKeys, keyOf(400))
-			second := network.record(3)
+			network.nodeKeys = append(network.nodeKeys, privateKeyFromSeed(400))
+			second := network.recordOfNode(3)
 			second.Institution = "bank-1"
 			network.addHubCommand(second)
 			err := network.chain.completeEvidence(network.backdatedEvidence(cosigned), network.id, nil)

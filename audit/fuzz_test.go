@@ -85,7 +85,7 @@ func FuzzProof(f *testing.F) {
 
 func firstNodeVerifier(f *testing.F, fixture *offlineNetwork) ledger.Verifier {
 	f.Helper()
-	text, err := ledger.VerifierKey(offlineLedgerName, fixture.record(0).LogKey.Bytes[:])
+	text, err := ledger.VerifierKey(offlineLedgerName, fixture.recordOfNode(0).LogKey.Bytes[:])
 	if err != nil {
 		f.Fatal(err)
 	}

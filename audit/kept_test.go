@@ -108,7 +108,7 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 // The fingerprint file holds the hash of the saved state. If it is missing, the audit verifies every
 // record instead, so an unchanged state still passes.
 func TestAuditDetectsTamperedState(t *testing.T) {
-	forgedKey := publicOf(keyOf(1))
+	forgedKey := publicKeyOf(privateKeyFromSeed(1))
 	changes := map[string]struct {
 		change func(t *testing.T, keepDir string)
 		passes bool

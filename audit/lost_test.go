@@ -28,11 +28,11 @@ func TestPastCheckReportsLostListings(t *testing.T) {
 	}
 	pastSize := network.signedSize()
 
-	network.liftAll("member-1", risk.LiftWrongReport, id("error"), id("phone"))
-	network.liftAll("member-1", risk.LiftWithdrawn, id("erased"))
+	network.liftListings("member-1", risk.LiftWrongReport, id("error"), id("phone"))
+	network.liftListings("member-1", risk.LiftWithdrawn, id("erased"))
 	network.execute("hub", &risk.Erase{Listings: []risk.ListingID{id("erased")}}, nil, nil)
 	laterLeaf := network.reportFile("merchant,note\nacq/revised,b\nacq/later,a\n")
-	network.liftAll("member-1", risk.LiftWrongReport, risk.ListingID{Leaf: laterLeaf, Item: 1})
+	network.liftListings("member-1", risk.LiftWrongReport, risk.ListingID{Leaf: laterLeaf, Item: 1})
 
 	checks := []struct{ kind, value, want string }{
 		{"merchant", "acq/error", "error " + id("error").String()},
@@ -123,7 +123,7 @@ func TestPastChecksAfterUndo(t *testing.T) {
 	wrongImport := network.reportFile("merchant,phone,note\nacq/new,,b\nacq/erased,,b\nacq/shop,13800138000,b\nacq/old,,b\n")
 	pastSize := network.signedSize()
 	id := func(leaf uint64, item uint16) risk.ListingID { return risk.ListingID{Leaf: leaf, Item: item} }
-	network.liftAll("member-1", risk.LiftWithdrawn, id(wrongImport, 1))
+	network.liftListings("member-1", risk.LiftWithdrawn, id(wrongImport, 1))
 	network.execute("hub", &risk.Erase{Listings: []risk.ListingID{id(wrongImport, 1)}}, nil, nil)
 	member, err := client.LoadProfile(network.net.Plan.Profiles["member-1"])
 	network.must(err)
@@ -203,7 +203,7 @@ func (network *testNetwork) execute(profile string, params risk.Params, items []
 	network.awaitCheckpoint()
 }
 
-func (network *testNetwork) liftAll(profile string, reason risk.LiftReason, ids ...risk.ListingID) {
+func (network *testNetwork) liftListings(profile string, reason risk.LiftReason, ids ...risk.ListingID) {
 	network.t.Helper()
 	var items []risk.Item
 	var bodies []risk.Body

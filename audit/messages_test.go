@@ -44,7 +44,7 @@ func newTestMessages(t *testing.T) *testMessages {
 func (l *testMessages) addNode(name, institution string) {
 	l.t.Helper()
 	l.propose(hubID, &risk.NodeRecord{Node: nodeID(name), Name: name, Institution: institution, Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
-		Suffrage: risk.NonVoter, LogKey: publicOf(testKey(name))}, nil, nil, l.hub[:]...)
+		Suffrage: risk.NonVoter, LogKey: publicKeyOf(testKey(name))}, nil, nil, l.hub[:]...)
 	l.apply()
 }
 
@@ -109,7 +109,7 @@ func (l *testMessages) readNode(_ context.Context, address, threadID string, yie
 	return l.nodeErrors[address]
 }
 
-func (l *testMessages) signers() *NodeDirectory {
+func (l *testMessages) readNodeDirectory() *NodeDirectory {
 	l.t.Helper()
 	s, err := ReadNodeDirectory(l.t.Context(), l.log(), Options{Network: l.id, Keep: l.keepDir})
 	l.must(err)
@@ -119,7 +119,7 @@ func (l *testMessages) signers() *NodeDirectory {
 // readBoth reads the messages of both institutions, beginning with the wallet.
 func (l *testMessages) readBoth() []*Correspondence {
 	l.t.Helper()
-	s := l.signers()
+	s := l.readNodeDirectory()
 	e, err := s.ReadBothSides(l.t.Context(), "w1:2", "", l.readNode)
 	l.must(err)
 	return s.GroupMessages(e)
@@ -233,7 +233,7 @@ func TestSavedNodeDirectoryIncludesRemovedNodes(t *testing.T) {
 			requestMessage, heldMessage, _ := l.holdMessages()
 			l.now = l.requestTime + 3000
 			l.removeNode("a1")
-			l.signers()
+			l.readNodeDirectory()
 			l.must(change(filepath.Join(l.keepDir, nodeDirectoryFile)))
 			lateMessage := l.signMessage("a1", "", &apiv1.PartnerMessage{From: "acquirer", To: "wallet", What: partner.Returned, AtMs: l.requestTime + 30_000})
 			l.messages["w1:2"], l.messages["a2:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, lateMessage}
@@ -267,7 +267,7 @@ func TestChangedMessagesFileIsRefused(t *testing.T) {
 	l := newTestMessages(t)
 	requestMessage, heldMessage, returnedMessage := l.holdMessages()
 	l.messages["w1:2"], l.messages["a1:2"] = []*apiv1.KeptMessage{requestMessage, heldMessage}, []*apiv1.KeptMessage{requestMessage, heldMessage, returnedMessage}
-	s := l.signers()
+	s := l.readNodeDirectory()
 	e, err := s.ReadBothSides(t.Context(), "w1:2", testHoldID, l.readNode)
 	l.must(err)
 	data, err := e.Encode()

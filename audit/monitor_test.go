@@ -97,7 +97,7 @@ func (network *testNetwork) wantTamperProof(a Alarm, want *Finding) {
 func TestMonitor(t *testing.T) {
 	network := newTestNetwork(t, 3, 1_000)
 	t.Run("an honest network", network.testHonestNetwork)
-	t.Run("the leader breaks a promise", network.testDroppedPromise)
+	t.Run("the leader breaks a promise", network.testBrokenPromise)
 	t.Run("a node that shows two histories", network.testNodeWithTwoHistories)
 	t.Run("two nodes with two histories", network.testNodesWithDifferentHistories)
 	t.Run("a node rolls back and then forks", network.testRollbackThenFork)
@@ -128,7 +128,7 @@ func (network *testNetwork) testHonestNetwork(t *testing.T) {
 
 // testBrokenPromise tests a leader that signs a promise to add a command to the ledger, and never
 // adds it.
-func (network *testNetwork) testDroppedPromise(t *testing.T) {
+func (network *testNetwork) testBrokenPromise(t *testing.T) {
 	name := network.leader()
 	leader := slices.IndexFunc(network.net.Plan.Nodes, func(n testnet.PlannedNode) bool { return n.Name == name })
 	key, err := nodeKey(network.net.Plan.Nodes[leader].Dir)
@@ -209,13 +209,13 @@ func (o garbageResponder) Absent(ctx context.Context, n *risk.NodeRecord, promis
 }
 
 // nodesWithReplacedLedger replaces the ledger of one node with the given log.
-type otherLedger struct {
+type nodesWithReplacedLedger struct {
 	Network
 	node string
 	log  *Log
 }
 
-func (o otherLedger) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
+func (o nodesWithReplacedLedger) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
 	if n.Name == o.node {
 		return o.log
 	}
@@ -223,7 +223,7 @@ func (o otherLedger) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
 }
 
 // forkedLeaves returns the entries (leaves) of the ledger, with the leaf at index altered.
-func (network *testNetwork) forked(index int) [][]byte {
+func (network *testNetwork) forkedLeaves(index int) [][]byte {
 	network.t.Helper()
 	leaves := network.leaves()
 	leaf, err := risk.DecodeLeaf(leaves[index])
@@ -240,8 +240,8 @@ func (network *testNetwork) testNodeWithTwoHistories(t *testing.T) {
 			if alarms := network.poll(m); len(alarms) > 0 {
 				t.Fatalf("unexpected alarms before the fork: %v", alarms)
 			}
-			leaves := network.forked(5)
-			m.Log = network.forge(0, leaves[:len(leaves)-missingLeaves])
+			leaves := network.forkedLeaves(5)
+			m.Log = network.forgedLog(0, leaves[:len(leaves)-missingLeaves])
 			m.replica.log = m.Log
 			alarms, _ := m.Poll(network.ctx)
 			network.wantEvidence(alarms, map[int]EvidenceKind{0: TwoRoots, 2: TwoHistories}[missingLeaves], "n1")
@@ -257,12 +257,12 @@ func (network *testNetwork) testRollbackThenFork(t *testing.T) {
 		t.Fatalf("unexpected alarms before the fork: %v", alarms)
 	}
 	leaves := network.leaves()
-	m.Log = network.forge(0, leaves[:len(leaves)-2])
+	m.Log = network.forgedLog(0, leaves[:len(leaves)-2])
 	m.replica.log = m.Log
 	if alarms := network.poll(m); slices.ContainsFunc(alarms, func(a Alarm) bool { return slices.Contains(a.Accused, "n1") }) {
 		t.Fatalf("a node that is behind is accused: %v", alarms)
 	}
-	m.Log = network.forge(0, network.forked(len(leaves)-1))
+	m.Log = network.forgedLog(0, network.forkedLeaves(len(leaves)-1))
 	m.replica.log = m.Log
 	alarms, _ := m.Poll(network.ctx)
 	network.wantEvidence(alarms, TwoRoots, "n1")
@@ -272,10 +272,10 @@ func (network *testNetwork) testGrowthProofFails(t *testing.T) {
 	signed, err := network.log().Checkpoint(network.ctx)
 	network.must(err)
 	shorter := network.leaves()[:signed.Size-1]
-	if _, err := Prove(network.ctx, network.forge(0, shorter), nil, signed.Note); err == nil || !strings.Contains(err.Error(), "previously signed a checkpoint with") {
+	if _, err := Prove(network.ctx, network.forgedLog(0, shorter), nil, signed.Note); err == nil || !strings.Contains(err.Error(), "previously signed a checkpoint with") {
 		t.Errorf("wrong error for a shorter ledger: %v", err)
 	}
-	data, err := Prove(network.ctx, network.forge(0, network.forked(5)), nil, signed.Note)
+	data, err := Prove(network.ctx, network.forgedLog(0, network.forkedLeaves(5)), nil, signed.Note)
 	if err == nil {
 		_, err = VerifyProof(data, network.verifierOf(0))
 	}
@@ -287,8 +287,8 @@ func (network *testNetwork) testGrowthProofFails(t *testing.T) {
 func (network *testNetwork) testNodesWithDifferentHistories(t *testing.T) {
 	for name, missingLeaves := range map[string]int{"same size": 0, "different sizes": 2} {
 		t.Run(name, func(t *testing.T) {
-			leaves := network.forked(5)
-			m := network.monitor(otherLedger{Network{TLS: network.tls}, "n2", network.forge(1, leaves[:len(leaves)-missingLeaves])})
+			leaves := network.forkedLeaves(5)
+			m := network.monitor(nodesWithReplacedLedger{Network{TLS: network.tls}, "n2", network.forgedLog(1, leaves[:len(leaves)-missingLeaves])})
 			network.wantEvidence(network.poll(m), map[int]EvidenceKind{0: TwoRoots, 2: TwoHistories}[missingLeaves], "n1", "n2")
 		})
 	}
@@ -316,7 +316,7 @@ func (network *testNetwork) testStolenKey(t *testing.T) {
 // would not remain the leader.
 func TestMonitorSeesBackdating(t *testing.T) {
 	var ahead atomic.Int64 // set later; see TestOneClockAheadAccusesNobody
-	network := newTestNetworkIn(t, 5, 100, func(name string) node.Environment {
+	network := newTestNetworkWithEnv(t, 5, 100, func(name string) node.Environment {
 		if name < "n4" {
 			return node.Environment{}
 		}
@@ -339,7 +339,7 @@ func TestMonitorSeesBackdating(t *testing.T) {
 // A fast clock at a single other node must not make the leader look guilty of backdating.
 func TestOneClockAheadAccusesNobody(t *testing.T) {
 	var ahead atomic.Int64 // zero at first, or n3 would never become ready
-	network := newTestNetworkIn(t, 3, 100, func(name string) node.Environment {
+	network := newTestNetworkWithEnv(t, 3, 100, func(name string) node.Environment {
 		if name != "n3" {
 			return node.Environment{}
 		}

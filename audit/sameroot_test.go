@@ -29,17 +29,17 @@ func TestRootsOfTwoNodesAreCompared(t *testing.T) {
 	other.LogKey.Bytes[0] ^= 1
 	records["another key"] = &other
 	leaves := network.leaves()
-	forked := network.forked(5)
+	forked := network.forkedLeaves(5)
 	for _, c := range []struct {
 		name, node string
 		nodes      Nodes
 		wantErr    string // part of the error text; empty for success
 	}{
 		{"the same history", "n2", nodes, ""},
-		{"a little behind", "n2", otherLedger{nodes, "n2", network.forge(1, leaves[:len(leaves)-maxBehind])}, ""},
-		{"far behind", "n2", otherLedger{nodes, "n2", network.forge(1, leaves[:len(leaves)-maxBehind-1])}, "wait until it has caught up"},
-		{"another history", "n2", otherLedger{nodes, "n2", network.forge(1, forked)}, "has diverged or is forged"},
-		{"a longer history", "n2", otherLedger{nodes, "n2", network.forge(1, append(leaves[:len(leaves):len(leaves)], leaves[0]))}, "ask again"},
+		{"a little behind", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, leaves[:len(leaves)-maxBehind])}, ""},
+		{"far behind", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, leaves[:len(leaves)-maxBehind-1])}, "wait until it has caught up"},
+		{"another history", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, forked)}, "has diverged or is forged"},
+		{"a longer history", "n2", nodesWithReplacedLedger{nodes, "n2", network.forgedLog(1, append(leaves[:len(leaves):len(leaves)], leaves[0]))}, "ask again"},
 		{"signed with another key", "another key", nodes, "none of the given keys has signed it"},
 		{"the hub's own node", "n1", nodes, "compared with itself"},
 	} {

@@ -51,19 +51,19 @@ func newTestLedger(t testing.TB) *testLedger {
 	t.Helper()
 	l := &testLedger{t: t, batchItems: 64, dir: t.TempDir(), now: 1_750_000_000_000, requestCounts: map[string]int{},
 		hub: [2]ed25519.PrivateKey{testKey("hub one"), testKey("hub two")}, member: testKey("member"), node: testKey("node")}
-	l.reopen()
+	l.openStore()
 	t.Cleanup(func() { l.must(l.store.Close()) })
 	founding := &risk.FoundNetwork{Name: "paper", Origin: testOrigin, Protocol: risk.ProtocolVersion, Threshold: 2,
-		HubKeys: []risk.PublicKey{publicOf(l.hub[0]), publicOf(l.hub[1])}, EpochKey: risk.Hash{9}}
+		HubKeys: []risk.PublicKey{publicKeyOf(l.hub[0]), publicKeyOf(l.hub[1])}, EpochKey: risk.Hash{9}}
 	l.id = l.propose(hubID, founding, nil, nil, l.hub[:]...).ID()
-	l.propose(hubID, &risk.Admit{Reporter: memberID, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(l.member)}}, nil, nil, l.hub[:]...)
+	l.propose(hubID, &risk.Admit{Reporter: memberID, Role: risk.RoleMember, Keys: []risk.PublicKey{publicKeyOf(l.member)}}, nil, nil, l.hub[:]...)
 	l.propose(hubID, &risk.NodeRecord{Node: risk.ID{'n'}, Name: "n1", Institution: "bank", Raft: "127.0.0.1:1", API: "127.0.0.1:2", HTTP: "127.0.0.1:3",
-		Suffrage: risk.Voter, LogKey: publicOf(l.node)}, nil, nil, l.hub[:]...)
+		Suffrage: risk.Voter, LogKey: publicKeyOf(l.node)}, nil, nil, l.hub[:]...)
 	l.apply()
 	return l
 }
 
-func (l *testLedger) reopen() {
+func (l *testLedger) openStore() {
 	l.t.Helper()
 	var err error
 	l.store, err = store.Open(l.dir, store.Options{Logger: discardLogger})
@@ -81,7 +81,7 @@ func (l *testLedger) propose(author risk.ID, params risk.Params, items []risk.It
 	l.t.Helper()
 	c := &risk.Command{Network: l.id, Author: author, Time: l.now, NotAfter: l.now + 600_000, Params: params, Items: items}
 	for _, key := range keys {
-		c.Signers = append(c.Signers, risk.Signer{Reporter: author, Key: publicOf(key).ID(), Algorithm: risk.Ed25519})
+		c.Signers = append(c.Signers, risk.Signer{Reporter: author, Key: publicKeyOf(key).ID(), Algorithm: risk.Ed25519})
 	}
 	signed, err := risk.Sign(c, bodies, keys...)
 	l.must(err)

@@ -171,7 +171,7 @@ func (network *testNetwork) testChangedAndSigned(t *testing.T) {
 			network.must(err)
 			c.change(leaf)
 			leaves[15] = leaf.Encode()
-			_, _, err = Verify(network.ctx, network.forge(0, leaves), network.options(false))
+			_, _, err = Verify(network.ctx, network.forgedLog(0, leaves), network.options(false))
 			bad, ok := errors.AsType[*BadLeaf](err)
 			if !ok || bad.Leaf != 15 || !strings.Contains(bad.Reason, c.want) {
 				t.Errorf("got error %v, want %q for leaf 15", err, c.want)
@@ -235,7 +235,7 @@ func (network *testNetwork) checkAt(size uint64, value string) string {
 func (network *testNetwork) testChangedRecord(t *testing.T) {
 	last := network.net.Plan.Nodes[len(network.net.Plan.Nodes)-1]
 	network.must(network.net.Kill(last.Name))
-	key := tamper(t, filepath.Join(last.Dir, "data", "state"))
+	key := corruptListingRecord(t, filepath.Join(last.Dir, "data", "state"))
 	network.must(network.net.Start(last.Name))
 	network.must(network.net.AwaitReady(network.ctx, last.Name))
 	replica, _, err := Verify(network.ctx, network.log(), network.options(false))
@@ -263,7 +263,7 @@ func TestADivergedNodeStopsSigning(t *testing.T) {
 	network := newTestNetwork(t, 3, 1_000)
 	last := network.net.Plan.Nodes[2]
 	network.must(network.net.Kill(last.Name))
-	key := tamper(t, filepath.Join(last.Dir, "data", "state"))
+	key := corruptListingRecord(t, filepath.Join(last.Dir, "data", "state"))
 	network.must(network.net.Start(last.Name))
 	network.must(network.net.AwaitReady(network.ctx, last.Name))
 	network.lift("member-1", risk.ParseListingRecordKey(key))
@@ -323,7 +323,7 @@ func (network *testNetwork) lift(profile string, id risk.ListingID) {
 
 // corruptListingRecord flips a bit in the 701st listing record of a stopped node, and returns the
 // record's key. It overwrites the existing version in badger instead of adding a newer one.
-func tamper(t *testing.T, state string) (key []byte) {
+func corruptListingRecord(t *testing.T, state string) (key []byte) {
 	t.Helper()
 	name, err := os.ReadFile(filepath.Join(state, "CURRENT"))
 	if err != nil {

@@ -42,12 +42,12 @@ type testNetwork struct {
 
 func newTestNetwork(t *testing.T, nodes, listings int) *testNetwork {
 	t.Helper()
-	return newTestNetworkIn(t, nodes, listings, nil)
+	return newTestNetworkWithEnv(t, nodes, listings, nil)
 }
 
 // newTestNetworkWithEnv is like newTestNetwork, but environment returns the environment for each
 // node name, for example a wrong clock. environment may be nil.
-func newTestNetworkIn(t *testing.T, nodes, listings int, environment func(string) node.Environment) *testNetwork {
+func newTestNetworkWithEnv(t *testing.T, nodes, listings int, environment func(string) node.Environment) *testNetwork {
 	t.Helper()
 	ctx := await.Context(t)
 	if listings > 10_000 {
@@ -195,7 +195,7 @@ func leafAt(t *testing.T, bundle []byte, index int) []byte {
 
 // forgedLog returns a Log that serves the given leaves as the ledger, with a matching Merkle tree.
 // Its checkpoint is signed with the real key of the node with the index nodeIndex.
-func (network *testNetwork) forge(nodeIndex int, leaves [][]byte) *Log {
+func (network *testNetwork) forgedLog(nodeIndex int, leaves [][]byte) *Log {
 	network.t.Helper()
 	var edge ledger.Edge
 	var stored []ledger.Hash

@@ -10,7 +10,7 @@ import (
 // identifies it. After earlierPayments have passed, the rule starts to stop the fraction stopShare
 // of all payments. The fraction unknownShare of the payers is new to the node, so their payments
 // are not counted.
-func countStopsUntilBraked(seed, earlierPayments uint64, stopShare, unknownShare float64, payeeMix payeeDistribution) (stopped int) {
+func countStopsUntilDetected(seed, earlierPayments uint64, stopShare, unknownShare float64, payeeMix payeeDistribution) (stopped int) {
 	rng := newRandom(seed)
 	counter := newTestCounter(onePercent)
 	counter.addPassed(earlierPayments)
@@ -35,7 +35,7 @@ func TestRuleThatStopsEverythingIsBlamedBefore20Stops(t *testing.T) {
 			for _, payeeMix := range []payeeDistribution{manyPayees, fiftyPayees, oneLargePayee, noPayees} {
 				maxStops, sum, slowRuns := 0, 0, 0
 				for seed := range uint64(runs) {
-					stopped := countStopsUntilBraked(seed, earlierPayments, 1, unknownShare, payeeMix)
+					stopped := countStopsUntilDetected(seed, earlierPayments, 1, unknownShare, payeeMix)
 					maxStops, sum = max(maxStops, stopped), sum+stopped
 					if stopped >= 20 {
 						slowRuns++
@@ -60,7 +60,7 @@ func TestHarmfulRuleIsFoundAtAnyTimeOfDay(t *testing.T) {
 		for _, earlierPayments := range []uint64{0, 4_000_000} {
 			sum := 0
 			for seed := range uint64(runs) {
-				sum += countStopsUntilBraked(seed, earlierPayments, harm.share, 0, manyPayees)
+				sum += countStopsUntilDetected(seed, earlierPayments, harm.share, 0, manyPayees)
 			}
 			t.Logf("%3.0f%% of the payments after %7d others: braked after %d stops", 100*harm.share, earlierPayments, sum/runs)
 			if sum/runs > harm.maxStops {

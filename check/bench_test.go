@@ -88,7 +88,7 @@ func BenchmarkBuild(b *testing.B) {
 	}
 }
 
-func toTouched(keys []Key) []KeySum {
+func toKeySums(keys []Key) []KeySum {
 	list := make([]KeySum, len(keys))
 	for i, k := range keys {
 		list[i] = KeySum{k, 1}
@@ -100,9 +100,9 @@ func toTouched(keys []Key) []KeySum {
 // is nearly full.
 func BenchmarkApplyBatch(b *testing.B) {
 	c := newChecker(b, numberedSource(1_000_000), 0, Config{})
-	c.ApplyBatch(Batch{Version: 1, Linked: toTouched(keysFrom(1<<40, 60_000))})
+	c.ApplyBatch(Batch{Version: 1, Linked: toKeySums(keysFrom(1<<40, 60_000))})
 	full := c.Load()
-	batch := Batch{Version: 2, Linked: toTouched(keysFrom(1<<41, risk.MaxItems))}
+	batch := Batch{Version: 2, Linked: toKeySums(keysFrom(1<<41, risk.MaxItems))}
 	b.ReportAllocs()
 	for b.Loop() {
 		c.view.Store(full)

@@ -19,7 +19,7 @@ func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
 	return m
 }
 
-func countInUsualAmounts(d *VelocityCounters, k Key, at, amount int64) {
+func countAllowedPayment(d *VelocityCounters, k Key, at, amount int64) {
 	d.countPayment(hashKey(k), &subjectPayment{now: at, amount: amount, currency: encodeCurrency("CNY"), isUsual: true})
 }
 
@@ -29,8 +29,8 @@ func TestWindowsEndOnTime(t *testing.T) {
 	lengths := [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
 	for w, length := range lengths {
 		d, k := NewVelocityCounters(4), keyNumber(1)
-		countInUsualAmounts(d, k, startTime, 100)
-		countInUsualAmounts(d, k, startTime, 250)
+		countAllowedPayment(d, k, startTime, 100)
+		countAllowedPayment(d, k, startTime, 250)
 		for _, c := range []struct {
 			after time.Duration
 			count int64
@@ -48,7 +48,7 @@ func TestWindowsEndOnTime(t *testing.T) {
 func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 	d, k := NewVelocityCounters(4), keyNumber(1)
 	for i := range int64(10) {
-		countInUsualAmounts(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
+		countAllowedPayment(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
 	}
 	d.countPayment(hashKey(k), &subjectPayment{now: startTime, amount: 1_000_000, currency: encodeCurrency("CNY")}) // stopped
 	m := velocityAt(d, k, startTime+20, 1050+6*131)                                                                 // the deviation is raised to mean/8 = 131
@@ -80,7 +80,7 @@ func TestCounterpartiesAreEstimated(t *testing.T) {
 func TestNewSubjectReplacesTheOneIdleLongest(t *testing.T) {
 	d := NewVelocityCounters(4)
 	for i := range 5 {
-		countInUsualAmounts(d, keyNumber(i), startTime+int64(i), 100)
+		countAllowedPayment(d, keyNumber(i), startTime+int64(i), 100)
 	}
 	if m := velocityAt(d, keyNumber(0), startTime+10, 1); m.Count[5] != 0 {
 		t.Errorf("the oldest is still there: %+v", m)
@@ -104,7 +104,7 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	for range writers {
 		all.Go(func() {
 			for range paymentsPerWriter {
-				countInUsualAmounts(d, k, startTime, 3)
+				countAllowedPayment(d, k, startTime, 3)
 				if m := velocityAt(d, k, startTime, 1); m.Mean > 3 {
 					t.Errorf("%+v", m)
 				}
@@ -128,7 +128,7 @@ func TestNewSubjectGetsOneSlot(t *testing.T) {
 		for range writers {
 			all.Go(func() {
 				<-start
-				countInUsualAmounts(d, k, startTime, 3)
+				countAllowedPayment(d, k, startTime, 3)
 			})
 		}
 		close(start)
@@ -225,7 +225,7 @@ func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 }
 
 func TestChecksWithVelocityCountersAllocateNothing(t *testing.T) {
-	c := newChecker(t, newTestSource(), 0, Config{Dynamics: newTrackedDynamics(1000), MaxAge: time.Hour})
+	c := newChecker(t, newTestSource(), 0, Config{Dynamics: newTrackedCounters(1000), MaxAge: time.Hour})
 	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	q, v := queryFor(keysFrom(0, 6)...), &risk.Verdict{}
 	q.Subjects[0].Role = risk.RolePayer
@@ -242,7 +242,7 @@ func TestChecksWithVelocityCountersAllocateNothing(t *testing.T) {
 }
 
 // newTrackedCounters returns a VelocityCounters that records changes, as in a node.
-func newTrackedDynamics(subjects int) *VelocityCounters {
+func newTrackedCounters(subjects int) *VelocityCounters {
 	d := NewVelocityCounters(subjects)
 	d.TrackChanges()
 	return d
@@ -252,7 +252,7 @@ func BenchmarkVelocityCounters(b *testing.B) {
 	for _, bench := range []struct {
 		name, id string
 		dynamics *VelocityCounters
-	}{{"without", "", nil}, {"with", "", newTrackedDynamics(32_768)}, {"identified", "T-20261222-00000001", newTrackedDynamics(32_768)}} {
+	}{{"without", "", nil}, {"with", "", newTrackedCounters(32_768)}, {"identified", "T-20261222-00000001", newTrackedCounters(32_768)}} {
 		b.Run(bench.name, func(b *testing.B) {
 			c := newChecker(b, newTestSource(), 0, Config{Dynamics: bench.dynamics, MaxAge: time.Hour})
 			c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})

@@ -6,14 +6,14 @@ import "testing"
 // from the main table of counters.
 func TestSetFraudUpdatesUsualAmounts(t *testing.T) {
 	for _, isStillInMainTable := range []bool{true, false} {
-		env := newSignTest(t)
+		env := newSinglePayerTest(t)
 		d, key := env.checker.VelocityCounters(), newPhoneKey(1)
 		for _, amount := range []int64{900, 1000, 1100, 5000} {
-			countInUsualAmounts(d, key, env.now, amount)
+			countAllowedPayment(d, key, env.now, amount)
 		}
 		if !isStillInMainTable { // evict the payer by counting many others
 			for other := 10; other < 60; other++ {
-				countInUsualAmounts(d, newPhoneKey(other), env.now+int64(other), 1)
+				countAllowedPayment(d, newPhoneKey(other), env.now+int64(other), 1)
 			}
 		}
 		for _, step := range []struct {

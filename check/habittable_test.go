@@ -23,9 +23,9 @@ func TestUsualAmountsSurviveEviction(t *testing.T) {
 	now, d := startTime, newCountersWithHabits(4, 1000)
 	for range 12 {
 		now += 7 * 24 * time.Hour.Milliseconds() / 12
-		countInUsualAmounts(d, newPhoneKey(0), now, 10_000)
+		countAllowedPayment(d, newPhoneKey(0), now, 10_000)
 		for other := 1; other <= 50; other++ {
-			countInUsualAmounts(d, newPhoneKey(other), now+int64(other), 1)
+			countAllowedPayment(d, newPhoneKey(other), now+int64(other), 1)
 		}
 		d.GrowHabits()
 	}
@@ -46,11 +46,11 @@ func TestUsualAmountsSurviveEviction(t *testing.T) {
 func TestFrequentSubjectStaysInAFullTable(t *testing.T) {
 	now, d := startTime, newCountersWithHabits(4, 200)
 	for i := range 10 {
-		countInUsualAmounts(d, newPhoneKey(0), now+int64(i), 10_000)
+		countAllowedPayment(d, newPhoneKey(0), now+int64(i), 10_000)
 	}
 	for other := 1; other < 20_000; other++ {
 		now += 20 * 24 * time.Hour.Milliseconds() / 20_000
-		countInUsualAmounts(d, newPhoneKey(other), now, 1)
+		countAllowedPayment(d, newPhoneKey(other), now, 1)
 	}
 	if velocity := velocityAt(d, newPhoneKey(0), now, 10_000); velocity.Payments != 10 {
 		t.Errorf("after 20 days: got %d remembered payments, want 10", velocity.Payments)
@@ -62,7 +62,7 @@ func TestUsualAmountsAreRestoredAfterRestart(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 5000 {
 		now += rng.Int64N(60_000)
-		countInUsualAmounts(d, newPhoneKey(rng.IntN(300)), now, 100+rng.Int64N(100))
+		countAllowedPayment(d, newPhoneKey(rng.IntN(300)), now, 100+rng.Int64N(100))
 		d.GrowHabits()
 		if rng.IntN(100) == 0 {
 			saved.save(d, now, rng.IntN(10) == 0)
@@ -94,7 +94,7 @@ func TestUsualAmountsSurviveTableGrowth(t *testing.T) {
 		wg.Go(func() {
 			for i := range payments {
 				k := newPhoneKey(worker*subjects + i%subjects)
-				countInUsualAmounts(d, k, startTime+int64(i), int64(1000*(worker+1)))
+				countAllowedPayment(d, k, startTime+int64(i), int64(1000*(worker+1)))
 				if velocity := velocityAt(d, k, startTime+int64(i), 1); velocity.Payments > 0 && velocity.Mean != int64(1000*(worker+1)) {
 					t.Errorf("got mean %d, want the amount that all payments had", velocity.Mean)
 					return
@@ -135,7 +135,7 @@ func TestFindMemoryShortage(t *testing.T) {
 			checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte("name: one\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: one, phase: in, when: " + c.rule + ", advice: step_up, reason: {en: One., zh: 一。}}\n")}}})
 			for i := range 2000 {
 				now += 200
-				countInUsualAmounts(d, newPhoneKey(i), now, 100)
+				countAllowedPayment(d, newPhoneKey(i), now, 100)
 				d.GrowHabits()
 			}
 			if shortage := checker.FindMemoryShortage(); (shortage != nil) != c.want {

@@ -24,7 +24,7 @@ func (source *testSource) countReads() *atomic.Int64 {
 	return count
 }
 
-func mustMember(t testing.TB, c *Checker, q *Query) bool {
+func queryMembership(t testing.TB, c *Checker, q *Query) bool {
 	t.Helper()
 	listed, stale, err := c.Member(q, &risk.Verdict{})
 	if err != nil || stale {
@@ -42,7 +42,7 @@ func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 	expect := func(what string, listed bool, read int64) {
 		t.Helper()
 		reads.Store(0)
-		if got := mustMember(t, c, q); got != listed || reads.Load() != read {
+		if got := queryMembership(t, c, q); got != listed || reads.Load() != read {
 			t.Errorf("%s: got listed = %t after %d reads, want %t after %d", what, got, reads.Load(), listed, read)
 		}
 	}
@@ -129,7 +129,7 @@ func TestMembershipCacheStaysCorrectUnderConcurrentQueries(t *testing.T) {
 		}
 		listed[k] = !listed[k]
 		for _, k := range keys {
-			if got := mustMember(t, c, queryFor(k)); got != listed[k] {
+			if got := queryMembership(t, c, queryFor(k)); got != listed[k] {
 				t.Fatalf("listed is %t and should be %t", got, listed[k])
 			}
 		}
@@ -148,7 +148,7 @@ func TestWarmCacheAvoidsReads(t *testing.T) {
 	}
 	reads, missed := source.countReads(), 0
 	for _, k := range keys {
-		if !mustMember(t, c, queryFor(k)) {
+		if !queryMembership(t, c, queryFor(k)) {
 			t.Fatal("Member reports a listed token as unlisted")
 		}
 	}

@@ -195,7 +195,7 @@ func TestCheckExcludesItsOwnPayment(t *testing.T) {
 func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
 
 // countUnlessRepeated counts a payment as a check does: a repeated payment is not counted again.
-func countOnce(d *VelocityCounters, k Key, s subjectPayment) {
+func countUnlessRepeated(d *VelocityCounters, k Key, s subjectPayment) {
 	s.tablePosition = d.payments.find(s.hash, s.now, true)
 	d.countPayment(hashKey(k), &s)
 }
@@ -205,7 +205,7 @@ func countOnce(d *VelocityCounters, k Key, s subjectPayment) {
 func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
 	d, k := NewVelocityCounters(4), keyNumber(1)
 	count := func(id string, amount int64, isUsual bool) {
-		countOnce(d, k, subjectPayment{now: startTime, amount: amount, currency: encodeCurrency("CNY"), hash: hashID(id), isUsual: isUsual})
+		countUnlessRepeated(d, k, subjectPayment{now: startTime, amount: amount, currency: encodeCurrency("CNY"), hash: hashID(id), isUsual: isUsual})
 	}
 	count("a", 100, true)
 	count("b", 100, true)
@@ -230,8 +230,8 @@ func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 		for i := range 4 {
 			wg.Go(func() {
 				<-start
-				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 8 + uint64(i)}) // other payments in the same hash bucket
-				countOnce(d, k, subjectPayment{now: startTime, amount: 1, hash: 7, isUsual: true})
+				countUnlessRepeated(d, k, subjectPayment{now: startTime, amount: 1, hash: 8 + uint64(i)}) // other payments in the same hash bucket
+				countUnlessRepeated(d, k, subjectPayment{now: startTime, amount: 1, hash: 7, isUsual: true})
 			})
 		}
 		close(start)

@@ -67,7 +67,7 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 		countPayment := func(d *VelocityCounters, id int) {
 			payer := id % 40
 			currency := encodeCurrency([]string{"CNY", "EUR"}[payer%2])
-			countOnce(d, newPhoneKey(payer), subjectPayment{now: now, amount: int64(1 + id%977), currency: currency, counterparty: mixHashes(uint64(id%13), 1),
+			countUnlessRepeated(d, newPhoneKey(payer), subjectPayment{now: now, amount: int64(1 + id%977), currency: currency, counterparty: mixHashes(uint64(id%13), 1),
 				hash: max(1, mixHashes(uint64(id), uint64(payer)+1)), isUsual: id%5 != 0})
 		}
 		firstRecentID := 0
@@ -108,14 +108,14 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	for i := range int64(12) {
-		countInUsualAmounts(d, keyNumber(1), startTime+i*1000, 100+i)
+		countAllowedPayment(d, keyNumber(1), startTime+i*1000, 100+i)
 	}
 	saved.save(d, startTime+12_000, false)
 	restarted := NewVelocityCounters(100)
 	r := restarted.Restore(startTime + 15_000)
 	for i := int64(12); i < 20; i++ {
-		countInUsualAmounts(d, keyNumber(1), startTime+20_000+i, 100+i)
-		countInUsualAmounts(restarted, keyNumber(1), startTime+20_000+i, 100+i)
+		countAllowedPayment(d, keyNumber(1), startTime+20_000+i, 100+i)
+		countAllowedPayment(restarted, keyNumber(1), startTime+20_000+i, 100+i)
 	}
 	for i := range saved.portions {
 		for range 2 { // the duplicate must be ignored
@@ -133,8 +133,8 @@ func TestPaymentsDuringRestoreAreCounted(t *testing.T) {
 func TestRestoredCountsExpireWithTime(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
-	countInUsualAmounts(d, keyNumber(1), startTime, 100)
-	countOnce(d, keyNumber(2), subjectPayment{now: startTime, amount: 1, hash: 77})
+	countAllowedPayment(d, keyNumber(1), startTime, 100)
+	countUnlessRepeated(d, keyNumber(2), subjectPayment{now: startTime, amount: 1, hash: 77})
 	saved.save(d, startTime, false)
 	hour, day := int64(3_600_000), int64(24*3_600_000)
 	for name, c := range map[string]struct {
@@ -166,15 +166,15 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	for i := range int64(3) {
-		countInUsualAmounts(d, keyNumber(1), startTime+i, 100)
-		countInUsualAmounts(d, keyNumber(2), startTime+i, 100)
+		countAllowedPayment(d, keyNumber(1), startTime+i, 100)
+		countAllowedPayment(d, keyNumber(2), startTime+i, 100)
 	}
 	saved.save(d, startTime+3, true)
 	last := startTime + 2 + IdleMillis
 	if velocity := velocityAt(d, keyNumber(1), last, 100); velocity.Payments != 3 {
 		t.Errorf("just before expiry: got %d payments, want 3", velocity.Payments)
 	}
-	countInUsualAmounts(d, keyNumber(2), last+1, 500)
+	countAllowedPayment(d, keyNumber(2), last+1, 500)
 	for i, want := range []int64{0, 1} {
 		if velocity := velocityAt(d, keyNumber(i+1), last+1, 100); velocity.Payments != want {
 			t.Errorf("after expiry: got %d payments for subject %d, want %d", velocity.Payments, i+1, want)
@@ -198,7 +198,7 @@ func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	hash := mixHashes(9, 7)
-	countOnce(d, keyNumber(1), subjectPayment{now: startTime, amount: 1, hash: withTime(hash, startTime)})
+	countUnlessRepeated(d, keyNumber(1), subjectPayment{now: startTime, amount: 1, hash: withTime(hash, startTime)})
 	saved.save(d, startTime, false)
 	for elapsed, isCounted := range map[int64]bool{1000: true, 50_000: true, 120_000: false} {
 		now := startTime + elapsed
@@ -215,7 +215,7 @@ func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	d, saved := NewVelocityCounters(4000), &savedPortions{}
 	d.TrackChanges()
 	for i := range 400 {
-		countOnce(d, newPhoneKey(i), subjectPayment{now: startTime + int64(i), amount: 1, hash: mixHashes(uint64(i), 1)})
+		countUnlessRepeated(d, newPhoneKey(i), subjectPayment{now: startTime + int64(i), amount: 1, hash: mixHashes(uint64(i), 1)})
 	}
 	saved.save(d, startTime+400, false)
 	restarted, r := saved.restart(t, startTime+500, 40)
@@ -253,7 +253,7 @@ func FuzzRestore(f *testing.F) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	for i := range 30 {
-		countOnce(d, keyNumber(i%7), subjectPayment{now: startTime + int64(i)*100_000, amount: int64(i), counterparty: mixHashes(uint64(i), 1), hash: mixHashes(uint64(i), 2), isUsual: true})
+		countUnlessRepeated(d, keyNumber(i%7), subjectPayment{now: startTime + int64(i)*100_000, amount: int64(i), counterparty: mixHashes(uint64(i), 1), hash: mixHashes(uint64(i), 2), isUsual: true})
 	}
 	saved.save(d, startTime+4_000_000, true)
 	for _, portion := range saved.portions {
@@ -284,7 +284,7 @@ func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 	d, saved := NewVelocityCounters(64), &savedPortions{}
 	d.TrackChanges()
 	for i := range 200 {
-		countOnce(d, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(i), 1)})
+		countUnlessRepeated(d, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(i), 1)})
 	}
 	saved.save(d, startTime, true)
 	restarted := NewVelocityCounters(64)
@@ -294,7 +294,7 @@ func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 	for writer := range 3 {
 		wg.Go(func() {
 			for i := range 2000 {
-				countOnce(restarted, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(1000+i), uint64(writer))})
+				countUnlessRepeated(restarted, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(1000+i), uint64(writer))})
 			}
 		})
 	}

@@ -18,7 +18,7 @@ func TestRetention(t *testing.T) {
 		now += 1000
 		key := Key{Kind: risk.KindIP}
 		binary.BigEndian.PutUint64(key.Token[:], uint64(i)*0x9e3779b97f4a7c15)
-		countInUsualAmounts(d, key, now, 1)
+		countAllowedPayment(d, key, now, 1)
 	}
 	if got := retention(); got < 30*time.Second || got > 90*time.Second {
 		t.Errorf("with 64 slots: got %v, want about a minute", got)

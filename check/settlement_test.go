@@ -27,7 +27,7 @@ var (
 
 // newFirstHandReport returns a blacklist entry that an institution reported at reportTime from its
 // own evidence.
-func newProvenReport(k Key, reporter byte, code uint16, advice risk.Advice, changes ...func(*risk.ListingDetail)) risk.ListingDetail {
+func newFirstHandReport(k Key, reporter byte, code uint16, advice risk.Advice, changes ...func(*risk.ListingDetail)) risk.ListingDetail {
 	detail := risk.ListingDetail{
 		Listing: risk.Listing{ID: risk.ListingID{Item: uint16(k.Kind)<<8 | uint16(reporter)}, Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: reportTime, ChangedAt: reportTime,
 			Item: risk.Item{Kind: k.Kind, Code: code, Level: 2, List: risk.ListBlack, Expiry: farFuture, Origin: risk.Origin{Kind: risk.OriginOwn}}},
@@ -58,7 +58,7 @@ type settlementCase struct {
 func settlementCases() []settlementCase {
 	list := func(details ...risk.ListingDetail) []risk.ListingDetail { return details }
 	prepaymentReport := func(changes ...func(*risk.ListingDetail)) []risk.ListingDetail {
-		return list(newProvenReport(merchantKey, 1, 9, risk.Deny, changes...))
+		return list(newFirstHandReport(merchantKey, 1, 9, risk.Deny, changes...))
 	}
 	asCopy := func(detail *risk.ListingDetail) {
 		detail.Body.Tier, detail.Listing.Item.Origin = 3, risk.OriginNamed(risk.OriginCopy, "a list")
@@ -66,8 +66,8 @@ func settlementCases() []settlementCase {
 	byCourt := func(detail *risk.ListingDetail) {
 		detail.ByHub, detail.Listing.Item.Origin = true, risk.OriginNamed(risk.OriginAuthority, "a court")
 	}
-	holdOnMerchant, payerReport := newProvenReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), newProvenReport(accountKey, 2, 3, risk.StepUp)
-	mildReport := newProvenReport(merchantKey, 1, 9, risk.StepUp)
+	holdOnMerchant, payerReport := newFirstHandReport(merchantKey, 1, 3, risk.HoldFunds, byCourt), newFirstHandReport(accountKey, 2, 3, risk.StepUp)
+	mildReport := newFirstHandReport(merchantKey, 1, 9, risk.StepUp)
 	return []settlementCase{
 		{name: "one report", listings: prepaymentReport(), hours: 71, want: "step_up delay_settlement 72h warned"},
 		{name: "after 72 hours", listings: prepaymentReport(), hours: 72, want: "step_up warned"},
@@ -86,10 +86,10 @@ func settlementCases() []settlementCase {
 		// "observe" is the mildest advice after "allow".
 		{name: "reporter advises only to observe", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe }), amount: 1000, want: "step_up"},
 		{name: "late answer to a complaint", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Listing.Dispute.Late = 1 }), want: "step_up warned"},
-		{name: "two copies of a list", listings: append(prepaymentReport(asCopy), newProvenReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
+		{name: "two copies of a list", listings: append(prepaymentReport(asCopy), newFirstHandReport(merchantKey, 2, 9, risk.Deny, asCopy)), hours: 72, want: "step_up warned"},
 		// An origin is an independent source of reports.
-		{name: "second origin", listings: list(mildReport, newProvenReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
-		{name: "second origin with another code", listings: list(mildReport, newProvenReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
+		{name: "second origin", listings: list(mildReport, newFirstHandReport(merchantKey, 2, 14, risk.StepUp)), hours: 100, want: "step_up delay_settlement warned"},
+		{name: "second origin with another code", listings: list(mildReport, newFirstHandReport(merchantKey, 2, 3, risk.StepUp)), hours: 72, want: "step_up warned"},
 		{name: "authority", listings: prepaymentReport(byCourt), hours: 100, isProtected: true, exception: risk.Allow, want: "deny delay_settlement warned"},
 		{name: "rule that delays indefinitely", listings: prepaymentReport(), amount: 4000, want: "delay_settlement delay_settlement warned"},
 
@@ -100,9 +100,9 @@ func settlementCases() []settlementCase {
 		{name: "large payment, held payee", listings: list(holdOnMerchant), amount: 1000, want: "step_up hold_funds"},
 		{name: "limited payment, held payee", listings: list(holdOnMerchant), amount: 2000, want: "limit hold_funds"},
 		{name: "limit because of the payee", listings: list(holdOnMerchant), amount: 3000, want: "hold_funds hold_funds"},
-		{name: "step_up because of the payee", listings: list(holdOnMerchant, newProvenReport(merchantKey, 2, 3, risk.StepUp)), want: "hold_funds hold_funds"},
-		{name: "held payer", listings: list(holdOnMerchant, newProvenReport(accountKey, 1, 4, risk.HoldFunds, byCourt)), amount: 1000, want: "hold_funds hold_funds"},
-		{name: "denied payer", listings: list(holdOnMerchant, newProvenReport(accountKey, 1, 4, risk.Deny, byCourt)), want: "deny hold_funds"},
+		{name: "step_up because of the payee", listings: list(holdOnMerchant, newFirstHandReport(merchantKey, 2, 3, risk.StepUp)), want: "hold_funds hold_funds"},
+		{name: "held payer", listings: list(holdOnMerchant, newFirstHandReport(accountKey, 1, 4, risk.HoldFunds, byCourt)), amount: 1000, want: "hold_funds hold_funds"},
+		{name: "denied payer", listings: list(holdOnMerchant, newFirstHandReport(accountKey, 1, 4, risk.Deny, byCourt)), want: "deny hold_funds"},
 	}
 }
 

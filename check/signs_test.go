@@ -23,7 +23,7 @@ rules:
 `
 
 // singlePayerTest checks the payments of one customer.
-type signTest struct {
+type singlePayerTest struct {
 	*testing.T
 	now     int64
 	checker *Checker
@@ -31,8 +31,8 @@ type signTest struct {
 	query   Query
 }
 
-func newSignTest(t *testing.T) *signTest {
-	st := &signTest{T: t, now: startTime}
+func newSinglePayerTest(t *testing.T) *singlePayerTest {
+	st := &singlePayerTest{T: t, now: startTime}
 	d := newCountersWithHabits(4, 1000) // counters for 4 subjects, usual amounts for 1000
 	st.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(st.now) }, MaxAge: 1000 * time.Hour})
 	st.checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
@@ -42,7 +42,7 @@ func newSignTest(t *testing.T) *signTest {
 }
 
 // pay checks a payment, and returns the number of signs that the payer had before it, up to two.
-func (st *signTest) pay(id string, amount int64, channel string) int {
+func (st *singlePayerTest) pay(id string, amount int64, channel string) int {
 	st.Helper()
 	st.query.Subjects = []Subject{st.payer}
 	st.query.Payment = risk.Payment{TransactionID: id, Amount: amount, Currency: "CNY", Phase: risk.PhaseIn, Channel: channel}
@@ -53,7 +53,7 @@ func (st *signTest) pay(id string, amount int64, channel string) int {
 	return len(v.Shadow)
 }
 
-func (st *signTest) expect(want int, when string) {
+func (st *singlePayerTest) expect(want int, when string) {
 	st.Helper()
 	if got := st.pay("", 1, ""); got != want {
 		st.Errorf("%s: got %d signs, want %d", when, got, want)
@@ -61,7 +61,7 @@ func (st *signTest) expect(want int, when string) {
 }
 
 func TestStolenCardSignExpiresAfterAWeek(t *testing.T) {
-	st := newSignTest(t)
+	st := newSinglePayerTest(t)
 	st.expect(0, "before any payment")
 	st.pay("limited", 5000, "qr_static")
 	st.expect(0, "after a payment above the limit for static QR codes")
@@ -78,7 +78,7 @@ func TestStolenCardSignExpiresAfterAWeek(t *testing.T) {
 
 func TestSetStolenCardSign(t *testing.T) {
 	for _, isStillInMainTable := range []bool{true, false} {
-		st := newSignTest(t)
+		st := newSinglePayerTest(t)
 		d := st.checker.VelocityCounters()
 		st.pay("usual", 100, "")
 		st.pay("large", 20_000, "")
@@ -87,7 +87,7 @@ func TestSetStolenCardSign(t *testing.T) {
 		st.pay("usual too", 100, "")
 		if !isStillInMainTable {
 			for other := 10; other < 60; other++ {
-				countInUsualAmounts(d, newPhoneKey(other), st.now+int64(other), 1)
+				countAllowedPayment(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
 		d.SetStolenCardSign(&st.payer, paidAt, false)
@@ -106,7 +106,7 @@ func TestSetStolenCardSign(t *testing.T) {
 // identity check. The thief's sign must remain.
 func TestClearingOneSignKeepsTheOther(t *testing.T) {
 	for _, isStillInMainTable := range []bool{true, false} {
-		st := newSignTest(t)
+		st := newSinglePayerTest(t)
 		d := st.checker.VelocityCounters()
 		st.pay("usual", 100, "")
 		st.pay("thief", 20_000, "")
@@ -114,7 +114,7 @@ func TestClearingOneSignKeepsTheOther(t *testing.T) {
 		st.expect(2, "after two stopped payments")
 		if !isStillInMainTable {
 			for other := 10; other < 60; other++ {
-				countInUsualAmounts(d, newPhoneKey(other), st.now+int64(other), 1)
+				countAllowedPayment(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
 		d.SetStolenCardSign(&st.payer, st.now, false)
@@ -154,7 +154,7 @@ func TestSignsSurviveRestart(t *testing.T) {
 	for day := range int64(3) {
 		now += dayMillis
 		for i := range payers {
-			countInUsualAmounts(d, newPhoneKey(i), now, 1000)
+			countAllowedPayment(d, newPhoneKey(i), now, 1000)
 			for range (1 - i%2) * (2 - int(day)) { // two signs on the first day, one on the second
 				d.countPayment(hashKey(newPhoneKey(i)), &subjectPayment{now: now, amount: 90_000, currency: encodeCurrency("CNY"), hasUnusualAmount: true})
 			}

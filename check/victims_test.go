@@ -66,7 +66,7 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 			t.Errorf("%s: got payee.victim = %t, want the opposite", name, got)
 		}
 		for _, attempt := range []string{"first", "second"} {
-			if got := mustMember(t, checker, queryFor(k)); got != c.wantListed {
+			if got := queryMembership(t, checker, queryFor(k)); got != c.wantListed {
 				t.Errorf("%s, %s lookup: got member = %t, want the opposite", name, attempt, got)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // channelAndHourRules has one rule about the payment's channel and one about its hour.
-const wordRules = `
+const channelAndHourRules = `
 name: words
 on_error: {pre: deny, in: limit, post: observe}
 rules:
@@ -40,7 +40,7 @@ func TestUnknownWordAddsReason(t *testing.T) {
 	if v := check("qrcode", "", 100); v.Advice != risk.Allow || len(v.Reasons) != 1 || len(notedFields) != 1 {
 		t.Errorf("without rules: %s, %+v", v.Advice, v.Reasons)
 	}
-	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(channelAndHourRules)}}})
 	for _, test := range []struct {
 		name, channel, scene string
 		amount               int64
@@ -71,7 +71,7 @@ func TestUnknownWordAddsReason(t *testing.T) {
 func TestPaymentTimeDefaultsToNow(t *testing.T) {
 	night := time.Date(2026, 3, 1, 3, 30, 0, 0, time.FixedZone("", 8*3600))
 	c := newChecker(t, newTestSource(), 0, Config{Now: func() time.Time { return night }})
-	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(channelAndHourRules)}}})
 	c.MarkViewComplete(night)
 	for phase, want := range map[risk.Phase]risk.Advice{risk.PhasePre: risk.Observe, risk.PhaseIn: risk.Observe, risk.PhasePost: risk.Allow} {
 		q := queryFor(keysFrom(0, 1)...)

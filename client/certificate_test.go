@@ -34,7 +34,7 @@ func newAuthority(t *testing.T, network string, profile *client.Profile) *nodes.
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	*profile = client.Profile{CA: write(t, dir, "ca.pem", string(ca.CertificatePEM())), Certificate: dir + "/tls.pem", Key: dir + "/tls.key"}
+	*profile = client.Profile{CA: writeTestFile(t, dir, "ca.pem", string(ca.CertificatePEM())), Certificate: dir + "/tls.pem", Key: dir + "/tls.key"}
 	return ca
 }
 

@@ -33,15 +33,15 @@ func tokenOf(t testing.TB, kind risk.Kind, value string) string {
 
 func checkText(t testing.TB, c *client.Client, text string, o client.RowOptions) (answers []string, err error) {
 	t.Helper()
-	return checkPatiently(t, c, text, o, time.Minute)
+	return checkTextWithRetryTimeout(t, c, text, o, time.Minute)
 }
 
-func checkPatiently(t testing.TB, c *client.Client, text string, o client.RowOptions, retryTimeout time.Duration) (answers []string, err error) {
+func checkTextWithRetryTimeout(t testing.TB, c *client.Client, text string, o client.RowOptions, retryTimeout time.Duration) (answers []string, err error) {
 	t.Helper()
 	return runChecker(t, &client.Checker{Client: c, Patience: retryTimeout}, text, o)
 }
 
-func newLines(text string) (*client.RowReader, error) {
+func newDeviceRowReader(text string) (*client.RowReader, error) {
 	return client.NewRowReader(strings.NewReader(text), client.PaymentRowOptions(deviceLines))
 }
 
@@ -83,7 +83,7 @@ func deviceFile(t testing.TB, count int) (text string, listed map[string]bool, w
 
 var deviceLines = client.RowOptions{Format: client.FormatValues, Identity: "device"}
 
-func equal(t *testing.T, got, want []string) {
+func requireAnswers(t *testing.T, got, want []string) {
 	t.Helper()
 	if len(got) != len(want) {
 		t.Fatalf("%d answers, want %d", len(got), len(want))
@@ -103,7 +103,7 @@ func TestAnswersComeInTheOrderOfTheFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, want)
+	requireAnswers(t, got, want)
 	if n.rawValues != 0 {
 		t.Errorf("%d raw values were sent", n.rawValues)
 	}
@@ -118,7 +118,7 @@ func TestCheckerResumesAfterBrokenStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, want)
+	requireAnswers(t, got, want)
 }
 
 func TestCheckerFailsOverUnlessNodeIsSpecified(t *testing.T) {
@@ -134,12 +134,12 @@ func TestCheckerFailsOverUnlessNodeIsSpecified(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, want)
+	requireAnswers(t, got, want)
 
 	home := p.startNode(t, listed)
 	home.peers = []string{dying.address}
 	c := dialNode(t, p, home.address, dying.address)
-	if _, err = checkPatiently(t, c, text, deviceLines, 300*time.Millisecond); status.Code(err) != codes.Unavailable {
+	if _, err = checkTextWithRetryTimeout(t, c, text, deviceLines, 300*time.Millisecond); status.Code(err) != codes.Unavailable {
 		t.Errorf("a named node that is dead: %v", err)
 	}
 	if home.batches != 0 {
@@ -156,7 +156,7 @@ func TestTokenKeyIsFetchedFromHomeNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, want)
+	requireAnswers(t, got, want)
 }
 
 func TestKeyringIsRefreshedForNewIPPrefixLength(t *testing.T) {
@@ -173,7 +173,7 @@ func TestKeyringIsRefreshedForNewIPPrefixLength(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, []string{"1 deny", "2 allow"})
+	requireAnswers(t, got, []string{"1 deny", "2 allow"})
 
 	n.mu.Lock()
 	n.keyring = keyringResponse(3, &apiv1.Scope{Family: 1, Length: 16})
@@ -223,7 +223,7 @@ func TestTwoColumnsMayMapToOneFieldUnlessTheyConflict(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, []string{"2 allow", "3 allow", `4 amount: found "100" in column "credit" but "200" in column "debit"; fill in only one of these columns`, "5 allow"})
+	requireAnswers(t, got, []string{"2 allow", "3 allow", `4 amount: found "100" in column "credit" but "200" in column "debit"; fill in only one of these columns`, "5 allow"})
 }
 
 // If a file has a payee column, a row without a payee is allowed only if the caller has set NoSubjects.
@@ -315,7 +315,7 @@ func TestCheckerResendsBatchesRefusedByBusyNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, want)
+	requireAnswers(t, got, want)
 	if other.answered() > 0 {
 		t.Errorf("%d checks went to another node", other.answered())
 	}

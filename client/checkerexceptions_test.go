@@ -18,7 +18,7 @@ func (f *fakeNodes) checkDevice(value string) *apiv1.CheckResponse {
 	f.t.Helper()
 	var answer client.Answer
 	checker := &client.Checker{Client: f.client()}
-	rows, err := newLines(value)
+	rows, err := newDeviceRowReader(value)
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -14,13 +14,13 @@ import (
 )
 
 // fakeDecisionsServer serves decisions two at a time, with an empty page before each pair.
-type fakeArchive struct {
+type fakeDecisionsServer struct {
 	apiv1.UnimplementedDecisionsServer
 	decisions int
 	reported  [][]*apiv1.PaymentOutcome
 }
 
-func (a *fakeArchive) ListDecisions(_ context.Context, in *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
+func (a *fakeDecisionsServer) ListDecisions(_ context.Context, in *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
 	next, isSecondCall := 0, strings.HasSuffix(in.After, "+")
 	_, _ = fmt.Sscan(strings.TrimSuffix(in.After, "+"), &next)
 	if !isSecondCall {
@@ -36,13 +36,13 @@ func (a *fakeArchive) ListDecisions(_ context.Context, in *apiv1.ListDecisionsRe
 	return out, nil
 }
 
-func (a *fakeArchive) ReportOutcomes(_ context.Context, in *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
+func (a *fakeDecisionsServer) ReportOutcomes(_ context.Context, in *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
 	a.reported = append(a.reported, in.Outcomes)
 	return &apiv1.ReportOutcomesResponse{Results: make([]*apiv1.PaymentOutcomeResult, len(in.Outcomes))}, nil
 }
 
 func TestDecisionsStopAtLimit(t *testing.T) {
-	c := newClient(t, func(s *grpc.Server) { apiv1.RegisterDecisionsServer(s, &fakeArchive{decisions: 5}) })
+	c := newClient(t, func(s *grpc.Server) { apiv1.RegisterDecisionsServer(s, &fakeDecisionsServer{decisions: 5}) })
 	for limit, want := range map[uint32]string{1: "0", 3: "0 1 2", 9: "0 1 2 3 4"} {
 		var got []string
 		next, err := c.Decisions(t.Context(), &apiv1.ListDecisionsRequest{Limit: limit}, func(page *apiv1.ListDecisionsResponse) error {
@@ -58,7 +58,7 @@ func TestDecisionsStopAtLimit(t *testing.T) {
 }
 
 func TestOutcomesAreSentInBatchesAndMasked(t *testing.T) {
-	node := &fakeArchive{}
+	node := &fakeDecisionsServer{}
 	c := newClient(t, func(s *grpc.Server) { apiv1.RegisterDecisionsServer(s, node) })
 	outcomes := slices.Repeat([]*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: "approved", Note: "called 138 0013 8000"}}, 1_001)
 	results, err := c.ReportOutcomes(t.Context(), outcomes)

@@ -14,7 +14,7 @@ func TestOnlyANodeOfTheNetworkAnswers(t *testing.T) {
 	caKey, caCert, caPEM, _ := issueCertificate(t, nil, nil, 1, "")
 	dir := t.TempDir()
 	_, _, certPEM, keyPEM := issueCertificate(t, caCert, caKey, 2, "net/acme/member/teller")
-	profile := &client.Profile{CA: write(t, dir, "ca.pem", caPEM), Certificate: write(t, dir, "me.pem", certPEM), Key: write(t, dir, "me.key", keyPEM)}
+	profile := &client.Profile{CA: writeTestFile(t, dir, "ca.pem", caPEM), Certificate: writeTestFile(t, dir, "me.pem", certPEM), Key: writeTestFile(t, dir, "me.key", keyPEM)}
 	config, err := profile.TLS()
 	if err != nil {
 		t.Fatal(err)

@@ -68,7 +68,7 @@ func (i nightlyImport) counts() string {
 }
 
 func deviceRow(number int) string { return fmt.Sprintf("device-%d,,,", number) }
-func caseRow(number int) string {
+func deviceAndEmailRow(number int) string {
 	return fmt.Sprintf("device-%d,person%[1]d@fraud.example.com,,", number)
 }
 
@@ -124,7 +124,7 @@ func TestNightlyImportAddsLittleToTheLedger(t *testing.T) {
 		limit    float64 // maximum bytes per record and night
 	}{
 		{"unchanged", deviceRow, 0, 1},
-		{"cases of two identifiers", caseRow, 0, 2},
+		{"cases of two identifiers", deviceAndEmailRow, 0, 2},
 		{"one in a hundred is replaced", deviceRow, records / 100, 2.7},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -45,15 +45,15 @@ func TestOutboxSkipsOnlyTruncatedLine(t *testing.T) {
 }
 
 // endlessLineReader returns a line that never ends.
-type endless struct{ read int }
+type endlessLineReader struct{ read int }
 
-func (e *endless) Read(p []byte) (int, error) {
+func (e *endlessLineReader) Read(p []byte) (int, error) {
 	e.read += len(p)
 	return len(p), nil
 }
 
 func TestALineWithoutAnEndIsNotReadIntoMemory(t *testing.T) {
-	in := &endless{}
+	in := &endlessLineReader{}
 	if _, err := client.ReadOutbox(in); err == nil || !strings.Contains(err.Error(), "line 1 has more than 16384 bytes") || in.read > 1<<20 {
 		t.Errorf("%d bytes were read, %v", in.read, err)
 	}

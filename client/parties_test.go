@@ -27,7 +27,7 @@ func fixture(t testing.TB, name string) string {
 
 // sanctionsListRows returns one string for each identifier in a sanctions list. The string has the line
 // number, followed by either the row's fields or its error.
-func partyRows(t testing.TB, format client.Format, text string) (rows []string, err error) {
+func sanctionsListRows(t testing.TB, format client.Format, text string) (rows []string, err error) {
 	t.Helper()
 	report := client.NewReport(0, time.Now())
 	r, err := report.OpenRows(strings.NewReader(text), time.Time{}, client.RowOptions{Format: format})
@@ -55,7 +55,7 @@ func partyRows(t testing.TB, format client.Format, text string) (rows []string, 
 }
 
 func TestIdentifiersAreReadFromUNList(t *testing.T) {
-	got, err := partyRows(t, client.FormatUN, fixture(t, "consolidated.xml"))
+	got, err := sanctionsListRows(t, client.FormatUN, fixture(t, "consolidated.xml"))
 	want := []string{
 		"5 person=name/Testa de Exemplo reference=XXi.001 listed=2012-12-31",
 		"5 person=name/测试 甲 reference=XXi.001 listed=2012-12-31",
@@ -79,7 +79,7 @@ func TestIdentifiersAreReadFromUNList(t *testing.T) {
 }
 
 func TestIdentifiersAreReadFromOFACList(t *testing.T) {
-	got, err := partyRows(t, client.FormatOFAC, fixture(t, "sdn.csv"))
+	got, err := sanctionsListRows(t, client.FormatOFAC, fixture(t, "sdn.csv"))
 	want := []string{
 		"1 company=name/EXAMPLE LINES reference=1",
 		"2 person=name/Testa de EXAMPLE reference=2",
@@ -189,7 +189,7 @@ func TestInvalidUNListIsRefused(t *testing.T) {
 		{"one record without end", "<CONSOLIDATED_LIST><INDIVIDUAL><COMMENTS1>" + strings.Repeat("x", 1<<21), "longer than 1048576 bytes"},
 		{"in another encoding", `<?xml version="1.0" encoding="ISO-8859-1"?><CONSOLIDATED_LIST/>`, "encoding"},
 	} {
-		if _, err := partyRows(t, client.FormatUN, c.text); err == nil || !strings.Contains(err.Error(), c.wantError) {
+		if _, err := sanctionsListRows(t, client.FormatUN, c.text); err == nil || !strings.Contains(err.Error(), c.wantError) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.wantError)
 		}
 	}
@@ -201,7 +201,7 @@ func TestInvalidUNListIsRefused(t *testing.T) {
 
 func TestRecordSizeLimitDoesNotApplyToWholeList(t *testing.T) {
 	record := "<ENTITY><FIRST_NAME>Sample</FIRST_NAME><COMMENTS1>" + strings.Repeat("x", 600_000) + "</COMMENTS1></ENTITY>"
-	rows, err := partyRows(t, client.FormatUN, "<CONSOLIDATED_LIST>"+strings.Repeat(record, 4)+"</CONSOLIDATED_LIST>")
+	rows, err := sanctionsListRows(t, client.FormatUN, "<CONSOLIDATED_LIST>"+strings.Repeat(record, 4)+"</CONSOLIDATED_LIST>")
 	if err != nil || len(rows) != 4 {
 		t.Errorf("%d rows (%v)", len(rows), err)
 	}

@@ -20,7 +20,7 @@ func sdnRecord(name, partyType, remarks string) string {
 // entries are in parentheses.
 func listedValues(t *testing.T, format client.Format, text string) string {
 	t.Helper()
-	rows, err := partyRows(t, format, text)
+	rows, err := sanctionsListRows(t, format, text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,14 +88,14 @@ func TestOFACAliasFile(t *testing.T) {
 		"6 9: NOBODY, Known! sdn.csv has no record 9; fetch both files on the same day",
 	}
 	for name, text := range map[string]string{"aliases after the records": sdn + "\n\x1a\n" + alt, "aliases before the records": alt + "\n\x1a\n" + sdn, "files joined by cat": sdn + "\x1a" + alt} {
-		rows, err := partyRows(t, client.FormatOFAC, text)
-		withoutAliases, _ := partyRows(t, client.FormatOFAC, sdn)
+		rows, err := sanctionsListRows(t, client.FormatOFAC, text)
+		withoutAliases, _ := sanctionsListRows(t, client.FormatOFAC, sdn)
 		rows = slices.DeleteFunc(rows, func(row string) bool { return slices.Contains(withoutAliases, row) })
 		if err != nil || !reflect.DeepEqual(rows, want) {
 			t.Errorf("%s: got\n%s\n(%v), want\n%s", name, strings.Join(rows, "\n"), err, strings.Join(want, "\n"))
 		}
 	}
-	if _, err := partyRows(t, client.FormatOFAC, alt); err == nil || !strings.Contains(err.Error(), "no main records (sdn.csv); import both files together") {
+	if _, err := sanctionsListRows(t, client.FormatOFAC, alt); err == nil || !strings.Contains(err.Error(), "no main records (sdn.csv); import both files together") {
 		t.Errorf("alias file alone: got %v, want an error", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-func write(t testing.TB, dir, name, text string) string {
+func writeTestFile(t testing.TB, dir, name, text string) string {
 	t.Helper()
 	path := filepath.Join(dir, name)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -35,7 +35,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 		{"a list where a text belongs", strings.Replace(goodProfile, "ca.pem", "[a, b]", 1), "ca"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			_, err := client.LoadProfile(write(t, t.TempDir(), "p.yaml", c.text))
+			_, err := client.LoadProfile(writeTestFile(t, t.TempDir(), "p.yaml", c.text))
 			if err == nil || !strings.Contains(err.Error(), c.wantError) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v, want %q in one line", err, c.wantError)
 			}
@@ -49,7 +49,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 func TestPathsAreRelativeToProfile(t *testing.T) {
 	dir := t.TempDir()
 	reporter := strings.Repeat("0a", 16)
-	p, err := client.LoadProfile(write(t, dir, "p.yaml", goodProfile+"signing_key: keys/a.pem\ncosigning_keys: [keys/b.pem, /etc/c.pem]\nreporter: "+reporter+"\n"))
+	p, err := client.LoadProfile(writeTestFile(t, dir, "p.yaml", goodProfile+"signing_key: keys/a.pem\ncosigning_keys: [keys/b.pem, /etc/c.pem]\nreporter: "+reporter+"\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,20 +68,20 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 		"not PEM": "hello", "a certificate": pki.ca,
 		"an ECDSA key": pki.clientKey, "a damaged key": "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
 	} {
-		if _, err := client.LoadSigningKey(write(t, dir, "k.pem", text)); err == nil {
+		if _, err := client.LoadSigningKey(writeTestFile(t, dir, "k.pem", text)); err == nil {
 			t.Errorf("%s was accepted as a signing key", name)
 		}
-		if _, err := client.LoadPublicKey(write(t, dir, "p.pem", text)); err == nil {
+		if _, err := client.LoadPublicKey(writeTestFile(t, dir, "p.pem", text)); err == nil {
 			t.Errorf("%s was accepted as a public key", name)
 		}
 	}
 	profile := pki.profile(t, "127.0.0.1:1")
-	profile.CA = write(t, dir, "ca.pem", "hello")
+	profile.CA = writeTestFile(t, dir, "ca.pem", "hello")
 	if _, err := client.Dial(profile, ""); err == nil || !strings.Contains(err.Error(), "profile: ca: ") {
 		t.Errorf("a CA that is no PEM: %v", err)
 	}
 	profile = pki.profile(t, "127.0.0.1:1")
-	profile.Key = write(t, dir, "other.key", newPKI(t).clientKey)
+	profile.Key = writeTestFile(t, dir, "other.key", newPKI(t).clientKey)
 	if _, err := client.Dial(profile, ""); err == nil || !strings.Contains(err.Error(), "profile: key: "+profile.Key+" is not the key of ") {
 		t.Errorf("a key of another certificate: %v", err)
 	}
@@ -93,7 +93,7 @@ func FuzzProfile(f *testing.F) {
 	f.Add("endpoint: 1\nca: {x: y}\n")
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, text string) {
-		p, err := client.LoadProfile(write(t, dir, "p.yaml", text))
+		p, err := client.LoadProfile(writeTestFile(t, dir, "p.yaml", text))
 		if err == nil && (p.Endpoint == "" || !filepath.IsAbs(p.CA)) {
 			t.Fatalf("accepted the invalid profile %+v", p)
 		}
@@ -102,7 +102,7 @@ func FuzzProfile(f *testing.F) {
 
 func TestOversizedProfileIsRefused(t *testing.T) {
 	text := goodProfile + strings.Repeat("# a comment\n", 50_000)
-	_, err := client.LoadProfile(write(t, t.TempDir(), "p.yaml", text))
+	_, err := client.LoadProfile(writeTestFile(t, t.TempDir(), "p.yaml", text))
 	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("p.yaml: has %d bytes; the limit is 262144", len(text))) {
 		t.Errorf("got %v", err)
 	}

@@ -172,13 +172,13 @@ func TestEachPartyOfPublishedListIsFound(t *testing.T) {
 				}
 			}
 			for _, number := range party.numbers {
-				if trimNumber(number) == "" || strings.EqualFold(strings.TrimSpace(number), "na") {
+				if stripNumberSeparators(number) == "" || strings.EqualFold(strings.TrimSpace(number), "na") {
 					continue
 				}
 				numbers++
 				found := false
 				for _, value := range importedValues[party.reference] {
-					found = found || strings.Contains(trimNumber(value), longestDigits(number)) && isListed(t, listings, keys, party.kind, value)
+					found = found || strings.Contains(stripNumberSeparators(value), longestDigits(number)) && isListed(t, listings, keys, party.kind, value)
 				}
 				if !found {
 					if missingNumbers++; missingNumbers <= 60 {
@@ -194,7 +194,7 @@ func TestEachPartyOfPublishedListIsFound(t *testing.T) {
 
 // longestDigits returns the longest run of digits in a number, which is the same in any notation.
 func longestDigits(number string) (longest string) {
-	for _, digits := range strings.FieldsFunc(trimNumber(number), func(c rune) bool { return c < '0' || c > '9' }) {
+	for _, digits := range strings.FieldsFunc(stripNumberSeparators(number), func(c rune) bool { return c < '0' || c > '9' }) {
 		if len(digits) > len(longest) {
 			longest = digits
 		}
@@ -202,7 +202,7 @@ func longestDigits(number string) (longest string) {
 	return longest
 }
 
-func trimNumber(number string) string {
+func stripNumberSeparators(number string) string {
 	return strings.ToUpper(strings.NewReplacer(" ", "", "-", "", ".", "", "/", "").Replace(number))
 }
 
@@ -210,7 +210,7 @@ func trimNumber(number string) string {
 // it.
 func valuesByReference(t *testing.T, format client.Format, text string) map[string][]string {
 	t.Helper()
-	rows, err := partyRows(t, format, text)
+	rows, err := sanctionsListRows(t, format, text)
 	if err != nil {
 		t.Fatal(err)
 	}

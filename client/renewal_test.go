@@ -58,8 +58,8 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 				}
 				maxAccepted := 0
 				for end := time.Now().AddDate(1, 0, 0); time.Now().Before(end); {
-					if source.changed = c.modTime; strings.HasPrefix(c.name, "a copy") { // the file's modification time
-						source.changed = time.Now()
+					if source.fileModTime = c.modTime; strings.HasPrefix(c.name, "a copy") { // the file's modification time
+						source.fileModTime = time.Now()
 					}
 					got := source.importList(c.text)
 					if maxAccepted = max(maxAccepted, got.Accepted); got.err != nil || maxAccepted == 0 || got.Accepted > 0 && got.Accepted != maxAccepted {
@@ -90,7 +90,7 @@ func TestListingWithFileTimeIsRenewed(t *testing.T) {
 		newSource(t, network, risk.KindDevice, "source_date", modTime.Format(time.RFC3339)).importList("a\nb\n")
 		time.Sleep(day)
 		source := newSource(t, network, risk.KindDevice)
-		source.changed = modTime
+		source.fileModTime = modTime
 		if got := source.importList("a\nb\n"); got.Extended != 2 {
 			t.Errorf("got %s (%v)", got.counts(), got.err)
 		}
@@ -125,7 +125,7 @@ func TestStaleCopyRenewsNothing(t *testing.T) {
 	withFakeClock(t, func(t *testing.T) {
 		network := newNetwork(t)
 		source := newSource(t, network, risk.KindDevice, "origin", "copy:feed", "expires", "10d")
-		source.changed = time.Now()
+		source.fileModTime = time.Now()
 		source.importList("a\nb\n")
 		time.Sleep(9 * day)
 		if got := source.importList("a\nb\n"); got.Extended != 2 || got.Stale != 0 {
@@ -139,7 +139,7 @@ func TestStaleCopyRenewsNothing(t *testing.T) {
 		if got := source.importList("a\nb\nc\n"); got.Rejected != 2 || got.Accepted != 1 || got.Stale != 3 {
 			t.Errorf("after its listings have ended: %s, %d stale; want only the new device accepted", got.counts(), got.Stale)
 		}
-		source.changed = time.Now()
+		source.fileModTime = time.Now()
 		if got := source.importList("a\nb\nc\n"); got.Accepted != 2 || got.Stale != 0 {
 			t.Errorf("a new copy: %s, %d stale", got.counts(), got.Stale)
 		}
@@ -165,9 +165,9 @@ func TestSyncRecognisesOlderFile(t *testing.T) {
 			withFakeClock(t, func(t *testing.T) {
 				source := newSource(t, newNetwork(t), risk.KindDevice)
 				now := time.Now()
-				source.changed = now.Add(-c.firstAge)
+				source.fileModTime = now.Add(-c.firstAge)
 				source.importList("a\nb\nc\n")
-				source.changed = now.Add(-c.secondAge)
+				source.fileModTime = now.Add(-c.secondAge)
 				if got := source.syncList("a\nb\n"); got.err != nil || got.Lifted != c.lifted || got.Kept != c.kept {
 					t.Errorf("lifted %d, kept %d (%v); want %d and %d", got.Lifted, got.Kept, got.err, c.lifted, c.kept)
 				}

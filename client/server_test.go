@@ -90,8 +90,8 @@ func issueCertificate(t testing.TB, parent *x509.Certificate, signer *ecdsa.Priv
 func (p *pki) profile(t testing.TB, endpoint string) *client.Profile {
 	t.Helper()
 	dir := t.TempDir()
-	return &client.Profile{Endpoint: endpoint, CA: write(t, dir, "ca.pem", p.ca),
-		Certificate: write(t, dir, "me.pem", p.clientCert), Key: write(t, dir, "me.key", p.clientKey)}
+	return &client.Profile{Endpoint: endpoint, CA: writeTestFile(t, dir, "ca.pem", p.ca),
+		Certificate: writeTestFile(t, dir, "me.pem", p.clientCert), Key: writeTestFile(t, dir, "me.key", p.clientKey)}
 }
 
 // fakeNode is a gRPC server with real mutual TLS that imitates a node. It answers that a subject is

@@ -66,7 +66,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 		{name: "an unknown result", file: "time,amount,result\n" + paidAt + ",100,perhaps", want: "line 2: result: "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := readSettled(c.file, c.isOneOfSeveral)
+			got := readSettlementTotals(c.file, c.isOneOfSeveral)
 			if !strings.HasPrefix(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
@@ -75,7 +75,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 }
 
 // readSettlementTotals returns the totals of a file, or its errors.
-func readSettled(file string, isOneOfSeveral bool) string {
+func readSettlementTotals(file string, isOneOfSeveral bool) string {
 	var lineErrors []string
 	s := &client.SettlementReader{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) }}
 	rows, err := client.NewRowReader(strings.NewReader(file), client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))

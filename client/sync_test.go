@@ -16,21 +16,21 @@ import (
 
 // testSource is a file that an institution imports several times.
 type testSource struct {
-	t        *testing.T
-	n        *fakeNetwork
-	kind     risk.Kind
-	options  client.RowOptions
-	set      []string // alternating field names and values
-	keys     *client.Keyring
-	importer client.Importer
+	t           *testing.T
+	n           *fakeNetwork
+	kind        risk.Kind
+	options     client.RowOptions
+	fieldValues []string // alternating field names and values
+	keys        *client.Keyring
+	importer    client.Importer
 
-	changed time.Time // modification time of the file
-	anybody bool      // permits values that many people share, like --anybody
+	fileModTime time.Time // modification time of the file
+	anybody     bool      // permits values that many people share, like --anybody
 }
 
 func newSource(t *testing.T, n *fakeNetwork, kind risk.Kind, fieldValues ...string) *testSource {
-	return &testSource{t: t, n: n, kind: kind, options: client.RowOptions{Format: client.FormatValues}, set: fieldValues, keys: testKeyring(t, 1),
-		importer: client.Importer{Standing: n, Past: n, Reporter: n.reporter, To: n.author()}, changed: time.UnixMilli(1000)}
+	return &testSource{t: t, n: n, kind: kind, options: client.RowOptions{Format: client.FormatValues}, fieldValues: fieldValues, keys: testKeyring(t, 1),
+		importer: client.Importer{Standing: n, Past: n, Reporter: n.reporter, To: n.author()}, fileModTime: time.UnixMilli(1000)}
 }
 
 // useDatedCSV makes the source a CSV file with dates of listing.
@@ -43,12 +43,12 @@ func (s *testSource) importList(text string) importOutcome {
 	s.t.Helper()
 	report := client.NewReport(s.kind, time.Now())
 	report.Anybody = s.anybody
-	for i := 0; i < len(s.set); i += 2 {
-		if err := report.Set(s.set[i], s.set[i+1]); err != nil {
+	for i := 0; i < len(s.fieldValues); i += 2 {
+		if err := report.Set(s.fieldValues[i], s.fieldValues[i+1]); err != nil {
 			s.t.Fatal(err)
 		}
 	}
-	rows, err := report.OpenRows(strings.NewReader(text), s.changed, s.options)
+	rows, err := report.OpenRows(strings.NewReader(text), s.fileModTime, s.options)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -321,7 +321,7 @@ func TestSyncToleratesConcurrentLift(t *testing.T) {
 	s := newSource(t, n, risk.KindDevice)
 	s.importList("a\nb\nc\n")
 	s.importer.Anyway = true
-	s.importer.Standing = exporter(func(each func(*apiv1.Listing) error) error {
+	s.importer.Standing = exporterFunc(func(each func(*apiv1.Listing) error) error {
 		for _, l := range n.currentListings(t) { // seen before the hub lifts them
 			if err := each(l); err != nil {
 				return err
@@ -338,9 +338,9 @@ func TestSyncToleratesConcurrentLift(t *testing.T) {
 	}
 }
 
-type exporter func(func(*apiv1.Listing) error) error
+type exporterFunc func(func(*apiv1.Listing) error) error
 
-func (e exporter) Export(ctx context.Context, _ bool, each func(*apiv1.Listing) error) error {
+func (e exporterFunc) Export(ctx context.Context, _ bool, each func(*apiv1.Listing) error) error {
 	return e(each)
 }
 

@@ -160,7 +160,7 @@ func (s *cancellingSender) Do(ctx context.Context, p risk.Params, items []risk.I
 
 // changesOfImport returns the change stream for an import that created the given number of listings
 // in each ledger entry.
-func importedLeaves(from, to uint64, items int) (messages []*apiv1.ListChangesResponse) {
+func changesOfImport(from, to uint64, items int) (messages []*apiv1.ListChangesResponse) {
 	for leaf := from; leaf < to; leaf++ {
 		message := &apiv1.ListChangesResponse{Leaf: leaf}
 		for i := range items {
@@ -176,7 +176,7 @@ func TestInterruptedUndoCanBeContinued(t *testing.T) {
 	source := newSource(t, network, risk.KindDevice)
 	source.importList("true-1\ntrue-2\n")
 	wrongImport := source.importList(deviceNames(4 * risk.MaxItems))
-	plan, err := client.PlanOf(client.UndoRange{Reporter: network.reporter, From: wrongImport.From, To: wrongImport.Size}, importedLeaves(wrongImport.From, wrongImport.Size, risk.MaxItems)...)
+	plan, err := client.PlanOf(client.UndoRange{Reporter: network.reporter, From: wrongImport.From, To: wrongImport.Size}, changesOfImport(wrongImport.From, wrongImport.Size, risk.MaxItems)...)
 	if err != nil || wrongImport.err != nil || plan.Changes() != 4*risk.MaxItems {
 		t.Fatal(plan.Changes(), err, wrongImport.err)
 	}
@@ -200,7 +200,7 @@ func TestInterruptedUndoCanBeContinued(t *testing.T) {
 func TestUndoSurvivesLostReceipt(t *testing.T) {
 	network := newNetwork(t)
 	wrongImport := newSource(t, network, risk.KindDevice).importList("a\nb\n")
-	plan, err := client.PlanOf(client.UndoRange{Reporter: network.reporter, From: wrongImport.From, To: wrongImport.Size}, importedLeaves(wrongImport.From, wrongImport.Size, 2)...)
+	plan, err := client.PlanOf(client.UndoRange{Reporter: network.reporter, From: wrongImport.From, To: wrongImport.Size}, changesOfImport(wrongImport.From, wrongImport.Size, 2)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func TestUndoSurvivesLostReceipt(t *testing.T) {
 // listings must wait for another draft.
 func TestLargeUndoNeedsSeveralDrafts(t *testing.T) {
 	network := newNetwork(t)
-	plan, err := client.PlanOf(client.UndoRange{Reporter: risk.ID{2}, From: 1, To: 101}, importedLeaves(1, 101, risk.MaxItems)...)
+	plan, err := client.PlanOf(client.UndoRange{Reporter: risk.ID{2}, From: 1, To: 101}, changesOfImport(1, 101, risk.MaxItems)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -137,12 +137,12 @@ func attacks() []attack {
 func TestMessagesFromOthersThanTheLeaderChangeNothing(t *testing.T) {
 	for _, who := range []string{"a stranger", "a member"} {
 		t.Run(who, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
-				n.tune = n.useCertificates
+			withFakeNetwork(t, func(t *testing.T, n *network) {
+				n.editConfig = n.useCertificates
 				servers := n.startVoters(3)
 				leader := n.leader()
 				publishMany(n, leader, 5)
-				n.allEqual(servers...)
+				n.waitUntilAllEqual(servers...)
 				from := n.add("evil")
 				victims := servers
 				if who == "a member" {
@@ -168,7 +168,7 @@ func TestMessagesFromOthersThanTheLeaderChangeNothing(t *testing.T) {
 					t.Errorf("the leader is in term %d, want %d as before", st.Term, term)
 				}
 				n.publish(leader, "as before")
-				n.allEqual(servers...)
+				n.waitUntilAllEqual(servers...)
 				want := []string{"entry 1", "entry 2", "entry 3", "entry 4", "entry 5", "as before"}
 				if got := leader.machine.texts(); !slices.Equal(got, want) {
 					t.Errorf("the state is %v", got)
@@ -181,8 +181,8 @@ func TestMessagesFromOthersThanTheLeaderChangeNothing(t *testing.T) {
 // With all guards in place, the network still elects a leader, continues without it, and accepts it
 // again later.
 func TestNetworkWithGuardsElectsALeader(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		for range 3 {
 			leader := n.leader()
@@ -191,7 +191,7 @@ func TestNetworkWithGuardsElectsALeader(t *testing.T) {
 			next := n.leader(withoutServer(servers, leader)...)
 			n.publish(next, "meanwhile")
 			leader.gate.Heal()
-			n.allEqual(servers...)
+			n.waitUntilAllEqual(servers...)
 		}
 	})
 }
@@ -199,8 +199,8 @@ func TestNetworkWithGuardsElectsALeader(t *testing.T) {
 // Raft recognises a pre-vote by its type. Without pre-votes, a server that was cut off would depose
 // the leader when it comes back.
 func TestPreVoteIsRecognised(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		leader := n.leader()
 		term := leader.Stats().Term
@@ -217,8 +217,8 @@ func TestPreVoteIsRecognised(t *testing.T) {
 
 // After one message with the highest possible term, no server could be elected any more.
 func TestHighestTermIsRefused(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		leader := n.leader()
 		from := withoutServer(servers, leader)[0]
@@ -250,8 +250,8 @@ func heapInUse() int64 {
 
 // Ten thousand silent connections must not delay other peers.
 func TestIdleConnectionsCostLittle(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "before")
@@ -276,7 +276,7 @@ func TestIdleConnectionsCostLittle(t *testing.T) {
 		}
 		memory.check(t)
 		n.publish(leader, "after")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 	})
 }
 
@@ -294,8 +294,8 @@ func findOpenConns(conns []net.Conn) (open []int) {
 // The number of connections of one peer is limited. The newest ones are kept, so a peer can connect
 // again although its old connections are dead.
 func TestOnePeerHasFewConnections(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		leader := n.leader()
 		from := withoutServer(servers, leader)[0]
@@ -323,8 +323,8 @@ func TestOnePeerHasFewConnections(t *testing.T) {
 // A server without a vote asks for votes in a later term, as if its leader had told it to. Raft
 // does not vote for it, but would accept its term.
 func TestServerWithoutAVoteCannotDeposeTheLeader(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		leader := n.leader()
 		watcher := n.add("watcher")

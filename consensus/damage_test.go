@@ -82,7 +82,7 @@ func readContents(log logStore) (out []string, err error) {
 
 // newUsedLog creates a log that has several entries deleted at both ends, and a stored term. It
 // returns the log's directory and contents.
-func oldLog(t testing.TB) (dir string, want []string) {
+func newUsedLog(t testing.TB) (dir string, want []string) {
 	t.Helper()
 	dir = t.TempDir()
 	log := openTestLog(t, dir)
@@ -110,7 +110,7 @@ func copyDir(t testing.TB, from string) string {
 
 // requireIntactOrRefused opens the log in dir. It fails the test unless the log has the wanted
 // contents or is refused as damaged.
-func wholeOrRefused(t *testing.T, dir string, want []string) (refused bool) {
+func requireIntactOrRefused(t *testing.T, dir string, want []string) (refused bool) {
 	t.Helper()
 	log, err := openLog(dir, newSilentRaftLogger())
 	if err != nil {
@@ -131,12 +131,12 @@ func wholeOrRefused(t *testing.T, dir string, want []string) (refused bool) {
 
 func TestDamagedLogIsRefusedOrComplete(t *testing.T) {
 	useShortFiles(t, 1<<11)
-	dir, want := oldLog(t)
+	dir, want := newUsedLog(t)
 	files, err := os.ReadDir(dir)
 	if err != nil || len(files) < 6 {
 		t.Fatalf("the log has %d files (%v); this test wants several", len(files), err)
 	}
-	if refused := wholeOrRefused(t, copyDir(t, dir), want); refused {
+	if refused := requireIntactOrRefused(t, copyDir(t, dir), want); refused {
 		t.Fatal("an undamaged log is refused")
 	}
 	refusals := 0
@@ -151,9 +151,9 @@ func TestDamagedLogIsRefusedOrComplete(t *testing.T) {
 				if err := os.WriteFile(filepath.Join(damagedDir, file.Name()), damaged, 0o600); err != nil {
 					t.Fatal(err)
 				}
-				if wholeOrRefused(t, damagedDir, want) {
+				if requireIntactOrRefused(t, damagedDir, want) {
 					refusals++
-					wholeOrRefused(t, damagedDir, want) // a failed open may modify files, so check again
+					requireIntactOrRefused(t, damagedDir, want) // a failed open may modify files, so check again
 				}
 			})
 		}
@@ -162,7 +162,7 @@ func TestDamagedLogIsRefusedOrComplete(t *testing.T) {
 			if err := os.Remove(filepath.Join(damagedDir, file.Name())); err != nil {
 				t.Fatal(err)
 			}
-			if refused := wholeOrRefused(t, damagedDir, want); !refused && file.Name() != "lock" {
+			if refused := requireIntactOrRefused(t, damagedDir, want); !refused && file.Name() != "lock" {
 				t.Error("the log opened although a file is missing")
 			}
 		})
@@ -306,7 +306,7 @@ func TestFullLastFileIsFollowedByAnother(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, metaName), staleMeta, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if wholeOrRefused(t, dir, want) {
+	if requireIntactOrRefused(t, dir, want) {
 		t.Fatal("the log was refused as damaged")
 	}
 	log = openTestLog(t, dir)
@@ -369,7 +369,7 @@ func TestInspect(t *testing.T) {
 	if left, _ := os.ReadDir(empty); len(left) != 0 {
 		t.Fatalf("Inspect left %v in an empty directory", left)
 	}
-	dir, _ := oldLog(t)
+	dir, _ := newUsedLog(t)
 	want := LogSummary{First: 12, Last: 64, LastTerm: 4, Term: 7}
 	if summary, err := Inspect(dir); err != nil || summary != want {
 		t.Fatalf("Inspect = %+v, %v; want %+v", summary, err, want)

@@ -21,7 +21,7 @@ func faultOnAppend(f func() error) diskFault {
 }
 
 func TestHangingLeaderIsReplacedAndComesBack(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		want := publishMany(n, leader, 5)
@@ -47,7 +47,7 @@ func TestHangingLeaderIsReplacedAndComesBack(t *testing.T) {
 		leader.store.clearFault()
 		close(release)
 		n.waitUntil("it is back", func() bool { return !leader.Stats().Stalled })
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		if got := next.machine.texts(); strings.Join(got, ",") != strings.Join(want, ",") {
 			t.Fatalf("applied %v, want %v", got, want)
 		}
@@ -55,7 +55,7 @@ func TestHangingLeaderIsReplacedAndComesBack(t *testing.T) {
 }
 
 func TestSlowLeaderHandsOver(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		leader.store.setFault(faultOnAppend(func() error { n.sleep(time.Second); return nil }))
@@ -67,7 +67,7 @@ func TestSlowLeaderHandsOver(t *testing.T) {
 			t.Fatal("a slow disk counts as a hanging one")
 		}
 		leader.store.clearFault()
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }
 
@@ -83,11 +83,11 @@ func TestFailingDiskEndsTheServer(t *testing.T) {
 	} {
 		for _, role := range []string{"leader", "follower"} {
 			t.Run(test.name+" of a "+role, func(t *testing.T) {
-				inBubble(t, func(t *testing.T, n *network) {
+				withFakeNetwork(t, func(t *testing.T, n *network) {
 					n.startVoters(3)
 					leader := n.leader()
 					n.publish(leader, "before")
-					n.allEqual(n.servers...)
+					n.waitUntilAllEqual(n.servers...)
 					s := leader
 					if role == "follower" {
 						s = withoutServer(n.servers, leader)[0]
@@ -121,7 +121,7 @@ func TestFailingDiskEndsTheServer(t *testing.T) {
 					}
 					s.stop()
 					s.start()
-					n.allEqual(n.servers...)
+					n.waitUntilAllEqual(n.servers...)
 				})
 			})
 		}
@@ -129,8 +129,8 @@ func TestFailingDiskEndsTheServer(t *testing.T) {
 }
 
 func TestFailedSyncEndsTheServer(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = truncateOften
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = truncateOften
 		n.startVoters(1)
 		s := n.leader()
 		s.machine.withLock(func(m *testMachine) { m.unsync = syscall.EIO })
@@ -148,7 +148,7 @@ func TestFailedSyncEndsTheServer(t *testing.T) {
 }
 
 func TestHangingDiskEndsTheServer(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		release := make(chan struct{})
@@ -174,7 +174,7 @@ func TestHangingDiskEndsTheServer(t *testing.T) {
 }
 
 func TestLeaderEndsAtADamagedEntry(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		behind := withoutServer(n.servers, leader)[0]
@@ -195,7 +195,7 @@ func TestLeaderEndsAtADamagedEntry(t *testing.T) {
 		leader.stop()
 		rest := withoutServer(n.servers, leader)
 		n.publish(n.leader(rest...), "after")
-		n.allEqual(rest...)
+		n.waitUntilAllEqual(rest...)
 		if got := rest[0].machine.texts(); strings.Join(got, ",") != strings.Join(append(texts, "after"), ",") {
 			t.Fatalf("applied %v", got)
 		}
@@ -216,7 +216,7 @@ func TestDamageWhileApplyingEndsTheProcess(t *testing.T) {
 		}
 		return
 	}
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		s := withoutServer(n.servers, leader)[0]

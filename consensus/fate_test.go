@@ -11,10 +11,10 @@ import (
 func TestStoredEntryIsAppliedOrReturned(t *testing.T) {
 	for name, crash := range map[string]bool{"it loses its leadership": false, "it crashes": true} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				var mu sync.Mutex
 				dropped := map[string]int{}
-				n.tune = func(cfg *Config) {
+				n.editConfig = func(cfg *Config) {
 					cfg.OnDropped = func(payload []byte) {
 						mu.Lock()
 						defer mu.Unlock()
@@ -49,7 +49,7 @@ func TestStoredEntryIsAppliedOrReturned(t *testing.T) {
 					defer mu.Unlock()
 					return dropped[leader.ID+" promised"] == 1
 				})
-				n.allEqual(servers...)
+				n.waitUntilAllEqual(servers...)
 				if len(dropped) != 1 {
 					t.Errorf("dropped are %v", dropped)
 				}

@@ -33,7 +33,7 @@ func newTestLog() *testLog {
 
 // takeLines returns the lines logged since the last call, and fails the test if there are more than
 // limit.
-func (l *testLog) lines(t *testing.T, limit int) []string {
+func (l *testLog) takeLines(t *testing.T, limit int) []string {
 	t.Helper()
 	lines := strings.Split(strings.TrimSuffix(l.String(), "\n"), "\n")
 	if l.Len() == 0 {
@@ -72,9 +72,9 @@ func TestUnreachableNodeLogIsRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newTestLog()
 		l.simulateCalls(time.Minute, func(int) error { return nil })
-		l.lines(t, 0)
+		l.takeLines(t, 0)
 		l.simulateCalls(time.Hour, func(i int) error { return unreachableErrors[i%len(unreachableErrors)] })
-		lines := l.lines(t, 10)
+		lines := l.takeLines(t, 10)
 		if len(lines) < 3 || !strings.Contains(lines[0], "check that it is running") || strings.Contains(lines[0], `"failures":`) || !strings.Contains(lines[1], `"failures":`) {
 			t.Errorf("unexpected log:\n%s", strings.Join(lines, "\n"))
 		}
@@ -86,14 +86,14 @@ func TestUnreachableNodeLogIsRateLimited(t *testing.T) {
 			}
 			return &tls.CertificateVerificationError{Err: errors.New("x509: certificate has expired or is not yet valid: current time 2026-12-23T10:00:00Z is after 2026-12-22T10:00:00Z, and " + strings.Repeat("so on ", 100))}
 		})
-		if lines := l.lines(t, 1); len(lines) != 1 || !strings.Contains(lines[0], "x509: certificate has e") || !strings.Contains(lines[0], "see docs/operations.md#certificates") {
+		if lines := l.takeLines(t, 1); len(lines) != 1 || !strings.Contains(lines[0], "x509: certificate has e") || !strings.Contains(lines[0], "see docs/operations.md#certificates") {
 			t.Errorf("after a refused certificate, got log lines %q", lines)
 		}
 
 		// The server is reachable again. It answers heartbeats but refuses entries.
 		errDiskFull := errors.New("append: the disk of this node is nearly full")
 		l.simulateCalls(time.Minute, func(i int) error { return map[bool]error{true: errDiskFull}[i%2 == 0] })
-		lines = l.lines(t, 2)
+		lines = l.takeLines(t, 2)
 		if len(lines) != 2 || !strings.Contains(lines[0], "can be reached again") || !strings.Contains(lines[1], "nearly full") {
 			t.Errorf("after a full disk, got log lines %q", lines)
 		}
@@ -107,16 +107,16 @@ func TestEachOutageIsLogged(t *testing.T) {
 		for range 3 {
 			l.simulateCalls(20*time.Minute, func(int) error { return unreachableErrors[0] })
 			l.simulateCalls(20*time.Minute, func(int) error { return nil })
-			lines := l.lines(t, 7)
+			lines := l.takeLines(t, 7)
 			if len(lines) < 2 || !strings.Contains(lines[0], "cannot be reached") || !strings.Contains(lines[len(lines)-1], "can be reached again") || !strings.Contains(lines[len(lines)-1], `"after":"20m0s"`) {
 				t.Errorf("unexpected log:\n%s", strings.Join(lines, "\n"))
 			}
 		}
 		// The connection flaps.
 		l.simulateCalls(time.Hour, func(i int) error { return map[bool]error{true: unreachableErrors[1]}[i/10%2 == 0] })
-		l.lines(t, 30)
+		l.takeLines(t, 30)
 		l.simulateCalls(20*time.Minute, func(int) error { return nil })
-		if lines := l.lines(t, 1); len(lines) > 0 && !strings.Contains(lines[0], "can be reached again") {
+		if lines := l.takeLines(t, 1); len(lines) > 0 && !strings.Contains(lines[0], "can be reached again") {
 			t.Errorf("at the end got log lines %q", lines)
 		}
 		if l.faults.byKey[faultKey{"n3", anyCall}].lastMessage != "" {
@@ -138,13 +138,13 @@ func TestElectionLogIsRateLimited(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		lines := l.lines(t, 40)
+		lines := l.takeLines(t, 40)
 		if last := lines[len(lines)-1]; !strings.Contains(last, `"repeated":`) && !strings.Contains(last, `"failures":`) {
 			t.Errorf("the last line has no number of repetitions: %s", last)
 		}
 		l.Error("failed to append to logs", "error", syscall.ENOSPC)
 		l.Error("failed to append to logs", "error", syscall.EIO)
-		if lines := l.lines(t, 2); len(lines) != 2 {
+		if lines := l.takeLines(t, 2); len(lines) != 2 {
 			t.Errorf("after two other faults, got log lines %q", lines)
 		}
 	})

@@ -84,8 +84,8 @@ func FuzzDecodeConfiguration(f *testing.F) {
 }
 
 func TestRefusedPayloadIsNotStored(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = func(c *Config) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = func(c *Config) {
 			c.Admit = func(_ string, payload []byte) error {
 				if bytes.HasSuffix(payload, []byte("future")) {
 					return errors.New("the stamp is too far ahead")

@@ -17,7 +17,7 @@ func (n *network) addHoldSwitches(ids ...string) holdSwitches {
 	for _, id := range ids {
 		h[id] = new(atomic.Bool)
 	}
-	n.tune = func(c *Config) {
+	n.editConfig = func(c *Config) {
 		held := h[c.ID]
 		c.Hold = func() error {
 			if held != nil && held.Load() {
@@ -30,12 +30,12 @@ func (n *network) addHoldSwitches(ids ...string) holdSwitches {
 }
 
 func TestHeldFollowerStoresNothing(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		held := n.addHoldSwitches("s1", "s2", "s3")
 		n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "before")
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		s := withoutServer(n.servers, leader)[0]
 		held[s.ID].Store(true)
 		publishMany(n, leader, 10)
@@ -47,15 +47,15 @@ func TestHeldFollowerStoresNothing(t *testing.T) {
 			t.Fatal("the held server lost its leader: heartbeats must pass")
 		}
 		held[s.ID].Store(false)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }
 
 func TestHeldServerRefusesImages(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		held := n.addHoldSwitches("late")
-		tune := n.tune
-		n.tune = func(c *Config) { tune(c); truncateOften(c) }
+		tune := n.editConfig
+		n.editConfig = func(c *Config) { tune(c); truncateOften(c) }
 		n.startVoters(1)
 		leader := n.leader()
 		publishMany(n, leader, 50)
@@ -71,7 +71,7 @@ func TestHeldServerRefusesImages(t *testing.T) {
 		}
 		held["late"].Store(false)
 		n.reconcile(leader, n.listServers()...)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		if st := late.Stats(); st.ImagesReceived != 1 {
 			t.Fatalf("%d images were installed, want 1", st.ImagesReceived)
 		}
@@ -82,7 +82,7 @@ func TestHeldServerRefusesImages(t *testing.T) {
 }
 
 func TestHeldLeaderHandsOver(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		held := n.addHoldSwitches("s1", "s2", "s3")
 		n.startVoters(3)
 		leader := n.leader()
@@ -101,12 +101,12 @@ func TestHeldLeaderHandsOver(t *testing.T) {
 		n.waitUntil("and may propose", free.Ready)
 		n.publish(free, "after")
 		held[also.ID].Store(false)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }
 
 func TestNetworkWorksAfterAllServersWereHeld(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		held := n.addHoldSwitches("s1", "s2", "s3")
 		n.startVoters(3)
 		for _, h := range held {
@@ -117,6 +117,6 @@ func TestNetworkWorksAfterAllServersWereHeld(t *testing.T) {
 			h.Store(false)
 		}
 		n.publish(n.leader(), "after")
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }

@@ -8,8 +8,8 @@ import (
 // If the leader truncated its log while it sends an image, the server would need the next image at
 // once, and so on.
 func TestLogKeepsEntriesBehindAnImageInTransfer(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = truncateOften
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 50)
@@ -22,7 +22,7 @@ func TestLogKeepsEntriesBehindAnImageInTransfer(t *testing.T) {
 			publishMany(n, leader, 1)
 			n.sleep(50 * time.Millisecond)
 		}
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		// The first image may fail because there is no connection yet. Then it is opened a second
 		// time.
 		if images := leader.machine.countOpenedImages(); images > 2 {
@@ -37,7 +37,7 @@ func TestLogKeepsEntriesBehindAnImageInTransfer(t *testing.T) {
 }
 
 func TestKept(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		k := new(kept)
 		limit := func(to, want uint64) {
 			t.Helper()

@@ -15,16 +15,16 @@ import (
 
 // testMachine keeps what it applied. Its disk is the copy made by Sync.
 type testMachine struct {
-	mu      sync.Mutex
-	state   testState
-	disk    testState
-	images  int           // opened
-	broken  error         // ApplyBatch fails with it
-	unsync  error         // Sync fails with it
-	corrupt bool          // images are sent with a wrong byte
-	hold    chan struct{} // ApplyBatch waits for it
-	slow    time.Duration // each write of an image that comes takes as long
-	making  func()        // is called when an image is made
+	mu          sync.Mutex
+	state       testState
+	disk        testState
+	images      int           // opened
+	broken      error         // ApplyBatch fails with it
+	unsync      error         // Sync fails with it
+	corrupt     bool          // images are sent with a wrong byte
+	hold        chan struct{} // ApplyBatch waits for it
+	slow        time.Duration // each write of an image that comes takes as long
+	onOpenImage func()        // is called when an image is made
 }
 
 // withLock changes or reads the machine between two of its calls.
@@ -134,8 +134,8 @@ func (testImage) Close() error         { return nil }
 func (i testImage) Position() Position { return i.at }
 
 func (m *testMachine) OpenImage(wanted func() error) (Image, error) {
-	if m.making != nil {
-		m.making()
+	if m.onOpenImage != nil {
+		m.onOpenImage()
 	}
 	if err := wanted(); err != nil {
 		return nil, err

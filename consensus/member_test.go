@@ -141,7 +141,7 @@ func TestInvalidServerListIsRefused(t *testing.T) {
 }
 
 func TestReconcileMakesTheWantedConfiguration(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		if err := withoutServer(n.servers, leader)[0].Reconcile(t.Context(), n.listServers()); !errors.Is(err, ErrNotLeader) {
@@ -154,7 +154,7 @@ func TestReconcileMakesTheWantedConfiguration(t *testing.T) {
 		if !sameServers(leader.Servers(), n.listServers()) {
 			t.Fatalf("the servers are %v, want %v", leader.Servers(), n.listServers())
 		}
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 
 		// The spare server replaces a voter that is lost for good.
 		gone := withoutServer(n.servers, leader)[0]
@@ -174,7 +174,7 @@ func TestReconcileMakesTheWantedConfiguration(t *testing.T) {
 		}
 		next := n.leader(rest...)
 		n.publish(next, "two")
-		n.allEqual(rest...)
+		n.waitUntilAllEqual(rest...)
 		if _, err := leader.propose(n.timeoutContext(time.Second), "three"); !errors.Is(err, ErrNotLeader) {
 			t.Fatalf("proposing to the removed leader: got %v, want ErrNotLeader", err)
 		}
@@ -182,7 +182,7 @@ func TestReconcileMakesTheWantedConfiguration(t *testing.T) {
 }
 
 func TestUnreachableNewServerCannotStopTheNetwork(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
 		want := append(n.listServers(), Server{ID: "ghost", Address: "ghost:1", Voter: true})
@@ -198,7 +198,7 @@ func TestUnreachableNewServerCannotStopTheNetwork(t *testing.T) {
 }
 
 func TestServerWithoutVoteDoesNotCount(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		for i := range 3 {
 			n.add(fmt.Sprintf("spare%d", i)).Voter = false
@@ -206,7 +206,7 @@ func TestServerWithoutVoteDoesNotCount(t *testing.T) {
 		leader := n.leader()
 		n.reconcile(leader, n.listServers()...)
 		n.publish(leader, "one")
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		for _, s := range withoutServer(n.servers[:3], leader) {
 			s.gate.Cut()
 		}
@@ -228,7 +228,7 @@ func TestServerWithoutVoteDoesNotCount(t *testing.T) {
 // and contain different entries. Such a server must not become a voter. It would raise the required
 // majority, but could not acknowledge any entry.
 func TestAServerWithALongerLogOfItsOwnGetsNoVote(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "x")

@@ -62,8 +62,8 @@ func TestHugeMessageIsRefusedEarly(t *testing.T) {
 		{"an image that is not announced", "\x02\x81\xa4Size\x01", strings.Repeat("x", 64<<10), 1 << 20},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
-				n.tune = n.useCertificates
+			withFakeNetwork(t, func(t *testing.T, n *network) {
+				n.editConfig = n.useCertificates
 				servers := n.startVoters(3)
 				leader := n.leader()
 				n.publish(leader, "before")
@@ -87,8 +87,8 @@ func TestHugeMessageIsRefusedEarly(t *testing.T) {
 
 // The limit of one connection also applies to sixteen connections of the same peer together.
 func TestPeerCanSendOneLargeMessageAtATime(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		servers := n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "before")
@@ -116,15 +116,15 @@ func TestPeerCanSendOneLargeMessageAtATime(t *testing.T) {
 			t.Errorf("%d bytes are still held", door.held.Load())
 		}
 		n.publish(leader, "after")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 	})
 }
 
 // A server sends a huge answer. The server that asked, usually the leader, must not allocate memory
 // for it.
 func TestHugeAnswerIsRefusedEarly(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = n.useCertificates
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = n.useCertificates
 		asks := n.add("s1")
 		for _, answer := range []string{"\xdb\x7f\xff\xff\xff", "\xa0\x81\xa5Peers\xc6\x7f\xff\xff\xff", "\xa0\xdf\x00\x10\x00\x00"} {
 			liar := &pipeListener{address: "liar:1", conns: make(chan net.Conn), closed: make(chan struct{}), net: n}

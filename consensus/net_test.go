@@ -20,11 +20,11 @@ import (
 // network is a set of servers in one process with fake time. They use raft's real transport over
 // pipes.
 type network struct {
-	t         *testing.T
-	mu        sync.Mutex
-	listeners map[string]*pipeListener
-	servers   []*testServer
-	tune      func(*Config)
+	t          *testing.T
+	mu         sync.Mutex
+	listeners  map[string]*pipeListener
+	servers    []*testServer
+	editConfig func(*Config)
 }
 
 type testServer struct {
@@ -36,8 +36,8 @@ type testServer struct {
 	*Replica
 }
 
-// inBubble runs a test in fake time, and stops all servers at its end.
-func inBubble(t *testing.T, test func(t *testing.T, n *network)) {
+// withFakeNetwork runs a test in fake time, and stops all servers at its end.
+func withFakeNetwork(t *testing.T, test func(t *testing.T, n *network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		n := &network{t: t, listeners: make(map[string]*pipeListener)}
@@ -152,7 +152,7 @@ func (n *network) publish(s *testServer, text string) uint64 {
 	return index
 }
 
-func (n *network) allEqual(servers ...*testServer) {
+func (n *network) waitUntilAllEqual(servers ...*testServer) {
 	n.t.Helper()
 	n.waitUntil("all hold the same", func() bool {
 		for _, s := range servers {
@@ -176,8 +176,8 @@ func (s *testServer) start() {
 		CommitTimeout: 20 * time.Millisecond,
 		store:         s.store,
 	}
-	if s.net.tune != nil {
-		s.net.tune(&cfg)
+	if s.net.editConfig != nil {
+		s.net.editConfig(&cfg)
 	}
 	var err error
 	if s.Replica, err = Start(cfg, s.machine); err != nil {

@@ -14,7 +14,7 @@ import (
 func TestEveryServerAppliesTheSameOrder(t *testing.T) {
 	for _, count := range []int{1, 3, 5} {
 		t.Run(fmt.Sprint(count), func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				servers := n.startVoters(count)
 				leader := n.leader()
 				var all sync.WaitGroup
@@ -22,7 +22,7 @@ func TestEveryServerAppliesTheSameOrder(t *testing.T) {
 					all.Go(func() { n.publish(leader, fmt.Sprint("entry ", i)) })
 				}
 				all.Wait()
-				n.allEqual(servers...)
+				n.waitUntilAllEqual(servers...)
 				texts := leader.machine.texts()
 				if len(texts) != 100 {
 					t.Fatalf("%d entries are applied, want 100", len(texts))
@@ -37,7 +37,7 @@ func TestEveryServerAppliesTheSameOrder(t *testing.T) {
 }
 
 func TestResultAndIndexBelongToTheProposal(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
 		for _, text := range []string{"a", "b", "c"} {
@@ -51,10 +51,10 @@ func TestResultAndIndexBelongToTheProposal(t *testing.T) {
 }
 
 func TestTimesOfEntriesNeverDecrease(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		var mu sync.Mutex
 		skew := map[string]time.Duration{}
-		n.tune = func(c *Config) {
+		n.editConfig = func(c *Config) {
 			id := c.ID
 			c.Now = func() time.Time {
 				mu.Lock()
@@ -79,7 +79,7 @@ func TestTimesOfEntriesNeverDecrease(t *testing.T) {
 		}
 		next := n.leader()
 		n.publish(next, "by the next leader")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 
 		applied := next.machine.entries()
 		byTime := func(a, b testEntry) int { return int(a.At - b.At) }
@@ -93,7 +93,7 @@ func TestTimesOfEntriesNeverDecrease(t *testing.T) {
 }
 
 func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(5)
 		var want []string
 		for round := range 2 {
@@ -108,7 +108,7 @@ func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
 			servers = withoutServer(servers, leader)
 			n.leader(servers...)
 		}
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 		if got := servers[0].machine.texts(); !slices.Equal(got, want) {
 			t.Fatalf("applied %v, want %v", got, want)
 		}
@@ -116,7 +116,7 @@ func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
 }
 
 func TestIsolatedLeaderStepsDown(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		old := n.leader()
 		old.gate.Cut()
@@ -131,7 +131,7 @@ func TestIsolatedLeaderStepsDown(t *testing.T) {
 		next := n.leader(others...)
 		n.publish(next, "kept")
 		old.gate.Heal()
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 		if got := old.machine.texts(); !slices.Equal(got, []string{"kept"}) {
 			t.Fatalf("the old leader has %v after it came back", got)
 		}
@@ -142,7 +142,7 @@ func TestIsolatedLeaderStepsDown(t *testing.T) {
 }
 
 func TestFullQueueIsBusy(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
 		unblockApply := make(chan struct{})
@@ -165,7 +165,7 @@ func TestFullQueueIsBusy(t *testing.T) {
 }
 
 func TestOutcomeIsUnknownAfterATimeout(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
 		unblockApply := make(chan struct{})
@@ -180,7 +180,7 @@ func TestOutcomeIsUnknownAfterATimeout(t *testing.T) {
 }
 
 func TestNoEntryIsAppliedAfterStateMachineFails(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
 		n.publish(leader, "good")
@@ -203,7 +203,7 @@ func TestNoEntryIsAppliedAfterStateMachineFails(t *testing.T) {
 }
 
 func TestStopTransfersLeadership(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		leader := n.leader()
 		rest := withoutServer(servers, leader)
@@ -217,7 +217,7 @@ func TestStopTransfersLeadership(t *testing.T) {
 }
 
 func TestStoppedReplicaReturnsErrors(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		r := n.leader().Replica
 		if err := r.Stop(); err != nil {
@@ -240,7 +240,7 @@ func TestStoppedReplicaReturnsErrors(t *testing.T) {
 }
 
 func TestChangesChannelSignalsLeadership(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		s := n.add("s1")
 		if s.Ready() {
 			t.Fatal("an empty server is ready")
@@ -262,8 +262,8 @@ func TestChangesChannelSignalsLeadership(t *testing.T) {
 }
 
 func TestSingleVoterLeadsWithoutWaitingForATimeout(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = func(c *Config) { c.Heartbeat, c.Election = time.Hour, time.Hour }
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = func(c *Config) { c.Heartbeat, c.Election = time.Hour, time.Hour }
 		s := n.startVoters(1)[0]
 		watcher := n.add("watcher")
 		watcher.Voter = false
@@ -272,6 +272,6 @@ func TestSingleVoterLeadsWithoutWaitingForATimeout(t *testing.T) {
 		s.start()
 		n.waitUntil("it leads again after a restart", s.Ready)
 		n.publish(s, "after")
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }

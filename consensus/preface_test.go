@@ -28,11 +28,11 @@ func (n *network) wipe(old *testServer) *testServer {
 }
 
 func TestWipedServerNeverAnswersUnderItsOldID(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 10)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		lost, other := withoutServer(n.servers, leader)[0], withoutServer(n.servers, leader)[1]
 		lost.stop()
 		fresh := n.wipe(lost)
@@ -55,7 +55,7 @@ func TestWipedServerNeverAnswersUnderItsOldID(t *testing.T) {
 
 		leader = n.leader()
 		n.reconcile(leader, n.listServers()...)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		if !slices.Contains(leader.Servers(), fresh.Server) {
 			t.Fatalf("the servers are %v; the wiped one has no vote", leader.Servers())
 		}
@@ -108,7 +108,7 @@ func TestPreface(t *testing.T) {
 
 // A caller that sends nothing is disconnected, and delays nobody.
 func TestSilentCallerIsDisconnected(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		leader := n.leader()
 		conn, err := n.dial(t.Context(), leader.Address)
@@ -134,7 +134,7 @@ func (namedPeer) SpeaksFor(string) error { return nil }
 
 // The number of known names is limited. A name without connections makes room for a new one.
 func TestUnusedNamesAreReplacedByNewOnes(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(1)
 		ds := n.leader().trans.inbound
 		for i := range 2 * maxDoors {

@@ -11,7 +11,7 @@ import (
 func TestRestartedServerGetsEntriesAtOnce(t *testing.T) {
 	for _, downtime := range []time.Duration{time.Second, 10 * time.Second, time.Minute} {
 		t.Run(fmt.Sprint(downtime), func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				servers := n.startVoters(3)
 				leader := n.leader()
 				restarted := withoutServer(servers, leader)[0]
@@ -20,7 +20,7 @@ func TestRestartedServerGetsEntriesAtOnce(t *testing.T) {
 				n.publish(leader, "missed")
 				restarted.start()
 				start := time.Now()
-				n.allEqual(leader, restarted)
+				n.waitUntilAllEqual(leader, restarted)
 				if duration := time.Since(start); duration > time.Second {
 					t.Errorf("the restarted server got the missed entry only after %v", duration)
 				}
@@ -31,7 +31,7 @@ func TestRestartedServerGetsEntriesAtOnce(t *testing.T) {
 
 // The leader must be able to stop while it is blocked sending entries to a dead server.
 func TestLeaderStopsWhileBlockedOnDeadServer(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		leader := n.leader()
 		others := withoutServer(servers, leader)

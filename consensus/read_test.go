@@ -8,7 +8,7 @@ import (
 )
 
 func TestReadIndexCoversWhatWasAcknowledged(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		leader := n.leader()
 		follower := withoutServer(servers, leader)[0]
@@ -28,7 +28,7 @@ func TestReadIndexCoversWhatWasAcknowledged(t *testing.T) {
 
 // After an election the newest entries are raft's own, and no machine sees them.
 func TestIdleFollowerCoversTheReadIndex(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		n.publish(n.leader(), "x")
 		if err := n.leader().TransferLeadership(n.timeoutContext(5 * time.Second)); err != nil {
@@ -53,7 +53,7 @@ func TestIdleFollowerCoversTheReadIndex(t *testing.T) {
 }
 
 func TestConcurrentReadsShareOneRound(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		var all sync.WaitGroup
@@ -71,7 +71,7 @@ func TestConcurrentReadsShareOneRound(t *testing.T) {
 // Raft alone would count the spares, and confirm a leader that no voter follows.
 func TestReadIndexIsRefusedWithoutVoters(t *testing.T) {
 	for _, spares := range []int{0, 4} {
-		inBubble(t, func(t *testing.T, n *network) {
+		withFakeNetwork(t, func(t *testing.T, n *network) {
 			n.startVoters(3)
 			for i := range spares {
 				n.add(string(rune('a' + i))).Voter = false

@@ -47,11 +47,11 @@ func TestRecoverWithoutAMajority(t *testing.T) {
 		{"the state fell back to its last sync", (*testMachine).crash},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				n.startVoters(5)
 				s := n.leader()
 				want := publishMany(n, s, 20)
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 				for _, lost := range withoutServer(n.servers, s)[:3] {
 					lost.gate.Cut()
 					lost.stop()
@@ -83,12 +83,12 @@ func TestRecoverWithoutAMajority(t *testing.T) {
 				n.add("n2")
 				n.reconcile(s, n.listServers()...)
 				n.publish(s, "together")
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 				s.stop()
 				s.machine = s.machine.crash()
 				s.start()
 				n.publish(n.leader(withoutServer(n.servers, s)...), "as before")
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 			})
 		})
 	}
@@ -97,21 +97,21 @@ func TestRecoverWithoutAMajority(t *testing.T) {
 // failingMachine fails in one step of a recovery.
 type failingMachine struct {
 	*testMachine
-	configuration bool // fail when a configuration entry is applied
-	syncs         int  // number of Sync calls that will succeed
+	failOnConfiguration bool // fail when a configuration entry is applied
+	syncsBeforeFailure  int  // number of Sync calls that will succeed
 }
 
 var errInterrupted = errors.New("interrupted")
 
 func (m *failingMachine) ApplyBatch(entries []Entry) ([]any, error) {
-	if m.configuration && entries[0].Kind == Configuration && len(entries) == 1 {
+	if m.failOnConfiguration && entries[0].Kind == Configuration && len(entries) == 1 {
 		return nil, errInterrupted
 	}
 	return m.testMachine.ApplyBatch(entries)
 }
 
 func (m *failingMachine) Sync() error {
-	if m.syncs--; m.syncs < 0 {
+	if m.syncsBeforeFailure--; m.syncsBeforeFailure < 0 {
 		return errInterrupted
 	}
 	return m.testMachine.Sync()
@@ -122,7 +122,7 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 		name      string
 		interrupt func(*failingMachine, *memStore)
 	}{
-		{"before the entries are on disk", func(m *failingMachine, _ *memStore) { m.syncs = 0 }},
+		{"before the entries are on disk", func(m *failingMachine, _ *memStore) { m.syncsBeforeFailure = 0 }},
 		{"before the term is stored", func(_ *failingMachine, s *memStore) {
 			s.setFault(func(step string, _ uint64) error {
 				if step == keyTerm {
@@ -131,8 +131,8 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 				return nil
 			})
 		}},
-		{"before the configuration is applied", func(m *failingMachine, _ *memStore) { m.configuration = true }},
-		{"before the configuration is on disk", func(m *failingMachine, _ *memStore) { m.syncs = 1 }},
+		{"before the configuration is applied", func(m *failingMachine, _ *memStore) { m.failOnConfiguration = true }},
+		{"before the configuration is on disk", func(m *failingMachine, _ *memStore) { m.syncsBeforeFailure = 1 }},
 		{"before the log is dropped", func(_ *failingMachine, s *memStore) {
 			s.setFault(func(step string, _ uint64) error {
 				if step == "delete" {
@@ -144,11 +144,11 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 		{"after everything", func(*failingMachine, *memStore) {}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				n.startVoters(3)
 				leader := n.leader()
 				want := publishMany(n, leader, 10)
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 				s := withoutServer(n.servers, leader)[0]
 				for _, each := range n.servers {
 					each.gate.Cut()
@@ -156,7 +156,7 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 				}
 				n.servers = []*testServer{s}
 				s.gate.Heal()
-				m := &failingMachine{testMachine: s.machine.crash(), syncs: 9}
+				m := &failingMachine{testMachine: s.machine.crash(), syncsBeforeFailure: 9}
 				test.interrupt(m, s.store)
 				recovery := &RecoverConfig{Server: Server{ID: "other+2", Address: s.Address}}
 				err := recoverLog(s.store, recovery, m)
@@ -234,7 +234,7 @@ func TestRecoverRefusesEmptyDirectoryAndIncompleteConfig(t *testing.T) {
 // PreviewRecovery predicts the last entry that a recovery would keep. It must read the log as well
 // as the state, because a follower can store an entry before it learns that the entry is committed.
 func TestForeseeUsesTheLogAndTheState(t *testing.T) {
-	dir, _ := oldLog(t) // entries 12 to 64, the last of term 4
+	dir, _ := newUsedLog(t) // entries 12 to 64, the last of term 4
 	log := LastEntry{Term: 4, Index: 64}
 	for name, test := range map[string]struct {
 		dir  string
@@ -266,20 +266,20 @@ func TestForeseeUsesTheLogAndTheState(t *testing.T) {
 func TestRunningServerFollowsARecoveredOne(t *testing.T) {
 	for entriesAfterBackup := range 4 {
 		t.Run(fmt.Sprintf("%d entries after the backup", entriesAfterBackup), func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				n.startVoters(4)
 				nonvoter := n.servers[3]
 				nonvoter.Voter = false
 				n.reconcile(n.leader(), n.listServers()...)
 				n.publish(n.leader(), "in the backup")
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 				recovered := n.servers[0]
 				n.waitUntil("it is synced", func() bool { return recovered.machine.Sync() == nil })
 				backup := recovered.machine.crash()
 				for i := range entriesAfterBackup {
 					n.publish(n.leader(), fmt.Sprint("since ", i))
 				}
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 				lost := withoutServer(n.servers, nonvoter)
 				n.leader().stop() // the others elect another one, whose term the backup does not have
 				lost = slices.DeleteFunc(lost, func(s *testServer) bool { return s.Replica == nil })
@@ -304,7 +304,7 @@ func TestRunningServerFollowsARecoveredOne(t *testing.T) {
 					nonvoter.restartIfAsked()
 					return slices.Contains(nonvoter.machine.texts(), "together")
 				})
-				n.allEqual(n.servers...)
+				n.waitUntilAllEqual(n.servers...)
 			})
 		})
 	}

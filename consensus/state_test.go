@@ -37,9 +37,9 @@ func TestRestartAppliesEachEntryOnce(t *testing.T) {
 	} {
 		for _, truncate := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, log truncated %v", test.name, truncate), func(t *testing.T) {
-				inBubble(t, func(t *testing.T, n *network) {
+				withFakeNetwork(t, func(t *testing.T, n *network) {
 					if truncate {
-						n.tune = truncateOften
+						n.editConfig = truncateOften
 					}
 					n.startVoters(1)
 					s := n.leader()
@@ -67,8 +67,8 @@ func TestRestartAppliesEachEntryOnce(t *testing.T) {
 }
 
 func TestLogIsTruncatedOnlyUpToTheSyncedState(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = truncateOften
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 40)
@@ -84,8 +84,8 @@ func TestLogIsTruncatedOnlyUpToTheSyncedState(t *testing.T) {
 // Raft counts a barrier entry as applied, but never passes it to the state machine. If the log is
 // truncated after a barrier, it must still contain all entries after the state machine's position.
 func TestTruncationAfterABarrierLeavesNoGap(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = func(c *Config) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = func(c *Config) {
 			c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = 1, 100*time.Millisecond, 1
 		}
 		n.startVoters(1)
@@ -103,15 +103,15 @@ func TestTruncationAfterABarrierLeavesNoGap(t *testing.T) {
 		late := n.add("late")
 		late.Voter = false
 		n.reconcile(s, s.Server, late.Server)
-		n.allEqual(s, late)
+		n.waitUntilAllEqual(s, late)
 	})
 }
 
 // An image is a Raft snapshot. A server needs one if the leader has already truncated the entries
 // that the server lacks.
 func TestLateServerGetsAnImage(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = truncateOften
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 50)
@@ -120,7 +120,7 @@ func TestLateServerGetsAnImage(t *testing.T) {
 		late := n.add("late")
 		n.reconcile(leader, n.listServers()...)
 		publishMany(n, leader, 3)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		if leader.machine.countOpenedImages() == 0 {
 			t.Fatal("no image was sent")
 		}
@@ -133,18 +133,18 @@ func TestLateServerGetsAnImage(t *testing.T) {
 		late.machine = late.machine.crash()
 		late.start()
 		publishMany(n, leader, 3)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }
 
 func TestDamagedImageLeavesTheOldState(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = truncateOften
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		follower := withoutServer(n.servers, leader)[0]
 		old := publishMany(n, leader, 5)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		for _, s := range n.servers {
 			s.machine.withLock(func(m *testMachine) { m.corrupt = true })
 		}
@@ -168,7 +168,7 @@ func TestDamagedImageLeavesTheOldState(t *testing.T) {
 		}
 		follower.stop()
 		follower.start()
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 	})
 }
 
@@ -241,7 +241,7 @@ func TestImageOfAnEarlierLeaderIsRefused(t *testing.T) {
 		}
 	}
 	// Change the term while the state machine is writing the image.
-	leaderTerm, machine.making = 7, func() { leaderTerm = 8 }
+	leaderTerm, machine.onOpenImage = 7, func() { leaderTerm = 8 }
 	if _, _, err := store.Open(stateID); !errors.Is(err, errReignOver) || machine.countOpenedImages() != 4*maxImages {
 		t.Errorf("writing an image must stop when the term changes; got error %v", err)
 	}
@@ -318,11 +318,11 @@ func TestReconcileLog(t *testing.T) {
 // its old log. The server must not append to the old log, because the state already contains the
 // entries that would come next.
 func TestRestartAfterAnImageDropsTheOldLog(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 20)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		s := withoutServer(n.servers, leader)[0]
 		s.stop()
 		last, _ := s.store.LastIndex()
@@ -332,7 +332,7 @@ func TestRestartAfterAnImageDropsTheOldLog(t *testing.T) {
 		at := s.machine.Position().Index
 		s.start()
 		publishMany(n, leader, 3)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		if first := s.Stats().First; first != at+1 {
 			t.Fatalf("the log begins at %d, want %d, right after the state", first, at+1)
 		}

@@ -61,15 +61,15 @@ func allowOnly(allowed ...string) func(before, after []Server, pending []Entry) 
 // The leader itself sends a forged configuration. No server accepts it, and all continue to follow
 // the leader.
 func TestALeaderCannotForgeAConfiguration(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = func(c *Config) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = func(c *Config) {
 			n.useCertificates(c)
 			c.Permit = allowOnly("s1", "s2", "s3")
 		}
 		servers := n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "before")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 		want := leader.Servers()
 		evil := Server{ID: "evil", Address: "evil:1"}
 		voting := evil
@@ -95,7 +95,7 @@ func TestALeaderCannotForgeAConfiguration(t *testing.T) {
 			}
 		}
 		n.publish(leader, "after")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 	})
 }
 
@@ -128,10 +128,10 @@ type stepState struct {
 // All servers must check a step with the same state. This includes a server that was away and gets
 // the step much later.
 func TestAllServersCheckAStepWithTheSameState(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		var mu sync.Mutex
 		seen := map[string]map[string]bool{} // states by step
-		n.tune = func(c *Config) {
+		n.editConfig = func(c *Config) {
 			self := c.ID
 			c.Permit = func(before, after []Server, pending []Entry) error {
 				at := slices.IndexFunc(n.servers, func(s *testServer) bool { return s.ID == self })
@@ -169,7 +169,7 @@ func TestAllServersCheckAStepWithTheSameState(t *testing.T) {
 		n.reconcile(leader, gone...)
 		writers.Wait()
 		away.gate.Heal()
-		n.allEqual(servers[:3]...)
+		n.waitUntilAllEqual(servers[:3]...)
 		mu.Lock()
 		defer mu.Unlock()
 		if len(seen) < 5 {

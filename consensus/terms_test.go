@@ -9,10 +9,10 @@ import (
 )
 
 func TestTermIsReportedBeforeItIsStored(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		var mu sync.Mutex
 		told := map[string]uint64{}
-		n.tune = func(c *Config) {
+		n.editConfig = func(c *Config) {
 			c.OnTerm = func(term uint64) error {
 				mu.Lock()
 				defer mu.Unlock()
@@ -40,7 +40,7 @@ func TestTermIsReportedBeforeItIsStored(t *testing.T) {
 			}
 			n.publish(n.leader(), "in a new term")
 		}
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		for _, s := range n.servers {
 			if term := s.Stats().Term; told[s.ID] != term {
 				t.Errorf("%s is in term %d and was told %d", s.ID, term, told[s.ID])
@@ -54,10 +54,10 @@ func TestTermIsReportedBeforeItIsStored(t *testing.T) {
 }
 
 func TestTermThatIsNotAnchoredIsNotStored(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		var broken sync.Map
 		lost := errors.New("the anchor cannot be written")
-		n.tune = func(c *Config) {
+		n.editConfig = func(c *Config) {
 			c.OnTerm = func(uint64) error {
 				if _, is := broken.Load(c.ID); is {
 					return lost
@@ -86,9 +86,9 @@ func TestTermThatIsNotAnchoredIsNotStored(t *testing.T) {
 }
 
 func TestFounderWithoutAnAnchorFoundsNothing(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		lost := errors.New("the anchor cannot be written")
-		n.tune = func(c *Config) { c.OnTerm = func(uint64) error { return lost } }
+		n.editConfig = func(c *Config) { c.OnTerm = func(uint64) error { return lost } }
 		s := n.add("s1")
 		if err := s.Bootstrap(); !errors.Is(err, lost) {
 			t.Fatalf("Bootstrap answers %v", err)

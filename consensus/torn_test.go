@@ -23,8 +23,8 @@ var errPowerOff = errors.New("the power is off")
 // and is part of the write that fills the file.
 type tearingFS struct {
 	types.VFS
-	tear map[string]func(*tornWrite) // each function zeroes the lost bytes
-	t    testing.TB
+	tearByDir map[string]func(*tornWrite) // each function zeroes the lost bytes
+	t         testing.TB
 
 	mu         sync.Mutex
 	tornWrites map[string]*tornWrite // by directory; the interrupted write
@@ -50,7 +50,7 @@ func (w *tornWrite) clearSectors(from, to int) {
 func useTearingFS(t testing.TB) *tearingFS {
 	old := logFS
 	t.Cleanup(func() { logFS = old })
-	fs := &tearingFS{VFS: old, tear: map[string]func(*tornWrite){}, t: t, tornWrites: map[string]*tornWrite{}}
+	fs := &tearingFS{VFS: old, tearByDir: map[string]func(*tornWrite){}, t: t, tornWrites: map[string]*tornWrite{}}
 	logFS = fs
 	return fs
 }
@@ -61,7 +61,7 @@ func (fs *tearingFS) newDir(t testing.TB, tear func(*tornWrite)) string {
 	dir := t.TempDir()
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	fs.tear[dir] = tear
+	fs.tearByDir[dir] = tear
 	return dir
 }
 
@@ -70,7 +70,7 @@ func (fs *tearingFS) restorePower(dir string) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	delete(fs.tornWrites, dir)
-	delete(fs.tear, dir)
+	delete(fs.tearByDir, dir)
 }
 
 func (fs *tearingFS) findTornWrite(dir string) *tornWrite {
@@ -98,7 +98,7 @@ type tearingFile struct {
 func (f *tearingFile) WriteAt(raw []byte, offset int64) (int, error) {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
-	tear, index := f.fs.tear[f.dir], findIndexFrame(raw, offset)
+	tear, index := f.fs.tearByDir[f.dir], findIndexFrame(raw, offset)
 	if f.fs.tornWrites[f.dir] != nil {
 		return 0, errPowerOff
 	}
@@ -369,8 +369,8 @@ func TestNetworkRecoversWithTornWritesOnTwoOfThreeServers(t *testing.T) {
 	useShortFiles(t, 16<<20)
 	fs := useTearingFS(t)
 	dirs := map[string]string{"s1": t.TempDir(), "s2": fs.newDir(t, tornWriteCases[4].tear), "s3": fs.newDir(t, tornWriteCases[10].tear)}
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = func(c *Config) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = func(c *Config) {
 			c.store, c.Dir, c.Logger = nil, dirs[c.ID], slog.New(slog.DiscardHandler)
 		}
 		servers := n.startVoters(3)
@@ -393,7 +393,7 @@ func TestNetworkRecoversWithTornWritesOnTwoOfThreeServers(t *testing.T) {
 			s.start()
 		}
 		n.publish(n.leader(), "after the power failure")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 		missing := slices.DeleteFunc(slices.Clone(acknowledged), func(text string) bool {
 			return slices.Contains(servers[1].machine.texts(), text)
 		})

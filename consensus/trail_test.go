@@ -10,11 +10,11 @@ import (
 func limitLogBytes(c *Config) { c.TrailingBytes = 1 << 10 }
 
 func TestLogIsTruncatedAtItsLimitOfBytes(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = limitLogBytes
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = limitLogBytes
 		n.startVoters(3)
 		publishMany(n, n.leader(), minTrailing+100)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		for _, s := range n.servers {
 			n.waitUntil("the log of "+s.ID+" is cut", func() bool { return s.Stats().First > 50 })
 			if st := s.Stats(); st.Last-st.First+1 < minTrailing {
@@ -42,12 +42,12 @@ func TestFollowersKeepMoreEntriesThanTheLeader(t *testing.T) {
 // For a server that is away for a while, the leader keeps more entries, because an image has the
 // whole state.
 func TestLeaderKeepsTheEntriesOfALateServer(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = limitLogBytes
+	withFakeNetwork(t, func(t *testing.T, n *network) {
+		n.editConfig = limitLogBytes
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 20)
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		others := withoutServer(n.servers, leader)
 		late, other := others[0], others[1]
 		late.stop()
@@ -58,7 +58,7 @@ func TestLeaderKeepsTheEntriesOfALateServer(t *testing.T) {
 			t.Errorf("the leader's log begins at %d, and a server lacks %d", first, lacks)
 		}
 		late.start()
-		n.allEqual(n.servers...)
+		n.waitUntilAllEqual(n.servers...)
 		if late.Stats().ImagesReceived > 0 {
 			t.Error("it was brought by an image")
 		}

@@ -15,7 +15,7 @@ func (n *network) skewClocks() map[string]*atomic.Int64 {
 	for _, id := range []string{"s1", "s2", "s3"} {
 		ahead[id] = new(atomic.Int64)
 	}
-	n.tune = func(c *Config) {
+	n.editConfig = func(c *Config) {
 		mine := ahead[c.ID]
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(mine.Load())) }
 		c.Admit = func(_ string, payload []byte) error {
@@ -34,7 +34,7 @@ func (n *network) skewClocks() map[string]*atomic.Int64 {
 func TestLeaderWithRefusedEntriesIsReplaced(t *testing.T) {
 	for name, lasts := range map[string]bool{"for a moment": false, "for good": true} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			withFakeNetwork(t, func(t *testing.T, n *network) {
 				ahead := n.skewClocks()
 				servers := n.startVoters(3)
 				leader := n.leader()
@@ -59,7 +59,7 @@ func TestLeaderWithRefusedEntriesIsReplaced(t *testing.T) {
 				if took := time.Since(began); took > 20*time.Second {
 					t.Errorf("writes went on after %s", took)
 				}
-				n.allEqual(servers...)
+				n.waitUntilAllEqual(servers...)
 				for _, text := range leader.machine.texts() {
 					if text == "from tomorrow" {
 						t.Error("an entry that nobody admitted was applied")
@@ -73,12 +73,12 @@ func TestLeaderWithRefusedEntriesIsReplaced(t *testing.T) {
 // If one voter is down, no other server can replace the leader. So it stays the leader, and accepts
 // entries again when the third voter is back.
 func TestLeaderWithoutASuccessorStays(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		ahead := n.skewClocks()
 		servers := n.startVoters(3)
 		leader := n.leader()
 		n.publish(leader, "before")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 		away := withoutServer(servers, leader)[0]
 		away.gate.Cut()
 		ahead[leader.ID].Store(int64(24 * time.Hour))
@@ -93,18 +93,18 @@ func TestLeaderWithoutASuccessorStays(t *testing.T) {
 			_, err := n.leader().propose(n.timeoutContext(time.Second), "after")
 			return err == nil
 		})
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 	})
 }
 
 // The last entries of a server's log may be from an older leader, and be dropped later. They must
 // not be reported as entries that the server has to keep.
 func TestUnconfirmedEntriesAreNotReported(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	withFakeNetwork(t, func(t *testing.T, n *network) {
 		servers := n.startVoters(3)
 		old := n.leader()
 		n.publish(old, "x")
-		n.allEqual(servers...)
+		n.waitUntilAllEqual(servers...)
 		old.gate.Cut()
 		for range 20 {
 			go old.propose(n.timeoutContext(200*time.Millisecond), "tail") //nolint:errcheck // no server accepts it

@@ -22,7 +22,7 @@ import (
 // given text.
 func newDamagedLog(t *testing.T, entry string) (dir string) {
 	t.Helper()
-	dir, _ = oldLog(t)
+	dir, _ = newUsedLog(t)
 	names, err := filepath.Glob(filepath.Join(dir, "*.wal"))
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func (unreadableLog) GetLog(uint64, *raft.Log) error {
 // If a log is reported as damaged, its operator deletes it. But if only the disk fails, the log may
 // be complete.
 func TestDiskErrorIsNotReportedAsDamage(t *testing.T) {
-	dir, _ := oldLog(t)
+	dir, _ := newUsedLog(t)
 	log := openTestLog(t, dir)
 	defer log.Close()
 	r := &Replica{disk: newDisk(unreadableLog{log}, &Config{StallAfter: time.Hour, StallLimit: time.Hour}, func(err error) error { return err }, newSilentRaftLogger()),
@@ -126,7 +126,7 @@ func TestDiskErrorIsNotReportedAsDamage(t *testing.T) {
 // During verification, raft may truncate the log or replace it with an image (a Raft snapshot). The
 // deleted entries must not be reported as damage.
 func TestTruncationDuringVerificationIsNoDamage(t *testing.T) {
-	dir, _ := oldLog(t)
+	dir, _ := newUsedLog(t)
 	log := openTestLog(t, dir)
 	defer log.Close()
 	r := &Replica{disk: newDisk(log, &Config{StallAfter: time.Hour, StallLimit: time.Hour}, func(err error) error { t.Error(err); return err }, newSilentRaftLogger()),

@@ -52,12 +52,12 @@ type fakeLedger struct {
 	rebuiltHeads []risk.Head // one per past state that was rebuilt
 }
 
-func (l *fakeLedger) signed() *audit.SignedCheckpoint {
+func (l *fakeLedger) signedCheckpoint() *audit.SignedCheckpoint {
 	return &audit.SignedCheckpoint{Checkpoint: tree.Checkpoint{Origin: "risk.example", Size: uint64(len(l.lines))}}
 }
 
 func (l *fakeLedger) Checkpoint(context.Context) (*audit.SignedCheckpoint, error) {
-	return l.signed(), l.checkpointError
+	return l.signedCheckpoint(), l.checkpointError
 }
 func (l *fakeLedger) Nodes(context.Context) ([]*apiv1.Node, error) { return l.nodes, nil }
 func (l *fakeLedger) Prove(_ context.Context, index uint64) ([]byte, error) {
@@ -66,7 +66,7 @@ func (l *fakeLedger) Prove(_ context.Context, index uint64) ([]byte, error) {
 func (l *fakeLedger) Close() {}
 
 func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.VerificationResult, error) {
-	l.result.Signed = l.signed()
+	l.result.Signed = l.signedCheckpoint()
 	if l.verifyError == nil && l.result.Report != nil {
 		v.Passed()
 	}

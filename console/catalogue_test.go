@@ -15,10 +15,10 @@ import (
 )
 
 var (
-	templateTexts = regexp.MustCompile(`\bt "([^"]+)"`)
-	codeTexts     = regexp.MustCompile(`(?:\.translate\(|Label: |Title: |\t\{"[a-z/]+", )"([^"]+)"`)
-	codeErrors    = regexp.MustCompile(`errors\.New\("([a-z]+: [^"]+)"`) // errors of the console
-	pageTitles    = regexp.MustCompile(`"[a-z]+\.html", "([^"]+)"`)
+	templateTextPattern = regexp.MustCompile(`\bt "([^"]+)"`)
+	codeTextPattern     = regexp.MustCompile(`(?:\.translate\(|Label: |Title: |\t\{"[a-z/]+", )"([^"]+)"`)
+	codeErrorPattern    = regexp.MustCompile(`errors\.New\("([a-z]+: [^"]+)"`) // errors of the console
+	pageTitlePattern    = regexp.MustCompile(`"[a-z]+\.html", "([^"]+)"`)
 )
 
 // usedTexts returns every text of the pages that needs a translation.
@@ -37,13 +37,13 @@ func usedTexts(t *testing.T) (texts []string) {
 	pages, _ := fs.Glob(embeddedFiles, "templates/*.html")
 	for _, name := range pages {
 		file, err := embeddedFiles.ReadFile(name)
-		collect(file, err, templateTexts)
+		collect(file, err, templateTextPattern)
 	}
 	sources, _ := fs.Glob(os.DirFS("."), "*.go")
 	for _, name := range sources {
 		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "catalogue") {
 			file, err := os.ReadFile(name)
-			collect(file, err, codeTexts, codeErrors, pageTitles)
+			collect(file, err, codeTextPattern, codeErrorPattern, pageTitlePattern)
 		}
 	}
 	texts = slices.AppendSeq(texts, maps.Keys(mergeMaps(tableLabels...)))

@@ -54,12 +54,12 @@ func (chrome *testBrowser) downloadFile(selector string) string {
 }
 
 // hubWorkflowTexts holds the texts that the hub's browser tests expect, in one language.
-type expectedTexts struct {
+type hubWorkflowTexts struct {
 	language, applied, approved, conformance, passed, trial, needsSecondSigner, sent, signed, live, ownKeyLabel string
 	moveToSigned, ruleID, noErrors, newRule, inForce, startPageEvent                                            string
 }
 
-var textsByLanguage = []expectedTexts{
+var hubWorkflowTextsByLanguage = []hubWorkflowTexts{
 	{"en", "Applied", "Admission approved", "Conformance test", "Passed: all", "Trial in production", "A second person has to sign this", "Sent: it is in the ledger", "Contract signed", "its reports take effect", "You",
 		"to signed", "hub-en", "No errors", "1 rule is new: hub-en", "Rule set 2, in force", "Rule set 2 was put in force."},
 	{"zh-CN", "已申请", "机构准入", "联调测试", "通过：", "生产验证", "该操作需要第二人签署", "已提交并写入账本", "协议签约", "其报送开始生效", "您",
@@ -67,7 +67,7 @@ var textsByLanguage = []expectedTexts{
 }
 
 func TestAdmitInstitutionByKeyboard(t *testing.T) {
-	for _, tc := range textsByLanguage {
+	for _, tc := range hubWorkflowTextsByLanguage {
 		t.Run(tc.language, func(t *testing.T) {
 			office := newHubOffice(t)
 			ann := startBrowser(t, tc.language).openPage(office.startConsole(office.ann), "institutions")
@@ -125,7 +125,7 @@ func TestAdmitInstitutionByKeyboard(t *testing.T) {
 }
 
 func TestRuleIsPublishedWithSecondPersonByKeyboard(t *testing.T) {
-	for _, tc := range textsByLanguage {
+	for _, tc := range hubWorkflowTextsByLanguage {
 		t.Run(tc.language, func(t *testing.T) {
 			office := newHubOffice(t)
 			ann := startBrowser(t, tc.language).openPage(office.startConsole(office.ann), "rules")

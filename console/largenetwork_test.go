@@ -15,7 +15,7 @@ import (
 )
 
 // Sizes typical of a national network.
-const institutionCount, entryCount, holdCount = 170, 3000, 10_000
+const institutionCount, inboxEntryCount, holdCount = 170, 3000, 10_000
 
 // bankName returns a unique, realistically long name of 20 characters.
 func bankName(i int) string {
@@ -54,7 +54,7 @@ func largeNetworkNode(t *testing.T) *fakeNode {
 	node.findResponse = &apiv1.FindListingsResponse{Listings: node.listings}
 	node.inbox = nil
 	node.pastDecisions.Decisions[0].Id, node.pastDecisions.Decisions[0].Answer.Reasons = decisionID, reasons
-	for i := range entryCount {
+	for i := range inboxEntryCount {
 		node.inbox = append(node.inbox, &apiv1.InboxEntry{Id: fmt.Sprint(i), What: []string{"hold_asked", "payments_passed", "warning_received"}[i%3], State: "new", Partner: []string{bankName(i % institutionCount), "", bankName(i % institutionCount)}[i%3], Payments: 12,
 			Hold: []string{holdID, "", ""}[i%3], Warning: []string{"", "", warningID}[i%3], Listing: []string{"", fmt.Sprintf("%d.0", i), ""}[i%3], Order: fmt.Sprint(4200002817202600576 + i), Amount: 1_234_567_89, Currency: "CNY", DueMs: []int64{fromNowMs(110 * time.Minute), 0, 0}[i%3], AtMs: now.UnixMilli()})
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // tableField describes a form field that accepts tables, with a valid sample table.
-type tableReader struct {
+type tableField struct {
 	table []string
 	// read submits a table and returns the page's description of what it parsed.
 	read func(web *webClient, text string) string
@@ -26,9 +26,9 @@ type tableReader struct {
 
 // tableInputs lists every form field that accepts a file or multi-line text. The value is nil if
 // the field does not accept tables. TestTableInputsListIsComplete keeps this list complete.
-var tableInputs = func() map[string]*tableReader {
+var tableInputs = func() map[string]*tableField {
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
-	return map[string]*tableReader{
+	return map[string]*tableField{
 		"report.html file": {merchants, func(web *webClient, text string) string {
 			return previewCells(web, web.postReport(200, "m.csv", text, "kind", "", "code", "99"), "Would be listed</dt><dd>2", "Left out because of errors</dt><dd>0")
 		}},

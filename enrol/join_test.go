@@ -49,7 +49,7 @@ func TestNodeJoins(t *testing.T) {
 		t.Errorf("certificate: %+v (%v)", creds, err)
 	}
 	logKey, err := node.LoadSigningKey(cfg.LogKey)
-	if err != nil || !slices.Equal(logKey.Public().(ed25519.PublicKey), hub.registry.asked[0].LogKey.Bytes[:]) {
+	if err != nil || !slices.Equal(logKey.Public().(ed25519.PublicKey), hub.registry.joinRequests[0].LogKey.Bytes[:]) {
 		t.Errorf("the registered log key is not the one on disk (%v)", err)
 	}
 	tokens, err := node.LoadTokenKeys(cfg.TokenKeys)
@@ -242,7 +242,7 @@ func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := hub.joinOptions()
-			o.Token.Address = impostor(t, c.cert)
+			o.Token.Address = startImpostor(t, c.cert)
 			if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
 			}

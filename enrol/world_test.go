@@ -22,10 +22,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // registry is a fake Registrar that records the nodes it is asked to register.
 type registry struct {
-	mu    sync.Mutex
-	err   error
-	terms []Terms
-	asked []Request
+	mu           sync.Mutex
+	err          error
+	terms        []Terms
+	joinRequests []Request
 
 	reporter risk.ID // of the new node's institution
 }
@@ -33,7 +33,7 @@ type registry struct {
 func (r *registry) Register(_ context.Context, terms Terms, request Request) (Membership, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.terms, r.asked = append(r.terms, terms), append(r.asked, request)
+	r.terms, r.joinRequests = append(r.terms, terms), append(r.joinRequests, request)
 	return Membership{Network: risk.Hash{7}, Origin: "test.example/log", Node: risk.ID{9}, Reporter: r.reporter, TokenKeys: []node.TokenKey{{Epoch: 1, Secret: [32]byte{4}}}}, r.err
 }
 
@@ -217,7 +217,7 @@ func (p *memoryListener) dial(ctx context.Context, _ string) (net.Conn, error) {
 
 // startImpostor starts a server that poses as an inviter, and returns its address. The server
 // presents cert and does not know the token's secret.
-func impostor(t *testing.T, cert tls.Certificate) string {
+func startImpostor(t *testing.T, cert tls.Certificate) string {
 	t.Helper()
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{cert}})
 	if err != nil {

@@ -78,9 +78,9 @@ func (e example) commandLine(t *testing.T, n *network) (args []string) {
 // program is a running example.
 type program struct {
 	example
-	stdin    io.Writer
-	lines    chan string
-	payments int
+	stdin        io.Writer
+	lines        chan string
+	paymentsSent int
 }
 
 func (n *network) start(t *testing.T, e example) *program {
@@ -139,7 +139,7 @@ func timeoutSignal() <-chan time.Time { return time.After(waitTimeout) }
 // the verdict.
 func (p *program) sendPayment(t *testing.T, merchant string) (lines []string) {
 	t.Helper()
-	p.payments++
+	p.paymentsSent++
 	transaction := p.transactionID()
 	if _, err := fmt.Fprintf(p.stdin, "%s 9900 %s\n", transaction, merchant); err != nil {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func (p *program) sendPayment(t *testing.T, merchant string) (lines []string) {
 }
 
 // transactionID returns the transaction id of the program's last payment.
-func (p *program) transactionID() string { return fmt.Sprintf("%s-%d", p.name, p.payments) }
+func (p *program) transactionID() string { return fmt.Sprintf("%s-%d", p.name, p.paymentsSent) }
 
 // waitForVerdict sends payments until the program prints the expected verdict, and returns all
 // output up to that point. Retries are needed because a payment may time out on a busy machine.

@@ -8,7 +8,7 @@ func TestSignaturesAreValidForOneMessageOnly(t *testing.T) {
 	hash, storedAt := Hash{1, 2}, int64(1_790_000_000_000)
 	message := must[[]byte](t)(SignMessage(hash, signer))
 	receipt := must[[]byte](t)(SignReceipt(hash, storedAt, signer))
-	if want := readGoldenVectors(t); string(message) != want.Message || string(receipt) != want.Receipt {
+	if want := readFrozenVectors(t); string(message) != want.Message || string(receipt) != want.Receipt {
 		t.Errorf("got message and receipt\n%q\n%q\nwant\n%q\n%q", message, receipt, want.Message, want.Receipt)
 	}
 	if err := VerifyMessage(message, hash, verifier); err != nil {

@@ -51,7 +51,7 @@ type frozenVectors struct {
 	Receipt    string // signed by the same key for the same hash, in September 2026
 }
 
-func readGoldenVectors(t *testing.T) frozenVectors {
+func readFrozenVectors(t *testing.T) frozenVectors {
 	t.Helper()
 	var v frozenVectors
 	if err := json.Unmarshal(must[[]byte](t)(os.ReadFile("testdata/vectors.json")), &v); err != nil {
@@ -61,7 +61,7 @@ func readGoldenVectors(t *testing.T) frozenVectors {
 }
 
 func TestFrozenTrees(t *testing.T) {
-	trees := readGoldenVectors(t).Trees
+	trees := readFrozenVectors(t).Trees
 	if len(trees) < 10 {
 		t.Fatalf("only %d trees in the vectors", len(trees))
 	}
@@ -77,7 +77,7 @@ func TestFrozenTrees(t *testing.T) {
 }
 
 func TestFrozenFormats(t *testing.T) {
-	want := readGoldenVectors(t)
+	want := readFrozenVectors(t)
 	if data := must[[]byte](t)(testAnchor().MarshalBinary()); hex.EncodeToString(data) != want.Anchor {
 		t.Errorf("anchor is %x, want %s", data, want.Anchor)
 	}

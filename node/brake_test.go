@@ -12,21 +12,21 @@ import (
 )
 
 // activateDenyAboveRule activates a rule set that denies payments above an amount.
-func (node *testNode) activateLimit(amount int) (version uint32) {
+func (node *testNode) activateDenyAboveRule(amount int) (version uint32) {
 	node.t.Helper()
-	version = node.publishLimit(amount)
-	node.command(node.hub, &risk.ActivateRules{Version: version}, nil, nil)
+	version = node.publishDenyAboveRule(amount)
+	node.applyCommand(node.hub, &risk.ActivateRules{Version: version}, nil, nil)
 	return version
 }
 
-func (node *testNode) publishLimit(amount int) (version uint32) {
+func (node *testNode) publishDenyAboveRule(amount int) (version uint32) {
 	node.t.Helper()
 	body := risk.NewBody(fmt.Appendf(nil, `name: allows %[1]d
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
   - {id: too-large, phase: [pre, in], when: payment.amount > %[1]d, advice: deny, reason: {en: large, zh: 大额}}
 `, amount))
-	node.command(node.hub, &risk.PublishRules{Hash: sha256.Sum256(body.Data)}, []risk.Item{{Op: risk.ItemDocument, Commitment: body.Commit()}}, []risk.Body{body})
+	node.applyCommand(node.hub, &risk.PublishRules{Hash: sha256.Sum256(body.Data)}, []risk.Item{{Op: risk.ItemDocument, Commitment: body.Commit()}}, []risk.Body{body})
 	head, err := node.store.RulesHead()
 	if err != nil {
 		node.t.Fatal(err)
@@ -78,12 +78,12 @@ func (node *testNode) expectBrakeCounts(payments, stopped uint64) {
 // only payers who had paid before the rule set became active.
 func TestBrakeIgnoresFakePayers(t *testing.T) {
 	node := newTestNode(t)
-	node.activateLimit(1000)
+	node.activateDenyAboveRule(1000)
 	for n := range 8 {
 		node.checkPayment(500, newPayer(n), newShop(n))
 	}
 	node.advanceClock(time.Hour)
-	node.activateLimit(100)
+	node.activateDenyAboveRule(100)
 	const payers = 50_000
 	for n := range payers {
 		subjects := []*apiv1.Subject{newPayer(1_000_000 + n), {Kind: "device", Role: "payer", Value: fmt.Sprint("device-", n)}}
@@ -104,7 +104,7 @@ func TestBrakeIgnoresFakePayers(t *testing.T) {
 		t.Errorf("the rules %v are braked", braked)
 	}
 	node.advanceClock(time.Hour)
-	node.activateLimit(40) // the fake payers paid before this set, so they count now
+	node.activateDenyAboveRule(40) // the fake payers paid before this set, so they count now
 	node.checkPayment(50, newPayer(1_000_000), newShop(1))
 	node.expectBrakeCounts(1, 1)
 }
@@ -113,8 +113,8 @@ func TestBrakeIgnoresFakePayers(t *testing.T) {
 // that rule, an auditor must be able to reproduce the answer from the ledger.
 func TestPastCheckReproducesBrakedRules(t *testing.T) {
 	node := newTestNode(t)
-	node.activateLimit(1000)
-	node.activateLimit(100)
+	node.activateDenyAboveRule(1000)
+	node.activateDenyAboveRule(100)
 	node.checker.Brake(node.checker.Load().Program.Hash(), []string{"too-large"})
 	original := node.checkPayment(500, newPayer(1), newShop(1))
 	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
@@ -147,10 +147,10 @@ func TestPastCheckReproducesBrakedRules(t *testing.T) {
 // set 3 to set 1. "too-large@1" means the rule too-large, reverted to its version in set 1.
 func TestPastCheckReproducesStagedRuleSet(t *testing.T) {
 	node := newTestNode(t)
-	node.activateLimit(1000)
-	node.activateLimit(200)
-	node.command(node.hub, &risk.NodeRecord{Node: risk.ID{5}, Name: "n5", Institution: "Bank", Raft: "r:1", API: "a:1", HTTP: "h:1", Suffrage: risk.NonVoter, LogKey: newReporter('n', 1).publicKey(0)}, nil, nil)
-	node.command(node.hub, &risk.SetRulesStage{Version: node.publishLimit(100), Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: risk.DefaultStopLimit, Institutions: []string{"Bank"}}, nil, nil)
+	node.activateDenyAboveRule(1000)
+	node.activateDenyAboveRule(200)
+	node.applyCommand(node.hub, &risk.NodeRecord{Node: risk.ID{5}, Name: "n5", Institution: "Bank", Raft: "r:1", API: "a:1", HTTP: "h:1", Suffrage: risk.NonVoter, LogKey: newReporter('n', 1).publicKey(0)}, nil, nil)
+	node.applyCommand(node.hub, &risk.SetRulesStage{Version: node.publishDenyAboveRule(100), Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: risk.DefaultStopLimit, Institutions: []string{"Bank"}}, nil, nil)
 	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
 	if err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ func BenchmarkDisputed(b *testing.B) {
 			params.Filings = append(params.Filings, risk.Filing{Listing: risk.ListingID{Leaf: first.Leaf, Item: uint16(i)}, Complaint: id, Ground: risk.WrongFacts})
 			items, bodies = append(items, risk.Item{Op: risk.ItemSealedText, Commitment: empty.Commit()}), append(bodies, empty)
 		}
-		node.command(node.hub, params, items, bodies)
+		node.applyCommand(node.hub, params, items, bodies)
 	}
 	node.restoreFromBackup(b)
 	listed, unlisted := node.listedBatches(), node.unlistedBatches(false) // false: send hashed identifiers

@@ -151,7 +151,7 @@ func TestAnchorIsMonotonic(t *testing.T) {
 
 // createNodeDirs creates the directories of a node with data of the given incarnation, and
 // returns the node's configuration.
-func newIncarnationConfig(t testing.TB, number uint64) *Config {
+func createNodeDirs(t testing.TB, number uint64) *Config {
 	t.Helper()
 	cfg := &Config{ID: testIncarnation(1).Node.String(), Network: testIncarnation(1).Network.String(), Data: t.TempDir(), Anchor: t.TempDir()}
 	for _, name := range incarnationDirs {
@@ -169,7 +169,7 @@ func newIncarnationConfig(t testing.TB, number uint64) *Config {
 }
 
 func TestNewIncarnationPutsOldDataAside(t *testing.T) {
-	cfg := newIncarnationConfig(t, 1)
+	cfg := createNodeDirs(t, 1)
 	for number := uint64(2); number < 6; number++ {
 		if err := newIncarnation(cfg, *testIncarnation(number)); err != nil {
 			t.Fatal(err)
@@ -201,7 +201,7 @@ func TestNewIncarnationPutsOldDataAside(t *testing.T) {
 }
 
 func TestNextIncarnationIsNeverReused(t *testing.T) {
-	cfg := newIncarnationConfig(t, 4)
+	cfg := createNodeDirs(t, 4)
 	if err := testIncarnation(6).write(cfg.Data); err != nil {
 		t.Fatal(err)
 	}

@@ -18,12 +18,12 @@ import (
 type testNode struct {
 	*stoppedNode
 
-	at       time.Time
-	index    uint64
-	net      risk.Hash
-	hub      reporter
-	acquirer reporter
-	bank     reporter
+	at        time.Time
+	index     uint64
+	networkID risk.Hash
+	hub       reporter
+	acquirer  reporter
+	bank      reporter
 }
 
 // reporter is an institution that reports listings.
@@ -55,10 +55,10 @@ func newTestNode(t testing.TB) *testNode {
 	node.now = func() time.Time { return node.at }
 	node.openState()
 	t.Cleanup(node.closeState)
-	node.net = node.command(node.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
+	node.networkID = node.applyCommand(node.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: []risk.PublicKey{node.hub.publicKey(0), node.hub.publicKey(1)}, EpochKey: risk.CommitEpochKey(secret.Secret)}, nil, nil)
 	for _, r := range []reporter{node.acquirer, node.bank} {
-		node.command(node.hub, &risk.Admit{Reporter: r.id, Role: risk.RoleMember, Keys: []risk.PublicKey{r.publicKey(0)}}, nil, nil)
+		node.applyCommand(node.hub, &risk.Admit{Reporter: r.id, Role: risk.RoleMember, Keys: []risk.PublicKey{r.publicKey(0)}}, nil, nil)
 	}
 	return node
 }
@@ -116,7 +116,7 @@ func (node *testNode) entry(by reporter, p risk.Params, items []risk.Item, bodie
 func (node *testNode) sign(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, store.Entry) {
 	node.t.Helper()
 	now := node.at.UnixMilli()
-	c := &risk.Command{Network: node.net, Author: by.id, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
+	c := &risk.Command{Network: node.networkID, Author: by.id, Time: now, NotAfter: now + time.Hour.Milliseconds(), Params: p, Items: items}
 	for i := range by.keys {
 		c.Signers = append(c.Signers, risk.Signer{Reporter: by.id, Key: by.publicKey(i).ID(), Algorithm: risk.Ed25519})
 	}
@@ -130,7 +130,7 @@ func (node *testNode) sign(by reporter, p risk.Params, items []risk.Item, bodies
 }
 
 // applyCommand applies a command and returns its id. It fails the test if the command is refused.
-func (node *testNode) command(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
+func (node *testNode) applyCommand(by reporter, p risk.Params, items []risk.Item, bodies []risk.Body) risk.Hash {
 	node.t.Helper()
 	signed, entry := node.sign(by, p, items, bodies)
 	applied := node.store.Apply([]store.Entry{entry})[0]
@@ -165,6 +165,6 @@ func (node *testNode) addListings(by reporter, level risk.Level, phones ...strin
 			Expiry: node.at.Add(24 * time.Hour).UnixMilli(), Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()})
 		bodies = append(bodies, body)
 	}
-	node.command(by, &risk.Listings{}, items, bodies)
+	node.applyCommand(by, &risk.Listings{}, items, bodies)
 	return risk.ListingID{Leaf: node.store.Head().Size - 1}
 }

@@ -118,7 +118,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &stoppedNode{Node: &Node{base: base{cfg: *newIncarnationConfig(t, 2), id: testIncarnation(2).Node, network: testIncarnation(2).Network,
+	n := &stoppedNode{Node: &Node{base: base{cfg: *createNodeDirs(t, 2), id: testIncarnation(2).Node, network: testIncarnation(2).Network,
 		now: time.Now, log: slog.New(slog.DiscardHandler)}}, t: t, ca: ca}
 	n.creds = n.credentials("n1")
 	n.peers = newPeers(n.creds, Environment{}.withDefaults().Dial)

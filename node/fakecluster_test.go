@@ -60,11 +60,11 @@ func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 			creds: &Credentials{Identity: Identity{Institution: record.Institution, Role: RoleNode, Name: record.Name}}}
 		m := &Member{Record: record, checkpoints: newCheckpoints(b, newRecovery(b, nil, nil), nil, nil, key)}
 		m.ask = func(ctx context.Context, callee *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
-			return c.ask(ctx, m, callee, note)
+			return c.requestCosignature(ctx, m, callee, note)
 		}
 		binary.BigEndian.PutUint64(m.lastAsked[:], rng.Uint64())
 		c.Members = append(c.Members, m)
-		c.command(c.hub, record, nil, nil)
+		c.applyCommand(c.hub, record, nil, nil)
 	}
 	for _, m := range c.Members {
 		m.useStateOf(c.testNode)
@@ -75,13 +75,13 @@ func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 // useStateOf makes m use the store and checker of node.
 func (m *Member) useStateOf(node *testNode) {
 	m.store, m.checker = node.store, node.checker
-	m.recovery.anchor = &anchor{dir: m.cfg.Data, last: ledger.Anchor{Network: risk.Hash(node.net), Node: m.id}}
+	m.recovery.anchor = &anchor{dir: m.cfg.Data, last: ledger.Anchor{Network: risk.Hash(node.networkID), Node: m.id}}
 	if err := m.recovery.useState(node.store); err != nil {
 		panic(err)
 	}
 }
 
-func (c *FakeCluster) ask(ctx context.Context, caller *Member, callee *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
+func (c *FakeCluster) requestCosignature(ctx context.Context, caller *Member, callee *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 	for _, m := range c.Members {
 		if m.id == callee.Node {
 			caller.Sent.Add(1)
@@ -99,7 +99,7 @@ const fakeClusterOrigin = "net.example/log"
 func (c *FakeCluster) Origin() string { return fakeClusterOrigin }
 
 // ID returns the id of the network.
-func (c *FakeCluster) ID() risk.Hash { return c.net }
+func (c *FakeCluster) ID() risk.Hash { return c.networkID }
 
 // AddLeaf appends a command to the ledger, with the given proposer and timestamp.
 func (c *FakeCluster) AddLeaf(proposer *Member, at time.Time) {

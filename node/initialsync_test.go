@@ -12,7 +12,7 @@ import (
 func TestInitialSyncAcceptsUnknownServer(t *testing.T) {
 	node := newTestNode(t)
 	record := &risk.NodeRecord{Node: risk.ID{7}, Name: "n7", Institution: "hub", Raft: "a:1", API: "a:2", HTTP: "a:3", Suffrage: risk.Voter, LogKey: risk.PublicKey{Algorithm: risk.Ed25519}}
-	node.command(node.hub, record, nil, nil)
+	node.applyCommand(node.hub, record, nil, nil)
 	unknownServer, recordedServer := serverID(risk.ID{8}, 1), serverID(record.Node, 1)
 	n7 := raftPeer{replication: node.replication, identity: Identity{Institution: "hub", Name: "n7", Role: RoleNode}}
 	n9 := raftPeer{replication: node.replication, identity: Identity{Institution: "hub", Name: "n9", Role: RoleNode}}

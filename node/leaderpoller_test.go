@@ -19,7 +19,7 @@ type polledLeader struct {
 	respond func(request int64) (delay time.Duration, index uint64, isValid bool)
 
 	requests, lastLag atomic.Int64
-	freshAt           []time.Time
+	refreshTimes      []time.Time
 	maxAge            time.Duration // the highest age of the view just before it was refreshed
 }
 
@@ -42,10 +42,10 @@ func (l *polledLeader) fetch(ctx context.Context, lag time.Duration) (commitMark
 }
 
 func (l *polledLeader) recordFresh(at time.Time, _ bool) {
-	if len(l.freshAt) > 0 {
-		l.maxAge = max(l.maxAge, time.Since(l.freshAt[len(l.freshAt)-1]))
+	if len(l.refreshTimes) > 0 {
+		l.maxAge = max(l.maxAge, time.Since(l.refreshTimes[len(l.refreshTimes)-1]))
 	}
-	l.freshAt = append(l.freshAt, at)
+	l.refreshTimes = append(l.refreshTimes, at)
 }
 
 func TestViewAgeIsAtMostResponseDelayPlusPollInterval(t *testing.T) {
@@ -80,13 +80,13 @@ func TestLateResponseDoesNotMakeTheViewOlder(t *testing.T) {
 		return time.Duration(request%2)*900*time.Millisecond + time.Millisecond, 7, true
 	}}
 	leader.pollFor(t, 10*time.Second)
-	for i := 1; i < len(leader.freshAt); i++ {
-		if !leader.freshAt[i].After(leader.freshAt[i-1]) {
-			t.Fatalf("the view went back from %v to %v", leader.freshAt[i-1], leader.freshAt[i])
+	for i := 1; i < len(leader.refreshTimes); i++ {
+		if !leader.refreshTimes[i].After(leader.refreshTimes[i-1]) {
+			t.Fatalf("the view went back from %v to %v", leader.refreshTimes[i-1], leader.refreshTimes[i])
 		}
 	}
-	if len(leader.freshAt) < 20 {
-		t.Errorf("the view was refreshed %d times, want at least 20", len(leader.freshAt))
+	if len(leader.refreshTimes) < 20 {
+		t.Errorf("the view was refreshed %d times, want at least 20", len(leader.refreshTimes))
 	}
 }
 
@@ -96,8 +96,8 @@ func TestViewIsNotRefreshedIfResponseIsInvalidOrLeaderIsAhead(t *testing.T) {
 		"the leader is ahead": func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 8, true },
 	} {
 		leader := &polledLeader{respond: respond}
-		if leader.pollFor(t, 10*time.Second); len(leader.freshAt) != 0 || leader.requests.Load() < 40 {
-			t.Errorf("%s: the view was refreshed %d times after %d requests", name, len(leader.freshAt), leader.requests.Load())
+		if leader.pollFor(t, 10*time.Second); len(leader.refreshTimes) != 0 || leader.requests.Load() < 40 {
+			t.Errorf("%s: the view was refreshed %d times after %d requests", name, len(leader.refreshTimes), leader.requests.Load())
 		}
 	}
 }

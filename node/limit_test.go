@@ -61,7 +61,7 @@ func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 		go func() { done <- c.serve(ctx) }()
 		before := heapSize()
 		anonymous := openIdleConnections(t, tcp.Addr().String(), 5000)
-		authenticated := openKnownConnections(t, clientCreds, tcp.Addr().String(), c.hello)
+		authenticated := openAuthenticatedConnections(t, clientCreds, tcp.Addr().String(), c.hello)
 		grown := heapSize() - before
 		t.Logf("%s: %d anonymous and %d authenticated connections take %d KiB, both ends together", c.name, len(anonymous), len(authenticated), grown>>10)
 		if grown > 64<<20 || len(authenticated) != n.cfg.Limits.ConnectionsEach {
@@ -87,7 +87,7 @@ func TestIdleConnectionsCostLittleMemory(t *testing.T) {
 }
 
 // openAuthenticatedConnections opens TLS connections that send hello and then nothing, until one is refused.
-func openKnownConnections(t *testing.T, creds *Credentials, address, hello string) (conns []net.Conn) {
+func openAuthenticatedConnections(t *testing.T, creds *Credentials, address, hello string) (conns []net.Conn) {
 	t.Helper()
 	for range 1000 {
 		raw, err := net.Dial("tcp", address)

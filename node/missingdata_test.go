@@ -40,7 +40,7 @@ func TestForkedLedgerIsRecognised(t *testing.T) {
 
 	otherRecord := *cluster.Members[0].Record
 	otherRecord.Name = "elsewhere"
-	node.command(node.hub, &otherRecord, nil, nil)
+	node.applyCommand(node.hub, &otherRecord, nil, nil)
 	missing := findMissingInPeer(t.Context(), peerLedger, node.store, nil)
 	if !missing.Forked || missing.Leaves != peerLedger.Size-commonLeaves {
 		t.Errorf("peer has %d leaves, %d in common: got %+v, want a fork", peerLedger.Size, commonLeaves, missing)

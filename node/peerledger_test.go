@@ -50,7 +50,7 @@ func TestPeerLedgerCompare(t *testing.T) {
 	movedNode := *cluster.Members[3].Record
 	for i := range 300 { // more than one tile of 256 leaves
 		movedNode.API = fmt.Sprintf("192.0.2.1:%d", 8000+i)
-		cluster.command(cluster.hub, &movedNode, nil, nil)
+		cluster.applyCommand(cluster.hub, &movedNode, nil, nil)
 	}
 	cluster.Round(time.Second)
 	p := &peerledger.Client{Node: cluster.Members[3].Record, HTTP: &http.Client{Transport: ledgerTransport{cluster, "n4"}}}

@@ -12,7 +12,7 @@ import (
 
 // registeredEndpoints returns all RPC methods and HTTP patterns that a node serves. The permissions
 // table calls them doors.
-func doors(t *testing.T) []string {
+func registeredEndpoints(t *testing.T) []string {
 	t.Helper()
 	n := newStoppedNode(t).Node
 	n.cfg.Development = true
@@ -27,7 +27,7 @@ func doors(t *testing.T) []string {
 }
 
 func TestEachMethodHasAPermission(t *testing.T) {
-	registered := doors(t)
+	registered := registeredEndpoints(t)
 	for _, door := range registered {
 		if byDoor[door] == nil {
 			t.Errorf("%s is in no row of the table of permissions: nobody may use it", door)
@@ -127,9 +127,9 @@ func permissionsPage() string {
 			keys += fmt.Sprintf(", and at least %d", minKeys)
 		}
 		if targetStages := a.To; len(targetStages) > 0 {
-			keys += " for a move to " + wordsOf(targetStages)
+			keys += " for a move to " + joinNames(targetStages)
 		}
-		fmt.Fprintf(page, "| %s | %s | %s |\n", a.Kind, wordsOf(a.Roles), keys)
+		fmt.Fprintf(page, "| %s | %s | %s |\n", a.Kind, joinNames(a.Roles), keys)
 	}
 	page.WriteString(`
 The *founding threshold* is the number of the hub's keys that must sign together, usually two. It is set when the network is founded. The hub also needs it to:
@@ -155,17 +155,17 @@ The stage of an institution limits the commands that its role may send. The hub 
 |---|---|---|
 `)
 	for _, row := range risk.Stages() {
-		sends := wordsOf(row.May) // May lists the allowed commands, and Ways the next stages
+		sends := joinNames(row.May) // May lists the allowed commands, and Ways the next stages
 		if row.Stage == risk.StageQuarantined {
 			sends = strings.Replace(sends, risk.KindListings.String(), risk.KindListings.String()+" (only to lift its own)", 1)
 			sends = strings.Replace(sends, risk.KindUndo.String(), risk.KindUndo.String()+" (only if it restores no listing)", 1)
 		}
-		fmt.Fprintf(page, "| %s | %s | %s |\n", row.Stage, sends, wordsOf(row.Ways))
+		fmt.Fprintf(page, "| %s | %s | %s |\n", row.Stage, sends, joinNames(row.Ways))
 	}
 	return page.String()
 }
 
-func wordsOf[T fmt.Stringer](list []T) string {
+func joinNames[T fmt.Stringer](list []T) string {
 	if len(list) == 0 {
 		return "–"
 	}

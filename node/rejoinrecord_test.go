@@ -16,7 +16,7 @@ import (
 // The network lacks three of the node's commands, one of them from the node's own institution.
 func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 	t.Helper()
-	cfg := newIncarnationConfig(t, 1)
+	cfg := createNodeDirs(t, 1)
 	// These files hold alarms about the old data. "doubt" says that the data is untrusted, and
 	// "ahead" says that the network lacks some of its commands.
 	for _, name := range []string{"doubt", "ahead"} {
@@ -100,7 +100,7 @@ func TestInterruptedRejoinIsFinished(t *testing.T) {
 }
 
 func TestUncommittedRejoinIsCleanedUp(t *testing.T) {
-	cfg := newIncarnationConfig(t, 1)
+	cfg := createNodeDirs(t, 1)
 	staleDir := filepath.Join(cfg.Data, keptPrefix+"0000000000002")
 	if err := os.MkdirAll(staleDir, 0o700); err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ func (network *testNetwork) newApplication(name string) *Command {
 }
 
 // newProtocol2Network returns a network under protocol 2.
-func newProtocol2World(t *testing.T) *testNetwork {
+func newProtocol2Network(t *testing.T) *testNetwork {
 	network := newTestNetwork(t)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 2}), nil)
 	return network
@@ -29,7 +29,7 @@ func newProtocol2World(t *testing.T) *testNetwork {
 var allStages = []Stage{StageApplied, StageVetted, StageSandbox, StageShadow, StageSigned, StageLive, StageQuarantined, StageSuspended, StageExited}
 
 // admitAtStage admits a new institution and takes it through the permitted moves to the given stage.
-func (network *testNetwork) bringTo(stage Stage) actor {
+func (network *testNetwork) admitAtStage(stage Stage) actor {
 	network.t.Helper()
 	network.mustAccept(network.newApplication("new"), nil)
 	specialPaths := map[Stage][]Stage{StageApplied: nil, StageQuarantined: append(slices.Clone(allStages[1:6]), StageQuarantined),
@@ -39,13 +39,13 @@ func (network *testNetwork) bringTo(stage Stage) actor {
 		steps = allStages[1 : slices.Index(allStages, stage)+1]
 	}
 	for _, to := range steps {
-		network.mustAccept(network.command(hub, 2, newAdvance(to)), nil)
+		network.mustAccept(network.command(hub, 2, newStageChange(to)), nil)
 	}
 	return actor{id: idNamed("new"), keys: actorNamed("spare", "1").keys}
 }
 
 // newStageChange returns a valid command that moves the institution "new" to a stage.
-func newAdvance(to Stage) *ChangeStage {
+func newStageChange(to Stage) *ChangeStage {
 	p := &ChangeStage{Reporter: idNamed("new"), To: to, Comment: "as agreed"}
 	switch to {
 	case StageShadow:
@@ -67,10 +67,10 @@ func TestEveryMoveBetweenStages(t *testing.T) {
 	for _, from := range allStages {
 		var reachedStages []string
 		for _, to := range allStages {
-			network := newProtocol2World(t)
-			network.bringTo(from)
+			network := newProtocol2Network(t)
+			network.admitAtStage(from)
 			before := network.state.clone()
-			res := network.signAndApply(network.command(hub, 2, newAdvance(to)), nil)
+			res := network.signAndApply(network.command(hub, 2, newStageChange(to)), nil)
 			if res.Refusal == nil {
 				reachedStages = append(reachedStages, to.String())
 				if inst, err := LoadInstitution(network.state, idNamed("new")); err != nil || inst.Stage != to {
@@ -89,16 +89,16 @@ func TestEveryMoveBetweenStages(t *testing.T) {
 				t.Errorf("%s to %s: %v, want %s", from, to, res.Refusal, want)
 			}
 			// A refused command may change nothing but the record of its outcome.
-			checkTrace(t, before, network.state, res)
+			checkStateChange(t, before, network.state, res)
 		}
 		slices.Sort(reachedStages)
-		if got, want := fmt.Sprint(reachedStages), fmt.Sprint(sortedWords(allowedTargets[from])); got != want {
+		if got, want := fmt.Sprint(reachedStages), fmt.Sprint(sortedStageNames(allowedTargets[from])); got != want {
 			t.Errorf("from %s: want moves to %s, got %s", from, want, got)
 		}
 	}
 }
 
-func sortedWords(text string) []string {
+func sortedStageNames(text string) []string {
 	var words []string
 	for _, s := range allStages {
 		if slices.Contains(splitWords(text), s.String()) {
@@ -129,15 +129,15 @@ func splitWords(text string) (words []string) {
 func TestGraveMovesNeedTwoHubKeys(t *testing.T) {
 	for _, c := range []struct{ from, to Stage }{{StageShadow, StageSigned}, {StageSigned, StageLive}, {StageQuarantined, StageLive},
 		{StageLive, StageSuspended}, {StageSuspended, StageExited}} {
-		network := newProtocol2World(t)
-		network.bringTo(c.from)
-		network.mustRefuse(network.command(hub, 1, newAdvance(c.to)), nil, NeedsCosigner)
-		network.mustAccept(network.command(hub, 2, newAdvance(c.to)), nil)
+		network := newProtocol2Network(t)
+		network.admitAtStage(c.from)
+		network.mustRefuse(network.command(hub, 1, newStageChange(c.to)), nil, NeedsCosigner)
+		network.mustAccept(network.command(hub, 2, newStageChange(c.to)), nil)
 	}
 	for _, c := range []struct{ from, to Stage }{{StageApplied, StageVetted}, {StageVetted, StageSandbox}, {StageSandbox, StageShadow}, {StageLive, StageQuarantined}} {
-		network := newProtocol2World(t)
-		network.bringTo(c.from)
-		network.mustAccept(network.command(hub, 1, newAdvance(c.to)), nil)
+		network := newProtocol2Network(t)
+		network.admitAtStage(c.from)
+		network.mustAccept(network.command(hub, 1, newStageChange(c.to)), nil)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestCommandsAllowedInEachStage(t *testing.T) {
 		for kind := CommandKind(2); kind < commandKindCount; kind++ {
 			network := newTestNetwork(t)
 			network.raiseProtocol(ProtocolVersion)
-			who := network.bringTo(stage)
+			who := network.admitAtStage(stage)
 			params, items, bodies := newPermittedCommand(network, kind)
 			switch p := params.(type) {
 			case *AddKey:
@@ -170,14 +170,14 @@ func TestCommandsAllowedInEachStage(t *testing.T) {
 }
 
 func TestQuarantinedInstitutionCanLiftItsListings(t *testing.T) {
-	network := newProtocol2World(t)
-	who := network.bringTo(StageLive)
+	network := newProtocol2Network(t)
+	who := network.admitAtStage(StageLive)
 	res := network.publish(who, 1, reportOn(KindPhone, 1, network.now))
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
 	if res.Outcomes[0].Status != Created {
 		t.Fatalf("report: got %v, want created", res.Outcomes[0])
 	}
-	network.mustAccept(network.command(hub, 1, newAdvance(StageQuarantined)), nil)
+	network.mustAccept(network.command(hub, 1, newStageChange(StageQuarantined)), nil)
 	item, body := newLiftItem(id, LiftWrongReport)
 	if res := network.mustAccept(network.command(who, 1, &Listings{}, item), []Body{body}); res.Outcomes[0].Status != Lifted {
 		t.Errorf("lift: got %v, want lifted", res.Outcomes[0])
@@ -187,12 +187,12 @@ func TestQuarantinedInstitutionCanLiftItsListings(t *testing.T) {
 // When an institution is excluded, its listings stay in force, and the hub can lift them.
 func TestListingsOutliveTheirReporter(t *testing.T) {
 	for _, stages := range [][]Stage{{StageQuarantined}, {StageSuspended}, {StageSuspended, StageExited}} {
-		network := newProtocol2World(t)
-		who := network.bringTo(StageLive)
+		network := newProtocol2Network(t)
+		who := network.admitAtStage(StageLive)
 		network.publish(who, 1, reportOn(KindPhone, 1, network.now))
 		id := ListingID{Leaf: uint64(len(network.log) - 1)}
 		for _, to := range stages {
-			network.mustAccept(network.command(hub, 2, newAdvance(to)), nil)
+			network.mustAccept(network.command(hub, 2, newStageChange(to)), nil)
 		}
 		if l, err := LoadListing(network.state, id); err != nil || l == nil || !l.ActiveAt(network.now) {
 			t.Errorf("after %v the listing is %+v, %v", stages, l, err)
@@ -206,7 +206,7 @@ func TestListingsOutliveTheirReporter(t *testing.T) {
 
 // An institution can only be admitted with keys of its own.
 func TestApplicationsAreSignedByTheApplicant(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	c := network.newApplication("new")
 	c.Signers = c.Signers[:1]
 	network.mustRefuse(c, nil, NeedsCosigner)
@@ -221,7 +221,7 @@ func TestApplicationsAreSignedByTheApplicant(t *testing.T) {
 // hub. Otherwise anybody could make up keys, and fill the ledger with refused commands in the names
 // of others.
 func TestKeysOfAnApplicationSignNothingElse(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	before := network.state.digest()
 	applicantOnly := network.newApplication("new")
 	applicantOnly.Author, applicantOnly.Signers = idNamed("new"), applicantOnly.Signers[1:]
@@ -245,8 +245,8 @@ func TestKeysOfAnApplicationSignNothingElse(t *testing.T) {
 
 // Not even the hub can add a key for an institution that has left.
 func TestInstitutionThatHasLeftCannotChangeKeys(t *testing.T) {
-	network := newProtocol2World(t)
-	who := network.bringTo(StageExited)
+	network := newProtocol2Network(t)
+	who := network.admitAtStage(StageExited)
 	network.mustRefuse(network.command(hub, 2, &AddKey{Reporter: who.id, Key: publicOf(keyNamed("spare 2"))}), nil, Ended)
 }
 
@@ -259,17 +259,17 @@ func TestMovesWithWrongFieldsAreRefused(t *testing.T) {
 		"a line break":                 func(p *ChangeStage) { p.Comment = "a\nb" },
 		"an unknown stage":             func(p *ChangeStage) { p.To = 77 },
 	} {
-		network := newProtocol2World(t)
-		network.bringTo(StageApplied)
-		p := newAdvance(StageVetted)
+		network := newProtocol2Network(t)
+		network.admitAtStage(StageApplied)
+		p := newStageChange(StageVetted)
 		makeInvalid(p)
 		if res := network.signAndApply(network.command(hub, 2, p), nil); res.Refusal == nil || res.Refusal.Kind != BadField {
 			t.Errorf("%s: %v", name, res.Refusal)
 		}
 	}
 	for _, to := range []Stage{StageShadow, StageSigned} {
-		network := newProtocol2World(t)
-		network.bringTo(to - 1)
+		network := newProtocol2Network(t)
+		network.admitAtStage(to - 1)
 		network.mustRefuse(network.command(hub, 2, &ChangeStage{Reporter: idNamed("new"), To: to}), nil, BadField)
 	}
 }
@@ -279,7 +279,7 @@ func TestMovesWithWrongFieldsAreRefused(t *testing.T) {
 func TestProtocol1IgnoresCommandsOfAdmission(t *testing.T) {
 	network := newTestNetwork(t)
 	before := network.state.digest()
-	for _, c := range []*Command{network.newApplication("new"), network.command(hub, 2, newAdvance(StageVetted)), network.command(hub, 2, &RevokeCertificate{Fingerprint: Hash{1}})} {
+	for _, c := range []*Command{network.newApplication("new"), network.command(hub, 2, newStageChange(StageVetted)), network.command(hub, 2, &RevokeCertificate{Fingerprint: Hash{1}})} {
 		if res := network.mustRefuse(c, nil, Malformed); res.Leaf || network.state.digest() != before {
 			t.Errorf("a %s command changed the ledger or the state", c.Params.Kind())
 		}
@@ -288,7 +288,7 @@ func TestProtocol1IgnoresCommandsOfAdmission(t *testing.T) {
 }
 
 func TestACertificateIsRevokedOnce(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	p := &RevokeCertificate{Fingerprint: Hash{4}, Reason: "stolen"}
 	network.mustAccept(network.command(hub, 1, p), nil)
 	network.mustRefuse(network.command(hub, 1, p), nil, NothingToDo)

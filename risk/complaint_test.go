@@ -79,7 +79,7 @@ var complaintParties = map[string]actor{"reporter": acquirer, "filer": wallet, "
 // tryShareKeys sends a ShareKeys action, which gives another reader access to the complaint's
 // encrypted texts. It sends the action as the given role, and verifies that the complaint's state
 // does not change. The prepare function first moves the complaint into the given state.
-func tryShare(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
+func tryShareKeys(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
 	t.Helper()
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
@@ -135,7 +135,7 @@ func TestComplaintTransitions(t *testing.T) {
 		testedStates[row.state] = true
 		for role, author := range complaintParties {
 			want := strings.Fields(row.nextStates[role])
-			t.Run(row.state.String()+": "+role+" tries to share", func(t *testing.T) { tryShare(t, row.state, role, row.prepare) })
+			t.Run(row.state.String()+": "+role+" tries to share", func(t *testing.T) { tryShareKeys(t, row.state, role, row.prepare) })
 			for i, act := range acts {
 				t.Run(row.state.String()+": "+role+" tries to "+act.String(), func(t *testing.T) {
 					network, id, _ := newNetworkWithListing(t)

@@ -22,7 +22,7 @@ func fuzzFormat(f *testing.F, seeds [][]byte, again func([]byte) ([]byte, error)
 	})
 }
 
-func seedsOf(of func(sample) []byte) (seeds [][]byte) {
+func seedsOf(of func(sampleCommand) []byte) (seeds [][]byte) {
 	for _, s := range samples() {
 		seeds = append(seeds, of(s))
 	}
@@ -30,17 +30,17 @@ func seedsOf(of func(sample) []byte) (seeds [][]byte) {
 }
 
 func FuzzDecodeCommand(f *testing.F) {
-	fuzzFormat(f, seedsOf(func(s sample) []byte { return s.signed().Header }),
+	fuzzFormat(f, seedsOf(func(s sampleCommand) []byte { return s.signed().Header }),
 		func(b []byte) ([]byte, error) { return reencode(DecodeCommand(b)) })
 }
 
 func FuzzDecodeSigned(f *testing.F) {
-	fuzzFormat(f, seedsOf(func(s sample) []byte { return s.signed().Encode() }),
+	fuzzFormat(f, seedsOf(func(s sampleCommand) []byte { return s.signed().Encode() }),
 		func(b []byte) ([]byte, error) { return reencode(DecodeSigned(b)) })
 }
 
 func FuzzDecodeEntry(f *testing.F) {
-	fuzzFormat(f, seedsOf(func(s sample) []byte { return s.entry().Encode() }),
+	fuzzFormat(f, seedsOf(func(s sampleCommand) []byte { return s.entry().Encode() }),
 		func(b []byte) ([]byte, error) { return reencode(DecodeEntry(b)) })
 }
 

@@ -21,7 +21,7 @@ func runRandomHistory(t *rapid.T) *testNetwork {
 	for range rapid.IntRange(5, 25).Draw(t, "steps") {
 		switch rapid.IntRange(0, 13).Draw(t, "step") {
 		case 10, 11, 12:
-			network.apply(drawLater(t, network))
+			network.apply(drawNewerCommand(t, network))
 		case 0:
 			network.now += rapid.SampledFrom([]int64{minute, day, 11 * day, 31 * day, RetentionMillis}).Draw(t, "leap")
 		case 1:
@@ -58,7 +58,7 @@ func drawRulesChange(t *rapid.T, network *testNetwork) *Command {
 }
 
 // drawNewerCommand draws a command that came with protocol 2 or later.
-func drawLater(t *rapid.T, network *testNetwork) *Signed {
+func drawNewerCommand(t *rapid.T, network *testNetwork) *Signed {
 	id := func() ItemID {
 		return ItemID{Leaf: rapid.Uint64Range(4, uint64(len(network.log))).Draw(t, "leaf"), Item: rapid.Uint16Range(0, 2).Draw(t, "item")}
 	}
@@ -247,25 +247,25 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 		if !maps.Equal(storedScopeCounts, actualScopeCounts) {
 			rt.Fatalf("the scopes are counted as %v and are %v", storedScopeCounts, actualScopeCounts)
 		}
-		if indexEntryCount != listingCount || len(network.state.bodies) != listingCount+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableTextRecords) {
+		if indexEntryCount != listingCount || len(network.state.bodies) != listingCount+network.countEarlierBodies()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableTextRecords) {
 			rt.Fatalf("%d listings, %d links, %d bodies", listingCount, indexEntryCount, len(network.state.bodies))
 		}
 		for key, value := range network.state.records {
 			if due, err := DueOf([]byte(key), value); err != nil || due != network.state.dues[key] {
 				rt.Fatalf("record %x: DueOf = %d, %v; want the stored removal time %d", key, due, err, network.state.dues[key])
 			}
-			if network.state.counted[key+string(value)] != 1 {
-				rt.Fatalf("record %x is counted %d times, want 1", key, network.state.counted[key+string(value)])
+			if network.state.recordMultiset[key+string(value)] != 1 {
+				rt.Fatalf("record %x is counted %d times, want 1", key, network.state.recordMultiset[key+string(value)])
 			}
 		}
-		if len(network.state.counted) != len(network.state.records) {
+		if len(network.state.recordMultiset) != len(network.state.records) {
 			rt.Fatal("some counted records do not exist")
 		}
 	})
 }
 
 // countEarlierBodies counts the bodies that are kept for earlier versions of listings.
-func (network *testNetwork) earlierWords() (bodies int) {
+func (network *testNetwork) countEarlierBodies() (bodies int) {
 	for key, value := range network.state.records {
 		if key[0] == TableEarlierVersions && EarlierVersionHasWords(value) { // the version has a body
 			bodies++

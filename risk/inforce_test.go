@@ -4,7 +4,7 @@ import "testing"
 
 func TestInForceUntilAgreesWithActiveAt(t *testing.T) {
 	for state := range listingStateCount {
-		network, id, _ := newWorldInState(t, state)
+		network, id, _ := newNetworkWithListingInState(t, state)
 		l := network.listing(id)
 		until := InForceUntil(l.appendTo(nil))
 		for _, now := range []int64{network.now, l.Item.Expiry - 1, l.Item.Expiry} {

@@ -27,7 +27,7 @@ func (network *testNetwork) directoryCommand(closed bool, list ...InstitutionCod
 	return network.command(hub, 2, &SetInstitutionCodes{Change: InstitutionCodes{Version: current.Version + 1, Closed: closed, List: list}})
 }
 
-func (network *testNetwork) directory() string {
+func (network *testNetwork) directorySummary() string {
 	network.t.Helper()
 	current, err := LoadInstitutionCodes(network.state)
 	if err != nil {
@@ -50,7 +50,7 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 	network.mustAccept(network.directoryCommand(false, institutionCode(acquirers, "48021000", "嘉联", "JIALIAN"), institutionCode(banks, "102", "ICBKCNBJ")), nil)
 	network.mustAccept(network.directoryCommand(false, institutionCode(acquirers, "102")), nil)  // replaces the bank's entry
 	network.mustAccept(network.directoryCommand(true, institutionCode(banks, "103", "嘉联")), nil) // the same name, but for other kinds
-	if got := network.directory(); got != "102 | 103 嘉联 | 48021000 嘉联 JIALIAN" {
+	if got := network.directorySummary(); got != "102 | 103 嘉联 | 48021000 嘉联 JIALIAN" {
 		t.Errorf("unexpected directory: %s", got)
 	}
 	for name, c := range map[string]struct {
@@ -73,7 +73,7 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 		}
 	}
 	network.mustAccept(network.directoryCommand(true, institutionCode(0, "48021000")), nil)
-	if got := network.directory(); got != "102 | 103 嘉联" {
+	if got := network.directorySummary(); got != "102 | 103 嘉联" {
 		t.Errorf("unexpected directory: %s", got)
 	}
 }

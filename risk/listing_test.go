@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// newWorldInState returns a network with one listing, and sets the state of this listing directly.
+// newNetworkWithListingInState returns a network with one listing, and sets the state of this listing directly.
 // Some states can only be reached under later protocols.
-func newWorldInState(t *testing.T, state ListingState) (*testNetwork, ListingID, report) {
+func newNetworkWithListingInState(t *testing.T, state ListingState) (*testNetwork, ListingID, report) {
 	network := newTestNetwork(t)
 	r := reportOn(KindPhone, 1, network.now)
 	network.publish(acquirer, 1, r)
@@ -87,7 +87,7 @@ func TestEveryStateMeetsEveryOperation(t *testing.T) {
 }
 
 func testOperation(t *testing.T, state ListingState, op operation, after bool) {
-	network, id, r := newWorldInState(t, state)
+	network, id, r := newNetworkWithListingInState(t, state)
 	previous := network.listing(id)
 	item, body := op.do(network, id, r)
 	want, ended := op.stands, state.Terminal() || after

@@ -13,12 +13,12 @@ import (
 // memState is a [State] in memory. It refuses a change with a wrong old value or due time,
 // because a real store relies on the changes alone to update its digest of all records.
 type memState struct {
-	records map[string][]byte
-	dues    map[string]int64
-	byDue   []dueKey // sorted by (due, key)
-	counted map[string]int
-	index   map[ListingKey][]ListingID
-	bodies  map[ItemID]Body
+	records        map[string][]byte
+	dues           map[string]int64
+	byDue          []dueKey // sorted by (due, key)
+	recordMultiset map[string]int
+	index          map[ListingKey][]ListingID
+	bodies         map[ItemID]Body
 
 	failAt int // this call and all later ones fail; 0 for none
 	calls  int
@@ -36,13 +36,13 @@ func (a dueKey) compare(b dueKey) int {
 var errBroken = errors.New("the disk is gone")
 
 func newMemState() *memState {
-	return &memState{records: map[string][]byte{}, dues: map[string]int64{}, counted: map[string]int{},
+	return &memState{records: map[string][]byte{}, dues: map[string]int64{}, recordMultiset: map[string]int{},
 		index: map[ListingKey][]ListingID{}, bodies: map[ItemID]Body{}}
 }
 
 func (m *memState) clone() *memState {
 	c := *m
-	c.records, c.dues, c.counted = maps.Clone(m.records), maps.Clone(m.dues), maps.Clone(m.counted)
+	c.records, c.dues, c.recordMultiset = maps.Clone(m.records), maps.Clone(m.dues), maps.Clone(m.recordMultiset)
 	c.byDue, c.bodies = slices.Clone(m.byDue), maps.Clone(m.bodies)
 	c.index = map[ListingKey][]ListingID{}
 	for key, ids := range m.index {
@@ -80,7 +80,7 @@ func (m *memState) Put(c Change) error {
 		return nil
 	}
 	m.records[key] = slices.Clone(c.New)
-	m.counted[key+string(c.New)]++
+	m.recordMultiset[key+string(c.New)]++
 	if c.NewDue != 0 {
 		m.dues[key] = c.NewDue
 		at, _ := slices.BinarySearchFunc(m.byDue, dueKey{c.NewDue, key}, dueKey.compare)
@@ -94,8 +94,8 @@ func (m *memState) removeRecord(c Change) {
 		return
 	}
 	key := string(c.Key)
-	if m.counted[key+string(c.Old)]--; m.counted[key+string(c.Old)] == 0 {
-		delete(m.counted, key+string(c.Old))
+	if m.recordMultiset[key+string(c.Old)]--; m.recordMultiset[key+string(c.Old)] == 0 {
+		delete(m.recordMultiset, key+string(c.Old))
 	}
 	if at, found := slices.BinarySearchFunc(m.byDue, dueKey{c.OldDue, key}, dueKey.compare); found {
 		m.byDue = slices.Delete(m.byDue, at, at+1)

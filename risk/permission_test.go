@@ -12,7 +12,7 @@ import (
 // newPreparedNetwork returns a network in which each kind of command can be accepted. It has a
 // voter and another node, two rule sets of which the second is active, two token epochs, a retired
 // key of the acquirer, and a policy that the hub has set.
-func newPreparedWorld(t rapid.TB) *testNetwork {
+func newPreparedNetwork(t rapid.TB) *testNetwork {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
 	network.mustAccept(network.newApplication("comer"), nil) // an applicant, for ChangeStage
@@ -151,7 +151,7 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 // resultsByAuthor has the result of a command for six authors: the hub with a quorum of its keys,
 // the hub with one key, the acquirer, an auditor, an unknown author, and the acquirer with its
 // retired key.
-var whoMay = map[CommandKind][6]Refusal{
+var resultsByAuthor = map[CommandKind][6]Refusal{
 	KindFoundNetwork:  {AlreadyExists, AlreadyExists, AlreadyExists, AlreadyExists, UnknownKey, KeyRetired},
 	KindAdmit:         {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindAddKey:        {Accepted, NeedsCosigner, Accepted, NotPermitted, UnknownKey, KeyRetired},
@@ -208,13 +208,13 @@ func TestWhoMaySendWhat(t *testing.T) {
 	}{{"hub with a quorum", hub, 2}, {"hub with one key", hub, 1}, {"member", acquirer, 1}, {"auditor", auditor, 1},
 		{"unknown", nobody, 1}, {"retired key", retired, 1}}
 	for kind := CommandKind(1); kind < commandKindCount; kind++ {
-		want, ok := whoMay[kind]
+		want, ok := resultsByAuthor[kind]
 		if !ok {
 			t.Fatalf("the table does not say who may send a %s command", kind)
 		}
 		for i, author := range authors {
 			t.Run(kind.String()+" by "+author.name, func(t *testing.T) {
-				network := newPreparedWorld(t)
+				network := newPreparedNetwork(t)
 				before := network.state.clone()
 				params, items, bodies := newPermittedCommand(network, kind)
 				e := network.entry(network.sign(network.command(author.actor, author.keys, params, items...), bodies))
@@ -228,7 +228,7 @@ func TestWhoMaySendWhat(t *testing.T) {
 				if err != nil || refusalKindOf(res) != want[i] {
 					t.Fatalf("got %s (%v), %v; want %s", refusalKindOf(res), res.Refusal, err, want[i])
 				}
-				checkTrace(t, before, network.state, res)
+				checkStateChange(t, before, network.state, res)
 			})
 		}
 	}
@@ -236,7 +236,7 @@ func TestWhoMaySendWhat(t *testing.T) {
 
 // checkStateChange compares the state before and after a command. A command that gets no ledger
 // entry (leaf) must change nothing. A refused command that gets one may only record its outcome.
-func checkTrace(t *testing.T, before, after *memState, res Result) {
+func checkStateChange(t *testing.T, before, after *memState, res Result) {
 	t.Helper()
 	leaf := res.Refusal == nil || res.Refusal.Kind != UnknownKey && res.Command.Params.Kind() != KindResetTime
 	if res.Leaf != leaf {
@@ -371,7 +371,7 @@ func TestInvalidFoundingsAreRefused(t *testing.T) {
 func TestTableOfAuthorsMatchesThePermissions(t *testing.T) {
 	specialCases := map[CommandKind]bool{KindAddKey: true, KindRecordApplication: true, KindUndo: true} // explained below the displayed table
 	for _, a := range CommandPermissions() {
-		one := whoMay[a.Kind][1] // the result with one hub key
+		one := resultsByAuthor[a.Kind][1] // the result with one hub key
 		if always := a.Quorum && len(a.To) == 0; always != (one == NeedsCosigner) && !specialCases[a.Kind] {
 			t.Errorf("%s: the table has Quorum = %v, but the result with one hub key is %s", a.Kind, a.Quorum, one)
 		}

@@ -3,7 +3,7 @@ package risk
 import "testing"
 
 func TestPolicyNeedsTheNextVersion(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	p := *DefaultPolicy()
 	if got, err := LoadPolicy(network.state); err != nil || got.Version != 0 || got.Deny != p.Deny {
 		t.Fatalf("before any was set %+v is in force, %v", got, err)
@@ -32,7 +32,7 @@ func TestInvalidPolicyIsRefused(t *testing.T) {
 		"codes that are not in their order": func(p *Policy) { p.Cases[0], p.Cases[1] = p.Cases[1], p.Cases[0] },
 	} {
 		t.Run(what, func(t *testing.T) {
-			network := newProtocol2World(t)
+			network := newProtocol2Network(t)
 			p := *DefaultPolicy()
 			p.Version = 1
 			change(&p)
@@ -43,7 +43,7 @@ func TestInvalidPolicyIsRefused(t *testing.T) {
 
 // A reporter's own reports are counted, and so are the wrong ones, whoever has found the error.
 func TestOutcomesOfReportsAreCounted(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	var reports []report
 	for n := range uint64(6) {
 		reports = append(reports, reportOn(KindMerchant, n, network.now))

@@ -42,7 +42,7 @@ func TestInvalidProtectionsAreRefused(t *testing.T) {
 		"a token of a key to come": {func(_ *Item, b *ProtectionBody, _ *testNetwork) { b.Epoch = 2 }, EpochClosed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			network := newProtocol2World(t)
+			network := newProtocol2Network(t)
 			content := &ProtectionBody{Epoch: 1, Covers: "salaries", Comment: "two said so"}
 			item := Item{Op: ItemProtect, Kind: KindPhone, Expiry: network.now + day}
 			c.change(&item, content, network)
@@ -65,7 +65,7 @@ func TestInvalidProtectionsAreRefused(t *testing.T) {
 }
 
 func TestProtectionExpiresOrIsEndedByTheHub(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	item, body := newProtection(KindPhone, 1, network.now+20*day)
 	if res := network.protect(1, []Item{item}, []Body{body}); refusalKindOf(res) != NeedsCosigner {
 		t.Fatalf("with one key it is %s", refusalKindOf(res))
@@ -107,7 +107,7 @@ func TestProtectionExpiresOrIsEndedByTheHub(t *testing.T) {
 
 // The number of protections is limited, because every node keeps them in memory.
 func TestNumberOfProtectionsIsLimited(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	item, body := newProtection(KindPhone, 1, network.now+20*day)
 	for i := range MaxProtections - 1 {
 		p := &Protection{ID: ItemID{Leaf: 1 << 40, Item: uint16(i)}, Kind: KindPhone, Expiry: item.Expiry}
@@ -153,7 +153,7 @@ func TestShelterCoversOnlyTheProtectedSubject(t *testing.T) {
 // Every check looks up a protected prefix, even if no listing has a prefix of this length.
 // Otherwise the protection would have no effect.
 func TestChecksLookUpTheScopeOfAProtection(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	inUse := func() uint64 {
 		scopes, err := LoadScopes(network.state)
 		if err != nil {

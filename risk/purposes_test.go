@@ -17,7 +17,7 @@ func TestSetPurposesByStage(t *testing.T) {
 	for _, stage := range allStages {
 		t.Run(stage.String(), func(t *testing.T) {
 			network := newNetworkAtProtocol8(t)
-			member := network.bringTo(stage)
+			member := network.admitAtStage(stage)
 			change := network.command(hub, 2, &SetPurposes{Reporter: member.id, From: PurposeScreening, To: PurposeAML})
 			if refusal, isRefused := refusals[stage]; isRefused {
 				network.mustRefuse(change, nil, refusal)

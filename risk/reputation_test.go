@@ -161,7 +161,7 @@ func TestUnconfirmedReportsDoNotRaiseTheWeight(t *testing.T) {
 
 // liftAsFalseReports lifts (removes) all listings that some commands created. firstIDs holds
 // the first listing of each command, and perCommand is the number of listings per command.
-func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...ListingID) {
+func (network *testNetwork) liftAsFalseReports(author actor, perCommand int, firstIDs ...ListingID) {
 	network.t.Helper()
 	for _, id := range firstIDs {
 		var items []Item
@@ -180,19 +180,19 @@ func TestLiftedImportCountsAsOneFalseReport(t *testing.T) {
 	wrongIDs := network.reportMany(acquirer, 100, 100+4*MaxItems)
 	network.confirmAll(wallet, wrongIDs[0]) // somebody has confirmed one of the wrong reports
 	network.now += 60 * hour
-	network.liftAll(acquirer, MaxItems, wrongIDs[0], wrongIDs[2])
+	network.liftAsFalseReports(acquirer, MaxItems, wrongIDs[0], wrongIDs[2])
 	network.now += 30 * hour // a pause before the remaining lifts
-	network.liftAll(acquirer, MaxItems, wrongIDs[1], wrongIDs[3])
+	network.liftAsFalseReports(acquirer, MaxItems, wrongIDs[1], wrongIDs[3])
 	if r := network.reputation(acquirer); r.Reported != 10 || r.Errors != 1 || r.GoodReports() != 9 {
 		t.Errorf("got %+v with %d good reports, want 10 reports, 1 false report and 9 good", r, r.GoodReports())
 	}
 	network.now += 80 * day
-	network.liftAll(acquirer, 100, network.reportMany(acquirer, 10_000, 10_100)...)
+	network.liftAsFalseReports(acquirer, 100, network.reportMany(acquirer, 10_000, 10_100)...)
 	if r := network.reputation(acquirer); r.Errors != 101 || r.WeightLoss.Reason != LostByError {
 		t.Errorf("a second lifted import within 90 days: %+v", r)
 	}
 	network.now += 91 * day
-	network.liftAll(acquirer, 100, network.reportMany(acquirer, 20_000, 20_100)...)
+	network.liftAsFalseReports(acquirer, 100, network.reportMany(acquirer, 20_000, 20_100)...)
 	if r := network.reputation(acquirer); r.Errors != 102 || r.Reported != 10 {
 		t.Errorf("another lifted import after 90 days: %+v", r)
 	}
@@ -412,6 +412,6 @@ func TestSharingDocExamples(t *testing.T) {
 	}
 	wrongIDs := network.reportMany(acquirer, 1000, 1000+6*MaxItems)
 	network.now += 2 * day
-	network.liftAll(acquirer, MaxItems, wrongIDs...)
+	network.liftAsFalseReports(acquirer, MaxItems, wrongIDs...)
 	checkExample("An institution with 400 good reports takes back an import of 3,000 merchants")
 }

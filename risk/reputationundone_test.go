@@ -48,7 +48,7 @@ func TestUndoPenalties(t *testing.T) {
 				case "import":
 					firstListings[s.importNumber] = network.reportMany(acquirer, uint64(s.importNumber)*1000, uint64(s.importNumber)*1000+reportsPerImport)[0]
 				case "lift two":
-					network.liftAll(acquirer, 2, firstListings[s.importNumber])
+					network.liftAsFalseReports(acquirer, 2, firstListings[s.importNumber])
 				case "undo one":
 					network.undoAndVerifyPrediction(firstListings[s.importNumber], 1)
 				case "undo":

@@ -195,12 +195,12 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 		}
 		return p
 	default:
-		return drawPermitParams(t, kind)
+		return drawRemainingParams(t, kind)
 	}
 }
 
 // drawRemainingParams draws the fields of the protocol 7 commands and of [SetRulesStage].
-func drawPermitParams(t *rapid.T, kind CommandKind) Params {
+func drawRemainingParams(t *rapid.T, kind CommandKind) Params {
 	switch kind {
 	case KindSetProducts:
 		p := &SetProducts{Products: []Product{}}

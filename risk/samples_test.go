@@ -7,13 +7,13 @@ import (
 )
 
 // sampleCommand is an example command. Its encoding is recorded in testdata/vectors.json.
-type sample struct {
+type sampleCommand struct {
 	name    string
 	command *Command
 	bodies  []Body
 }
 
-func (s sample) signed() *Signed {
+func (s sampleCommand) signed() *Signed {
 	var keys []ed25519.PrivateKey
 	for _, signer := range s.command.Signers {
 		keys = append(keys, privateKeys[signer.Key])
@@ -25,7 +25,7 @@ func (s sample) signed() *Signed {
 	return signed
 }
 
-func (s sample) entry() *Entry {
+func (s sampleCommand) entry() *Entry {
 	return &Entry{At: foundingTime + 7, Proposer: idNamed("node"), Signed: s.signed()}
 }
 
@@ -55,7 +55,7 @@ func sampleItems() ([]Item, []Body) {
 }
 
 // itemsAddedAfterProtocol1 returns sample items with operations that protocol 1 lacks.
-func laterItems() map[string]Item {
+func itemsAddedAfterProtocol1() map[string]Item {
 	note := bodyOf([]byte("looked at again"))
 	suspend := Item{Op: ItemSuspend, Target: ListingID{Leaf: 77, Item: 3}, Commitment: note.Commit()}
 	resume := suspend
@@ -142,11 +142,11 @@ func samplePolicy() Policy {
 }
 
 // samples returns one command of every kind.
-func samples() []sample {
-	var all []sample
+func samples() []sampleCommand {
+	var all []sampleCommand
 	for _, params := range sampleParams() {
 		c := &Command{Network: Hash{9}, Author: hub.id, Time: foundingTime, NotAfter: foundingTime + hour, Signers: hub.signers(2), Params: params, Items: []Item{}}
-		s := sample{name: params.Kind().String(), command: c}
+		s := sampleCommand{name: params.Kind().String(), command: c}
 		switch params.Kind() {
 		case KindFoundNetwork:
 			c.Network = Hash{}

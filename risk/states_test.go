@@ -19,7 +19,7 @@ type attempt struct {
 	state          map[string]ListingState // the new state after an outcome; all other outcomes change nothing
 }
 
-func reportNews(network *testNetwork, by actor, _ ListingID, r report) Result {
+func reportNewEvidence(network *testNetwork, by actor, _ ListingID, r report) Result {
 	r.item.SourceDate, r.item.Expiry, r.body.Note = network.now, network.now+300*day, "new evidence"
 	item, body := r.itemAndBody(network.t)
 	return network.signAndApply(network.command(by, 1, &Listings{}, item), []Body{body})
@@ -42,9 +42,9 @@ func reportHold(network *testNetwork, by actor, id ListingID, _ report) Result {
 }
 
 var attempts = []attempt{
-	{"report new evidence", false, reportNews, map[string]string{
+	{"report new evidence", false, reportNewEvidence, map[string]string{
 		"reporter": "revised revised created", "hub": "created", "another member": "created", "auditor": "not_permitted"}, nil},
-	{"report new evidence after the review", true, reportNews, map[string]string{
+	{"report new evidence after the review", true, reportNewEvidence, map[string]string{
 		"reporter": "renewed revised created", "hub": "created", "another member": "created", "auditor": "not_permitted"},
 		map[string]ListingState{"renewed": Renewed}},
 	{"lift", false, liftAsError, map[string]string{
@@ -80,7 +80,7 @@ func TestActionsByStateAndRole(t *testing.T) {
 }
 
 func testAttempt(t *testing.T, state ListingState, d attempt, role string, expired bool) {
-	network, id, r := newWorldInState(t, state)
+	network, id, r := newNetworkWithListingInState(t, state)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: 2}), nil)
 	previous := network.listing(id)
 	switch {
@@ -133,7 +133,7 @@ func resultOf(res Result) string {
 }
 
 func TestSuspendedListingExpires(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	r := reportOn(KindPhone, 1, network.now)
 	network.publish(acquirer, 1, r)
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
@@ -170,7 +170,7 @@ func TestOnlyNewEvidenceAfterTheReviewRenews(t *testing.T) {
 		"after the named date":  {3 * day, 4 * day, true, news, WasRenewed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			network := newProtocol2World(t)
+			network := newProtocol2Network(t)
 			r := reportOn(KindPhone, 1, network.now)
 			began := network.now
 			if c.review != 0 {
@@ -209,7 +209,7 @@ func TestRenewalMovesTheReview(t *testing.T) {
 }
 
 func TestOnlyLatestMeasureOfAnInstitutionCounts(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	network.publish(acquirer, 1, reportOn(KindPhone, 1, network.now))
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
 	for i, c := range []struct {
@@ -240,7 +240,7 @@ func TestOnlyLatestMeasureOfAnInstitutionCounts(t *testing.T) {
 // One command deletes a limited number of records, even if very many institutions have acted on a
 // listing.
 func TestListingIsDeletedWithItsActs(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	network.publish(acquirer, 1, reportOn(KindPhone, 1, network.now), reportOn(KindPhone, 2, network.now))
 	leaf := uint64(len(network.log) - 1)
 	const many = 2*MaxActRemovals + 5
@@ -269,7 +269,7 @@ func TestListingIsDeletedWithItsActs(t *testing.T) {
 }
 
 func TestMaxLifetimePerRiskCode(t *testing.T) {
-	network := newProtocol2World(t)
+	network := newProtocol2Network(t)
 	network.mustAccept(network.command(hub, 2, &SetMaxLifetimes{Lives: []MaxLifetime{{3, 20}, {4, 40}}}), nil)
 	r := reportOn(KindPhone, 1, network.now)
 	for _, c := range []struct {
@@ -309,7 +309,7 @@ func TestProtocol1IgnoresLaterItems(t *testing.T) {
 	}
 	r := reportOn(KindPhone, 1, network.now)
 	network.now += 29 * day
-	if got := resultOf(reportNews(network, acquirer, id, r)); got != "revised" {
+	if got := resultOf(reportNewEvidence(network, acquirer, id, r)); got != "revised" {
 		t.Errorf("new evidence under protocol 1: got %s, want revised", got)
 	}
 }

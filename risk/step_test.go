@@ -275,7 +275,7 @@ func TestEachLeafSweepsAtMostSixtyFour(t *testing.T) {
 func TestUnreadableStateIsAnError(t *testing.T) {
 	for kind := CommandKind(2); kind < KindRaiseProtocol; kind++ {
 		for calls := 1; ; calls++ {
-			network := newPreparedWorld(t)
+			network := newPreparedNetwork(t)
 			if kind == KindOpenEpoch {
 				network.mustAccept(network.command(hub, 2, &CloseEpoch{Epoch: 1}), nil)
 			}

@@ -30,7 +30,7 @@ func vectors() map[string]string {
 		put("command/"+s.name+"/signed", signed.Encode())
 		put("command/"+s.name+"/entry", entry.Encode())
 	}
-	for name, item := range laterItems() {
+	for name, item := range itemsAddedAfterProtocol1() {
 		put("item/"+name, item.appendTo(nil))
 	}
 	for name, l := range sampleLeaves() {
@@ -67,13 +67,13 @@ func vectors() map[string]string {
 	origin, keyID := OriginNamed(OriginCopy, "ipsum"), publicOf(acquirer.keys[0]).ID()
 	put("id/origin", origin.Ref[:])
 	put("id/key", keyID[:])
-	maps.Copy(all, numbers())
+	maps.Copy(all, enumVectors())
 	return all
 }
 
 // enumVectors returns the numeric value of each enumeration constant. These values are stored in
 // the ledger and in records.
-func numbers() map[string]string {
+func enumVectors() map[string]string {
 	all := map[string]string{}
 	for what, names := range enumerations() {
 		for n, name := range names {

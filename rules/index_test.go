@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const indexed = `
+const indexTestRuleSet = `
 name: index
 on_error: {pre: deny, in: deny, post: deny}
 rules:
@@ -29,7 +29,7 @@ rules:
 
 // Other tests compare the decisions with cel-go. This one shows that the index really skips rules.
 func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
-	p, err := Compile([]byte(indexed))
+	p, err := Compile([]byte(indexTestRuleSet))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 
 // If several rules have the same condition, it is evaluated once for all of them.
 func TestSharedConditionIsEvaluatedOnce(t *testing.T) {
-	p, err := Compile([]byte(indexed))
+	p, err := Compile([]byte(indexTestRuleSet))
 	if err != nil {
 		t.Fatal(err)
 	}

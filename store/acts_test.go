@@ -13,7 +13,7 @@ func TestActsAreDeletedWithTheirListing(t *testing.T) {
 	log, dir := newTestLog(), t.TempDir()
 	s := openStore(t, dir, Options{})
 	first := log.publish(log.acquirer, "", 1)
-	id := idOf(t, log, first)
+	id := firstListingIDOf(t, log, first)
 	log.reportAction(log.acquirer, risk.HoldFunds, id)
 	mustApply(t, s, log.entries)
 	mustClose(t, s)
@@ -46,10 +46,10 @@ func TestLostActIsNoticed(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	first := log.publish(log.acquirer, "", 1)
-	log.reportAction(log.bank, risk.HoldFunds, idOf(t, log, first))
+	log.reportAction(log.bank, risk.HoldFunds, firstListingIDOf(t, log, first))
 	mustApply(t, s, log.entries)
 	txn := s.committed.Load().gen.db.NewTransactionAt(s.Version(), true)
-	key := append(idOf(t, log, first).AppendTo([]byte{risk.TableActs}), log.bank.id[:]...)
+	key := append(firstListingIDOf(t, log, first).AppendTo([]byte{risk.TableActs}), log.bank.id[:]...)
 	if err := errors.Join(txn.Delete(key), txn.CommitAt(s.Version(), nil)); err != nil {
 		t.Fatal(err)
 	}
@@ -119,12 +119,12 @@ func TestOnCutReportsProtections(t *testing.T) {
 // and the result does not depend on where a transaction ends.
 func TestListingWithManyActsIsDeletedInSteps(t *testing.T) {
 	log := newTestLog()
-	id := idOf(t, log, log.publish(log.acquirer, "", 1))
+	id := firstListingIDOf(t, log, log.publish(log.acquirer, "", 1))
 	const many = risk.MaxActRemovals + 6
 	for i := range many {
 		who := newAuthor(1, 1)
 		who.id = risk.ID{1, byte(i), byte(i >> 8)}
-		log.propose(log.hub, &risk.Admit{Reporter: who.id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(who.keys[0])}}, nil, nil)
+		log.propose(log.hub, &risk.Admit{Reporter: who.id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicKeyOf(who.keys[0])}}, nil, nil)
 		log.reportAction(who, risk.Advice(1+i%7), id)
 	}
 	log.publish(log.bank, "gone with it", 7)

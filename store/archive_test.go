@@ -134,7 +134,7 @@ func TestArchiveReportsAWriteError(t *testing.T) {
 	if _, err := s.WriteArchive(ctx, &failingWriter{left: 100}); !errors.Is(err, errFull) {
 		t.Errorf("to a full disk: %v", err)
 	}
-	if _, err := s.WriteArchive(cancelled(), &bytes.Buffer{}); !errors.Is(err, context.Canceled) {
+	if _, err := s.WriteArchive(cancelledContext(), &bytes.Buffer{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("after the end: %v", err)
 	}
 	if left, err := filepath.Glob(filepath.Join(s.dir, imagesDir, "*")); err != nil || len(left) > 0 {

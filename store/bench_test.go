@@ -11,13 +11,13 @@ func BenchmarkTokens(b *testing.B) {
 	const each, commands = 500, 100
 	log := newTestLog()
 	for i := range commands {
-		log.publish(log.acquirer, "", subjects(i*each, each)...)
+		log.publish(log.acquirer, "", subjectRange(i*each, each)...)
 	}
 	s := openStore(b, b.TempDir(), Options{})
 	defer s.Close()
 	mustApply(b, s, log.entries)
 	for b.Loop() {
-		if n, err := tokensOf(s); err != nil || n != each*commands {
+		if n, err := countTokens(s); err != nil || n != each*commands {
 			b.Fatal(n, err)
 		}
 	}
@@ -46,7 +46,7 @@ func BenchmarkApplyWhileForgetting(b *testing.B) {
 func BenchmarkApplyAmongManyMembers(b *testing.B) {
 	log := newTestLog()
 	for i := range 2_000 {
-		key := publicOf(newAuthor('k', 1).keys[0])
+		key := publicKeyOf(newAuthor('k', 1).keys[0])
 		log.propose(log.hub, &risk.Admit{Reporter: risk.ID{'m', byte(i), byte(i >> 8)}, Role: risk.RoleMember, Keys: []risk.PublicKey{key}}, nil, nil)
 	}
 	s := openStore(b, b.TempDir(), Options{})

@@ -72,7 +72,7 @@ func TestBodyIsFoundInEachPlace(t *testing.T) {
 		// The body before a revision is kept for a week.
 		{"one is revised", func() { log.publish(log.acquirer, "worse", 0) }, 1, 3},
 		{"and again", func() { log.publish(log.acquirer, "worse still", 0) }, 1, 4},
-		{"one is extended", func() { log.now += minute; log.publishFrom(log.acquirer, "", log.now, 1) }, 1, 4},
+		{"one is extended", func() { log.now += minute; log.publishWithSourceDate(log.acquirer, "", log.now, 1) }, 1, 4},
 		// The reason of a lift is also a body.
 		{"one is lifted", func() { log.liftAll(3, 2) }, 1, 5},
 		{"and listed anew", func() { log.publish(log.acquirer, "", 0) }, 2, 5},

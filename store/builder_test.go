@@ -18,7 +18,7 @@ import (
 func TestTheBufferOfATableStaysAt60MiB(t *testing.T) {
 	log := newTestLog()
 	for i := range 8 {
-		log.publish(log.acquirer, "", subjects(512*i, 512)...)
+		log.publish(log.acquirer, "", subjectRange(512*i, 512)...)
 	}
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()

@@ -87,7 +87,7 @@ func TestAnImageAndItsChunksGiveTheWholeLedger(t *testing.T) {
 		}
 		defer os.RemoveAll(dir)
 		log := newTestLog()
-		log.grow(t, rapid.IntRange(1, 30).Draw(t, "entries"))
+		log.addRandomEntries(t, rapid.IntRange(1, 30).Draw(t, "entries"))
 		source := openStore(t, filepath.Join(dir, "source"), Options{})
 		defer source.Close()
 		k := rapid.IntRange(1, len(log.entries)).Draw(t, "k")
@@ -164,7 +164,7 @@ func TestChunksOfALongLedgerFollowItsTiles(t *testing.T) {
 func TestAChunkOfLargeLeavesIsShorter(t *testing.T) {
 	log := newTestLog()
 	for i := range 30 {
-		log.publish(log.acquirer, "", subjects(512*i, 512)...)
+		log.publish(log.acquirer, "", subjectRange(512*i, 512)...)
 	}
 	source := openStore(t, t.TempDir(), Options{})
 	defer source.Close()

@@ -61,7 +61,7 @@ func newFixture(t *testing.T) *fixture {
 		}
 		s = openStore(t, live, Options{})
 		for i := range 6 {
-			log.publish(log.acquirer, fmt.Sprint("note ", part), subjects(60*(part+i), 60)...)
+			log.publish(log.acquirer, fmt.Sprint("note ", part), subjectRange(60*(part+i), 60)...)
 		}
 		if source := []byte("rules"); part == 0 {
 			body := risk.NewBody(source)

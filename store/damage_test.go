@@ -18,7 +18,7 @@ import (
 )
 
 // subjectRange returns n consecutive subject numbers, starting at from.
-func subjects(from, n int) []int {
+func subjectRange(from, n int) []int {
 	list := make([]int, n)
 	for i := range list {
 		list[i] = from + i
@@ -28,7 +28,7 @@ func subjects(from, n int) []int {
 
 // countTokens scans and counts the tokens of all listed subjects. It treats a panic in badger as
 // detected damage, because a node that crashes gives no wrong answer.
-func tokensOf(s *Store) (n int, err error) {
+func countTokens(s *Store) (n int, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = ErrDamaged
@@ -44,7 +44,7 @@ func TestScanOfADamagedStateFails(t *testing.T) {
 	const each, commands = 500, 8
 	log := newTestLog()
 	for i := range commands {
-		log.publish(log.acquirer, "", subjects(i*each, each)...)
+		log.publish(log.acquirer, "", subjectRange(i*each, each)...)
 	}
 	intactDir := t.TempDir()
 	s := openStore(t, intactDir, Options{})
@@ -78,7 +78,7 @@ func TestScanOfADamagedStateFails(t *testing.T) {
 		if err != nil {
 			t.Fatalf("open: %v", err)
 		}
-		n, err := tokensOf(damaged)
+		n, err := countTokens(damaged)
 		if err == nil && n != each*commands {
 			t.Errorf("damage at %d/20: %d tokens of %d and no error", part+1, n, each*commands)
 		}
@@ -118,7 +118,7 @@ func forgeImage(image []byte, change func(image []byte) []byte) []byte {
 
 // findImageRecord returns the byte range of a record in an image. The range includes the record's
 // kind, its key and value, and their lengths.
-func findPart(t *testing.T, image, key []byte) (from, to int) {
+func findImageRecord(t *testing.T, image, key []byte) (from, to int) {
 	t.Helper()
 	framed := append(binary.BigEndian.AppendUint32([]byte{key[0]}, uint32(len(key))), key...)
 	from = bytes.Index(image, framed)
@@ -133,7 +133,7 @@ func findPart(t *testing.T, image, key []byte) (from, to int) {
 // nor bodies (the contents of listings). If an image without one of them were accepted, payment
 // checks would miss a listed subject.
 func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
-	log := newTestLogOf(7) // each body is a part of its own
+	log := newTestLogWithProtocol(7) // each body is a part of its own
 	rules := risk.NewBody([]byte("rules"))
 	log.propose(log.hub, &risk.PublishRules{Hash: sha(rules.Data)}, []risk.Item{{Op: risk.ItemDocument, Commitment: rules.Commit()}}, []risk.Body{rules})
 	log.publish(log.acquirer, "", 1, 2, 3)
@@ -141,9 +141,9 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 	defer source.Close()
 	mustApply(t, source, log.entries)
 	image := imageOf(t, source)
-	link := log.linkOf(2)
+	link := log.lookupKeyOf(2)
 	without := func(image []byte) []byte {
-		from, to := findPart(t, image, link)
+		from, to := findImageRecord(t, image, link)
 		return append(image[:from], image[to:]...)
 	}
 	addToLinkCount := func(image []byte, by int) []byte {
@@ -153,7 +153,7 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 	}
 	flipped := func(key []byte) func([]byte) []byte {
 		return func(image []byte) []byte {
-			_, to := findPart(t, image, key)
+			_, to := findImageRecord(t, image, key)
 			image[to-1] ^= 1
 			return image
 		}
@@ -164,17 +164,17 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 		"a link is missing and was not counted": func(image []byte) []byte { return addToLinkCount(without(image), -1) },
 		"a link leads to another listing":       flipped(link),
 		"a link leads to a listing about something else": func(image []byte) []byte {
-			from, to := findPart(t, image, log.linkOf(3))
-			extra := bytes.Replace(image[from:to], log.linkOf(3), log.linkOf(9), 1)
+			from, to := findImageRecord(t, image, log.lookupKeyOf(3))
+			extra := bytes.Replace(image[from:to], log.lookupKeyOf(3), log.lookupKeyOf(9), 1)
 			return addToLinkCount(slices.Concat(image[:to], extra, image[to:]), 1)
 		},
 		"a rule set is altered": flipped(bodyKey(risk.ItemID{Leaf: leaf - 1})),
 		"a body is missing": func(image []byte) []byte {
-			from, to := findPart(t, image, bodyKey(risk.ItemID{Leaf: leaf, Item: 1}))
+			from, to := findImageRecord(t, image, bodyKey(risk.ItemID{Leaf: leaf, Item: 1}))
 			return append(image[:from], image[to:]...)
 		},
 		"a body that nobody needs": func(image []byte) []byte {
-			_, to := findPart(t, image, bodyKey(risk.ItemID{Leaf: leaf, Item: 2}))
+			_, to := findImageRecord(t, image, bodyKey(risk.ItemID{Leaf: leaf, Item: 2}))
 			key := bodyKey(risk.ItemID{Leaf: leaf, Item: 9})
 			extra := append(binary.BigEndian.AppendUint32([]byte{key[0]}, uint32(len(key))), key...)
 			extra = append(binary.BigEndian.AppendUint32(extra, 16), make([]byte, 16)...)
@@ -204,7 +204,7 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 // the former, but cannot change the latter, which the other nodes have signed.
 func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	log := newTestLog()
-	node := &risk.NodeRecord{Node: risk.ID{7}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
+	node := &risk.NodeRecord{Node: risk.ID{7}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicKeyOf(log.hub.keys[0])}
 	log.propose(log.hub, node, nil, nil)
 	source := openStore(t, t.TempDir(), Options{Network: log.network})
 	defer source.Close()
@@ -212,7 +212,7 @@ func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	key := append([]byte{risk.TableNodes}, node.Node[:]...)
 	moved := forgeImage(imageOf(t, source), func(image []byte) []byte {
 		lanes := image[len(imageMagic)+len(risk.Hash{})+4+metaFixedBytes-lthash.Size:][:lthash.Size]
-		_, to := findPart(t, image, key)
+		_, to := findImageRecord(t, image, key)
 		at := bytes.LastIndex(image[:to], []byte("n:1"))
 		from := bytes.LastIndex(image[:at], key) + len(key) + 4
 		sum, e := lthash.Parse(lanes), lthash.NewHasher()
@@ -230,7 +230,7 @@ func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 }
 
 // deleteKeyDirectly deletes a key in the newest version, without the store's knowledge.
-func deleteNewest(t *testing.T, s *Store, key []byte) {
+func deleteKeyDirectly(t *testing.T, s *Store, key []byte) {
 	t.Helper()
 	c := s.begin()
 	if err := c.delete(key); err != nil {
@@ -257,10 +257,10 @@ func TestDamageStopsTheStoreForGood(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
 			defer s.Close()
 			id := risk.ListingID{Leaf: mustApply(t, s, log.entries)[len(log.entries)-1].Leaf}
-			deleteNewest(t, s, lost.key(id))
+			deleteKeyDirectly(t, s, lost.key(id))
 			from := len(log.entries)
 			late := newAuthor('c', 1)
-			log.propose(log.hub, &risk.Admit{Reporter: late.id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(late.keys[0])}}, nil, nil)
+			log.propose(log.hub, &risk.Admit{Reporter: late.id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicKeyOf(late.keys[0])}}, nil, nil)
 			log.publish(log.acquirer, "again", 1)
 			log.publish(log.bank, "", 3)
 			results := s.Apply(log.entries[from:])
@@ -288,7 +288,7 @@ func TestASmallRecordThatIsLostStopsTheStart(t *testing.T) {
 	dir := t.TempDir()
 	s := openStore(t, dir, Options{})
 	mustApply(t, s, log.entries)
-	deleteNewest(t, s, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...))
+	deleteKeyDirectly(t, s, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...))
 	mustClose(t, s)
 	if _, err := Open(dir, Options{Logger: discardLogger}); !errors.Is(err, ErrDamaged) {
 		t.Errorf("opened: %v", err)
@@ -299,7 +299,7 @@ func TestFailedCommitAppliesNothing(t *testing.T) {
 	log := newTestLog()
 	s := openStore(t, t.TempDir(), Options{OnCut: func(TransactionChanges) { t.Error("OnCut was called although the commit failed") }})
 	mustClose(t, s) // badger takes no commit any more
-	for i, r := range s.Apply(log.addOtherEntries(2)) {
+	for i, r := range s.Apply(log.addNoOpEntries(2)) {
 		if r.Err == nil || r.Result.Leaf {
 			t.Errorf("entry %d: %+v", i, r)
 		}

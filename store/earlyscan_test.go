@@ -53,12 +53,12 @@ func TestEarlyScanRefusesForgedLinksAndBodies(t *testing.T) {
 	source, log, entry := openWithManyListings(t)
 	snapshot := imageOf(t, source)
 	removeLink := func(image []byte) []byte {
-		from, to := findPart(t, image, log.linkOf(7))
+		from, to := findImageRecord(t, image, log.lookupKeyOf(7))
 		return slices.Delete(image, from, to)
 	}
 	flipLastBit := func(key []byte) func([]byte) []byte {
 		return func(image []byte) []byte {
-			_, to := findPart(t, image, key)
+			_, to := findImageRecord(t, image, key)
 			image[to-1] ^= 1
 			return image
 		}
@@ -71,16 +71,16 @@ func TestEarlyScanRefusesForgedLinksAndBodies(t *testing.T) {
 			return removeLink(image)
 		},
 		"extra link with an empty value": func(image []byte) []byte {
-			key := log.linkOf(7)
-			_, end := findPart(t, image, key)
+			key := log.lookupKeyOf(7)
+			_, end := findImageRecord(t, image, key)
 			key[len(key)-1]++
 			part := append(binary.BigEndian.AppendUint32([]byte{key[0]}, uint32(len(key))), key...)
 			return slices.Insert(image, end, append(part, 0, 0, 0, 0)...)
 		},
-		"link to another listing": flipLastBit(log.linkOf(7)),
+		"link to another listing": flipLastBit(log.lookupKeyOf(7)),
 		"swapped links": func(image []byte) []byte {
-			_, a := findPart(t, image, log.linkOf(7))
-			_, b := findPart(t, image, log.linkOf(8))
+			_, a := findImageRecord(t, image, log.lookupKeyOf(7))
+			_, b := findImageRecord(t, image, log.lookupKeyOf(8))
 			image[a-1], image[b-1] = image[b-1], image[a-1]
 			return image
 		},

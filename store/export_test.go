@@ -26,7 +26,7 @@ func TestExportVisitsTheLinkedListings(t *testing.T) {
 		defer os.RemoveAll(dir)
 		log := newTestLog()
 		log.reportNightly(t, rapid.IntRange(1, 12).Draw(t, "nights"))
-		log.grow(t, rapid.IntRange(0, 20).Draw(t, "entries"))
+		log.addRandomEntries(t, rapid.IntRange(0, 20).Draw(t, "entries"))
 		s := openStore(t, filepath.Join(dir, "s"), Options{})
 		defer s.Close()
 		mustApply(t, s, log.entries)
@@ -74,7 +74,7 @@ func TestExportDetectsDamagedState(t *testing.T) {
 	initialCount := len(log.entries)
 	log.publish(log.acquirer, "", 4)
 	for name, corrupt := range map[string]func(t *testing.T, s *Store, key []byte){
-		"a listing is missing": deleteNewest,
+		"a listing is missing": deleteKeyDirectly,
 		"a listing and its link have different versions": func(t *testing.T, s *Store, key []byte) {
 			stateTx := s.begin()
 			raw, _, err := stateTx.readUncached(key)

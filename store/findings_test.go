@@ -12,7 +12,7 @@ import (
 func TestFindingsOfSkipsConfirmationMarker(t *testing.T) {
 	log := newTestLog()
 	report := log.publish(log.acquirer, "one", 1)
-	id := idOf(t, log, report)
+	id := firstListingIDOf(t, log, report)
 	log.propose(log.bank, &risk.Findings{List: []risk.Finding{{Target: id, Result: risk.FoundCorrect}}}, nil, nil)
 	s := openStore(t, t.TempDir(), Options{})
 	defer mustClose(t, s)

@@ -11,7 +11,7 @@ import (
 func TestForeseeNodesPredictsWithoutAChange(t *testing.T) {
 	log := newTestLog()
 	record := func(name byte, raft string) *risk.NodeRecord {
-		return &risk.NodeRecord{Node: risk.ID{name}, Name: string(name), Institution: "i", Raft: raft, API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
+		return &risk.NodeRecord{Node: risk.ID{name}, Name: string(name), Institution: "i", Raft: raft, API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicKeyOf(log.hub.keys[0])}
 	}
 	log.propose(log.hub, record('n', "n:1"), nil, nil)
 	s := openStore(t, t.TempDir(), Options{Network: log.network})
@@ -58,7 +58,7 @@ func TestForeseeNodesWorksBehindManyReports(t *testing.T) {
 		log.publish(log.acquirer, strings.Repeat("x", risk.MaxTextBytes), many...)
 	}
 	log.propose(log.hub, &risk.NodeRecord{Node: risk.ID{'n'}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h",
-		Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}, nil, nil)
+		Suffrage: risk.Voter, LogKey: publicKeyOf(log.hub.keys[0])}, nil, nil)
 	nodes, err := s.PreviewNodes(log.entries[applied:])
 	if err != nil || len(nodes) != 1 {
 		t.Errorf("%d nodes, %v", len(nodes), err)

@@ -14,7 +14,7 @@ import (
 // binaries until the network switches to protocol 8. From then on, the state, snapshots and backups
 // use format 6, so that the old binaries reject them.
 func TestFormatChangesWithProtocol8(t *testing.T) {
-	dir, log := t.TempDir(), newTestLogOf(7)
+	dir, log := t.TempDir(), newTestLogWithProtocol(7)
 	s := openStore(t, dir, Options{})
 	log.publish(log.acquirer, "", 1, 2, 3)
 	mustApply(t, s, log.entries)

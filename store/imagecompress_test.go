@@ -10,7 +10,7 @@ import (
 // Released versions cannot decompress a snapshot, and they may run until protocol 8 is activated.
 func TestSnapshotIsCompressedFromProtocol8On(t *testing.T) {
 	for protocol, wantPrefix := range map[uint32]string{7: imageMagic, 8: compressedMagic} {
-		log := newTestLogOf(protocol)
+		log := newTestLogWithProtocol(protocol)
 		log.publish(log.acquirer, "", 1, 2, 3)
 		source := openStore(t, t.TempDir(), Options{})
 		mustApply(t, source, log.entries)

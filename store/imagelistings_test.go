@@ -55,7 +55,7 @@ func TestProtocol8SnapshotWithWrongBodyIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			forged := forgeImage(imageOf(t, source), func(snapshot []byte) []byte {
-				from, to := findPart(t, snapshot, key)
+				from, to := findImageRecord(t, snapshot, key)
 				lengthOffset := from + 1 + 4 + len(key)
 				record, body, err := splitListing(snapshot[lengthOffset+4 : to])
 				if err != nil {
@@ -76,7 +76,7 @@ func TestProtocol8SnapshotWithWrongBodyIsRefused(t *testing.T) {
 // Binaries that support only protocol 7 expect each body as a separate entry in a snapshot, even if
 // the sender stores the body in its listing's record.
 func TestProtocol7SnapshotStoresBodiesSeparately(t *testing.T) {
-	log := newTestLogOf(7)
+	log := newTestLogWithProtocol(7)
 	log.publish(log.acquirer, "", 1, 2)
 	log.publish(log.acquirer, strings.Repeat("x", maxInlineBodyBytes), 3)
 	source := openStore(t, t.TempDir(), Options{})

@@ -60,7 +60,7 @@ func TestCountInForceAgreesWithTheListings(t *testing.T) {
 		s := openStore(t, dir, Options{})
 		defer mustClose(t, s)
 		for range 4 {
-			log.grow(t, 12)
+			log.addRandomEntries(t, 12)
 			mustApply(t, s, log.entries)
 			log.entries = nil
 			got := mustCountInForce(t, s, log.now)
@@ -80,7 +80,7 @@ func TestCountInForceIsUnknownDuringFirstScan(t *testing.T) {
 	defer mustClose(t, s)
 	mustApply(t, s, log.entries)
 	s.inForce.runningCount, s.inForce.done = &inForceCount{at: log.now}, make(chan struct{}) // pretend that a recount is running
-	if n, known := s.CountInForce(cancelled(), log.now); known {
+	if n, known := s.CountInForce(cancelledContext(), log.now); known {
 		t.Errorf("got a count of %d, want unknown during the first scan", n)
 	}
 }

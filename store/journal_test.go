@@ -73,7 +73,7 @@ func (j *Journal) findTransactions(t fataler, k Key) (list []string) {
 	return list
 }
 
-func keyOf(n, i int) Key { return Key{risk.KindPhone, tokenOf(n*1000 + i)} }
+func phoneKeyOfSubject(n, i int) Key { return Key{risk.KindPhone, tokenOf(n*1000 + i)} }
 
 func TestNoteIsReadBackUnchanged(t *testing.T) {
 	n := newPaymentNote(3, 4, startTime)
@@ -112,7 +112,7 @@ func TestNotesAreFoundOnlyByTheirTokens(t *testing.T) {
 	shared := newPaymentNote(2, 2, startTime)
 	shared.Asked[0] = newPaymentNote(1, 1, 0).Asked[0]
 	j.mustWrite(t, startTime, newPaymentNote(1, 3, startTime), shared)
-	for k, want := range map[Key]string{keyOf(1, 0): "[T-001 T-002]", keyOf(1, 2): "[T-001]", keyOf(2, 1): "[T-002]", keyOf(2, 0): "[]", keyOf(3, 0): "[]",
+	for k, want := range map[Key]string{phoneKeyOfSubject(1, 0): "[T-001 T-002]", phoneKeyOfSubject(1, 2): "[T-001]", phoneKeyOfSubject(2, 1): "[T-002]", phoneKeyOfSubject(2, 0): "[]", phoneKeyOfSubject(3, 0): "[]",
 		{risk.KindDevice, tokenOf(1000)}: "[]"} {
 		if got := fmt.Sprint(j.findTransactions(t, k)); got != want {
 			t.Errorf("%v finds %s, want %s", k, got, want)
@@ -132,7 +132,7 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 		notes = append(notes, n)
 	}
 	j.mustWrite(t, startTime, notes...)
-	if err := j.SearchToken(ctx, keyOf(1, 0), findOneAlert); err != nil {
+	if err := j.SearchToken(ctx, phoneKeyOfSubject(1, 0), findOneAlert); err != nil {
 		t.Fatal(err)
 	}
 	if err := j.SearchAll(ctx, findOneAlert); err != nil {
@@ -141,7 +141,7 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 	if list, lost, err := j.Alerts(0, 2*many); err != nil || lost != 0 || len(list) != many || list[many-1].Transaction != fmt.Sprint(many-1) {
 		t.Errorf("%d alerts, %d lost, %v; want %d", len(list), lost, err, many)
 	}
-	if err := j.SearchAll(cancelled(), findOneAlert); !errors.Is(err, context.Canceled) {
+	if err := j.SearchAll(cancelledContext(), findOneAlert); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled search: got %v, want context.Canceled", err)
 	}
 }
@@ -155,7 +155,7 @@ func TestOldestNotesAreDeletedByAgeAndSize(t *testing.T) {
 	if s := j.Stats(); s.Notes != 20 || s.Bytes > j.opts.Bytes {
 		t.Errorf("%d notes of %d bytes are kept; 20 have room", s.Notes, s.Bytes)
 	}
-	if got := fmt.Sprint(j.findTransactions(t, keyOf(79, 4)), j.findTransactions(t, keyOf(80, 4))); got != "[] [T-080]" {
+	if got := fmt.Sprint(j.findTransactions(t, phoneKeyOfSubject(79, 4)), j.findTransactions(t, phoneKeyOfSubject(80, 4))); got != "[] [T-080]" {
 		t.Errorf("found %s, want the newest alone", got)
 	}
 	j.mustWrite(t, startTime+5*minute, newPaymentNote(100, 5, startTime+5*minute))
@@ -312,7 +312,7 @@ func BenchmarkJournal(b *testing.B) {
 	for i := range b.N {
 		n := newPaymentNote(i, 5, startTime)
 		for a := range n.Asked {
-			n.Asked[a].Token = tokenLike(i*8 + a)
+			n.Asked[a].Token = realisticToken(i*8 + a)
 		}
 		if batch = append(batch, n); len(batch) == 512 || i == b.N-1 {
 			j.mustWrite(b, startTime, batch...)
@@ -335,7 +335,7 @@ func BenchmarkJournal(b *testing.B) {
 }
 
 // realisticToken returns a token that is as random as a real one.
-func tokenLike(n int) risk.Token {
+func realisticToken(n int) risk.Token {
 	hash := sha(numberedKey(0, uint64(n)))
 	return risk.Token(hash[:16])
 }

@@ -21,12 +21,12 @@ func TestOlderLinksOfATokenAreRefused(t *testing.T) {
 		after  int64
 		change func(log *testLog, first *risk.Signed)
 	}{
-		"another reporter":      {10 * minute, func(log *testLog, _ *risk.Signed) { log.publish(log.bank, "second", subjects(0, 400)...) }},
-		"renewed after its end": {10 * minute, func(log *testLog, _ *risk.Signed) { log.publish(log.acquirer, "again", subjects(0, 400)...) }},
-		"revised":               {1, func(log *testLog, _ *risk.Signed) { log.publish(log.acquirer, "worse", subjects(0, 400)...) }},
+		"another reporter":      {10 * minute, func(log *testLog, _ *risk.Signed) { log.publish(log.bank, "second", subjectRange(0, 400)...) }},
+		"renewed after its end": {10 * minute, func(log *testLog, _ *risk.Signed) { log.publish(log.acquirer, "again", subjectRange(0, 400)...) }},
+		"revised":               {1, func(log *testLog, _ *risk.Signed) { log.publish(log.acquirer, "worse", subjectRange(0, 400)...) }},
 		"lifted": {1, func(log *testLog, first *risk.Signed) {
-			log.lift(log.acquirer, idOf(t, log, first))
-			log.publish(log.bank, "others", subjects(200, 400)...)
+			log.lift(log.acquirer, firstListingIDOf(t, log, first))
+			log.publish(log.bank, "others", subjectRange(200, 400)...)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,15 +74,15 @@ func TestTokenSumsEqualThoseOfTheScan(t *testing.T) {
 			sums[one.Key] += one.Delta
 		}
 	}})
-	first := log.publish(log.acquirer, "one", subjects(0, 50)...)
-	log.publish(log.bank, "two", subjects(20, 50)...)
+	first := log.publish(log.acquirer, "one", subjectRange(0, 50)...)
+	log.publish(log.bank, "two", subjectRange(20, 50)...)
 	mustApply(t, s, log.entries)
 	from := len(log.entries)
-	log.publish(log.acquirer, "worse", subjects(10, 30)...)
-	log.reportAction(log.bank, risk.HoldFunds, idOf(t, log, first))
-	log.suspendOrResume(log.hub, risk.ItemSuspend, idOf(t, log, first))
-	log.lift(log.acquirer, idOf(t, log, first))
-	log.publish(log.acquirer, "worse still", subjects(5, 10)...)
+	log.publish(log.acquirer, "worse", subjectRange(10, 30)...)
+	log.reportAction(log.bank, risk.HoldFunds, firstListingIDOf(t, log, first))
+	log.suspendOrResume(log.hub, risk.ItemSuspend, firstListingIDOf(t, log, first))
+	log.lift(log.acquirer, firstListingIDOf(t, log, first))
+	log.publish(log.acquirer, "worse still", subjectRange(5, 10)...)
 	log.now += 20 * 365 * 24 * 60 * minute // nothing is kept for so long
 	for range 4 {
 		log.publish(log.acquirer, "much later", 900)
@@ -110,7 +110,7 @@ func TestTokenSumsEqualThoseOfTheScan(t *testing.T) {
 	mustClose(t, s)
 }
 
-func idOf(t *testing.T, log *testLog, signed *risk.Signed) risk.ListingID {
+func firstListingIDOf(t *testing.T, log *testLog, signed *risk.Signed) risk.ListingID {
 	t.Helper()
 	for i, e := range log.entries {
 		if entry, err := risk.DecodeEntry(e.Data); err == nil && entry.Signed.ID() == signed.ID() {

@@ -58,7 +58,7 @@ func requireImageError(t *testing.T, what func() error) {
 // A worker that finds a bad record ends. The other goroutines must not wait for it for ever.
 func TestBadRecordBeforeManyOthersIsRefused(t *testing.T) {
 	log := newTestLog()
-	log.publish(log.acquirer, "", subjects(0, 4)...)
+	log.publish(log.acquirer, "", subjectRange(0, 4)...)
 	image, at := makeImage(t, log)
 	head := len(imageMagic) + len(risk.Hash{})
 	for range 3 {
@@ -83,7 +83,7 @@ func TestBadRecordBeforeManyOthersIsRefused(t *testing.T) {
 func TestArchiveWithAFlippedBitIsRefused(t *testing.T) {
 	log := newTestLog()
 	for i := range 40 {
-		log.publish(log.acquirer, "", subjects(500*i, 500)...)
+		log.publish(log.acquirer, "", subjectRange(500*i, 500)...)
 	}
 	source := openStore(t, t.TempDir(), Options{})
 	mustApply(t, source, log.entries)

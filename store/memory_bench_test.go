@@ -21,7 +21,7 @@ func BenchmarkMemoryOfAnImport(b *testing.B) {
 	for b.Loop() {
 		b.StopTimer()
 		log.entries = log.entries[:0]
-		log.publish(log.acquirer, "", subjects(n*each, each)...)
+		log.publish(log.acquirer, "", subjectRange(n*each, each)...)
 		b.StartTimer()
 		mustApply(b, s, log.entries)
 		if n++; n%often == 0 {

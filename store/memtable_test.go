@@ -10,7 +10,7 @@ import (
 
 // addLargestCommand adds the command that needs the largest transaction. It revises as many
 // listings as possible, each with the longest body that still fits into one entry.
-func (log *testLog) reviseLargest(note string) {
+func (log *testLog) addLargestCommand(note string) {
 	text := strings.Repeat("x", risk.MaxTextBytes)
 	var items []risk.Item
 	var bodies []risk.Body
@@ -48,10 +48,10 @@ func (log *testLog) publishCaseMembers() {
 func TestSmallestTableInMemoryHoldsTheLargestCommand(t *testing.T) {
 	log := newTestLog()
 	log.publishCaseMembers()
-	log.reviseLargest("")
-	log.reviseLargest("again")
+	log.addLargestCommand("")
+	log.addLargestCommand("again")
 	for i := range 17 {
-		log.publish(log.bank, "", subjects(512*i, 512)...)
+		log.publish(log.bank, "", subjectRange(512*i, 512)...)
 	}
 	if n := len(log.entries[len(newTestLog().entries)+risk.MaxIndirectChanges].Data); n > risk.MaxEntryBytes || n < risk.MaxEntryBytes-16<<10 {
 		t.Fatalf("the largest command has %d bytes of %d", n, risk.MaxEntryBytes)

@@ -22,7 +22,7 @@ func TestRecordsMissingAfterAMergeAreNoticed(t *testing.T) {
 		if part == 0 {
 			from = 0
 		}
-		log.publish(log.acquirer, "", subjects(400*part, 400)...)
+		log.publish(log.acquirer, "", subjectRange(400*part, 400)...)
 		mustApply(t, s, log.entries[from:])
 		mustClose(t, s)
 	}
@@ -89,10 +89,10 @@ func TestATableThatIsBeingRemovedIsNotDamage(t *testing.T) {
 // If a program exports the listings and stops reading, raft must still be able to install an image.
 func TestSlowReaderDoesNotDelayAnImage(t *testing.T) {
 	log := newTestLog()
-	log.publish(log.acquirer, "one", subjects(0, 50)...)
+	log.publish(log.acquirer, "one", subjectRange(0, 50)...)
 	s, ahead := openStore(t, t.TempDir(), Options{}), openStore(t, t.TempDir(), Options{})
 	mustApply(t, s, log.entries)
-	log.publish(log.acquirer, "two", subjects(50, 50)...)
+	log.publish(log.acquirer, "two", subjectRange(50, 50)...)
 	mustApply(t, ahead, log.entries)
 	reader, version := s.Reader(), s.Version()
 	sending, goOn, read := make(chan struct{}), make(chan struct{}), make(chan int)

@@ -13,7 +13,7 @@ import (
 const tablesOfProtocol2 = "cdehiklnoprstuvwy"
 
 func TestProtocol2BinariesRejectNewerState(t *testing.T) {
-	s, log := openStore(t, t.TempDir(), Options{}), newTestLogOf(2)
+	s, log := openStore(t, t.TempDir(), Options{}), newTestLogWithProtocol(2)
 	defer mustClose(t, s)
 	isRefused := func() bool {
 		recordCount := 0

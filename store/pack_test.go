@@ -13,7 +13,7 @@ import (
 )
 
 // applySmallCommands applies the given number of small commands in batches.
-func applyMany(t *testing.T, s *Store, log *testLog, commands int) {
+func applySmallCommands(t *testing.T, s *Store, log *testLog, commands int) {
 	t.Helper()
 	for i := range commands {
 		log.publish(log.acquirer, "", i)
@@ -105,16 +105,16 @@ func TestLeavesFromOlderReleaseArePackedLater(t *testing.T) {
 	dir, log := t.TempDir(), newTestLog()
 	s := openStore(t, dir, Options{})
 	disablePacking(s)
-	applyMany(t, s, log, 1500)
+	applySmallCommands(t, s, log, 1500)
 	leaves := readAllLeaves(t, s)
 	mustClose(t, s)
 
 	s = openStore(t, dir, Options{})
 	verifyLedger(t, s, leaves)
-	applyMany(t, s, log, 1)
+	applySmallCommands(t, s, log, 1)
 	mustClose(t, s)
 	s = openStore(t, dir, Options{})
-	applyMany(t, s, log, 1)
+	applySmallCommands(t, s, log, 1)
 	defer mustClose(t, s)
 	if n := countKeysUnder(t, s, prefixLeaf); n > 3*ledger.TileWidth {
 		t.Errorf("%d leaves are not packed", n)
@@ -124,15 +124,15 @@ func TestLeavesFromOlderReleaseArePackedLater(t *testing.T) {
 
 // Before protocol 5, an operator may downgrade to a release that cannot read packed leaves.
 func TestNothingIsPackedBeforeProtocol5(t *testing.T) {
-	s, log := openStore(t, t.TempDir(), Options{}), newTestLogOf(firstProtocolWithPacks-1)
+	s, log := openStore(t, t.TempDir(), Options{}), newTestLogWithProtocol(firstProtocolWithPacks-1)
 	defer mustClose(t, s)
-	applyMany(t, s, log, 1300)
+	applySmallCommands(t, s, log, 1300)
 	if n := countKeysUnder(t, s, prefixPack); n > 0 {
 		t.Errorf("%d tiles are packed under protocol %d", n, firstProtocolWithPacks-1)
 	}
 	log.propose(log.hub, &risk.RaiseProtocol{Version: firstProtocolWithPacks}, nil, nil)
-	applyMany(t, s, log, 1)
-	applyMany(t, s, log, 1)
+	applySmallCommands(t, s, log, 1)
+	applySmallCommands(t, s, log, 1)
 	if n := countKeysUnder(t, s, prefixPack); n == 0 {
 		t.Error("got no packs after the protocol upgrade, want at least one")
 	}
@@ -142,7 +142,7 @@ func TestNothingIsPackedBeforeProtocol5(t *testing.T) {
 func TestBackupIncludesPackedLeaves(t *testing.T) {
 	s, log := openStore(t, t.TempDir(), Options{}), newTestLog()
 	defer mustClose(t, s)
-	applyMany(t, s, log, 1300)
+	applySmallCommands(t, s, log, 1300)
 	leaves := readAllLeaves(t, s)
 
 	var archive bytes.Buffer
@@ -156,7 +156,7 @@ func TestBackupIncludesPackedLeaves(t *testing.T) {
 	restored := openStore(t, dir, Options{})
 	defer mustClose(t, restored)
 	verifyLedger(t, restored, leaves)
-	applyMany(t, restored, log, 1)
+	applySmallCommands(t, restored, log, 1)
 	if n := countKeysUnder(t, restored, prefixPack); n == 0 {
 		t.Error("the restored leaves are not packed")
 	}
@@ -166,7 +166,7 @@ func TestBackupIncludesPackedLeaves(t *testing.T) {
 func TestDamagedPackIsFound(t *testing.T) {
 	dir, log := t.TempDir(), newTestLog()
 	s := openStore(t, dir, Options{})
-	applyMany(t, s, log, 1300)
+	applySmallCommands(t, s, log, 1300)
 	mustClose(t, s)
 	for name, value := range map[string][]byte{"empty": {}, "not zstd": []byte("nothing"), "a bundle of empty leaves": zstdCodec().EncodeAll(make([]byte, 2*ledger.TileWidth), nil)} {
 		t.Run(name, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 func TestFindPaidTokensReturnsOnlyAllowedPayments(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{})
 	defer j.Close()
-	tokens := []risk.Token{keyOf(5, 0).Token, keyOf(1, 1).Token, keyOf(2, 0).Token, keyOf(3, 0).Token, keyOf(4, 0).Token, keyOf(1, 0).Token}
+	tokens := []risk.Token{phoneKeyOfSubject(5, 0).Token, phoneKeyOfSubject(1, 1).Token, phoneKeyOfSubject(2, 0).Token, phoneKeyOfSubject(3, 0).Token, phoneKeyOfSubject(4, 0).Token, phoneKeyOfSubject(1, 0).Token}
 	findPaid := func(kind risk.Kind, tokens []risk.Token) []uint32 {
 		t.Helper()
 		indexes, err := j.FindPaidTokens(kind, tokens)

@@ -42,7 +42,7 @@ func (log *testLog) reportNightly(t *rapid.T, count int) {
 				log.propose(log.hub, &risk.ResetTime{Time: log.now}, nil, nil)
 			}
 		default:
-			log.publishFrom(log.acquirer, "", rapid.SampledFrom([]int64{0, log.now}).Draw(t, "source"), subset...)
+			log.publishWithSourceDate(log.acquirer, "", rapid.SampledFrom([]int64{0, log.now}).Draw(t, "source"), subset...)
 		}
 	}
 }

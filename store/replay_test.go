@@ -22,7 +22,7 @@ func TestReplayOfTheLeavesReturnsTheState(t *testing.T) {
 		}
 		defer os.RemoveAll(dir)
 		log := newTestLog()
-		log.grow(t, rapid.IntRange(5, 40).Draw(t, "entries"))
+		log.addRandomEntries(t, rapid.IntRange(5, 40).Draw(t, "entries"))
 		lived := openStore(t, filepath.Join(dir, "lived"), Options{})
 		defer lived.Close()
 		sent := map[uint64][]risk.Body{}

@@ -34,7 +34,7 @@ func listDir(t *testing.T, dir, name string) []os.DirEntry {
 func TestImageStopsWithoutDiskSpace(t *testing.T) {
 	log := newTestLog()
 	for i := range 8 {
-		log.publish(log.acquirer, string(make([]byte, 400)), subjects(500*i, 500)...)
+		log.publish(log.acquirer, string(make([]byte, 400)), subjectRange(500*i, 500)...)
 	}
 	source := openStore(t, t.TempDir(), Options{})
 	mustApply(t, source, log.entries)
@@ -102,7 +102,7 @@ func TestImageChecksDiskSpaceBeforeTheFirstByte(t *testing.T) {
 func TestImageStopsIfItIsNotWanted(t *testing.T) {
 	log := newTestLog()
 	for i := range 8 {
-		log.publish(log.acquirer, string(make([]byte, 400)), subjects(500*i, 500)...)
+		log.publish(log.acquirer, string(make([]byte, 400)), subjectRange(500*i, 500)...)
 	}
 	dir, unwanted := t.TempDir(), errors.New("nobody wants it")
 	s := openStore(t, dir, Options{})
@@ -176,7 +176,7 @@ func (m *firstWriteHook) Write(p []byte) (int, error) {
 func TestArchiveFailsIfAnImageReplacesTheState(t *testing.T) {
 	log := newTestLog()
 	for i := range 18 {
-		log.publish(log.acquirer, string(make([]byte, 400)), subjects(500*i, 500)...)
+		log.publish(log.acquirer, string(make([]byte, 400)), subjectRange(500*i, 500)...)
 	}
 	s, ahead := openStore(t, t.TempDir(), Options{}), openStore(t, t.TempDir(), Options{})
 	mustApply(t, s, log.entries)

@@ -59,7 +59,7 @@ func TestTheSameEntriesGiveTheSameRoot(t *testing.T) {
 		}
 		defer os.RemoveAll(dir)
 		log := newTestLog()
-		log.grow(t, rapid.IntRange(5, 40).Draw(t, "entries"))
+		log.addRandomEntries(t, rapid.IntRange(5, 40).Draw(t, "entries"))
 		want := openStore(t, filepath.Join(dir, "whole"), Options{Network: log.network})
 		defer want.Close()
 		wanted := headsOf(mustApply(t, want, log.entries))

@@ -15,7 +15,7 @@ import (
 // createManyTables creates and closes a state whose badger tables are separated by key prefix, as
 // in a large state. It returns the tables that are fully verified only after Open, and those that
 // are verified before.
-func manyTables(t testing.TB, dir string) (log *testLog, verifiedLater, verifiedFirst []tableRef) {
+func createManyTables(t testing.TB, dir string) (log *testLog, verifiedLater, verifiedFirst []tableRef) {
 	t.Helper()
 	log = newTestLog()
 	const each = 256
@@ -88,7 +88,7 @@ func damageAt(t *testing.T, path string, at int64) {
 // checks, but applies nothing.
 func TestNothingIsAppliedToADamagedTable(t *testing.T) {
 	dir := t.TempDir()
-	log, verifiedLater, _ := manyTables(t, dir)
+	log, verifiedLater, _ := createManyTables(t, dir)
 	damageMiddleBlock(t, verifiedLater[0].path)
 	s := openStore(t, dir, Options{})
 	at := s.Position()
@@ -111,7 +111,7 @@ func TestNothingIsAppliedToADamagedTable(t *testing.T) {
 // are read before the first check.
 func TestDamagedTableOfLinksStopsTheStart(t *testing.T) {
 	dir := t.TempDir()
-	_, _, verifiedFirst := manyTables(t, dir)
+	_, _, verifiedFirst := createManyTables(t, dir)
 	for _, ref := range verifiedFirst {
 		sound, err := os.ReadFile(ref.path)
 		if err != nil {
@@ -135,7 +135,7 @@ func TestDamagedTableOfLinksStopsTheStart(t *testing.T) {
 // as the index of listings. So Open reads the first block of each table.
 func TestTableWithADamagedFirstBlockStopsTheStart(t *testing.T) {
 	dir := t.TempDir()
-	_, verifiedLater, _ := manyTables(t, dir)
+	_, verifiedLater, _ := createManyTables(t, dir)
 	damageFirstBlock(t, verifiedLater[0].path)
 	if s, err := Open(dir, Options{Logger: discardLogger}); err == nil {
 		mustClose(t, s)
@@ -149,7 +149,7 @@ func TestTableWithADamagedFirstBlockStopsTheStart(t *testing.T) {
 // it has read it.
 func TestMergedTableIsKeptUntilItWasRead(t *testing.T) {
 	dir := t.TempDir()
-	manyTables(t, dir)
+	createManyTables(t, dir)
 	s := openStore(t, dir, Options{})
 	if err := s.WaitForChecksums(ctx); err != nil {
 		t.Fatal(err)
@@ -173,7 +173,7 @@ func TestMergedTableIsKeptUntilItWasRead(t *testing.T) {
 func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		dir := t.TempDir()
-		_, verifiedLater, _ := manyTables(t, dir)
+		_, verifiedLater, _ := createManyTables(t, dir)
 		s := openStore(t, dir, Options{})
 		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
@@ -199,7 +199,7 @@ func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
 		dir := t.TempDir()
-		manyTables(t, dir)
+		createManyTables(t, dir)
 		s := openStore(t, dir, Options{})
 		gen := s.committed.Load().gen
 		if err := s.WaitForChecksums(ctx); err != nil {
@@ -248,7 +248,7 @@ func deleteDueKey(t *testing.T, gen *generation) {
 // command.
 func BenchmarkOpen(b *testing.B) {
 	dir := b.TempDir()
-	manyTables(b, dir)
+	createManyTables(b, dir)
 	for _, whole := range []bool{false, true} {
 		b.Run(map[bool]string{false: "answers", true: "applies"}[whole], func(b *testing.B) {
 			for b.Loop() {

@@ -17,7 +17,7 @@ import (
 func TestFailedImageLeavesNoFilesOrGoroutines(t *testing.T) {
 	log := newTestLog()
 	for i := range 8 {
-		log.publish(log.acquirer, string(make([]byte, 400)), subjects(500*i, 500)...)
+		log.publish(log.acquirer, string(make([]byte, 400)), subjectRange(500*i, 500)...)
 	}
 	image, at := makeImage(t, log)
 	for name, do := range failedInstalls(image, at) {

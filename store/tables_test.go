@@ -12,12 +12,12 @@ import (
 // Older nodes refuse an image with a table that they do not know. So the tables of a protocol must
 // not change.
 const (
-	tablesOf7 = "ACDEFGKMQRScdehijklnoprstuvwy"
-	newIn8    = "BLTW" // a test of package risk also ties them to protocol 8
+	tablesOfProtocol7      = "ACDEFGKMQRScdehijklnoprstuvwy"
+	tablesAddedInProtocol8 = "BLTW" // a test of package risk also ties them to protocol 8
 )
 
 func TestTablesOfAProtocolDoNotChange(t *testing.T) {
-	want := []byte(tablesOf7 + newIn8)
+	want := []byte(tablesOfProtocol7 + tablesAddedInProtocol8)
 	slices.Sort(want)
 	if risk.ProtocolVersion == 8 && string(tables) != string(want) {
 		t.Errorf("the tables are %s, and those of protocol 7 with the new ones are %s", tables, want)

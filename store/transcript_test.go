@@ -141,7 +141,7 @@ func (p *transcript) parseCommand(words []string) *risk.Signed {
 	one := func(i int) author { return who[rest[i]] }
 	params := map[string]func() risk.Params{
 		"admit": func() risk.Params {
-			return &risk.Admit{Reporter: one(0).id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(one(0).keys[0])}}
+			return &risk.Admit{Reporter: one(0).id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicKeyOf(one(0).keys[0])}}
 		},
 		"add-key":    func() risk.Params { return &risk.AddKey{Reporter: one(0).id, Key: spareKey()} },
 		"retire-key": func() risk.Params { return &risk.RetireKey{Reporter: one(0).id, Key: spareKey().ID()} },
@@ -172,13 +172,13 @@ func (p *transcript) parseCommand(words []string) *risk.Signed {
 	}
 }
 
-func spareKey() risk.PublicKey { return publicOf(newAuthor('s', 1).keys[0]) }
+func spareKey() risk.PublicKey { return publicKeyOf(newAuthor('s', 1).keys[0]) }
 
 func (p *transcript) foundNetwork(hub author) *risk.Signed {
 	known := p.w.network
 	p.w.network = risk.Hash{} // the founding command names no network
 	signed := p.w.sign(hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: 1, Threshold: 2,
-		HubKeys: []risk.PublicKey{publicOf(hub.keys[0]), publicOf(hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
+		HubKeys: []risk.PublicKey{publicKeyOf(hub.keys[0]), publicKeyOf(hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 	if p.w.network = known; known.IsZero() {
 		p.w.network = signed.ID()
 	}

@@ -113,7 +113,7 @@ func TestLargestUndoOrLiftFitsInSmallestMemTable(t *testing.T) {
 		log := newTestLog()
 		from := uint64(len(log.entries))
 		for i := range risk.MaxEarlierVersions + 2 {
-			log.publish(log.acquirer, fmt.Sprint(strings.Repeat("x", 300), i), subjects(0, risk.MaxItems)...)
+			log.publish(log.acquirer, fmt.Sprint(strings.Repeat("x", 300), i), subjectRange(0, risk.MaxItems)...)
 		}
 		var ids []risk.ListingID
 		var items []risk.Item

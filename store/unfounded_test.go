@@ -13,7 +13,7 @@ import (
 func newerProtocolFoundingCommand() (*testLog, *risk.Signed) {
 	log := &testLog{hub: newAuthor('h', 2), now: startTime}
 	return log, log.propose(log.hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion + 1, Threshold: 2,
-		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
+		HubKeys: []risk.PublicKey{publicKeyOf(log.hub.keys[0]), publicKeyOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}, nil, nil)
 }
 
 // A node that skipped the founding command would silently stay empty forever.

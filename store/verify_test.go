@@ -19,7 +19,7 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 	publishManyLeaves(log, 3)
 	command := log.publish(log.bank, "", 2).ID()
 	id := risk.ListingID{Leaf: 3}
-	record := recordAlone(t, log, id)
+	record := recordWithoutBody(t, log, id)
 	for what, one := range map[string]struct {
 		key      []byte
 		value    []byte // nil deletes the key
@@ -28,9 +28,9 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 		"a listing is lost":                           {risk.ListingRecordKey(id), nil, "1 of 2 listings"},
 		"an institution is lost":                      {append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...), nil, "small tables"},
 		"an outcome is forgotten":                     {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not match the digest"},
-		"a link is lost":                              {log.linkOf(1), nil, "1 of 2 links"},
-		"a link leads elsewhere":                      {log.linkOf(1), risk.ItemID{Leaf: 6}.AppendTo(nil), "listing 6.0"},
-		"a link leads nowhere":                        {log.linkOf(1), listingAt(1<<48+3, 0).AppendTo(nil), "listing 281474976710659.0"},
+		"a link is lost":                              {log.lookupKeyOf(1), nil, "1 of 2 links"},
+		"a link leads elsewhere":                      {log.lookupKeyOf(1), risk.ItemID{Leaf: 6}.AppendTo(nil), "listing 6.0"},
+		"a link leads nowhere":                        {log.lookupKeyOf(1), listingAt(1<<48+3, 0).AppendTo(nil), "listing 281474976710659.0"},
 		"a body is lost":                              {risk.ListingRecordKey(id), joinListing(record, nil), "body 3.0"},
 		"a body is changed":                           {risk.ListingRecordKey(id), joinListing(record, make([]byte, 40)), "body 3.0"},
 		"a body is there twice":                       {bodyKey(id), make([]byte, 40), "3 bodies for 2"},
@@ -85,12 +85,12 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 		"the body of a revision is changed":           {put: bodyKey(listingAt(4, 0)), value: make([]byte, 40), wantText: "body 4.0"},
 		"the body before a revision is there":         {lost: bodyKey(listingAt(4, 0)), put: bodyKey(first), value: make([]byte, 40), wantText: "body 3.0"},
 		"why it was lifted is lost":                   {lost: bodyKey(listingAt(5, 0)), wantText: "body 5.0"},
-		"a body beside its record is lost":            {put: risk.ListingRecordKey(again), value: joinListing(recordAlone(t, log, again), nil), wantText: "body 6.0"},
-		"a body stands beside a revision":             {put: risk.ListingRecordKey(first), value: joinListing(recordAlone(t, log, first), make([]byte, 40)), wantText: "stored with its first body"},
-		"a link leads to an older listing":            {put: log.linkOf(1), value: old.AppendTo(nil), wantText: "listing 6.0"},
-		"a link is of another subject":                {lost: log.linkOf(1), put: log.linkOf(9), value: again.AppendTo(nil), wantText: "listing 6.0"},
-		"the link of an unchanged listing is moved":   {lost: log.linkOf(2), put: log.linkOf(9), value: sound.AppendTo(nil), wantText: "listing 3.2"},
-		"a link is written again":                     {put: log.linkOf(2), value: sound.AppendTo(nil), wantText: "listing 3.2"},
+		"a body beside its record is lost":            {put: risk.ListingRecordKey(again), value: joinListing(recordWithoutBody(t, log, again), nil), wantText: "body 6.0"},
+		"a body stands beside a revision":             {put: risk.ListingRecordKey(first), value: joinListing(recordWithoutBody(t, log, first), make([]byte, 40)), wantText: "stored with its first body"},
+		"a link leads to an older listing":            {put: log.lookupKeyOf(1), value: old.AppendTo(nil), wantText: "listing 6.0"},
+		"a link is of another subject":                {lost: log.lookupKeyOf(1), put: log.lookupKeyOf(9), value: again.AppendTo(nil), wantText: "listing 6.0"},
+		"the link of an unchanged listing is moved":   {lost: log.lookupKeyOf(2), put: log.lookupKeyOf(9), value: sound.AppendTo(nil), wantText: "listing 3.2"},
+		"a link is written again":                     {put: log.lookupKeyOf(2), value: sound.AppendTo(nil), wantText: "listing 3.2"},
 		"a due key has the wrong time":                {lost: due, put: dueIndexKey(startTime, sound), value: dueBitmap, wantText: "30002 is due"},
 		"a due key names another listing":             {lost: due, put: dueIndexKey(startTime, listingAt(9, 9)), value: dueBitmap, wantText: "30002 is due"},
 		"a due bitmap has the wrong item":             {put: due, value: []byte{0, 0, 0, 0, 0, 0, 0, 2}, wantText: "30002 is due"},
@@ -134,7 +134,7 @@ func listingAt(leaf uint64, item uint16) risk.ListingID {
 }
 
 // recordWithoutBody returns the record of a listing without its body.
-func recordAlone(t *testing.T, log *testLog, id risk.ListingID) (record []byte) {
+func recordWithoutBody(t *testing.T, log *testLog, id risk.ListingID) (record []byte) {
 	t.Helper()
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
@@ -191,7 +191,7 @@ func TestAListingWithoutALinkAfterAResetOfTimeIsNoDamage(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()
 	mustApply(t, s, log.entries)
-	if id := idOf(t, log, newer); id != listingAt(4, 0) {
+	if id := firstListingIDOf(t, log, newer); id != listingAt(4, 0) {
 		t.Fatalf("the newer listing is %s", id)
 	}
 	if v := verifyAll(t, s); v.Listings != 2 || v.Links != 1 {
@@ -208,7 +208,7 @@ func TestVerifyAllStopsWhenItIsCancelled(t *testing.T) {
 	defer s.Close()
 	verifyAll(t, s) // an empty one
 	mustApply(t, s, log.entries)
-	if _, err := s.VerifyAll(cancelled()); err == nil || errors.Is(err, ErrDamaged) {
+	if _, err := s.VerifyAll(cancelledContext()); err == nil || errors.Is(err, ErrDamaged) {
 		t.Errorf("verified: %v", err)
 	}
 }

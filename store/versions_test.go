@@ -13,7 +13,7 @@ import (
 )
 
 // addNoOpEntries adds n entries that change nothing, and returns them.
-func (log *testLog) addOtherEntries(n int) []Entry {
+func (log *testLog) addNoOpEntries(n int) []Entry {
 	from := len(log.entries)
 	for range n {
 		log.addEntry(Other, nil)
@@ -36,7 +36,7 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 		}
 		log.publish(log.bank, "", 4)
 		mustApply(t, s, log.entries[len(log.entries)-1:])
-		for _, e := range log.addOtherEntries(maxKeptVersions + 1) {
+		for _, e := range log.addNoOpEntries(maxKeptVersions + 1) {
 			mustApply(t, s, []Entry{e})
 		}
 		if list, _, err := s.Reader().Standing(version, risk.KindIP, tokenOf(1)); err != nil || len(list) != 1 {
@@ -47,7 +47,7 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 	if err != nil || n != 3 {
 		t.Errorf("%d tokens, %v; want the 3 of its version", n, err)
 	}
-	mustApply(t, s, log.addOtherEntries(1))
+	mustApply(t, s, log.addNoOpEntries(1))
 	if err := s.Reader().Tokens(version, nil); !errors.Is(err, ErrVersionGone) {
 		t.Errorf("after the scan: got %v, want ErrVersionGone", err)
 	}
@@ -126,7 +126,7 @@ func TestReadsWorkWhileAnImageIsInstalled(t *testing.T) {
 			if err != nil || seen != 2 && seen != 3 {
 				return fmt.Errorf("%d listings, %v", seen, err)
 			}
-			if _, err := s.Verify(log.publishedBy(log.bank), log.now); err != nil {
+			if _, err := s.Verify(log.newUnsentReport(log.bank), log.now); err != nil {
 				return err
 			}
 			if err := s.Sync(); err != nil {
@@ -207,7 +207,7 @@ func TestLinksAreCounted(t *testing.T) {
 }
 
 // newUnsentReport returns a signed command that is not in the log.
-func (log *testLog) publishedBy(a author) *risk.Signed {
+func (log *testLog) newUnsentReport(a author) *risk.Signed {
 	item, body := log.newListing(9, "", day, 0)
 	return log.sign(a, &risk.Listings{}, []risk.Item{item}, []risk.Body{body})
 }

@@ -21,7 +21,7 @@ func TestListingsWithoutABodyAreVisited(t *testing.T) {
 	log.protect(7, 30*day)
 	mustApply(t, original, log.entries)
 	size, replayTime, from := original.Head().Size, log.now, len(log.entries)
-	ids := []risk.ListingID{idOf(t, log, lifted), idOf(t, log, current), idOf(t, log, twoSubjects)}
+	ids := []risk.ListingID{firstListingIDOf(t, log, lifted), firstListingIDOf(t, log, current), firstListingIDOf(t, log, twoSubjects)}
 
 	log.lift(log.acquirer, ids[0])
 	log.report(log.bank, "once more", 0, 4)

@@ -34,7 +34,7 @@ func newAuthor(name byte, keys int) author {
 	return a
 }
 
-func publicOf(key ed25519.PrivateKey) risk.PublicKey {
+func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
@@ -48,16 +48,16 @@ type testLog struct {
 }
 
 // newTestLog founds a network under the newest protocol, and admits two members.
-func newTestLog() *testLog { return newTestLogOf(risk.ProtocolVersion) }
+func newTestLog() *testLog { return newTestLogWithProtocol(risk.ProtocolVersion) }
 
 // newTestLogWithProtocol founds a network under the given protocol, and admits two members.
-func newTestLogOf(protocol uint32) *testLog {
+func newTestLogWithProtocol(protocol uint32) *testLog {
 	log := &testLog{hub: newAuthor('h', 2), acquirer: newAuthor('a', 1), bank: newAuthor('b', 1), now: startTime}
 	found := &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: protocol, Threshold: 2,
-		HubKeys: []risk.PublicKey{publicOf(log.hub.keys[0]), publicOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}
+		HubKeys: []risk.PublicKey{publicKeyOf(log.hub.keys[0]), publicKeyOf(log.hub.keys[1])}, EpochKey: risk.Hash{9}}
 	log.network = log.propose(log.hub, found, nil, nil).ID()
 	for _, a := range []author{log.acquirer, log.bank} {
-		log.propose(log.hub, &risk.Admit{Reporter: a.id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(a.keys[0])}}, nil, nil)
+		log.propose(log.hub, &risk.Admit{Reporter: a.id, Role: risk.RoleMember, Keys: []risk.PublicKey{publicKeyOf(a.keys[0])}}, nil, nil)
 	}
 	return log
 }
@@ -65,7 +65,7 @@ func newTestLogOf(protocol uint32) *testLog {
 func (log *testLog) sign(a author, p risk.Params, items []risk.Item, bodies []risk.Body) *risk.Signed {
 	c := &risk.Command{Network: log.network, Author: a.id, Time: log.now, NotAfter: log.now + 15*minute, Params: p, Items: items}
 	for _, key := range a.keys {
-		c.Signers = append(c.Signers, risk.Signer{Reporter: a.id, Key: publicOf(key).ID(), Algorithm: risk.Ed25519})
+		c.Signers = append(c.Signers, risk.Signer{Reporter: a.id, Key: publicKeyOf(key).ID(), Algorithm: risk.Ed25519})
 	}
 	signed, err := risk.Sign(c, bodies, a.keys...)
 	if err != nil {
@@ -122,17 +122,17 @@ func (log *testLog) newListing(n int, note string, expires, source int64) (risk.
 }
 
 // lookupKeyOf returns the database key that links the n-th subject's token to the acquirer's listing.
-func (log *testLog) linkOf(n int) []byte {
+func (log *testLog) lookupKeyOf(n int) []byte {
 	return linkKey(risk.ListingKey{Kind: risk.KindIP, Token: tokenOf(n), Reporter: log.acquirer.id, List: risk.ListBlack, Code: 12})
 }
 
 // publish lets an institution list some subjects.
 func (log *testLog) publish(a author, note string, subjects ...int) *risk.Signed {
-	return log.publishFrom(a, note, 0, subjects...)
+	return log.publishWithSourceDate(a, note, 0, subjects...)
 }
 
 // publishWithSourceDate is like publish, but sets the SourceDate of each item to source.
-func (log *testLog) publishFrom(a author, note string, source int64, subjects ...int) *risk.Signed {
+func (log *testLog) publishWithSourceDate(a author, note string, source int64, subjects ...int) *risk.Signed {
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, n := range subjects {
@@ -208,7 +208,7 @@ func (log *testLog) unprotect(id risk.ItemID) *risk.Signed {
 }
 
 // addRandomNewerCommand adds a random command of a kind that a later protocol has introduced.
-func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
+func (log *testLog) addRandomNewerCommand(t *rapid.T, a author) *risk.Signed {
 	id := func() risk.ListingID {
 		return risk.ListingID{Leaf: uint64(rapid.IntRange(0, int(log.index)).Draw(t, "leaf")), Item: rapid.Uint16Range(0, 2).Draw(t, "item")}
 	}
@@ -217,7 +217,7 @@ func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 		from := uint64(rapid.IntRange(1, int(log.index)).Draw(t, "undone from"))
 		return log.undo(a, from, from+1+uint64(rapid.IntRange(0, 5).Draw(t, "leaves")), id(), id(), id(), id())
 	case 11, 12:
-		return log.growRules(t)
+		return log.addRandomRulesCommand(t)
 	case 10:
 		one := risk.InstitutionCodeEntry{Kinds: risk.KindSet(rapid.SampledFrom([]uint32{0, 1 << risk.KindMerchant}).Draw(t, "kinds")),
 			Names: []risk.InstitutionName{{Name: rapid.SampledFrom([]string{"1", "2"}).Draw(t, "code")}}}
@@ -233,7 +233,7 @@ func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 	case 3:
 		return log.unprotect(id())
 	case 4:
-		return log.publishFrom(a, fmt.Sprint("news ", log.index), log.now, rapid.SliceOfN(rapid.IntRange(0, 12), 1, 6).Draw(t, "subjects")...)
+		return log.publishWithSourceDate(a, fmt.Sprint("news ", log.index), log.now, rapid.SliceOfN(rapid.IntRange(0, 12), 1, 6).Draw(t, "subjects")...)
 	case 5, 6, 7:
 		source := rapid.SampledFrom([]int64{0, log.now}).Draw(t, "source")
 		note := rapid.SampledFrom([]string{"", "again"}).Draw(t, "case note")
@@ -245,7 +245,7 @@ func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 }
 
 // addRandomRulesCommand publishes a rule set, activates one, or turns a rule off.
-func (log *testLog) growRules(t *rapid.T) *risk.Signed {
+func (log *testLog) addRandomRulesCommand(t *rapid.T) *risk.Signed {
 	version := rapid.Uint32Range(1, 2).Draw(t, "version")
 	params := []risk.Params{&risk.ActivateRules{Version: version}, &risk.SwitchRule{Version: version, Rule: "a", Millis: day},
 		&risk.SwitchRule{Version: version, Rule: "b", Millis: day}, &risk.SwitchRule{Version: version, Rule: "a"}, &risk.RestoreRules{From: version, To: 1}}
@@ -259,14 +259,14 @@ func (log *testLog) growRules(t *rapid.T) *risk.Signed {
 
 // addRandomEntries adds random entries: reports, repeated commands, lifts, rule sets, commands that are
 // refused, entries that are no commands, and raft's own entries.
-func (log *testLog) grow(t *rapid.T, count int) {
+func (log *testLog) addRandomEntries(t *rapid.T, count int) {
 	authors := []author{log.acquirer, log.bank, log.hub}
 	var sent []*risk.Signed
 	for range count {
 		a := rapid.SampledFrom(authors).Draw(t, "author")
 		switch rapid.IntRange(0, 13).Draw(t, "what") {
 		case 10, 11, 12, 13:
-			sent = append(sent, log.growLater(t, a))
+			sent = append(sent, log.addRandomNewerCommand(t, a))
 		case 0:
 			log.addEntry(Configuration, []byte(fmt.Sprint("configuration ", log.index)))
 		case 1:
@@ -296,7 +296,7 @@ func (log *testLog) grow(t *rapid.T, count int) {
 
 var ctx = context.Background()
 
-func cancelled() context.Context {
+func cancelledContext() context.Context {
 	ended, end := context.WithCancel(ctx)
 	end()
 	return ended

@@ -58,7 +58,7 @@ func TestAlertsSurviveRestartAndLostState(t *testing.T) {
 
 	n.must(n.Kill("n2"))
 	reports(transactions["T-2"])
-	n.restart("n2")
+	n.startAndAwaitReady("n2")
 	hears("T-2")
 
 	n.must(n.Kill("n2"))
@@ -66,7 +66,7 @@ func TestAlertsSurviveRestartAndLostState(t *testing.T) {
 		n.must(os.RemoveAll(filepath.Join(n.dir("n2"), "data", lost)))
 	}
 	reports(transactions["T-3"])
-	n.restart("n2")
+	n.startAndAwaitReady("n2")
 	hears("T-3")
 
 	hang()

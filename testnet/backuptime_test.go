@@ -52,13 +52,13 @@ func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 		t.Errorf("confirming a nonexistent backup: got %v, want an error", err)
 	}
 	n.must(n.Kill("n1")) // the node may restart while a large backup is verified
-	n.restart("n1")
+	n.startAndAwaitReady("n1")
 	n.must(n.client("hub", "n1").ConfirmBackup(n.ctx, info.Size, info.Root[:]))
 	if backupAt := backupTime(); backupAt.Before(backupStart) || backupAt.After(backupEnd) {
 		t.Errorf("backup started at %s, but got metric %s", backupStart, backupAt)
 	}
 	n.must(n.Kill("n1"))
-	n.restart("n1")
+	n.startAndAwaitReady("n1")
 	if backupAt := backupTime(); backupAt.Before(backupStart) || backupAt.After(backupEnd) {
 		t.Errorf("after a restart: got metric %s, want the time of the backup", backupAt)
 	}

@@ -283,7 +283,7 @@ func TestLimitsOfCheck(t *testing.T) {
 
 // sendFaultCommand writes to the node's fault control socket. The command "cut" disconnects the
 // node from the other nodes, and "heal" reconnects it.
-func (n *network) fault(name, command string) {
+func (n *network) sendFaultCommand(name, command string) {
 	n.t.Helper()
 	planned, err := n.planned(name)
 	if err != nil {
@@ -296,7 +296,7 @@ func (n *network) fault(name, command string) {
 }
 
 // waitUntil polls a condition until it is true.
-func (n *network) until(description string, condition func() bool) {
+func (n *network) waitUntil(description string, condition func() bool) {
 	n.t.Helper()
 	await.Condition(n.t, description, condition)
 }
@@ -317,12 +317,12 @@ func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {
 		return answer
 	}
 	var answer *apiv1.CheckResponse
-	n.until("a fresh answer", func() bool { answer = ask(); return !answer.Stale })
+	n.waitUntil("a fresh answer", func() bool { answer = ask(); return !answer.Stale })
 	if answer.Advice != "allow" {
 		t.Fatalf("before the node was disconnected: %v", answer)
 	}
-	n.fault(follower, "cut")
-	n.until("a stale answer from the disconnected node", func() bool { return ask().Stale })
+	n.sendFaultCommand(follower, "cut")
+	n.waitUntil("a stale answer from the disconnected node", func() bool { return ask().Stale })
 	answer = ask()
 	if answer.Advice == "allow" || !slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonStale }) {
 		t.Errorf("a stale answer is %v", answer)
@@ -335,7 +335,7 @@ func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {
 	if _, err := n.submit("hub", follower, signed.Encode()); status.Code(err) != codes.Unavailable {
 		t.Errorf("the disconnected node did not refuse a command as unavailable: %v", err)
 	}
-	n.until("the other nodes to accept the command", func() bool {
+	n.waitUntil("the other nodes to accept the command", func() bool {
 		leader := n.Leader()
 		if leader == "" || leader == follower {
 			return false
@@ -343,8 +343,8 @@ func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {
 		_, err := n.submit("hub", leader, signed.Encode())
 		return err == nil
 	})
-	n.fault(follower, "heal")
-	n.until("a fresh answer from the reconnected node", func() bool { return !ask().Stale })
+	n.sendFaultCommand(follower, "heal")
+	n.waitUntil("a fresh answer from the reconnected node", func() bool { return !ask().Stale })
 	n.awaitEqualRoots()
 }
 
@@ -365,7 +365,7 @@ func TestExceptionExpires(t *testing.T) {
 		t.Errorf("with the exception: %v", answer)
 	}
 	clockOffset.Store(int64(time.Minute))
-	n.until("the end of the exception", func() bool { return n.check("n1", "phone", "+8613800138000", 0).Advice == "step_up" })
+	n.waitUntil("the end of the exception", func() bool { return n.check("n1", "phone", "+8613800138000", 0).Advice == "step_up" })
 	if list, err := hubClient.Overrides(n.ctx); err != nil || len(list) != 0 {
 		t.Errorf("the expired exception is still listed: %v, %v", list, err)
 	}

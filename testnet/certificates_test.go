@@ -73,7 +73,7 @@ func TestRunningNodeUsesNewCertificateAtAllPorts(t *testing.T) {
 func TestCertificateWithoutRoleIsRefusedAtEachPort(t *testing.T) {
 	n := start(t, 1, 1)
 	wantRefused := func(network, role string) {
-		c := n.callerAs("n1", node.Identity{Network: network, Institution: "hub", Role: role, Name: "n1"})
+		c := n.callerWithIdentity("n1", node.Identity{Network: network, Institution: "hub", Role: role, Name: "n1"})
 		for _, endpoint := range []string{"raft", "/risknet.v1.Registry/Network", "GET /livez"} {
 			if err := c.try(n.ctx, endpoint); err == nil {
 				t.Errorf("%s of network %s is let in at %s", role, network, endpoint)

@@ -85,7 +85,7 @@ func TestDemoCreatesTasksForEachRole(t *testing.T) {
 	}
 	demo.wantRulesToSign(c)
 	demo.wantReportOfLastMonth()
-	demo.wantHitsAfterOutage(c)
+	demo.wantRuleStatsAfterOutage(c)
 }
 
 // wantReportOfLastMonth verifies, as the auditor, that both members submitted each day's totals on
@@ -114,7 +114,7 @@ func (demo *demoFixture) wantReportOfLastMonth() {
 
 // wantRuleStatsAfterOutage requests the rule statistics as the hub. A member may be missing from
 // them only while its node is down.
-func (demo *demoFixture) wantHitsAfterOutage(c *client.Client) {
+func (demo *demoFixture) wantRuleStatsAfterOutage(c *client.Client) {
 	countHits := func() *apiv1.HitsResult {
 		hits, err := c.AskHits(demo.ctx, &apiv1.CountHitsRequest{FromMs: time.Now().AddDate(0, 0, -1).UnixMilli(), Seconds: 60})
 		demo.must(err)

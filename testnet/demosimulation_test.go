@@ -14,7 +14,7 @@ import (
 )
 
 func TestDemoBackgroundSimulation(t *testing.T) {
-	n := startQuick(t, 3, 3)
+	n := startWithShortElections(t, 3, 3)
 	d := &Demo{Nodes: 3, Out: io.Discard, Log: slog.New(slog.DiscardHandler), net: n.Local, begin: time.Now()}
 	sim, err := d.newSimulation()
 	n.must(err)

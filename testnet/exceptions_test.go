@@ -127,7 +127,7 @@ func TestExceptionsApplyAtNodeOfOtherInstitution(t *testing.T) {
 		return answer
 	}
 	var ownAnswers []string
-	n.until("the institution's own node answers", func() bool { return check(exceptionCases[0].fields).OtherInstitution == nil })
+	n.waitUntil("the institution's own node answers", func() bool { return check(exceptionCases[0].fields).OtherInstitution == nil })
 	for _, c := range exceptionCases {
 		answer := check(c.fields)
 		if answer.Advice != c.want || answer.OtherInstitution != nil {

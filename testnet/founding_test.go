@@ -29,7 +29,7 @@ func (n *network) deleteData(name string) {
 // phrases. The test fails if the node becomes ready.
 func (n *network) awaitNotReadyReason(name string, phrases ...string) {
 	n.t.Helper()
-	n.until(name+" says "+strings.Join(phrases, " ... "), func() bool {
+	n.waitUntil(name+" says "+strings.Join(phrases, " ... "), func() bool {
 		err := n.Node(name).Ready()
 		if err == nil {
 			n.t.Fatalf("%s is ready, with %d leaves", name, n.Node(name).Head().Size)
@@ -43,7 +43,7 @@ func (n *network) awaitNotReadyReason(name string, phrases ...string) {
 	})
 }
 
-func (n *network) wantNoAnswer(name, profile string) {
+func (n *network) wantNoDataError(name, profile string) {
 	n.t.Helper()
 	question := &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "ip", Value: "198.18.0.7"}}}
 	if answer, err := apiv1.NewChecksClient(n.conn(profile, name)).Check(n.ctx, question); err == nil || !strings.Contains(err.Error(), "no data yet") {
@@ -61,7 +61,7 @@ const foundedMarker = "founding.bin.done"
 func TestFounderFoundsNetworkOnlyOnce(t *testing.T) {
 	for name, hasMarker := range map[string]bool{"with marker file": true, "without marker file": false} {
 		t.Run(name, func(t *testing.T) {
-			n := startQuick(t, 3, 3)
+			n := startWithShortElections(t, 3, 3)
 			last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 			n.awaitEqualRoots()
 			n.must(n.Kill("n1"))
@@ -69,7 +69,7 @@ func TestFounderFoundsNetworkOnlyOnce(t *testing.T) {
 			if !hasMarker {
 				n.must(os.Remove(filepath.Join(n.dir("n1"), foundedMarker)))
 			}
-			n.restart("n1")
+			n.startAndAwaitReady("n1")
 			if answer := n.check("n1", "ip", "198.18.0.7", last.Size); !answer.Listed {
 				t.Errorf("n1 answers %v", answer)
 			}
@@ -89,7 +89,7 @@ func TestFounderWithoutDataWaitsForOtherNodes(t *testing.T) {
 		"without marker file": {false, "waiting for n2, n3"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := startQuick(t, 3, 3)
+			n := startWithShortElections(t, 3, 3)
 			last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 			n.awaitEqualRoots()
 			for _, name := range []string{"n1", "n2", "n3"} {
@@ -101,7 +101,7 @@ func TestFounderWithoutDataWaitsForOtherNodes(t *testing.T) {
 			}
 			n.must(n.Start("n1"))
 			n.awaitNotReadyReason("n1", c.wantReason)
-			n.wantNoAnswer("n1", hubName)
+			n.wantNoDataError("n1", hubName)
 			for _, name := range []string{"n2", "n3"} {
 				n.must(n.Start(name))
 			}
@@ -124,12 +124,12 @@ func TestSingleNodeFoundsNetworkOnlyOnce(t *testing.T) {
 	for range 2 { // at the second start its directories are not empty
 		n.must(n.Start("n1"))
 		n.awaitNotReadyReason("n1", "founded before", "restore a backup", foundedMarker)
-		n.wantNoAnswer("n1", hubName)
+		n.wantNoDataError("n1", hubName)
 		n.must(n.Kill("n1"))
 	}
 	n.deleteData("n1")
 	n.must(os.Remove(filepath.Join(n.dir("n1"), foundedMarker))) // as the node's error advises
-	n.restart("n1")
+	n.startAndAwaitReady("n1")
 }
 
 // The founder starts first. It waits until all nodes named in the founding file are running.

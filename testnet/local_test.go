@@ -53,11 +53,11 @@ type network struct {
 func start(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	t.Parallel()
-	return startAlone(t, nodes, voters)
+	return startNonParallel(t, nodes, voters)
 }
 
 // startWithShortElections is like start, for tests in which a leader dies.
-func startQuick(t *testing.T, nodes, voters int) *network {
+func startWithShortElections(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	t.Parallel()
 	return startWithOptions(t, Options{Nodes: nodes, Voters: voters, Tune: shortElections})
@@ -65,7 +65,7 @@ func startQuick(t *testing.T, nodes, voters int) *network {
 
 // startNonParallel starts a network without marking the test as parallel. It is for tests that
 // measure the whole process, such as its heap.
-func startAlone(t *testing.T, nodes, voters int) *network {
+func startNonParallel(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	return startWithOptions(t, Options{Nodes: nodes, Voters: voters})
 }
@@ -172,7 +172,7 @@ func (n *network) runningNames() []string {
 // have just stepped down.
 func (n *network) awaitLeader() (name string) {
 	n.t.Helper()
-	n.until("a leader", func() bool { name = n.Leader(); return name != "" })
+	n.waitUntil("a leader", func() bool { name = n.Leader(); return name != "" })
 	return name
 }
 
@@ -227,7 +227,7 @@ func TestEachNodeKnowsListingsOfAllInstitutions(t *testing.T) {
 }
 
 func TestAcknowledgedListingsSurviveLossOfLeader(t *testing.T) {
-	n := startQuick(t, 3, 3)
+	n := startWithShortElections(t, 3, 3)
 	first := n.report("member-1", "n2", risk.KindIP, testIPs(0, 600)...)
 	leader := n.awaitLeader()
 	if leader == "" {
@@ -260,7 +260,7 @@ func TestAcknowledgedListingsSurviveLossOfLeader(t *testing.T) {
 
 // The client does not notice the election. Its single call succeeds without a retry.
 func TestWriteWaitsForNextLeader(t *testing.T) {
-	n := startQuick(t, 3, 3)
+	n := startWithShortElections(t, 3, 3)
 	items, bodies := newListing(time.Now().Add(time.Hour), "")
 	signed, err := n.author("member-1").Sign(&risk.Listings{}, items, bodies)
 	if err != nil {

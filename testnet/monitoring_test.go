@@ -123,7 +123,7 @@ func (p *prometheus) countSeries(query string) (int, error) {
 // awaitSeries waits until the result of a query has this number of series.
 func (p *prometheus) awaitSeries(query string, series int) {
 	p.t.Helper()
-	p.until(query, func() bool { got, err := p.countSeries(query); return err == nil && got == series })
+	p.waitUntil(query, func() bool { got, err := p.countSeries(query); return err == nil && got == series })
 }
 
 // sendSampleChecks sends one check for each category that the dashboard distinguishes.
@@ -180,7 +180,7 @@ func TestDashboardQueriesHaveData(t *testing.T) {
 			query := strings.NewReplacer("$instance", ".*", "$__rate_interval", "1m", "$__range", "1m").Replace(target.Expr)
 			query = strings.TrimSuffix(query, " > 0") // a healthy network has no alarm
 			// Retry, because an election may be in progress or the last scrape may be too old.
-			p.until(panel.Title+": "+query, func() bool { series, err := p.countSeries(query); return err == nil && series > 0 })
+			p.waitUntil(panel.Title+": "+query, func() bool { series, err := p.countSeries(query); return err == nil && series > 0 })
 		}
 	}
 	if queries < 30 {
@@ -226,7 +226,7 @@ func TestMetricsShowWhyNodeWasRebuilt(t *testing.T) {
 	n.must(err)
 	n.must(n.Kill("n3"))
 	n.must(os.RemoveAll(filepath.Join(planned.Dir, "anchor")))
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	for name, wantValue := range map[string]int{"n1": 0, "n3": 1} {
 		for _, alarm := range []string{"data_in_doubt", "new_life"} { // new_life: the node was rebuilt
 			if line := fmt.Sprintf("risknet_alarm{alarm=%q} %d\n", alarm, wantValue); !strings.Contains(n.metrics(name), line) {
@@ -246,7 +246,7 @@ func (p *prometheus) wantValidAlerts() {
 		}
 	}
 	var firing []string
-	p.until("all alerts are computed", func() bool {
+	p.waitUntil("all alerts are computed", func() bool {
 		p.must(p.get("/api/v1/rules", &data))
 		firing = nil
 		for _, group := range data.Groups {

@@ -58,7 +58,7 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	n.must(n.Kill(original))
 	dir := n.dir(original) + "-copy"
 	n.copyPath(n.dir(original), dir)
-	n.restart(original)
+	n.startAndAwaitReady(original)
 	n.awaitVoters(3)
 	n.startCopy(dir)
 	for _, name := range []string{leader, thirdNode} {
@@ -72,7 +72,7 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	}
 	n.must(n.Kill(leader))
 	n.report("member-1", thirdNode, risk.KindIP, "192.0.2.2")
-	n.restart(leader)
+	n.startAndAwaitReady(leader)
 	n.report("member-1", leader, risk.KindIP, "192.0.2.3")
 	n.awaitEqualRoots()
 }
@@ -85,7 +85,7 @@ func TestOldCopyIsReported(t *testing.T) {
 	n.must(n.Kill(original))
 	dir := n.dir(original) + "-copy"
 	n.copyPath(n.dir(original), dir)
-	n.restart(original)
+	n.startAndAwaitReady(original)
 	n.report("member-1", original, risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()
 	copiedNode := n.startCopy(dir)
@@ -100,11 +100,11 @@ func TestOldCopyIsReported(t *testing.T) {
 
 // A restart is also a new process at the same address, but must not be mistaken for a copy.
 func TestRestartedNodeIsNotReportedAsCopy(t *testing.T) {
-	n := startQuick(t, 3, 3)
+	n := startWithShortElections(t, 3, 3)
 	for range 3 {
 		for _, name := range n.runningNames() {
 			n.must(n.Kill(name))
-			n.restart(name)
+			n.startAndAwaitReady(name)
 			n.awaitVoters(3)
 			for _, observer := range n.runningNames() {
 				if alarm := n.duplicateAlarm(observer); alarm != "" {

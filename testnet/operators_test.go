@@ -23,7 +23,7 @@ func (n *network) awaitStatus(nodeName, description string, isExpected func(rows
 			n.t.Logf("%s: the last status was%s", description, lastStatus)
 		}
 	}()
-	n.until(description, func() bool {
+	n.waitUntil(description, func() bool {
 		statuses, err := c.Status(n.ctx)
 		if err != nil {
 			return false

@@ -36,7 +36,7 @@ func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 	var promise []byte
 	for try := 1; promise == nil; try++ {
 		leader, follower1, follower2 = n.leaderAndFollowers()
-		n.fault(leader, "cut")
+		n.sendFaultCommand(leader, "cut")
 		_, err = n.submit("member-1", leader, signed.Encode())
 		for _, detail := range status.Convert(err).Details() {
 			if promised, ok := detail.(*apiv1.Promised); ok {
@@ -47,23 +47,23 @@ func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 			if try == 5 {
 				t.Fatalf("the disconnected leader returned no promise: %v", err)
 			}
-			n.fault(leader, "heal")
-			n.until("there is a leader again", func() bool { return n.Leader() != "" && n.Node(leader).Ready() == nil })
+			n.sendFaultCommand(leader, "heal")
+			n.waitUntil("there is a leader again", func() bool { return n.Leader() != "" && n.Node(leader).Ready() == nil })
 		}
 	}
-	n.until("another node is the leader", func() bool { return n.Node(follower1).Leads() || n.Node(follower2).Leads() })
+	n.waitUntil("another node is the leader", func() bool { return n.Node(follower1).Leads() || n.Node(follower2).Leads() })
 	hub, err := client.NewAuthor(n.ctx, n.client(hubName, follower1))
 	n.must(err)
 	_, err = hub.Do(n.ctx, &risk.RetireKey{Reporter: member.Reporter, Key: publicKey(member.Keys[0]).ID()}, nil, nil)
 	n.must(err)
 	n.must(n.Kill(leader))
 	n.must(n.Start(leader))
-	n.until("the promised command is in the ledger", func() bool {
+	n.waitUntil("the promised command is in the ledger", func() bool {
 		answer, err := apiv1.NewCommandsClient(n.conn(hubName, follower1)).Absent(n.ctx, &apiv1.AbsentRequest{Promise: promise})
 		return err == nil && answer.Leaf != nil
 	})
 	planned := n.Plan.Nodes[slices.IndexFunc(n.Plan.Nodes, func(p PlannedNode) bool { return p.Name == leader })]
-	n.until("the old leader has deleted its saved commands", func() bool {
+	n.waitUntil("the old leader has deleted its saved commands", func() bool {
 		left, _ := os.ReadDir(filepath.Join(planned.Dir, "data", "owed"))
 		return len(left) == 0
 	})

@@ -70,7 +70,7 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 	} {
 		certificate := privateCA.issueCertificate(role, subject)
 		id := node.Identity{Network: n.Plan.Network, Institution: "member-1", Role: role}
-		ownNode, otherNode := n.callerWith("n2", id, certificate), n.callerWith("n1", id, certificate)
+		ownNode, otherNode := n.callerWithCertificate("n2", id, certificate), n.callerWithCertificate("n1", id, certificate)
 		for _, row := range node.Permissions() { // one row per endpoint, named by row.Door
 			if row.Door == "raft" {
 				if err := ownNode.tryRaft(); err == nil {

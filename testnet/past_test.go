@@ -30,7 +30,7 @@ func (n *network) must(err error) {
 }
 
 // startAndAwaitReady starts a node and waits until it is ready.
-func (n *network) restart(name string) {
+func (n *network) startAndAwaitReady(name string) {
 	n.t.Helper()
 	n.must(n.Start(name))
 	n.must(n.AwaitReady(n.ctx, name))
@@ -63,7 +63,7 @@ func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 	n.must(n.Kill("n2"))
 	data, backup := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
 	n.copyPath(data, backup)
-	n.restart("n2")
+	n.startAndAwaitReady("n2")
 	last := n.report("member-1", "n2", risk.KindIP, testIPs(200, 1000)...)
 	if last.Accepted != 1000 {
 		t.Fatalf("result %+v", last)
@@ -72,7 +72,7 @@ func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 	n.must(n.Kill("n2"))
 	n.must(os.RemoveAll(data))
 	n.copyPath(backup, data)
-	n.restart("n2")
+	n.startAndAwaitReady("n2")
 	if n.serverID("n2") == before {
 		t.Errorf("n2 kept the server id %s, although its data directory was outdated", n.serverID("n2"))
 	}
@@ -86,14 +86,14 @@ func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 }
 
 func TestLostDataDirectoryIsRebuilt(t *testing.T) {
-	n := startQuick(t, 3, 3)
+	n := startWithShortElections(t, 3, 3)
 	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 200)...)
 	n.awaitEqualRoots()
 	for _, name := range []string{"n1", "n2"} { // n1 has founded the network
 		before := n.serverID(name)
 		n.must(n.Kill(name))
 		n.must(os.RemoveAll(filepath.Join(n.dir(name), "data")))
-		n.restart(name)
+		n.startAndAwaitReady(name)
 		if n.serverID(name) == before {
 			t.Errorf("%s kept the server id %s", name, n.serverID(name))
 		}
@@ -117,7 +117,7 @@ func TestNodeWithoutDataGetsNewServerID(t *testing.T) {
 		for _, name := range []string{"data", "anchor"} {
 			n.must(os.RemoveAll(filepath.Join(n.dir("n3"), name)))
 		}
-		n.restart("n3")
+		n.startAndAwaitReady("n3")
 		if n.serverID("n3") == before {
 			t.Errorf("n3 kept the server id %s, although it lost its data", before)
 		}
@@ -132,7 +132,7 @@ func TestNodeWithoutDataGetsNewServerID(t *testing.T) {
 // A node that starts without data knows no listings, so it must not answer checks until it has
 // received the state.
 func TestRebuiltNodeAnswersOnlyOnceItHasState(t *testing.T) {
-	n := startQuick(t, 3, 3)
+	n := startWithShortElections(t, 3, 3)
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 	n.awaitEqualRoots()
 	for _, name := range []string{"n1", "n2", "n3"} { // so that no node can send data to n3
@@ -140,7 +140,7 @@ func TestRebuiltNodeAnswersOnlyOnceItHasState(t *testing.T) {
 	}
 	n.must(os.RemoveAll(filepath.Join(n.dir("n3"), "data")))
 	n.must(n.Start("n3"))
-	n.wantNoAnswer("n3", "member-2")
+	n.wantNoDataError("n3", "member-2")
 	for _, name := range []string{"n1", "n2"} {
 		n.must(n.Start(name))
 	}
@@ -166,7 +166,7 @@ func TestNodeWithoutAnchorIsRebuiltByOtherNodes(t *testing.T) {
 			n.awaitEqualRoots()
 			n.must(n.Kill("n3"))
 			damage(n, filepath.Join(n.dir("n3"), "anchor"))
-			n.restart("n3")
+			n.startAndAwaitReady("n3")
 			if answer := n.check("n3", "ip", "198.18.0.7", last.Size); !answer.Listed {
 				t.Errorf("n3 answers %v", answer)
 			}
@@ -185,10 +185,10 @@ func TestDamagedTableIsFoundWhileNodeRuns(t *testing.T) {
 	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 500)...)
 	n.awaitEqualRoots()
 	n.must(n.Kill("n3"))
-	n.restart("n3") // its data is now in the store's table files
+	n.startAndAwaitReady("n3") // its data is now in the store's table files
 	before := n.serverID("n3")
 	n.damageTable("n3")
-	n.until("n3 has a new server id", func() bool { return n.Node("n3").Server() != before })
+	n.waitUntil("n3 has a new server id", func() bool { return n.Node("n3").Server() != before })
 	n.must(n.AwaitReady(n.ctx, "n3"))
 	if answer := n.check("n3", "ip", "198.18.0.7", last.Size); !answer.Listed {
 		t.Errorf("n3 answers %v", answer)
@@ -223,8 +223,8 @@ func TestSwappedDirectoriesAreRefused(t *testing.T) {
 		}
 	}
 	swap()
-	n.restart("n2")
-	n.restart("n3")
+	n.startAndAwaitReady("n2")
+	n.startAndAwaitReady("n3")
 	n.awaitEqualRoots()
 }
 

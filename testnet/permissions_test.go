@@ -65,15 +65,15 @@ type caller struct {
 
 func (n *network) caller(nodeName, role, institution, name string) *caller {
 	n.t.Helper()
-	return n.callerAs(nodeName, node.Identity{Network: n.Plan.Network, Institution: institution, Role: role, Name: name})
+	return n.callerWithIdentity(nodeName, node.Identity{Network: n.Plan.Network, Institution: institution, Role: role, Name: name})
 }
 
-func (n *network) callerAs(nodeName string, id node.Identity) *caller {
+func (n *network) callerWithIdentity(nodeName string, id node.Identity) *caller {
 	n.t.Helper()
-	return n.callerWith(nodeName, id, n.certificate(id))
+	return n.callerWithCertificate(nodeName, id, n.certificate(id))
 }
 
-func (n *network) callerWith(nodeName string, id node.Identity, certificate tls.Certificate) *caller {
+func (n *network) callerWithCertificate(nodeName string, id node.Identity, certificate tls.Certificate) *caller {
 	n.t.Helper()
 	planned, err := n.planned(nodeName)
 	if err != nil {

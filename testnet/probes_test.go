@@ -40,13 +40,13 @@ func TestIsolatedNodeIsAliveButNotReady(t *testing.T) {
 		n.must(response.Body.Close())
 		return response.StatusCode
 	}
-	n.until("n3 is connected", func() bool { return status("/livez") == 200 && status("/readyz") == 200 })
+	n.waitUntil("n3 is connected", func() bool { return status("/livez") == 200 && status("/readyz") == 200 })
 	n.must(n.Kill("n1"))
 	n.must(n.Kill("n2"))
-	n.until("n3 is isolated", func() bool { return status("/readyz") == 503 })
+	n.waitUntil("n3 is isolated", func() bool { return status("/readyz") == 503 })
 	if code := status("/livez"); code != 200 {
 		t.Errorf("/livez while n3 is isolated: got %d, want 200", code)
 	}
 	n.must(n.Start("n1"))
-	n.until("n3 is connected again", func() bool { return status("/readyz") == 200 })
+	n.waitUntil("n3 is connected again", func() bool { return status("/readyz") == 200 })
 }

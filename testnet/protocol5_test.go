@@ -72,7 +72,7 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	n.must(err)
 	receipt, err := client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", time.Hour)
 	n.must(err)
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	for _, name := range n.runningNames() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "allow" {
 			t.Errorf("%s with the rule off: got %s, want allow", name, got)

@@ -18,13 +18,13 @@ import (
 
 // forgerStreamLayer is a raft.StreamLayer through which a test sends forged Raft messages to a node.
 // It presents the certificate in config.
-type intruder struct {
+type forgerStreamLayer struct {
 	config   *tls.Config
 	serverID string // Raft server id of the node to connect to
 	closed   chan struct{}
 }
 
-func (i *intruder) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (i *forgerStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	conn, err := (&tls.Dialer{Config: i.config}).DialContext(ctx, "tcp", string(to))
@@ -35,17 +35,17 @@ func (i *intruder) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn,
 	return conn, err
 }
 
-func (i *intruder) Accept() (net.Conn, error) {
+func (i *forgerStreamLayer) Accept() (net.Conn, error) {
 	<-i.closed
 	return nil, net.ErrClosed
 }
 
-func (i *intruder) Close() error {
+func (i *forgerStreamLayer) Close() error {
 	close(i.closed)
 	return nil
 }
 
-func (i *intruder) Addr() net.Addr { return &net.TCPAddr{} }
+func (i *forgerStreamLayer) Addr() net.Addr { return &net.TCPAddr{} }
 
 // tlsConfigOf returns a client TLS configuration with the certificate of the named node.
 func (n *network) tlsConfigOf(name string) *tls.Config {
@@ -73,7 +73,7 @@ func TestForgedRaftMessagesChangeNothing(t *testing.T) {
 	term, size := n.Node(leader).Status().Term, n.Node(leader).Status().Size
 	conf := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "evil", Address: "evil:1"}}})
 	transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &intruder{config: n.tlsConfigOf(attacker), serverID: n.Node(victim).Server(), closed: make(chan struct{})}, MaxPool: 1, Timeout: 2 * time.Second})
+		Stream: &forgerStreamLayer{config: n.tlsConfigOf(attacker), serverID: n.Node(victim).Server(), closed: make(chan struct{})}, MaxPool: 1, Timeout: 2 * time.Second})
 	defer transport.Close()
 	to := raft.ServerAddress(n.raftAddress(victim))
 	accepted, refusals := 0, ""
@@ -154,7 +154,7 @@ func (n *network) awaitSameHeads() {
 // The test opens ten thousand connections that never start a TLS handshake, spread over the
 // leader's ports. They must use little memory, and must not block other clients.
 func TestIdleConnectionsDoNotBlockOthers(t *testing.T) {
-	n := startAlone(t, 3, 3)
+	n := startNonParallel(t, 3, 3)
 	leader, _, _ := n.leaderAndFollowers()
 	planned, err := n.planned(leader)
 	if err != nil {

@@ -21,7 +21,7 @@ func TestEntryForgedByLeaderIsRefused(t *testing.T) {
 	n.awaitSameHeads()
 	leader, other, victim := n.leaderAndFollowers()
 	transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &intruder{config: n.tlsConfigOf(leader), serverID: n.Node(victim).Server(), closed: make(chan struct{})}, MaxPool: 1, Timeout: 2 * time.Second})
+		Stream: &forgerStreamLayer{config: n.tlsConfigOf(leader), serverID: n.Node(victim).Server(), closed: make(chan struct{})}, MaxPool: 1, Timeout: 2 * time.Second})
 	defer transport.Close()
 	server := func(name string, suffrage raft.ServerSuffrage) raft.Server {
 		return raft.Server{ID: raft.ServerID(n.Node(name).Server()), Address: raft.ServerAddress(n.raftAddress(name)), Suffrage: suffrage}
@@ -97,9 +97,9 @@ func (n *network) entryProposedBy(at time.Time, proposer string) *raft.Log {
 // hand-encoded MessagePack requests: one entry of 66 MiB, 32 entries of 1 MiB each, and millions of
 // empty entries. An empty entry takes one byte on the wire, but about a hundred in memory.
 func TestHugeMessagesUseLittleMemory(t *testing.T) {
-	n := startAlone(t, 3, 3)
+	n := startNonParallel(t, 3, 3)
 	leader, attacker, _ := n.leaderAndFollowers()
-	dialer := &intruder{config: n.tlsConfigOf(attacker), serverID: n.Node(leader).Server()}
+	dialer := &forgerStreamLayer{config: n.tlsConfigOf(attacker), serverID: n.Node(leader).Server()}
 	for _, message := range []struct{ name, head, block string }{
 		{"one entry", "\x00\x81\xa7Entries\x91\x81\xa4Data\xc6\x04\x20\x00\x00", strings.Repeat("x", 64<<10)},
 		{"large entries", "\x00\x81\xa7Entries\xdc\x00\x20", "\x81\xa4Data\xc6\x00\x10\x00\x00" + strings.Repeat("x", 1<<20)},

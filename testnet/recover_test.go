@@ -26,7 +26,7 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	n.must(n.Kill("n3"))
 	state, older := filepath.Join(n.dir("n3"), "data", "state"), t.TempDir()
 	n.must(os.CopyFS(older, os.DirFS(state)))
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	n.report("member-1", "n2", risk.KindIP, testIPs(20, 20)...)
 	n.awaitEqualRoots()
 	n.must(n.Kill("n3"))
@@ -163,7 +163,7 @@ func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n.must(err)
 	restored, err := node.Restore(n.ctx, cfg, backup)
 	n.must(err)
-	n.until("n4 reports the size of its ledger", func() bool {
+	n.waitUntil("n4 reports the size of its ledger", func() bool {
 		inspected, err := node.Inspect(n.ctx, cfg)
 		n.must(err)
 		return inspected.ClaimedData.Node == "n4" && inspected.ClaimedData.Size > restored.Size && inspected.MissingData.Node == ""
@@ -214,7 +214,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		t.Errorf("the interrupted restore left its unpacked files: %v", err)
 	}
 	n.must(restore(n.ctx))
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	n.awaitEqualRoots()
 }
 

@@ -110,13 +110,13 @@ func TestRedisPortOfIsolatedNodeReturnsError(t *testing.T) {
 	n.must(err)
 	c := redis.NewClient(&redis.Options{Addr: planned.Redis, MaxRetries: -1})
 	defer c.Close()
-	n.until("correct answers for a listed and an unlisted address", func() bool {
+	n.waitUntil("correct answers for a listed and an unlisted address", func() bool {
 		listed, err := c.SIsMember(n.ctx, "risk:ip", "198.51.100.7").Result()
 		clean, err2 := c.SIsMember(n.ctx, "risk:ip", "192.0.2.1").Result()
 		return err == nil && err2 == nil && listed && !clean
 	})
-	n.fault("n3", "cut")
-	n.until("an error for the unlisted address", func() bool { return c.SIsMember(n.ctx, "risk:ip", "192.0.2.1").Err() != nil })
+	n.sendFaultCommand("n3", "cut")
+	n.waitUntil("an error for the unlisted address", func() bool { return c.SIsMember(n.ctx, "risk:ip", "192.0.2.1").Err() != nil })
 	if listed, err := c.SIsMember(n.ctx, "risk:ip", "198.51.100.7").Result(); err != nil || !listed {
 		t.Errorf("a listed address: %v, %v", listed, err)
 	}

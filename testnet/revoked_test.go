@@ -39,7 +39,7 @@ func (c *caller) certificate() *x509.Certificate { return c.config.Certificates[
 // After a revocation, every node closes the certificate's connections and streams, and refuses the
 // certificate at every port. Other certificates of the same institution still work.
 func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
-	n := startQuick(t, 2, 2)
+	n := startWithShortElections(t, 2, 2)
 	var streams []apiv1.Checks_CheckStreamClient
 	var stolen []*caller
 	for _, nodeName := range []string{"n1", "n2"} {
@@ -128,7 +128,7 @@ func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cert, err := readPEM(text)
+	cert, err := parseCertificatePEM(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func (n *network) roleOf(name string) string {
 	return ""
 }
 
-func readPEM(text []byte) (*x509.Certificate, error) {
+func parseCertificatePEM(text []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(text)
 	if block == nil {
 		return nil, errors.New("no PEM")

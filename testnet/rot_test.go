@@ -64,7 +64,7 @@ func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 	alarm := &logWatcher{words: [][]byte{[]byte("node=n3"), []byte("alarm"), []byte("damaged")}, done: make(chan struct{})}
 	n.Log = slog.New(slog.NewTextHandler(alarm, nil))
 	n.must(n.Kill("n3"))
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	n.must(n.Kill("n1"))
 	n.must(n.AwaitReady(n.ctx, "n3"))
 	before := n.Node("n3").Server()
@@ -83,8 +83,8 @@ func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 	if now := n.Node("n3").Server(); now != before {
 		t.Errorf("n3 has given itself up as %s for %s while nobody could rebuild it", before, now)
 	}
-	n.restart("n1")
-	n.until("n3 begins another life", func() bool { return n.Node("n3").Server() != before })
+	n.startAndAwaitReady("n1")
+	n.waitUntil("n3 begins another life", func() bool { return n.Node("n3").Server() != before })
 	n.must(n.AwaitReady(n.ctx, "n3"))
 	n.awaitEqualRoots()
 }

@@ -55,7 +55,7 @@ func TestNodeReplaysSkippedLog(t *testing.T) {
 	n.awaitEqualRoots()
 	serverID := n.serverID("n3")
 	n.corruptState("n3")
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	if n.serverID("n3") != serverID {
 		t.Errorf("the node continues as server %s, want %s", n.serverID("n3"), serverID)
 	}
@@ -85,6 +85,6 @@ func TestAlarmWhenSkippedLogIsTruncated(t *testing.T) {
 	n.must(n.Kill("n3"))
 	n.must(os.RemoveAll(filepath.Join(data, "state")))
 	n.must(os.RemoveAll(filepath.Join(data, "raft")))
-	n.restart("n3")
+	n.startAndAwaitReady("n3")
 	n.awaitEqualRoots()
 }

@@ -36,7 +36,7 @@ func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	}
 	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
 	n.must(err)
-	n.restart("n1")
+	n.startAndAwaitReady("n1")
 	hasRemedy := func(row *apiv1.StatusRow, text string) bool {
 		alarms := strings.Join(row.Alarms, "\n")
 		return strings.Contains(alarms, text) && strings.Contains(alarms, "risknet node rejoin --config node.yaml --yes")
@@ -66,8 +66,8 @@ func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 			t.Fatalf("Rejoin(%s) = %+v, %v; want no commands and no error", name, info, err)
 		}
 	}
-	n.restart("n2")
-	n.restart("n3")
+	n.startAndAwaitReady("n2")
+	n.startAndAwaitReady("n3")
 	n.awaitVoters(3)
 	n.awaitStatus("n1", "no alarm is left", func(rows map[string]*apiv1.StatusRow) bool {
 		return len(rows["n1"].Alarms)+len(rows["n2"].Alarms)+len(rows["n3"].Alarms) == 0
@@ -100,7 +100,7 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	n.must(n.Kill("n2"))
 	data, oldData := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
 	n.copyPath(data, oldData)
-	n.restart("n2")
+	n.startAndAwaitReady("n2")
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 5)...)
 	n.awaitEqualRoots()
 	for _, name := range []string{"n1", "n2", "n3"} {
@@ -110,7 +110,7 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	n.copyPath(oldData, data)
 	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
 	n.must(err)
-	n.restart("n1")
+	n.startAndAwaitReady("n1")
 
 	ctx, stop := context.WithCancel(n.ctx)
 	defer stop()
@@ -118,13 +118,13 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	go func() {
 		done <- node.Serve(ctx, n.loadConfig("n2"), node.Environment{}, slog.New(slog.NewTextHandler(log, nil)), nil)
 	}()
-	n.until("n2 reports what to do", func() bool { return log.contains("risknet node rejoin --config node.yaml --yes") })
+	n.waitUntil("n2 reports what to do", func() bool { return log.contains("risknet node rejoin --config node.yaml --yes") })
 	stop()
 	if err := <-done; err == nil {
 		t.Error("Serve returned nil for a node with untrusted data, want an error")
 	}
 	_, err = node.Rejoin(n.ctx, n.loadConfig("n2"))
 	n.must(err)
-	n.restart("n2")
+	n.startAndAwaitReady("n2")
 	n.awaitEqualRoots()
 }

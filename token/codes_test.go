@@ -13,13 +13,13 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-const acquirers = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<risk.KindStore)
+const acquirerKinds = risk.KindSet(1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<risk.KindStore)
 
 const retiredAt = int64(1_700_000_000_000)
 
 // newInstitutionCodes returns a directory with an acquirer, a retired acquirer and two banks. A †
 // marks a retired name.
-func newDirectory() *risk.InstitutionCodes {
+func newInstitutionCodes() *risk.InstitutionCodes {
 	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCodeEntry) {
 		code.Kinds = kinds
 		for _, text := range names {
@@ -34,13 +34,13 @@ func newDirectory() *risk.InstitutionCodes {
 	return &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{
 		entry(1<<risk.KindAccount, "102", "ICBKCNBJ", "工商银行"),
 		entry(1<<risk.KindAccount, "BJCNCNBJ", "313100000013"),
-		entry(acquirers, "48021000", "JIALIAN", "嘉联", "OLD†"),
-		entry(acquirers, "GONE†", "WENT"),
+		entry(acquirerKinds, "48021000", "JIALIAN", "嘉联", "OLD†"),
+		entry(acquirerKinds, "GONE†", "WENT"),
 	}}
 }
 
 func TestCodesResolveAliases(t *testing.T) {
-	codes := token.NewCodes(newDirectory(), retiredAt)
+	codes := token.NewCodes(newInstitutionCodes(), retiredAt)
 	for _, c := range []struct {
 		kind             risk.Kind
 		value, canonical string
@@ -73,7 +73,7 @@ func TestCodesResolveAliases(t *testing.T) {
 	if got := codes.InUse(risk.KindMerchant); !slices.Equal(got, []string{"48021000", "JIALIAN", "嘉联"}) {
 		t.Errorf("InUse returned %q", got)
 	}
-	expiredCodes := token.NewCodes(newDirectory(), retiredAt+risk.MaxListingMillis)
+	expiredCodes := token.NewCodes(newInstitutionCodes(), retiredAt+risk.MaxListingMillis)
 	if aliases := expiredCodes.AppendAliases(nil, risk.KindMerchant, "48021000/7"); slices.Contains(aliases, "OLD/7") {
 		t.Errorf("got %q, want OLD/7 omitted, because it was retired long ago", aliases)
 	}
@@ -83,7 +83,7 @@ func TestCodesResolveAliases(t *testing.T) {
 // directory.
 func TestListingIsFoundUnderEachCode(t *testing.T) {
 	ringWithoutCodes := keyringWithEpochs(t, 1, 2)
-	ring := ringWithoutCodes.WithCodes(token.NewCodes(newDirectory(), retiredAt))
+	ring := ringWithoutCodes.WithCodes(token.NewCodes(newInstitutionCodes(), retiredAt))
 	for kind, names := range map[risk.Kind][]string{
 		risk.KindMerchant: {"48021000/880000", "jialian/880000", "嘉联/880000", "old/880000"},
 		risk.KindAccount:  {"102/6222020000000000000", "icbkcnbj/6222020000000000000", "ICBKCNBJXXX/6222 0200 0000 0000 000", "工商银行/6222020000000000000"},
@@ -128,7 +128,7 @@ func TestDirectoryAddsNoAllocations(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector allocates")
 	}
-	ring := keyringWithEpochs(t, 1).WithCodes(token.NewCodes(newDirectory(), retiredAt))
+	ring := keyringWithEpochs(t, 1).WithCodes(token.NewCodes(newInstitutionCodes(), retiredAt))
 	dst := make([]risk.TokenLookup, 0, 64)
 	for _, c := range []struct {
 		kind  risk.Kind
@@ -155,7 +155,7 @@ func TestNormaliseCode(t *testing.T) {
 		kinds                risk.KindSet
 		raw, name, wantError string
 	}{
-		{acquirers, " jialian ", "JIALIAN", ""}, {acquirers, "嘉联　支付", "嘉联 支付", ""}, {acquirers, "４８０２１０００", "48021000", ""}, {acquirers, "313", "313", ""}, {banks, "icbkcnbjxxx", "ICBKCNBJ", ""},
+		{acquirerKinds, " jialian ", "JIALIAN", ""}, {acquirerKinds, "嘉联　支付", "嘉联 支付", ""}, {acquirerKinds, "４８０２１０００", "48021000", ""}, {acquirerKinds, "313", "313", ""}, {banks, "icbkcnbjxxx", "ICBKCNBJ", ""},
 		{banks, "313", "", "stands for many banks"}, {banks, "102/7", "", "has a slash"}, {banks, " ", "", "is empty"}, {banks, "a\u200bb", "", "contains an invisible character"},
 		{banks, strings.Repeat("行", 22), "", "longer than 64 bytes"}, {banks, "a\nb", "", "control character"},
 	} {
@@ -181,7 +181,7 @@ func TestNormaliseCode(t *testing.T) {
 
 func BenchmarkLookupsWithCodes(b *testing.B) {
 	ring := keyringWithEpochs(b, 1)
-	for _, codes := range []*token.Codes{nil, token.NewCodes(newDirectory(), retiredAt)} {
+	for _, codes := range []*token.Codes{nil, token.NewCodes(newInstitutionCodes(), retiredAt)} {
 		ring := ring.WithCodes(codes)
 		for _, value := range []string{"48021000/880000", "OTHER/880000"} {
 			b.Run(fmt.Sprintf("%s/%t", value, codes != nil), func(b *testing.B) {

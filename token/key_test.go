@@ -23,7 +23,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/vectors.txt anew")
 
-func secretOf(fill byte) [32]byte { return [32]byte(bytes.Repeat([]byte{fill}, 32)) }
+func secretFilledWith(fill byte) [32]byte { return [32]byte(bytes.Repeat([]byte{fill}, 32)) }
 
 // vectors has sample identifiers of each kind. testdata/vectors.txt records their normal forms,
 // scopes and tokens. Every byte of the secret key is 0x01.
@@ -59,7 +59,7 @@ var vectors = []struct {
 }
 
 func TestFrozenVectors(t *testing.T) {
-	key := token.NewKey(1, secretOf(1))
+	key := token.NewKey(1, secretFilledWith(1))
 	h := token.NewHasher(key)
 	var out strings.Builder
 	fmt.Fprintf(&out, "# normaliser %d; secret = 32 bytes 0x01\n# commitment %s\n", token.Version, key.Commitment())
@@ -89,7 +89,7 @@ func TestFrozenVectors(t *testing.T) {
 }
 
 // referenceToken computes a token as the definition describes it, without any short cut.
-func plainToken(secret [32]byte, kind risk.Kind, value string) risk.Token {
+func referenceToken(secret [32]byte, kind risk.Kind, value string) risk.Token {
 	mac := hmac.New(sha256.New, secret[:])
 	mac.Write([]byte{1, byte(kind)})
 	mac.Write(binary.BigEndian.AppendUint16(nil, uint16(len(value))))
@@ -104,7 +104,7 @@ func TestTokenIsTheKeyedHash(t *testing.T) {
 		for range 3 {
 			kind := rapid.SampledFrom(risk.AllKinds()).Draw(t, "kind")
 			value := rapid.StringN(0, 300, 2_048).Draw(t, "value")
-			if got := h.Token(kind, value); got != plainToken(secret, kind, value) {
+			if got := h.Token(kind, value); got != referenceToken(secret, kind, value) {
 				t.Fatalf("%s %q: %s", kind, value, got)
 			}
 		}
@@ -112,7 +112,7 @@ func TestTokenIsTheKeyedHash(t *testing.T) {
 }
 
 func TestKeyCommitmentIsHashOfSecret(t *testing.T) {
-	secret := secretOf(9)
+	secret := secretFilledWith(9)
 	want := risk.Hash(sha256.Sum256(append([]byte("risknet/v1 epoch key\x00"), secret[:]...)))
 	if got := token.NewKey(3, secret).Commitment(); got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -120,7 +120,7 @@ func TestKeyCommitmentIsHashOfSecret(t *testing.T) {
 }
 
 func TestKeyPrintsNoSecret(t *testing.T) {
-	key := token.NewKey(42, secretOf(0xa7))
+	key := token.NewKey(42, secretFilledWith(0xa7))
 	structWithKey := struct {
 		k token.Key
 		p *token.Key
@@ -149,14 +149,14 @@ func TestKeyPrintsNoSecret(t *testing.T) {
 }
 
 func TestHasherFromManyGoroutines(t *testing.T) {
-	secret := secretOf(5)
+	secret := secretFilledWith(5)
 	h := token.NewHasher(token.NewKey(1, secret))
 	var group sync.WaitGroup
 	for g := range 8 {
 		group.Go(func() {
 			for i := range 2_000 {
 				value := strings.Repeat("v", i%90) + strconv.Itoa(g*i)
-				if h.Token(risk.KindDevice, value) != plainToken(secret, risk.KindDevice, value) {
+				if h.Token(risk.KindDevice, value) != referenceToken(secret, risk.KindDevice, value) {
 					t.Errorf("goroutine %d, value %d: wrong token", g, i)
 					return
 				}
@@ -172,7 +172,7 @@ func TestTokensAllocateNothing(t *testing.T) {
 		return
 	}
 	ring := keyringWithEpochs(t, 1, 2)
-	h := token.NewHasher(token.NewKey(1, secretOf(1)))
+	h := token.NewHasher(token.NewKey(1, secretFilledWith(1)))
 	dst := make([]risk.TokenLookup, 0, risk.MaxTokenLookups)
 	wantNoAllocs := func(what string, f func()) {
 		if n := testing.AllocsPerRun(200, f); n != 0 {
@@ -192,7 +192,7 @@ func TestTokensAllocateNothing(t *testing.T) {
 }
 
 func BenchmarkToken(b *testing.B) {
-	h := token.NewHasher(token.NewKey(1, secretOf(1)))
+	h := token.NewHasher(token.NewKey(1, secretFilledWith(1)))
 	b.ReportAllocs()
 	for b.Loop() {
 		h.Token(risk.KindDomain, "mail.example.org")
@@ -200,7 +200,7 @@ func BenchmarkToken(b *testing.B) {
 }
 
 func BenchmarkTokenParallel(b *testing.B) {
-	h := token.NewHasher(token.NewKey(1, secretOf(1)))
+	h := token.NewHasher(token.NewKey(1, secretFilledWith(1)))
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {

@@ -17,7 +17,7 @@ func keyringWithEpochs(t testing.TB, epochs ...risk.Epoch) *token.Keyring {
 	t.Helper()
 	var keys []token.Key
 	for _, epoch := range epochs {
-		keys = append(keys, token.NewKey(epoch, secretOf(byte(epoch))))
+		keys = append(keys, token.NewKey(epoch, secretFilledWith(byte(epoch))))
 	}
 	ring, err := token.NewKeyring(keys...)
 	if err != nil {
@@ -27,14 +27,14 @@ func keyringWithEpochs(t testing.TB, epochs ...risk.Epoch) *token.Keyring {
 }
 
 func TestKeyringRefuses(t *testing.T) {
-	one, two, three := token.NewKey(1, secretOf(1)), token.NewKey(2, secretOf(2)), token.NewKey(3, secretOf(3))
+	one, two, three := token.NewKey(1, secretFilledWith(1)), token.NewKey(2, secretFilledWith(2)), token.NewKey(3, secretFilledWith(3))
 	for name, c := range map[string]struct {
 		keys []token.Key
 		says string
 	}{
 		"no key":           {nil, "0 keys"},
 		"three keys":       {[]token.Key{one, two, three}, "3 keys"},
-		"one epoch twice":  {[]token.Key{one, token.NewKey(1, secretOf(2))}, "the same epoch"},
+		"one epoch twice":  {[]token.Key{one, token.NewKey(1, secretFilledWith(2))}, "the same epoch"},
 		"a zero key":       {[]token.Key{one, {}}, "not set"},
 		"a secret of zero": {[]token.Key{token.NewKey(4, [32]byte{})}, "epoch 4"},
 	} {
@@ -47,7 +47,7 @@ func TestKeyringRefuses(t *testing.T) {
 func TestListingIsMadeInTheNewestEpoch(t *testing.T) {
 	for _, ring := range []*token.Keyring{keyringWithEpochs(t, 4, 5), keyringWithEpochs(t, 5, 4)} {
 		got, err := ring.TokenForListing(risk.KindIP, "192.0.2.0/24")
-		want := risk.TokenLookup{Kind: risk.KindIP, Scope: ipv4(24), Epoch: 5, Token: plainToken(secretOf(5), risk.KindIP, "192.0.2.0/24")}
+		want := risk.TokenLookup{Kind: risk.KindIP, Scope: ipv4(24), Epoch: 5, Token: referenceToken(secretFilledWith(5), risk.KindIP, "192.0.2.0/24")}
 		if err != nil || got != want || ring.Newest() != 5 || !slices.Equal(ring.Epochs(), []risk.Epoch{5, 4}) {
 			t.Errorf("got %+v, %v", got, err)
 		}
@@ -97,7 +97,7 @@ func TestAsk(t *testing.T) {
 			var want []risk.TokenLookup
 			for _, q := range c.want {
 				for _, epoch := range []risk.Epoch{8, 7} {
-					want = append(want, risk.TokenLookup{Kind: q.kind, Scope: q.scope, Epoch: epoch, Token: plainToken(secretOf(byte(epoch)), q.kind, q.value)})
+					want = append(want, risk.TokenLookup{Kind: q.kind, Scope: q.scope, Epoch: epoch, Token: referenceToken(secretFilledWith(byte(epoch)), q.kind, q.value)})
 				}
 			}
 			before := risk.TokenLookup{Epoch: 99}

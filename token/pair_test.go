@@ -11,7 +11,7 @@ import (
 // In this file, a pair is an identifier of the form CODE/number.
 
 // newPairKeyrings returns two keyrings. Only the second has a directory of institutions.
-func newPairRings(t testing.TB) (rings []*Keyring) {
+func newPairKeyrings(t testing.TB) (rings []*Keyring) {
 	t.Helper()
 	ring, err := NewKeyring(NewKey(1, [32]byte{7}), NewKey(2, [32]byte{8}))
 	if err != nil {
@@ -45,7 +45,7 @@ func comparePairTokens(t *testing.T, rings []*Keyring, raw string) (isPair bool)
 }
 
 func TestPairFastPathAgreesWithGeneralPath(t *testing.T) {
-	rings, pairCount := newPairRings(t), 0
+	rings, pairCount := newPairKeyrings(t), 0
 	parts := []string{"102", "icbkcnbj", "ICBKCNBJXXX", "102100099996", "AB", "x", "E+", "1e+18", "6222020000000000000", "4111111111111111", "z9", "0", "-", "_", ".", "/", "/", "/", " ", "'", "é", "none", "NULL"}
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 20_000 {
@@ -63,7 +63,7 @@ func TestPairFastPathAgreesWithGeneralPath(t *testing.T) {
 }
 
 func FuzzPair(f *testing.F) {
-	rings := newPairRings(f)
+	rings := newPairKeyrings(f)
 	for _, raw := range []string{"a/b", "102/6222020000000000000", "ICBKCNBJ/1", "a/b-c", "a/1e+18", "a.b/_"} {
 		f.Add(raw)
 	}

@@ -162,7 +162,7 @@ func TestOlderListingsAreFound(t *testing.T) {
 		if err != nil {
 			return
 		}
-		listing := risk.TokenLookup{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
+		listing := risk.TokenLookup{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretFilledWith(1))).Token(kind, oldForm.Value)}
 		lookups, lookupErr := keyring.AppendLookups(nil, kind, raw, token.AllScopes())
 		if !slices.Contains(lookups, listing) {
 			t.Fatalf("%s %q: a check does not look up %q", kind, raw, oldForm.Value)
@@ -212,7 +212,7 @@ func TestAllSpellingsShareOneToken(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			olderListing := risk.TokenLookup{Kind: kind, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
+			olderListing := risk.TokenLookup{Kind: kind, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretFilledWith(1))).Token(kind, oldForm.Value)}
 			if olderListing != want && !slices.Contains(ring.ReplacedTokens(s), olderListing) {
 				t.Errorf("%s: an older listing of %q would remain beside the new one", kind, spelling)
 			}

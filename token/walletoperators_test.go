@@ -47,7 +47,7 @@ func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}
-	hasher := token.NewHasher(token.NewKey(1, secretOf(1)))
+	hasher := token.NewHasher(token.NewKey(1, secretFilledWith(1)))
 	for _, ring := range []*token.Keyring{keyringWithEpochs(t, 1), keyringWithEpochs(t, 1).ForProtocol(3), keyringWithEpochs(t, 1).ForProtocol(3).WithCodes(token.NewCodes(directory, 0))} {
 		for listed, checkedSpellings := range map[string][]string{
 			"kplus:0812345678":      {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},

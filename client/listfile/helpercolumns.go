@@ -24,15 +24,15 @@ type auxiliaryColumn struct {
 // account number only within its bank. Tables often have the acquirer or bank code in a separate
 // column. The reader prepends that code to the number, as in 0102/4711.
 const (
-	helperAcquirer    = "acquirer"
-	helperBank        = "bank"
-	helperOperator    = "operator" // the operator of a wallet
-	helperStatus      = "state"    // a status such as "lifted"; see isListedStatus
-	delistedFlagField = "ended"    // a yes-or-no column, where yes means not blacklisted
-	helperYesNo       = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
-	helperVictimRole  = "victims"  // marks the identifiers as belonging to victims
-	helperDay         = "day"      // the date for a column that has only the time of day
-	helperClock       = "clock"    // the time of day for a column that has only the date
+	helperAcquirer   = "acquirer"
+	helperBank       = "bank"
+	helperOperator   = "operator" // the operator of a wallet
+	helperStatus     = "state"    // a status such as "lifted"; see isListedStatus
+	helperDelisted   = "ended"    // a yes-or-no column, where yes means not blacklisted
+	helperYesNo      = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
+	helperVictimRole = "victims"  // marks the identifiers as belonging to victims
+	helperDay        = "day"      // the date for a column that has only the time of day
+	helperClock      = "clock"    // the time of day for a column that has only the date
 )
 
 var helperTitles = indexFieldsByTitle(map[string]string{
@@ -41,7 +41,7 @@ var helperTitles = indexFieldsByTitle(map[string]string{
 	helperOperator: "wallet_name wallet_operator wallet_provider wallet_brand 钱包名称 钱包机构 钱包机构代码 钱包运营机构 钱包运营机构代码 钱包运营商 钱包服务商 钱包品牌 所属钱包",
 	helperStatus: "status list_status listing_status active is_active enabled is_enabled valid is_valid to_ids 状态 名单状态 当前状态 数据状态 有效状态 生效状态 有效标志 有效标识 生效标志 " +
 		"是否有效 是否生效 是否启用 是否在列 是否列入 action operation operation_type change_type 操作 操作类型 变更类型 核查结果 核查结论 核实结果 核实结论 调查结果 调查结论 复核结果 复核结论 认定结果 名单性质 名单类别 名单类型 黑白名单",
-	delistedFlagField: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
+	helperDelisted: "is_ended lifted is_lifted removed is_removed deleted is_deleted revoked is_revoked expired is_expired withdrawn whitelist whitelisted is_whitelisted false_positive is_false_positive " +
 		"是否解除 是否已解除 是否移除 是否移出 是否删除 是否已删除 是否撤销 是否已撤销 是否失效 是否已失效 是否过期 是否终止 是否白名单 白名单 是否误报 删除标志 删除标识 解除标志",
 })
 
@@ -82,7 +82,7 @@ func (o *RowOptions) helperField(title string) string {
 	switch {
 	case field == "" || slices.Contains(o.Fields, o.field(title)):
 		return ""
-	case field == helperStatus || field == delistedFlagField:
+	case field == helperStatus || field == helperDelisted:
 		if role != "" || !slices.Contains(o.Fields, "delisted") {
 			return ""
 		}
@@ -150,7 +150,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *auxiliaryColumn, 
 // addHelpers appends the applicable helper columns to r.helperColumns and the rest to r.Unused.
 func (r *RowReader) addHelpers(helperColumns []auxiliaryColumn) {
 	for _, helper := range helperColumns {
-		if helper.Field != helperStatus && helper.Field != delistedFlagField {
+		if helper.Field != helperStatus && helper.Field != helperDelisted {
 			if helper.targets = r.columnsNeedingCode(&helper, helperColumns); len(helper.targets) == 0 {
 				r.Unused = append(r.Unused, helper.Name)
 				continue

@@ -144,7 +144,7 @@ func (r *RowReader) lateKeyField(key string) string {
 	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isBlacklist && field != "delisted" {
 		field = ""
 	}
-	if helper := r.options.helperField(key); helper == helperStatus || helper == delistedFlagField {
+	if helper := r.options.helperField(key); helper == helperStatus || helper == helperDelisted {
 		field = helper
 	}
 	if len(r.lateKeyFields) < maxLateKeys {

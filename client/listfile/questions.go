@@ -45,12 +45,12 @@ func removeNoun(topic string) string {
 }
 
 // statusField returns the helper field for the title of a yes-or-no column: helperStatus if "yes"
-// means to import the row, or delistedFlagField if "yes" means to skip it. It returns "" for other
+// means to import the row, or helperDelisted if "yes" means to skip it. It returns "" for other
 // titles.
 func statusField(title string) string {
 	switch topic := questionTopic(title); {
 	case unlistedStatuses[topic] && len(topic) > 1:
-		return delistedFlagField
+		return helperDelisted
 	case listedStatuses[topic] && len(topic) > 1, wrongdoingWords[topic]:
 		return helperStatus
 	}

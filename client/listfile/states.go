@@ -42,9 +42,9 @@ func isStatusWord(text string) bool {
 func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) bool {
 	word := NormaliseTitle(normaliseCell(cell))
 	isDelisted := unlistedStatuses[word]
-	if statusColumn.Field == delistedFlagField && (yesWords[word] || noWords[word]) {
+	if statusColumn.Field == helperDelisted && (yesWords[word] || noWords[word]) {
 		isDelisted = yesWords[word]
-	} else if statusColumn.Field == delistedFlagField && r.isPastDate(cell) {
+	} else if statusColumn.Field == helperDelisted && r.isPastDate(cell) {
 		isDelisted, word = true, "a date that has passed"
 	}
 	switch {

@@ -32,7 +32,7 @@ const mainNamespace = `xmlns="http://schemas.openxmlformats.org/spreadsheetml/20
 // hugePlaceholder is replaced with 128 MiB of text by [sheetXML.pack].
 const hugePlaceholder = "HUGE"
 
-var mebibyte = strings.Repeat("a", 1<<20)
+var oneMiBOfText = strings.Repeat("a", 1<<20)
 
 // pack writes an .xlsx file.
 func (s sheetXML) pack(t testingT) []byte {
@@ -56,7 +56,7 @@ func (s sheetXML) pack(t testingT) []byte {
 			before, after, isHuge := strings.Cut(text, hugePlaceholder)
 			_, err := io.WriteString(out, before)
 			for n := 0; isHuge && err == nil && n < 128; n++ {
-				_, err = io.WriteString(out, mebibyte)
+				_, err = io.WriteString(out, oneMiBOfText)
 			}
 			if err == nil {
 				_, err = io.WriteString(out, after)
@@ -187,8 +187,8 @@ func TestHugeCellIsRefusedEarly(t *testing.T) {
 	for name, book := range map[string]sheetXML{
 		"a huge cell in the sheet":     {rows: `<row>` + textCellXML("A1", "ip") + `</row><row>` + textCellXML("A2", hugePlaceholder) + `</row>`},
 		"a huge shared text":           {rows: `<row><c t="s"><v>0</v></c></row>`, texts: "<si><t>" + hugePlaceholder + "</t></si>"},
-		"a cell of 12 MiB":             {rows: `<row>` + textCellXML("A1", "ip") + `</row><row>` + textCellXML("A2", strings.Repeat(mebibyte, 12)) + `</row>`},
-		"a huge cell in many elements": {rows: `<row>` + textCellXML("A1", "ip") + `</row><row><c r="A2" t="inlineStr"><is>` + strings.Repeat("<r><t>"+mebibyte[:1<<10]+"</t></r>", 2<<10) + `</is></c></row>`},
+		"a cell of 12 MiB":             {rows: `<row>` + textCellXML("A1", "ip") + `</row><row>` + textCellXML("A2", strings.Repeat(oneMiBOfText, 12)) + `</row>`},
+		"a huge cell in many elements": {rows: `<row>` + textCellXML("A1", "ip") + `</row><row><c r="A2" t="inlineStr"><is>` + strings.Repeat("<r><t>"+oneMiBOfText[:1<<10]+"</t></r>", 2<<10) + `</is></c></row>`},
 	} {
 		packed := book.pack(t)
 		var err error

@@ -106,7 +106,7 @@ func TestRandomPersonalNumbersAreMasked(t *testing.T) {
 	}
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 50_000 {
-		personalNumber := randomNumbers[r.IntN(len(randomNumbers))](r)
+		personalNumber := personalNumberGenerators[r.IntN(len(personalNumberGenerators))](r)
 		text := surroundings[r.IntN(len(surroundings))] + personalNumber + surroundings[r.IntN(len(surroundings))]
 		if got := Text(text); strings.Contains(got, personalNumber) {
 			t.Fatalf("masked text %q still has the number %q (RISKNET_SEED=%d)", got, personalNumber, seed)
@@ -114,7 +114,7 @@ func TestRandomPersonalNumbersAreMasked(t *testing.T) {
 	}
 }
 
-var randomNumbers = []func(*rand.Rand) string{
+var personalNumberGenerators = []func(*rand.Rand) string{
 	func(r *rand.Rand) string { // identity number, GB 11643
 		day := time.Date(1930+r.IntN(90), time.Month(1+r.IntN(12)), 1+r.IntN(28), 0, 0, 0, 0, time.UTC)
 		number := fmt.Sprintf("%06d%s%03d", 110000+r.IntN(540000), day.Format("20060102"), r.IntN(1000))
@@ -129,7 +129,7 @@ var randomNumbers = []func(*rand.Rand) string{
 		for length := 13 + r.IntN(7); len(number) < length-1; {
 			number += strconv.Itoa(r.IntN(10))
 		}
-		return number + luhn(number)
+		return number + luhnCheckDigit(number)
 	},
 	func(r *rand.Rand) string { return fmt.Sprintf("1%d%09d", 3+r.IntN(7), r.IntN(1e9)) }, // mobile
 	func(r *rand.Rand) string { // e-mail
@@ -138,7 +138,7 @@ var randomNumbers = []func(*rand.Rand) string{
 	},
 }
 
-func luhn(number string) string {
+func luhnCheckDigit(number string) string {
 	sum := 0
 	for i := range len(number) {
 		digit := int(number[len(number)-1-i] - '0')

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 		"risknet": main,
 		"jq":      func() { os.Exit(gojq.Run()) }, // for the operations guide; nobody has to install it
 		"issued":  issueOldCertificate,
-		"settle":  settlementSystem,
+		"settle":  runSettlementSystem,
 	})
 }
 

@@ -34,7 +34,7 @@ type holdJSON struct {
 // runSettlementSystem implements the script command `settle ORDERS.csv COUNT`, which simulates an
 // acquirer's settlement system. It polls the node for holds (requests to delay a payout), and
 // answers them based on the orders in the file. It exits after COUNT answers.
-func settlementSystem() {
+func runSettlementSystem() {
 	if err := settleHolds(os.Args[1], os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "settle:", err)
 		os.Exit(1)

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write what the tutorials' commands print into the tutorials")
+var rewritePages = flag.Bool("rewrite", false, "write what the tutorials' commands print into the tutorials")
 
 var tutorials = []string{"first-check", "acquirer", "hub", "auditor"}
 
@@ -67,7 +67,7 @@ func compareWithPage(t *testing.T, path string, blocks []guideBlock, actual []st
 			updatedBlocks[i+1].text = maskVolatile(actual[i])
 		}
 	}
-	if *rewrite {
+	if *rewritePages {
 		replaceBlocks(t, path, updatedBlocks)
 		if _, err := os.Stat(chinesePagePath(path)); err == nil {
 			replaceBlocks(t, chinesePagePath(path), updatedBlocks)

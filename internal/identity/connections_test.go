@@ -29,7 +29,7 @@ func requireClosed(t *testing.T, conn net.Conn) {
 func TestRevokedCertificateIsRefused(t *testing.T) {
 	testNet := newNetwork(t)
 	server, client, other := testNet.credentials("n2"), testNet.credentials("n1"), testNet.credentials("n3")
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	openConn, _, cert := echoServer.mustDial(client)
 	otherConn, _, _ := echoServer.mustDial(other)
 	if count := server.Revoke(revokedSet(cert)); count != 1 {
@@ -50,7 +50,7 @@ func TestRevokedCertificateIsRefused(t *testing.T) {
 func TestDialRefusesRevokedCertificate(t *testing.T) {
 	testNet := newNetwork(t)
 	server, client := testNet.credentials("n2"), testNet.credentials("n1")
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	openConn, serverCert, _ := echoServer.mustDial(client)
 	if count := client.Revoke(revokedSet(serverCert)); count != 1 {
 		t.Errorf("%d connections were closed, want 1", count)
@@ -83,7 +83,7 @@ func TestConnectionsOfOneCertificateAreLimited(t *testing.T) {
 	testNet := newNetwork(t)
 	server, busyClient, other := testNet.credentials("n2"), testNet.credentials("n1"), testNet.credentials("n3")
 	server.LimitConnections(3)
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	first, _, _ := echoServer.mustDial(busyClient)
 	echoServer.mustDial(busyClient)
 	echoServer.mustDial(busyClient)

@@ -28,7 +28,7 @@ func openIdleConnections(t *testing.T, address string, count int) []net.Conn {
 func TestUnidentifiedConnectionsAreEvicted(t *testing.T) {
 	testNet := newNetwork(t)
 	server, client := testNet.credentials("n2"), testNet.credentials("n1")
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	openConn, _, _ := echoServer.mustDial(client)
 	openIdleConnections(t, echoServer.address, 200)
 	echoServer.mustDial(client)
@@ -40,7 +40,7 @@ func TestUnidentifiedConnectionsAreEvicted(t *testing.T) {
 func TestNewConnectionIsClosedAtLimit(t *testing.T) {
 	testNet := newNetwork(t)
 	server, client := testNet.credentials("n2"), testNet.credentials("n1")
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	var first *tls.Conn
 	for range 64 {
 		conn, _, _ := echoServer.mustDial(client)

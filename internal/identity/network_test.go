@@ -66,7 +66,7 @@ type echoTestServer struct {
 	clientCerts chan *x509.Certificate
 }
 
-func newEcho(t *testing.T, creds *Credentials) *echoTestServer {
+func startEchoServer(t *testing.T, creds *Credentials) *echoTestServer {
 	t.Helper()
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

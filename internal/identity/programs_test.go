@@ -82,7 +82,7 @@ func (ca *institutionCA) revocationList(serials ...*big.Int) []byte {
 
 // credentialsWithProgramCAs returns the credentials of a node that verifies client programs against
 // the given PEM blocks.
-func (testNet *network) newNodeWithPrograms(pemBlocks ...[]byte) *Credentials {
+func (testNet *network) credentialsWithProgramCAs(pemBlocks ...[]byte) *Credentials {
 	testNet.t.Helper()
 	files := testNet.credentials("n1").files
 	files.ProgramCAs = filepath.Join(testNet.t.TempDir(), "programs.pem")
@@ -145,7 +145,7 @@ func (c *Credentials) connectWithCertificate(t *testing.T, listener Listener, ce
 // A node accepts client programs whose certificates come from its institution's own CA.
 func TestProgramsOfOwnCAAreAccepted(t *testing.T) {
 	testNet, ca := newNetwork(t), newInstitutionCA(t, "acme programs")
-	creds := testNet.newNodeWithPrograms(ca.pem())
+	creds := testNet.credentialsWithProgramCAs(ca.pem())
 	member := Identity{Network: "net", Institution: "member", Role: RoleMember}
 	operator := member
 	operator.Role = RoleOperator
@@ -196,7 +196,7 @@ func TestRevokedProgramIsDisconnected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			testNet, ca := newNetwork(t), newInstitutionCA(t, "acme programs")
-			creds := testNet.newNodeWithPrograms(ca.pem())
+			creds := testNet.credentialsWithProgramCAs(ca.pem())
 			stolen, other := ca.issue(pkix.Name{CommonName: "till"}), ca.issue(pkix.Name{CommonName: "till"})
 			_, openConn, err := creds.connectWithCertificate(t, "the API", stolen)
 			if err != nil {
@@ -232,7 +232,7 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 		"a truncated revocation list": {slices.Concat(ca.pem(), pemBlock("X509 CRL", []byte{48})), "contains an invalid revocation list"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			creds := testNet.newNodeWithPrograms(ca.pem())
+			creds := testNet.credentialsWithProgramCAs(ca.pem())
 			writeFile(t, creds.files.ProgramCAs, c.file)
 			if changed, err := creds.Reload(); changed || err == nil || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "tls.programs: ") {
 				t.Errorf("Reload() = %v, %v; want %q", changed, err, c.want)

@@ -12,7 +12,7 @@ import (
 func TestNextConnectionUsesReplacedFiles(t *testing.T) {
 	testNet := newNetwork(t)
 	server, client := testNet.credentials("n2"), testNet.credentials("n1")
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	oldConn, serverCert, clientCert := echoServer.mustDial(client)
 	if changed, err := server.Reload(); changed || err != nil {
 		t.Errorf("unchanged files were read again: %v, %v", changed, err)
@@ -33,7 +33,7 @@ func TestNextConnectionUsesReplacedFiles(t *testing.T) {
 func TestNextConnectionUsesReplacedCA(t *testing.T) {
 	testNet, other := newNetwork(t), newNetwork(t)
 	server, client := testNet.credentials("n2"), other.credentials("n1") // the two CAs have the same network name
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	trust := func(creds *Credentials, cas ...*Authority) {
 		t.Helper()
 		var bundle []byte
@@ -95,7 +95,7 @@ func TestUnusableFilesAreNotLoaded(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
 			server, client := n.credentials("n2"), n.credentials("n1")
-			echoServer := newEcho(t, server)
+			echoServer := startEchoServer(t, server)
 			_, serverCert, _ := echoServer.mustDial(client)
 			if err := c.damage(n, server); err != nil {
 				t.Fatal(err)
@@ -114,7 +114,7 @@ func TestUnusableFilesAreNotLoaded(t *testing.T) {
 func TestSessionsAreNotResumed(t *testing.T) {
 	testNet := newNetwork(t)
 	server, client := testNet.credentials("n2"), testNet.credentials("n1")
-	echoServer := newEcho(t, server)
+	echoServer := startEchoServer(t, server)
 	config := client.ClientTLS(nil)
 	config.ServerName, config.ClientSessionCache = "127.0.0.1", tls.NewLRUClientSessionCache(4)
 	for range 3 {

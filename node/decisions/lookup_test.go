@@ -19,9 +19,9 @@ import (
 // testNode is an Archive with a fake clock.
 type testNode struct {
 	*Archive
-	idPart NodeIDPrefix
-	now    int64
-	count  uint64
+	idPart        NodeIDPrefix
+	now           int64
+	decisionCount uint64
 }
 
 const startTime = int64(1_790_000_000_000)
@@ -45,9 +45,9 @@ func newTestNode(t testing.TB, name string) *testNode {
 // storeDecision stores a decision the way Recorder does, and returns its id.
 func (node *testNode) storeDecision(t testing.TB, answeredAt int64, institution, transactionID, advice string, edits ...func(*apiv1.Decision)) string {
 	t.Helper()
-	node.count++
+	node.decisionCount++
 	id := ID{}
-	binary.BigEndian.PutUint64(id[8:], node.count)
+	binary.BigEndian.PutUint64(id[8:], node.decisionCount)
 	binary.BigEndian.PutUint16(id[:2], uint16(answeredAt>>32))
 	binary.BigEndian.PutUint32(id[2:6], uint32(answeredAt))
 	copy(id[6:], node.idPart[:])

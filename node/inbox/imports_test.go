@@ -23,7 +23,7 @@ func (inbox *testInbox) reportMany(author ledgertest.Author, from, count int) (i
 	inbox.At = inbox.At.Add(time.Minute)
 	first := inbox.Report(author, 2, phoneTokens(from, count)...)
 	for i := range count {
-		ids = append(ids, itemID(first, i))
+		ids = append(ids, listingIDAt(first, i))
 	}
 	return ids
 }

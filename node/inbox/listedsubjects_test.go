@@ -48,7 +48,7 @@ func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 	for first := 10; first < 800; first += 395 {
 		firstID := inbox.Report(inbox.Members[0], 2, phoneTokens(first, 395)...)
 		for i := range 395 {
-			ids = append(ids, itemID(firstID, i))
+			ids = append(ids, listingIDAt(firstID, i))
 		}
 		requireNoError(t, inbox.updateEntries(t.Context()))
 	}
@@ -143,7 +143,7 @@ func TestImportEntrySurvivesRestart(t *testing.T) {
 	requireNoError(t, inbox.updateEntries(t.Context()))
 	inbox.wantOpenEntries("after another restart", "subject_listed new 55")
 	for i := range 25 {
-		ids = append(ids, itemID(first, i))
+		ids = append(ids, listingIDAt(first, i))
 	}
 	inbox.undo(inbox.Members[0], ids[0].Leaf, first.Leaf+1, false, ids...)
 	inbox.wantOpenEntries("after the undo")

@@ -104,7 +104,7 @@ func phoneEntryID(i int) string {
 	return fmt.Sprintf("subject-phone-%x", token[:])
 }
 
-func itemID(id risk.ListingID, i int) risk.ListingID {
+func listingIDAt(id risk.ListingID, i int) risk.ListingID {
 	return risk.ListingID{Leaf: id.Leaf, Item: uint16(i)}
 }
 
@@ -241,21 +241,21 @@ func TestUndoClosesPaymentEntries(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	id := inbox.Report(inbox.Members[0], 2, phoneToken(0), phoneToken(1))
 	for i := range 2 {
-		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(i + 1), Kind: risk.KindPhone, Listing: itemID(id, i), Now: risk.Deny})
+		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(i + 1), Kind: risk.KindPhone, Listing: listingIDAt(id, i), Now: risk.Deny})
 	}
 	requireNoError(t, inbox.updateEntries(t.Context()))
 	_, err := inbox.Handle("payments-"+id.String(), StateClaimed, "Li", "")
 	requireNoError(t, err)
-	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id, itemID(id, 1))
+	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id, listingIDAt(id, 1))
 	if got := inbox.entryState("payments-" + id.String()); got != "payments_cleared new undone" {
 		t.Errorf("taken by Li: %q", got)
 	}
-	if got := inbox.entryState("payments-" + itemID(id, 1).String()); got != "payments_cleared done undone" {
+	if got := inbox.entryState("payments-" + listingIDAt(id, 1).String()); got != "payments_cleared done undone" {
 		t.Errorf("not taken: %q", got)
 	}
-	inbox.alerts = append(inbox.alerts, store.Alert{Cursor: 3, Kind: risk.KindPhone, Listing: itemID(id, 1), Now: risk.Deny})
+	inbox.alerts = append(inbox.alerts, store.Alert{Cursor: 3, Kind: risk.KindPhone, Listing: listingIDAt(id, 1), Now: risk.Deny})
 	requireNoError(t, inbox.updateEntries(t.Context()))
-	if got := inbox.entryState("payments-" + itemID(id, 1).String()); got != "payments_cleared done undone" {
+	if got := inbox.entryState("payments-" + listingIDAt(id, 1).String()); got != "payments_cleared done undone" {
 		t.Errorf("after a late alert: %q", got)
 	}
 }
@@ -268,7 +268,7 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 	for i := range 2 {
 		first := inbox.Report(inbox.Members[0], 2, phoneToken(100*i), phoneToken(100*i+1), phoneToken(100*i+2))
 		for j := range 3 {
-			ids = append(ids, itemID(first, j))
+			ids = append(ids, listingIDAt(first, j))
 		}
 	}
 	from, to := ids[0].Leaf, ids[5].Leaf+1
@@ -293,7 +293,7 @@ func TestReporterHasOneEntryForUndoneImport(t *testing.T) {
 		e.What, e.UndoFrom, e.UndoTo = "import_hits_payees", second.Leaf, second.Leaf+2
 		return true
 	}))
-	inbox.undo(inbox.Members[0], second.Leaf, second.Leaf+2, false, second, itemID(second, 1))
+	inbox.undo(inbox.Members[0], second.Leaf, second.Leaf+2, false, second, listingIDAt(second, 1))
 	if got := inbox.entryState("import-7"); got != "import_hits_payees new" {
 		t.Errorf("the warning about a partly undone import: %q", got)
 	}
@@ -315,7 +315,7 @@ func TestLossOfCredibilityIsAnnouncedOncePerImport(t *testing.T) {
 	}
 	_, err := inbox.Handle("weight", StateDone, "Li", "")
 	requireNoError(t, err)
-	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, itemID(first, 1))
+	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, listingIDAt(first, 1))
 	if e := inbox.Get("weight"); e.State != StateDone {
 		t.Errorf("after another listing of the import was undone: %v", e)
 	}
@@ -392,7 +392,7 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 			var bodies []risk.Body
 			for i := range maxSeparateEntries + 1 {
 				body := risk.NewBody(nil)
-				items, bodies = append(items, risk.Item{Op: op, Target: itemID(first, command*(maxSeparateEntries+1)+i), Commitment: body.Commit()}), append(bodies, body)
+				items, bodies = append(items, risk.Item{Op: op, Target: listingIDAt(first, command*(maxSeparateEntries+1)+i), Commitment: body.Commit()}), append(bodies, body)
 			}
 			inbox.Apply(inbox.Hub, &risk.Listings{}, items, bodies)
 		}
@@ -404,7 +404,7 @@ func TestManySuspendedListingsShareEntry(t *testing.T) {
 	}
 	var ids []risk.ListingID
 	for i := range phones {
-		ids = append(ids, itemID(first, i))
+		ids = append(ids, listingIDAt(first, i))
 	}
 	inbox.undo(inbox.Members[0], first.Leaf, first.Leaf+1, false, ids...)
 	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew}); len(openEntries) != 1 || openEntries[0].What != "word_lost_weight" {
@@ -428,12 +428,12 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 		}
 		requireNoError(t, inbox.updateEntries(t.Context()))
 	}
-	addAlerts(correctListing, itemID(first, 0), itemID(first, 1))
+	addAlerts(correctListing, listingIDAt(first, 0), listingIDAt(first, 1))
 	_, err := inbox.Handle("payments-"+first.String(), StateClaimed, "Li", "")
 	requireNoError(t, err)
 	var remainingIDs []risk.ListingID
 	for i := 1; i < 60; i++ {
-		remainingIDs = append(remainingIDs, itemID(first, i))
+		remainingIDs = append(remainingIDs, listingIDAt(first, i))
 	}
 	addAlerts(remainingIDs...)
 	id := importPaymentsEntryID(inbox.Members[0].ID.String(), inbox.At.UnixMilli())
@@ -449,7 +449,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	}
 
 	second := inbox.Report(inbox.Members[0], 2, phones...) // the corrected list
-	addAlerts(itemID(second, 0))
+	addAlerts(listingIDAt(second, 0))
 	if e := inbox.Get(id); inbox.entryState(id) != "payments_passed new" || e.Payments != 1 || e.UndoFrom != second.Leaf {
 		t.Errorf("after the next import: %v", e)
 	}

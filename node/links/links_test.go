@@ -39,17 +39,17 @@ func (i fakeInbox) Put(id string, change func(*apiv1.InboxEntry) bool) error {
 }
 
 // protocol7State is the state of a network that uses protocol 7.
-type oldState struct{ State }
+type protocol7State struct{ State }
 
-func (oldState) Network() (*risk.Network, error) { return &risk.Network{Protocol: 7}, nil }
+func (protocol7State) Network() (*risk.Network, error) { return &risk.Network{Protocol: 7}, nil }
 
 // testHub is a node of the hub. Its directory assigns the code 0102 to the acquirer acme, and 0203
 // to the acquirer bolt.
 type testHub struct {
 	*Keeper
-	t      *testing.T
-	ledger *ledgertest.Ledger
-	source risk.ListingID // the case that answers refer to
+	t                 *testing.T
+	ledger            *ledgertest.Ledger
+	creditCodeListing risk.ListingID // the case that answers refer to
 }
 
 func requireNoError(t *testing.T, err error) {
@@ -117,14 +117,14 @@ func (h *testHub) sendAnswer(answer string, number byte, acquirer string, source
 func TestHubVerifiesAnswers(t *testing.T) {
 	h := newTestHub(t)
 	for name, test := range map[string]struct{ got, want string }{
-		"own code":                    {h.sendAnswer("yes", 2, "0203", h.source, 1), "yes"},
-		"unknown code":                {h.sendAnswer("yes", 3, "0999", h.source, 1), "yes"},
-		"code of another member":      {h.sendAnswer("yes", 4, "0102", h.source, 1), "refusednot_your_merchant"},
-		"number already in case":      {h.sendAnswer("yes", 1, "0203", h.source, 1), "refusedalready_listed"},
-		"source is not a credit code": {h.sendAnswer("yes", 5, "0203", risk.ListingID{Leaf: h.source.Leaf}, 1), "refusedno_case"},
+		"own code":                    {h.sendAnswer("yes", 2, "0203", h.creditCodeListing, 1), "yes"},
+		"unknown code":                {h.sendAnswer("yes", 3, "0999", h.creditCodeListing, 1), "yes"},
+		"code of another member":      {h.sendAnswer("yes", 4, "0102", h.creditCodeListing, 1), "refusednot_your_merchant"},
+		"number already in case":      {h.sendAnswer("yes", 1, "0203", h.creditCodeListing, 1), "refusedalready_listed"},
+		"source is not a credit code": {h.sendAnswer("yes", 5, "0203", risk.ListingID{Leaf: h.creditCodeListing.Leaf}, 1), "refusedno_case"},
 		"case not replicated yet":     {h.sendAnswer("yes", 5, "0203", risk.ListingID{Leaf: 99}, 1), "later"},
-		"merchant number as code":     {h.sendAnswer("yes", 5, "0203/77", h.source, 1), "InvalidArgument"},
-		"no without a previous yes":   {h.sendAnswer("no", 6, "0203", h.source, 1), "no"},
+		"merchant number as code":     {h.sendAnswer("yes", 5, "0203/77", h.creditCodeListing, 1), "InvalidArgument"},
+		"no without a previous yes":   {h.sendAnswer("no", 6, "0203", h.creditCodeListing, 1), "no"},
 	} {
 		if test.got != test.want {
 			t.Errorf("%s: got %s, want %s", name, test.got, test.want)
@@ -134,11 +134,11 @@ func TestHubVerifiesAnswers(t *testing.T) {
 	if len(requests) != 2 || requests[0].IsOwnCode == requests[1].IsOwnCode {
 		t.Fatalf("got requests %v, want two, of which one has IsOwnCode", requests)
 	}
-	if h.sendAnswer("no", 3, "0999", h.source, 2); h.sendAnswer("yes", 3, "0999", h.source, 1) != "no" {
+	if h.sendAnswer("no", 3, "0999", h.creditCodeListing, 2); h.sendAnswer("yes", 3, "0999", h.creditCodeListing, 1) != "no" {
 		t.Error("a delayed yes overwrote the no that retracted it")
 	}
 	h.ledger.At = h.ledger.At.Add(2 * time.Hour)
-	if got := h.sendAnswer("yes", 7, "0203", h.source, 1); got != "refusedno_case" {
+	if got := h.sendAnswer("yes", 7, "0203", h.creditCodeListing, 1); got != "refusedno_case" {
 		t.Errorf("the case has expired, and the request is %s", got)
 	}
 	if err := h.update(); err != nil || len(h.selectLinks(nil)) != 0 {
@@ -148,12 +148,12 @@ func TestHubVerifiesAnswers(t *testing.T) {
 
 func TestNewRequestKeepsReasonOfEndedLink(t *testing.T) {
 	h := newTestHub(t)
-	h.sendAnswer("yes", 2, "0203", h.source, 1)
+	h.sendAnswer("yes", 2, "0203", h.creditCodeListing, 1)
 	endedLink := h.selectLinks(nil)[0]
 	endedLink.State, endedLink.Reason = stateEnded, "link_ended"
 	requireNoError(t, h.save(endedLink, madeAtThisNode))
 	for i, answer := range []string{"yes", "no", "yes"} {
-		h.sendAnswer(answer, 2, "0203", h.source, int64(2+i))
+		h.sendAnswer(answer, 2, "0203", h.creditCodeListing, int64(2+i))
 		requireNoError(t, h.update())
 		if got := h.selectLinks(nil)[0]; got.State != answer || got.Reason != "link_ended" {
 			t.Fatalf("after answer %d, the hub has %v", i+1, got)
@@ -176,7 +176,7 @@ func TestRecordOnboardingCreatesQuestionWithoutAllocating(t *testing.T) {
 	if err != nil || len(list.Links) != 1 || list.Links[0].State != stateAsked {
 		t.Fatalf("got %v, %v; want one question", list, err)
 	}
-	h.state = oldState{h.state}
+	h.state = protocol7State{h.state}
 	_, err = h.AnswerLink(t.Context(), &apiv1.AnswerLinkRequest{Id: list.Links[0].Id, Answer: stateYes})
 	if want := "protocol: a link needs protocol 8, and the network uses protocol 7; answer again after the hub upgrades the protocol"; status.Convert(err).Message() != want {
 		t.Errorf("a yes under protocol 7: %v", err)

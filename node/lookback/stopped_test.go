@@ -20,11 +20,11 @@ import (
 // after rule changes.
 type rulesNode struct {
 	*testNode
-	archive       *decisions.Archive
-	stopped       *StoppedPayments
-	latestVersion uint32
-	sources       map[uint32][]byte
-	answeredLater string // transaction ID with a newer answer at another node
+	archive                *decisions.Archive
+	stopped                *StoppedPayments
+	latestVersion          uint32
+	sources                map[uint32][]byte
+	recheckedTransactionID string // transaction ID with a newer answer at another node
 }
 
 func newRulesNode(t *testing.T) *rulesNode {
@@ -63,7 +63,7 @@ func (node *rulesNode) EachStricterAnswer(ctx context.Context, from, to int64, v
 func (node *rulesNode) HaveLaterAnswers(_ context.Context, payments []*apiv1.Decision) []bool {
 	hasLaterAnswer := make([]bool, len(payments))
 	for i, decision := range payments {
-		hasLaterAnswer[i] = decision.Payment.TransactionId == node.answeredLater
+		hasLaterAnswer[i] = decision.Payment.TransactionId == node.recheckedTransactionID
 	}
 	return hasLaterAnswer
 }
@@ -146,7 +146,7 @@ func TestPaymentIsReleasedOnlyIfNothingElseStopsIt(t *testing.T) {
 				node.t.Fatalf("T-1: got %s, want allow", got)
 			}
 		}},
-		"newer answer at another node": {change: func(node *rulesNode) { node.answeredLater = "T-1" }},
+		"newer answer at another node": {change: func(node *rulesNode) { node.recheckedTransactionID = "T-1" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := newRulesNode(t)

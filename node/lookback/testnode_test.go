@@ -66,7 +66,7 @@ func (node *testNode) open() {
 	node.checker, err = check.New(check.Config{Now: node.now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products, Dynamics: check.NewVelocityCounters(100)})
 	must(err)
 	// The store calls OnCut after each transaction.
-	node.Store, err = store.Open(filepath.Join(node.env.Config.Data, "state"), store.Options{Logger: node.env.Log, OnCut: node.absorb})
+	node.Store, err = store.Open(filepath.Join(node.env.Config.Data, "state"), store.Options{Logger: node.env.Log, OnCut: node.handleTransaction})
 	must(err)
 	node.keeper, err = Open(node.env, node.Store, node.checker, func() error { return node.diskErr })
 	must(err)
@@ -99,7 +99,7 @@ func (node *testNode) close() {
 }
 
 // handleTransaction passes a store transaction to the checker and the keeper, as a real node does.
-func (node *testNode) absorb(tx store.TransactionChanges) {
+func (node *testNode) handleTransaction(tx store.TransactionChanges) {
 	if tx.ScopesChanged || tx.EpochsChanged {
 		if err := node.keys.Refresh(node.Store); err != nil {
 			node.t.Error(err)

@@ -14,7 +14,7 @@ import (
 )
 
 // newRequestWithAllFields returns a request in which all fields are set.
-func wholeRequest() *apiv1.CheckRequest {
+func newRequestWithAllFields() *apiv1.CheckRequest {
 	return &apiv1.CheckRequest{
 		Payment: &apiv1.Payment{TransactionId: "t-1", TimeMs: 5, Amount: 100, Currency: "CNY", Mcc: "5411", Channel: "netsunion",
 			Scene: "qr", Country: "CN", PayerCountry: "SG", Phase: "in", Purpose: "aml", AmountDecimal: "1.00"},
@@ -29,7 +29,7 @@ func wholeRequest() *apiv1.CheckRequest {
 }
 
 func TestRequestIsDecodedCompletely(t *testing.T) {
-	data, err := proto.Marshal(wholeRequest())
+	data, err := proto.Marshal(newRequestWithAllFields())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestRequestIsDecodedCompletely(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	compareRequest(t, &q, wholeRequest())
+	compareRequest(t, &q, newRequestWithAllFields())
 }
 
 // compareRequest compares a decoded request with the message.
@@ -103,7 +103,7 @@ func TestErrorOfAnInvalidRequestNamesTheField(t *testing.T) {
 		"AskedToken has field 999":   editToken(func(t *apiv1.AskedToken) { t.ProtoReflect().SetUnknown(unknown) }),
 		"Scope has field 999":        editToken(func(t *apiv1.AskedToken) { t.Scope.ProtoReflect().SetUnknown(unknown) }),
 	} {
-		m := wholeRequest()
+		m := newRequestWithAllFields()
 		edit(m)
 		data, err := proto.Marshal(m)
 		if err != nil {
@@ -117,7 +117,7 @@ func TestErrorOfAnInvalidRequestNamesTheField(t *testing.T) {
 
 // Whenever the decoder accepts an input, it must agree with the generated protobuf code.
 func FuzzRequest(f *testing.F) {
-	data, err := proto.Marshal(wholeRequest())
+	data, err := proto.Marshal(newRequestWithAllFields())
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func FuzzRequest(f *testing.F) {
 }
 
 func BenchmarkDecodeRequest(b *testing.B) {
-	m := &apiv1.CheckRequest{Payment: wholeRequest().Payment, ScopesVersion: 1}
+	m := &apiv1.CheckRequest{Payment: newRequestWithAllFields().Payment, ScopesVersion: 1}
 	for i := range 6 {
 		m.Subjects = append(m.Subjects, &apiv1.Subject{Kind: "device", Role: "payer", Tokens: []*apiv1.AskedToken{{Epoch: 1, Token: fmt.Appendf(nil, "token of byte %02d", i)}}})
 	}

@@ -42,7 +42,7 @@ func newBurstStream(t *testing.T, minSizes ...uint64) *messageStream {
 	return stream
 }
 
-func wantResponsesInOrder(t *testing.T, stream *messageStream, want int) {
+func expectResponsesInOrder(t *testing.T, stream *messageStream, want int) {
 	t.Helper()
 	if len(stream.answers) != want {
 		t.Fatalf("got %d responses, want %d", len(stream.answers), want)
@@ -59,7 +59,7 @@ func TestStreamAnswersQueuedMessagesInOrder(t *testing.T) {
 	if err := newFixture(t).answerStream(stream); err != nil {
 		t.Fatal(err)
 	}
-	wantResponsesInOrder(t, stream, len(stream.messages))
+	expectResponsesInOrder(t, stream, len(stream.messages))
 }
 
 func TestStreamSendsEarlierResponsesBeforeItFails(t *testing.T) {
@@ -68,7 +68,7 @@ func TestStreamSendsEarlierResponsesBeforeItFails(t *testing.T) {
 	if err := newFixture(t).answerStream(stream); status.Code(err) != codes.InvalidArgument {
 		t.Errorf("got %v, want InvalidArgument", err)
 	}
-	wantResponsesInOrder(t, stream, 3)
+	expectResponsesInOrder(t, stream, 3)
 }
 
 // The fourth message waits for a ledger entry that is made only after the third response.
@@ -84,7 +84,7 @@ func TestStreamSendsEarlierResponsesBeforeItWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantResponsesInOrder(t, stream, 5)
+	expectResponsesInOrder(t, stream, 5)
 	if before, after := stream.answers[2].Checks[0], stream.answers[3].Checks[0]; before.Stale || !after.Stale {
 		t.Errorf("got stale=%t before the wait and %t after it, want false and true", before.Stale, after.Stale)
 	}

@@ -101,7 +101,7 @@ func TestAnonymizedTrialContainsOnlyCounts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		trial := New(compileRules(t, "odd deny payment.amount == 1000"), compileRules(t, "large deny payment.amount >= 500000", "secret deny payment.mcc == \"7995\""), 5, withoutCounters(t))
 		for i := range rapid.IntRange(0, 300).Draw(rt, "payments") {
-			if err := trial.Add(newAnswer(i, fmt.Sprint("secret-", i), rapid.Int64Range(0, 1000).Draw(rt, "amount"), rapid.Byte().Draw(rt, "payee"))); err != nil {
+			if err := trial.Add(newDecision(i, fmt.Sprint("secret-", i), rapid.Int64Range(0, 1000).Draw(rt, "amount"), rapid.Byte().Draw(rt, "payee"))); err != nil {
 				rt.Fatal(err)
 			}
 		}

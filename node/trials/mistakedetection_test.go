@@ -56,7 +56,7 @@ func TestHarmfulMistakesAreFound(t *testing.T) {
 		program := compile(t, mistake.ruleSource(active.Rules()...))
 		foundByLint := countIf(lintWarningColumn, len(program.Warnings()) > 0)
 		foundByTrial := countIf(trialColumn, trialExceedsStopLimit(t, active, program, yesterday))
-		foundByBrake := countIf(brakeColumn, isBraked(mistake.rule.ID, passing, stopped))
+		foundByBrake := countIf(brakeColumn, brakeRevertsRule(mistake.rule.ID, passing, stopped))
 		share := 100 * float64(len(stopped)) / float64(len(goodPayments))
 		t.Logf("%5.1f%% lint %-5v trial %-5v brake %-5v %s: %s: %s", share, foundByLint, foundByTrial, foundByBrake, mistakeKinds[mistake.kind].name, mistake.rule.ID, mistake.when)
 		if !foundByLint && !foundByTrial && !foundByBrake {
@@ -111,7 +111,7 @@ func trialExceedsStopLimit(t *testing.T, active, program *rules.Program, payment
 
 // brakeRevertsRule reports whether the brake reverts a rule within a day. It simulates 50 payments a
 // second, each from a different payer.
-func isBraked(rule string, passing, stopped []*apiv1.Decision) bool {
+func brakeRevertsRule(rule string, passing, stopped []*apiv1.Decision) bool {
 	random, counter := rand.New(rand.NewPCG(3, 50)), brake.NewDayCounter(risk.DefaultStopLimit)
 	for range 50 * 24 * 60 * 60 {
 		i := random.IntN(len(passing) + len(stopped))

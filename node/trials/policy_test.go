@@ -42,7 +42,7 @@ func newPolicyNode(t *testing.T) *policyNode {
 	// Nobody recognizes values that identify no one, such as placeholders.
 	node.checker, err = check.New(check.Config{Now: now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products})
 	requireNoError(err)
-	node.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: node.absorb})
+	node.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: node.applyChanges})
 	requireNoError(err)
 	t.Cleanup(func() { requireNoError(node.Store.Close()) })
 	view, err := serving.WholeState(node.Store)
@@ -63,7 +63,7 @@ func newPolicyNode(t *testing.T) *policyNode {
 }
 
 // applyChanges updates the keys and the checker after a store transaction.
-func (node *policyNode) absorb(tx store.TransactionChanges) {
+func (node *policyNode) applyChanges(tx store.TransactionChanges) {
 	if err := node.keys.Refresh(node.Store); err != nil {
 		node.t.Error(err)
 	}
@@ -149,7 +149,7 @@ func makeStrict(p *risk.Policy)  { p.StepUp, p.Hold = 350, 500 }
 // expectTotals verifies a trial's totals. Stopped counts the payments that only the tried policy
 // stops, and Released counts the payments that only the active policy stops. In All.All, the first
 // All selects the total row, and the second selects payments with any outcome.
-func (node *policyNode) wantCounts(name string, got *apiv1.TrialResult, wantStopped, wantReleased, wantUnknown uint64) {
+func (node *policyNode) expectTotals(name string, got *apiv1.TrialResult, wantStopped, wantReleased, wantUnknown uint64) {
 	node.t.Helper()
 	if got.Stopped.All.All.Payments != wantStopped || got.Released.All.All.Payments != wantReleased || got.Unknown.Payments != wantUnknown {
 		node.t.Errorf("%s: got %d payments stopped, %d released, %d unknown; want %d, %d, %d", name, got.Stopped.All.All.Payments, got.Released.All.All.Payments, got.Unknown.Payments, wantStopped, wantReleased, wantUnknown)
@@ -165,18 +165,18 @@ func TestPolicyTrialCountsStoppedPayments(t *testing.T) {
 	node.checkPayment("other", unlistedPhone, "allow")
 	outcomes := []*apiv1.PaymentOutcome{newOutcome("good", "confirmed_good", node.At.UnixMilli()), newOutcome("fraud", "confirmed_fraud", node.At.UnixMilli())}
 	result := node.tryPolicy(makeLenient, outcomes...)
-	node.wantCounts("a milder policy", result, 0, 2, 0)
+	node.expectTotals("a milder policy", result, 0, 2, 0)
 	// Reach counts all payments in the trial. Passing counts the payments that the active policy
 	// allows to proceed.
 	if all := result.Released.All; all.ConfirmedGood.Payments != 1 || all.ConfirmedFraud.Payments != 1 || result.Reach.Payments.Payments != 3 || result.Passing.Payments != 1 {
 		t.Errorf("milder policy: got unexpected result %v", result)
 	}
-	node.wantCounts("the active policy", node.tryPolicy(makeStrict), 0, 0, 0)
+	node.expectTotals("the active policy", node.tryPolicy(makeStrict), 0, 0, 0)
 
 	node.setPolicy(makeLenient)
 	node.checkPayment("good-2", goodPayeePhone, "observe")
 	result = node.tryPolicy(makeStrict, newOutcome("good-2", "confirmed_good", node.At.UnixMilli()))
-	node.wantCounts("a stricter policy", result, 3, 0, 0) // includes the answers given under the old policy
+	node.expectTotals("a stricter policy", result, 3, 0, 0) // includes the answers given under the old policy
 	if result.Stopped.All.ConfirmedGood.Payments != 1 || len(result.Examples) != 3 || result.Examples[0].TransactionId != "good-2" || result.Examples[0].Advice != "step_up" {
 		t.Errorf("stricter policy: got unexpected result %v", result)
 	}
@@ -192,9 +192,9 @@ func TestPolicyTrialUsesListingsInForceAtPayment(t *testing.T) {
 	node.checkPayment("after", laterListedPhone, "observe")
 	node.reportPhone(node.Members[1], laterListedPhone)
 	node.checkPayment("confirmed", laterListedPhone, "deny")
-	node.wantCounts("with a second report after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
+	node.expectTotals("with a second report after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftWithdrawn, id)
-	node.wantCounts("with the first report withdrawn after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
+	node.expectTotals("with the first report withdrawn after the payment", node.tryPolicy(makeStrict), 1, 0, 0)
 }
 
 // The data of a listing is destroyed when it is lifted as a false report, so its weight under
@@ -207,7 +207,7 @@ func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	node.checkPayment("2", fraudsterPhone, "step_up")
 	node.Change(node.Members[0], risk.ItemLift, risk.LiftWrongReport, id)
 	result := node.tryPolicy(makeLenient)
-	node.wantCounts("with a destroyed listing, and less weight for its reporter", result, 0, 1, 1)
+	node.expectTotals("with a destroyed listing, and less weight for its reporter", result, 0, 1, 1)
 	if result.Passing.Payments != 0 {
 		t.Errorf("got %d passing payments, want 0", result.Passing.Payments)
 	}
@@ -215,11 +215,11 @@ func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	node.setPolicy(setTierWeight(520))
 	node.checkPayment("3", fraudsterPhone, "step_up")
 	node.setPolicy(setTierWeight(530))
-	node.wantCounts("with answers under the former policy", node.tryPolicy(makeLenient), 0, 2, 1)
+	node.expectTotals("with answers under the former policy", node.tryPolicy(makeLenient), 0, 2, 1)
 	node.setPolicy(setTierWeight(540))
-	node.wantCounts("with answers under a policy that is not stored any more", node.tryPolicy(makeLenient), 0, 1, 2)
+	node.expectTotals("with answers under a policy that is not stored any more", node.tryPolicy(makeLenient), 0, 1, 2)
 	node.setPolicy(setTierWeight(520))
-	node.wantCounts("with the values of that policy active again", node.tryPolicy(makeLenient), 0, 2, 1)
+	node.expectTotals("with the values of that policy active again", node.tryPolicy(makeLenient), 0, 2, 1)
 }
 
 // The policy affects rules too, because rules can read the weight of listings.

@@ -32,7 +32,7 @@ func compileRules(t testing.TB, lines ...string) *rules.Program {
 const noon = int64(1_790_000_000_000)
 
 // newDecision returns a recorded decision that allows a payment. amount is in units of 10 yuan.
-func newAnswer(number int, transactionID string, amount int64, payee byte, options ...func(*apiv1.Decision)) *apiv1.Decision {
+func newDecision(number int, transactionID string, amount int64, payee byte, options ...func(*apiv1.Decision)) *apiv1.Decision {
 	var id decisions.ID
 	atMillis := noon + int64(number)
 	binary.BigEndian.PutUint16(id[:2], uint16(atMillis>>32))
@@ -96,13 +96,13 @@ func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
 	candidate := compileRules(t, "large deny payment.amount >= 500000", "round step_up payment.amount == 600000", "small observe payment.amount < 5000")
 	trial := New(active, candidate, 5, withoutCounters(t))
 	result := runTrial(t, trial, []*apiv1.Decision{
-		newAnswer(1, "passes-both", 10, 1),
-		newAnswer(2, "observed", 7, 1),
-		newAnswer(3, "new", 500, 1),
-		newAnswer(4, "new-by-two", 600, 2),
-		newAnswer(5, "stopped-by-both", 950, 3),
-		newAnswer(6, "listed", 700, 3, withListing("deny")),
-		newAnswer(7, "listed-mildly", 700, 3, withListing("observe")),
+		newDecision(1, "passes-both", 10, 1),
+		newDecision(2, "observed", 7, 1),
+		newDecision(3, "new", 500, 1),
+		newDecision(4, "new-by-two", 600, 2),
+		newDecision(5, "stopped-by-both", 950, 3),
+		newDecision(6, "listed", 700, 3, withListing("deny")),
+		newDecision(7, "listed-mildly", 700, 3, withListing("observe")),
 	})
 	if result.Reach.Payments.Payments != 7 || result.Passing.Payments != 5 {
 		t.Errorf("got %v payments and %v passing, want 7 and 5", result.Reach.Payments, result.Passing)
@@ -113,7 +113,7 @@ func TestTrialCountsStoppedAndReleasedPayments(t *testing.T) {
 	if got := formatChange(result.Released); got != "0" {
 		t.Errorf("released: got %s, want 0", got)
 	}
-	reversed := runTrial(t, New(candidate, active, 5, withoutCounters(t)), []*apiv1.Decision{newAnswer(3, "new", 500, 1), newAnswer(5, "stopped-by-both", 950, 3)})
+	reversed := runTrial(t, New(candidate, active, 5, withoutCounters(t)), []*apiv1.Decision{newDecision(3, "new", 500, 1), newDecision(5, "stopped-by-both", 950, 3)})
 	if got, want := formatChange(reversed.Released), "1; large 1; deny 1; app 1; 1,000 to 9,999 1"; got != want {
 		t.Errorf("with the rule sets exchanged, released: %s\nwant %s", got, want)
 	}
@@ -125,7 +125,7 @@ func TestIdentifiedPayerIsStoppedOnlyByStricterRules(t *testing.T) {
 		d.Answer.Reasons = []*apiv1.Reason{{Listing: "12.0", Advice: "step_up"}, {Rule: "identity_check", Advice: "allow"}}
 	}
 	trial := New(nil, compileRules(t, "small step_up payment.amount > 1500", "large limit payment.amount > 2500"), 0, withoutCounters(t))
-	result := runTrial(t, trial, []*apiv1.Decision{newAnswer(1, "T-1", 2, 1, identified), newAnswer(2, "T-2", 3, 1, identified), newAnswer(3, "T-3", 2, 1)})
+	result := runTrial(t, trial, []*apiv1.Decision{newDecision(1, "T-1", 2, 1, identified), newDecision(2, "T-2", 3, 1, identified), newDecision(3, "T-3", 2, 1)})
 	if got := formatChange(result.Stopped); !strings.HasPrefix(got, "2; small 2; large 1; ") {
 		t.Error(got)
 	}
@@ -135,9 +135,9 @@ func TestPaymentWithSeveralAnswersCountsOnce(t *testing.T) {
 	active, candidate := compileRules(t, "look-up deny payment.mcc == \"7995\""), compileRules(t, "large deny payment.amount >= 500000")
 	isGambling := func(d *apiv1.Decision) { d.Payment.Mcc = "7995" }
 	result := runTrial(t, New(active, candidate, 5, withoutCounters(t)), []*apiv1.Decision{
-		newAnswer(9, "T-1", 500, 1), newAnswer(8, "T-1", 500, 1), newAnswer(7, "T-1", 0, 1),
-		newAnswer(6, "T-2", 500, 1), newAnswer(5, "T-2", 0, 1, isGambling), // the active set stops this answer
-		newAnswer(4, "", 500, 1), newAnswer(3, "", 500, 1), // no transaction ID, so these count separately
+		newDecision(9, "T-1", 500, 1), newDecision(8, "T-1", 500, 1), newDecision(7, "T-1", 0, 1),
+		newDecision(6, "T-2", 500, 1), newDecision(5, "T-2", 0, 1, isGambling), // the active set stops this answer
+		newDecision(4, "", 500, 1), newDecision(3, "", 500, 1), // no transaction ID, so these count separately
 	})
 	if result.Reach.Payments.Payments != 4 || result.Passing.Payments != 3 || result.Stopped.All.All.Payments != 3 || len(result.Examples) != 3 {
 		t.Errorf("got %v payments, %v passing, %v stopped, %d examples; want 4, 3, 3, 3", result.Reach.Payments, result.Passing, result.Stopped.All.All, len(result.Examples))
@@ -146,7 +146,7 @@ func TestPaymentWithSeveralAnswersCountsOnce(t *testing.T) {
 
 func TestTrialUsesLatestOutcomeAndSortsExamples(t *testing.T) {
 	trial := New(nil, compileRules(t, "all deny payment.amount >= 0"), 2, withoutCounters(t))
-	result := runTrial(t, trial, []*apiv1.Decision{newAnswer(5, "fraud", 1, 1), newAnswer(4, "open", 1, 1), newAnswer(3, "good", 1, 1), newAnswer(2, "passed", 1, 1)},
+	result := runTrial(t, trial, []*apiv1.Decision{newDecision(5, "fraud", 1, 1), newDecision(4, "open", 1, 1), newDecision(3, "good", 1, 1), newDecision(2, "passed", 1, 1)},
 		newOutcome("good", "confirmed_good", noon+20), newOutcome("good", "charged_back", noon+10), newOutcome("fraud", "approved", noon+40), newOutcome("fraud", "confirmed_fraud", noon+30),
 		newOutcome("unknown", "approved", noon))
 	all := result.Stopped.All
@@ -165,10 +165,10 @@ func TestTrialUsesLatestOutcomeAndSortsExamples(t *testing.T) {
 // Payments to two payees share a transaction ID. Only one of the payments is a fraud.
 func TestOutcomeDistinguishesPaymentsWithSameTransactionID(t *testing.T) {
 	trial := New(nil, compileRules(t, "all deny payment.amount >= 0"), 2, withoutCounters(t))
-	first, second := newAnswer(5, "42", 1, 1), newAnswer(4, "42", 1, 2)
+	first, second := newDecision(5, "42", 1, 1), newDecision(4, "42", 1, 2)
 	fraud := newOutcome("42", "confirmed_fraud", noon)
 	fraud.DecisionId = second.Id
-	result := runTrial(t, trial, []*apiv1.Decision{first, second, newAnswer(3, "42", 1, 2), newAnswer(2, "null", 1, 1), newAnswer(1, "null", 1, 1)}, fraud)
+	result := runTrial(t, trial, []*apiv1.Decision{first, second, newDecision(3, "42", 1, 2), newDecision(2, "null", 1, 1), newDecision(1, "null", 1, 1)}, fraud)
 	if all := result.Stopped.All; all.All.Payments != 4 || all.ConfirmedFraud.Payments != 1 {
 		t.Errorf("got %d payments and %d frauds, want 4 and 1", all.All.Payments, all.ConfirmedFraud.Payments)
 	}
@@ -189,7 +189,7 @@ func TestRuleWithoutCountersIsReported(t *testing.T) {
 			return oldRules.NeededFacts()
 		}
 		return nil // no longer stored
-	}), []*apiv1.Decision{newAnswer(1, "a", 1, 1), newAnswer(2, "b", 1, 1), newAnswer(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
+	}), []*apiv1.Decision{newDecision(1, "a", 1, 1), newDecision(2, "b", 1, 1), newDecision(3, "c", 1, 1, func(d *apiv1.Decision) { d.Answer.RulesVersion = 7 })})
 	var got []string
 	for _, untestableRule := range result.Blind {
 		got = append(got, fmt.Sprint(untestableRule.Name, " ", untestableRule.All.Payments))
@@ -211,11 +211,11 @@ func TestHitsCountOnlyUnchangedConditions(t *testing.T) {
 		}
 	}
 	for _, d := range []*apiv1.Decision{
-		newAnswer(1, "T-1", 1, 1, withRule(2, "large", "deny", "watch")), newAnswer(2, "T-1", 1, 1, withRule(2, "large", "step_up")),
-		newAnswer(3, "T-2", 1, 1, withRule(2, "large", "step_up")), newAnswer(4, "T-3", 1, 1, withRule(1, "", "", "watch")), newAnswer(5, "T-4", 1, 1),
+		newDecision(1, "T-1", 1, 1, withRule(2, "large", "deny", "watch")), newDecision(2, "T-1", 1, 1, withRule(2, "large", "step_up")),
+		newDecision(3, "T-2", 1, 1, withRule(2, "large", "step_up")), newDecision(4, "T-3", 1, 1, withRule(1, "", "", "watch")), newDecision(5, "T-4", 1, 1),
 		// The node's emergency brake had reverted both rules, so this answer must not count for
 		// them.
-		newAnswer(6, "T-4", 1, 1, withRule(2, "large", "deny", "watch"), func(d *apiv1.Decision) { d.Answer.BrakedRules = []string{"large", "watch"} }),
+		newDecision(6, "T-4", 1, 1, withRule(2, "large", "deny", "watch"), func(d *apiv1.Decision) { d.Answer.BrakedRules = []string{"large", "watch"} }),
 	} {
 		if err := h.Add(d); err != nil {
 			t.Fatal(err)
@@ -251,10 +251,10 @@ func TestHitsIncludeStagedRules(t *testing.T) {
 		}
 	}
 	for _, d := range []*apiv1.Decision{
-		newAnswer(1, "T-1", 1, 1, withRules(2, []string{"large@3", "same@3"}, "large", "same")),
-		newAnswer(2, "T-2", 1, 1, withRules(2, []string{"large@3", "new@3"})),
-		newAnswer(3, "T-3", 1, 1, withRules(2, []string{"large@1"})), // a rule of an earlier staged set
-		newAnswer(4, "T-4", 1, 1, withRules(3, nil, "large", "same")),
+		newDecision(1, "T-1", 1, 1, withRules(2, []string{"large@3", "same@3"}, "large", "same")),
+		newDecision(2, "T-2", 1, 1, withRules(2, []string{"large@3", "new@3"})),
+		newDecision(3, "T-3", 1, 1, withRules(2, []string{"large@1"})), // a rule of an earlier staged set
+		newDecision(4, "T-4", 1, 1, withRules(3, nil, "large", "same")),
 	} {
 		if err := h.Add(d); err != nil {
 			t.Fatal(err)

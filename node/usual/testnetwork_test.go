@@ -212,7 +212,7 @@ func (node *testNode) closeEntries() {
 
 // expectStoppedPaymentsEntry checks the inbox entry about stopped payments: its start time, its state, and
 // the blacklist import that it blames.
-func (node *testNode) wantStoppedEntry(wantStart, want string) {
+func (node *testNode) expectStoppedPaymentsEntry(wantStart, want string) {
 	node.network.Helper()
 	e := node.inbox.Get(stoppedEntryID)
 	if e == nil {

@@ -161,12 +161,12 @@ func TestSecondBadImportIsReported(t *testing.T) {
 				second, since := runBadImport(acquirer)
 				hub.wantEntries("listings_doubted " + second)
 				acquirer.wantEntries("listings_doubted " + strings.Replace(second, " of acquirer", "", 1))
-				wallet.wantStoppedEntry(since, second)
+				wallet.expectStoppedPaymentsEntry(since, second)
 				return
 			}
 			second, since := runBadImport(hub)
 			hub.wantEntries("listings_doubted "+strings.Replace(first, "new", "done", 1), "listings_doubted "+strings.Replace(second, " of hub", "", 1))
-			wallet.wantStoppedEntry(since, second)
+			wallet.expectStoppedPaymentsEntry(since, second)
 		})
 	}
 }
@@ -188,13 +188,13 @@ func TestNewerOfTwoBadImportsIsReportedFirst(t *testing.T) {
 	}
 	since := network.At.UTC().Format("15:04")
 	stopPayments(20, newer)
-	wallet.wantStoppedEntry(since, "new, 200 listings of acquirer in [4, 6)")
+	wallet.expectStoppedPaymentsEntry(since, "new, 200 listings of acquirer in [4, 6)")
 	wallet.closeEntries()
 	stopPayments(20, newer)
-	wallet.wantStoppedEntry(since, "done, 200 listings of acquirer in [4, 6)")
+	wallet.expectStoppedPaymentsEntry(since, "done, 200 listings of acquirer in [4, 6)")
 	since = network.At.UTC().Format("15:04")
 	stopPayments(70, older)
-	wallet.wantStoppedEntry(since, "new, 100 listings of hub in [3, 4)")
+	wallet.expectStoppedPaymentsEntry(since, "new, 100 listings of hub in [3, 4)")
 }
 
 func TestUsualHoursCreateNoEntry(t *testing.T) {

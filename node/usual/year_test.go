@@ -18,7 +18,7 @@ import (
 )
 
 // saveDayRecords copies the hourly counts into the long-term day records.
-func (node *testNode) saveYear() {
+func (node *testNode) saveDayRecords() {
 	node.network.Helper()
 	if err := node.updateYear(node.network.At.Unix()); err != nil {
 		node.network.Fatal(err)
@@ -50,7 +50,7 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	start := network.At
 	first := formatHour(9, 1)
 	wallet.answerPayments(9, 1)
-	wallet.saveYear()
+	wallet.saveDayRecords()
 	wallet.answerPayments(8, 2) // not yet in the day record
 	first = strings.ReplaceAll(first, "allow 9 deny 1", "allow 17 deny 3")
 	wallet.wantHours("wallet", start.Add(-time.Hour), first)
@@ -65,13 +65,13 @@ func TestPaymentsAreCountedForAYear(t *testing.T) {
 	network.At = network.At.Add(30 * time.Hour)
 	second := formatHour(5, 0)
 	wallet.answerPayments(5, 0)
-	wallet.saveYear()
+	wallet.saveDayRecords()
 	network.At = network.At.Add(20 * 24 * time.Hour) // the hour records have expired
 	wallet.stop()
 	wallet.start()
 	third := formatHour(7, 0)
 	wallet.answerPayments(7, 0)
-	wallet.saveYear()
+	wallet.saveDayRecords()
 	wallet.wantHours("wallet", start.Add(-time.Hour), first, second, third)
 	wallet.wantHours("wallet", start.Add(2*time.Hour), second, third)
 
@@ -114,7 +114,7 @@ func TestFlushSavesCounts(t *testing.T) {
 func TestCountsOfAllNodesAreAdded(t *testing.T) {
 	network, _, wallet, _ := newTestNetwork(t)
 	wallet.answerPayments(9, 1)
-	wallet.saveYear()
+	wallet.saveDayRecords()
 	now := network.At.Unix()
 	otherNodeID := risk.ID{7}.String()
 	hour, day := answerCounts{risk.Allow: 100, risk.Deny: 5}, dayHours{}
@@ -154,6 +154,6 @@ func TestDemoPaymentsAreAddedToCounts(t *testing.T) {
 	}
 	wallet.start()
 	wallet.answerPayments(9, 1)
-	wallet.saveYear()
+	wallet.saveDayRecords()
 	wallet.wantHours("wallet", yesterday.Add(-time.Hour), yesterday.UTC().Format("01-02 15")+" allow 40 deny 2", network.At.UTC().Format("01-02 15")+" allow 39 deny 2")
 }

@@ -25,7 +25,7 @@ type testNode struct {
 	t          testing.TB
 	dir        string
 	now        time.Time
-	origin     uint64
+	originID   uint64
 	subjects   int // capacity, in payers and payees
 	writeError error
 	logged     bytes.Buffer
@@ -53,7 +53,7 @@ func (emptyState) Tokens(uint64, func(risk.Kind, risk.Token, check.ListingChecks
 }
 
 func newTestNode(t testing.TB, subjects int) *testNode {
-	node := &testNode{t: t, dir: t.TempDir(), now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), origin: 1, subjects: subjects}
+	node := &testNode{t: t, dir: t.TempDir(), now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), originID: 1, subjects: subjects}
 	node.restart()
 	return node
 }
@@ -65,7 +65,7 @@ func (node *testNode) restart() {
 	velocityCounters := check.NewVelocityCounters(node.subjects)
 	clock := func() time.Time { return node.now }
 	var err error
-	node.log, err = Open(node.dir, velocityCounters, Options{Logger: slog.New(slog.NewTextHandler(&node.logged, nil)), Origin: node.origin, Bytes: max(1<<20, int64(node.subjects)<<12), Now: clock, Hold: func() error { return node.writeError }})
+	node.log, err = Open(node.dir, velocityCounters, Options{Logger: slog.New(slog.NewTextHandler(&node.logged, nil)), Origin: node.originID, Bytes: max(1<<20, int64(node.subjects)<<12), Now: clock, Hold: func() error { return node.writeError }})
 	if err != nil {
 		node.t.Fatal(err)
 	}
@@ -233,7 +233,7 @@ func TestUnusableFilesAreIgnored(t *testing.T) {
 		count   int64
 		wantLog string
 	}{
-		"a file written by another node": {func(node *testNode) { node.origin = 2 }, 0, "belong to another node"},
+		"a file written by another node": {func(node *testNode) { node.originID = 2 }, 0, "belong to another node"},
 		"a file written by a newer program": {func(node *testNode) {
 			node.changeFiles(func(b []byte) { b[7]++; byteOrder.PutUint32(b[44:], crc32.Checksum(b[:44], castagnoli)) })
 		}, 0, "by a newer release"},

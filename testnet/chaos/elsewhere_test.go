@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// elsewhereRow is measured by a test of another room, which leaves a report.
-type elsewhereRow struct {
+// externalRowSpec is measured by a test of another room, which leaves a report.
+type externalRowSpec struct {
 	name, what   string
 	room, tests  string
 	amount, full string // the variable that says how much, and its value for the whole matrix
@@ -21,15 +21,15 @@ type elsewhereRow struct {
 	read         func(file string, began time.Time) ([]Result, error)
 }
 
-var elsewhereRows = []elsewhereRow{
+var externalRowSpecs = []externalRowSpec{
 	{"sim", "faults on fake time", "testnet/sim", "Seeds", "RISKNET_SIM_DAYS", "10", "RISKNET_SIM_REPORT", ReadSimulated},
 	{"corruptions", "damaged files", "store", "DamageIsRefused", "RISKNET_CORRUPTIONS", "1000", "RISKNET_CORRUPTIONS_REPORT", ReadDamage},
 }
 
-// measureElsewhere runs another room's test and takes over its report, also if
+// measureExternalRow runs another room's test and takes over its report, also if
 // the test fails: that is what the report says.
-func measureElsewhere(ctx context.Context, t *testing.T, root, name, file string) {
-	for _, row := range elsewhereRows {
+func measureExternalRow(ctx context.Context, t *testing.T, root, name, file string) {
+	for _, row := range externalRowSpecs {
 		if row.name != name {
 			continue
 		}

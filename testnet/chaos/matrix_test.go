@@ -73,7 +73,7 @@ func TestMatrix(t *testing.T) {
 		})
 	}
 	for _, name := range externalRows {
-		t.Run(name, func(t *testing.T) { measureElsewhere(ctx, t, root, name, resultsFile) })
+		t.Run(name, func(t *testing.T) { measureExternalRow(ctx, t, root, name, resultsFile) })
 	}
 	page := filepath.Join(root, "docs", "results", "reliability.md")
 	if path := os.Getenv("RISKNET_CHAOS_PAGE"); path != "" {
@@ -88,7 +88,7 @@ func selectRows(t *testing.T) ([]row, []string) {
 	all, localRows, externalRows := rows(), []row(nil), []string(nil)
 	names := os.Getenv("RISKNET_CHAOS_ROWS")
 	if names == "" {
-		for _, e := range elsewhereRows {
+		for _, e := range externalRowSpecs {
 			externalRows = append(externalRows, e.name)
 		}
 		return all, externalRows
@@ -99,7 +99,7 @@ func selectRows(t *testing.T) ([]row, []string) {
 			localRows = append(localRows, all[at])
 			continue
 		}
-		if name != "page" && !slices.ContainsFunc(elsewhereRows, func(e elsewhereRow) bool { return e.name == name }) {
+		if name != "page" && !slices.ContainsFunc(externalRowSpecs, func(e externalRowSpec) bool { return e.name == name }) {
 			t.Fatalf("RISKNET_CHAOS_ROWS: there is no row %q", name)
 		}
 		externalRows = append(externalRows, name) // the name "page" only rewrites the page

@@ -21,7 +21,7 @@ import (
 
 // legacySpellings are spellings of identifiers that release 13a3970 accepts and that are now
 // normalised differently.
-var moreSpellings13a3970 = []string{
+var legacySpellings = []string{
 	"email\tJohn.Smith@example.com", "email\tjose\u0301@example.org", "person\tname/ZHANG, San", "person\tname/买买提•艾力", "person\tHK/ID/A123456(3)",
 	"company\tname/Example Trading Co., Ltd.", "wallet\tTRC-20:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE", "wallet\ttron-mainnet:TXFtuaJHjuDboYSn2erEDazLi52HCQLHNE",
 	"wallet\tton:UQDpgpu1dAvG4EYu34TjkvlA-YFvTEg91ZT1nyQYfCI6L1F7", "device\t38400000-8CF0-11BD-B23E-10B96E40000D", "device\t00-1A-2B-3C-4D-5E",
@@ -88,7 +88,7 @@ func spellingsByKind(t *testing.T) map[string][]string {
 			byKind[kind] = append(byKind[kind], value)
 		}
 	}
-	for _, line := range moreSpellings13a3970 {
+	for _, line := range legacySpellings {
 		kind, value, _ := strings.Cut(line, "\t")
 		byKind[kind] = append(byKind[kind], value)
 	}

@@ -34,7 +34,7 @@ func TestOpenReleasedData(t *testing.T) {
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
-			n.wantAlerts(t, r) // last, because it changes the data
+			n.provokeAlerts(t, r) // last, because it changes the data
 		})
 		t.Run(entry.Name()+"/killed", func(t *testing.T) {
 			t.Parallel()
@@ -178,23 +178,23 @@ func isUnchanged(t *testing.T, current, earlier json.RawMessage) bool {
 	if err := json.Unmarshal(earlier, &earlierValue); err != nil {
 		t.Fatal(err)
 	}
-	return contains(currentValue, earlierValue)
+	return equalIgnoringNewFields(currentValue, earlierValue)
 }
 
 // equalIgnoringNewFields reports whether current equals earlier, ignoring additional object fields.
-func contains(current, earlier any) bool {
+func equalIgnoringNewFields(current, earlier any) bool {
 	switch earlier := earlier.(type) {
 	case map[string]any:
 		current, ok := current.(map[string]any)
 		for key, value := range earlier {
-			ok = ok && contains(current[key], value)
+			ok = ok && equalIgnoringNewFields(current[key], value)
 		}
 		return ok
 	case []any:
 		current, ok := current.([]any)
 		ok = ok && len(current) == len(earlier)
 		for i := 0; ok && i < len(earlier); i++ {
-			ok = contains(current[i], earlier[i])
+			ok = equalIgnoringNewFields(current[i], earlier[i])
 		}
 		return ok
 	}
@@ -314,7 +314,7 @@ func (n *openedRelease) verifyLedger(t *testing.T) {
 
 // provokeAlerts blacklists or clears identifiers that the released program saw in payments, and
 // expects an alert for each of those payments.
-func (n *openedRelease) wantAlerts(t *testing.T, r *release) {
+func (n *openedRelease) provokeAlerts(t *testing.T, r *release) {
 	t.Helper()
 	ctx := await.Context(t)
 	hub := n.author(t)

@@ -30,8 +30,8 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	if protocol < 5 {
 		profile = "one"
 	}
-	n.wantResult(oldProgram, profile, "", "rules", "publish", n.writeRuleSetNumber(2), "--activate", "--yes")
-	n.wantResult(newProgram, profile, "", "rules", "publish", n.writeRuleSetNumber(3), "--activate", "--yes")
+	n.wantResult(oldProgram, profile, "", "rules", "publish", n.writeNumberedRuleSet(2), "--activate", "--yes")
+	n.wantResult(newProgram, profile, "", "rules", "publish", n.writeNumberedRuleSet(3), "--activate", "--yes")
 	if protocol < 5 {
 		n.wantResult(newProgram, "one", fmt.Sprintf("this needs protocol 5, but the network uses protocol %d; publish a rule set without the rule", protocol), "rules", "off", "stop-large", "--yes")
 		n.wantResult(newProgram, "one", "use risknet rules activate 2", "rules", "rollback", "2", "--yes")
@@ -51,10 +51,10 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	for protocol++; protocol <= latestProtocol; protocol++ {
 		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
 	}
-	n.wantResult(newProgram, "one", "a new rule set must be signed with 2 hub keys, but you are using only 1", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
+	n.wantResult(newProgram, "one", "a new rule set must be signed with 2 hub keys, but you are using only 1", "rules", "publish", n.writeNumberedRuleSet(4), "--activate", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "rollback", "2", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "off", "stop-large", "--yes")
-	n.wantResult(newProgram, "hub", "", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
+	n.wantResult(newProgram, "hub", "", "rules", "publish", n.writeNumberedRuleSet(4), "--activate", "--yes")
 	n.wantEqualRoots(newProgram)
 	n.wantBrake(newProgram, "watching")
 	n.wantResult(newProgram, "hub", "", "audit", "verify", "--state")
@@ -92,7 +92,7 @@ func (n *mixedNetwork) makeOneKeyProfile() {
 	}
 }
 
-func (n *mixedNetwork) writeRuleSetNumber(i int) string {
+func (n *mixedNetwork) writeNumberedRuleSet(i int) string {
 	n.t.Helper()
 	file := filepath.Join(n.dir, fmt.Sprintf("rules%d.yaml", i))
 	text := fmt.Sprintf(`name: set %d

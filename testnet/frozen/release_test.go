@@ -305,21 +305,21 @@ func readCertificate(t *testing.T, file string) *x509.Certificate {
 
 // nodeClockAuthor timestamps the hub's commands with the node's clock, whereas [client.Author] would
 // use the real time.
-type author struct {
+type nodeClockAuthor struct {
 	*client.Author
 	now func() time.Time
 }
 
-func (n *openedRelease) author(t *testing.T) *author {
+func (n *openedRelease) author(t *testing.T) *nodeClockAuthor {
 	t.Helper()
 	a, err := client.NewAuthor(t.Context(), n.hub)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &author{a, n.now}
+	return &nodeClockAuthor{a, n.now}
 }
 
-func (a *author) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+func (a *nodeClockAuthor) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
 	signedNow, err := a.Sign(params, items, bodies)
 	if err != nil {
 		return nil, err

@@ -128,7 +128,7 @@ func (network *paymentNetwork) setBrakeOff(m *machine, off bool) {
 func TestBrakeLimitsDamageOfRuleSetThatRefusesAll(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
 		defer cleanup()
 		network.activateRules(rulesBefore)
 		for name, answers := range network.sendPayments(network.machines, 100) {

@@ -25,8 +25,8 @@ type disputedMerchant struct {
 	answers  map[int]risk.ComplaintAnswer // answers to the complaint, by day
 	// adviceByDay is the expected advice on each of checkDays. A * marks a disputed listing, and
 	// "clear" means not blacklisted.
-	advices    string
-	finalState string
+	adviceByDay string
+	finalState  string
 }
 
 // checkDays are the days on which the test acts and checks payments. No deadline falls on any of
@@ -40,31 +40,31 @@ var confirmAnswer = risk.ComplaintAnswer{Act: risk.ConfirmListing, Basis: risk.F
 const leavingReporterCase = "a reporter leaves, and the hub does nothing"
 
 // complaintCases covers the rows of the table in docs/complaints.md, and some special cases.
-var merchants = []disputedMerchant{
-	{name: "neither reporter answers", advices: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
-	{name: "only one reporter is asked, and does not answer", listing: 1, advices: "deny* deny* step_up* step_up step_up step_up step_up", finalState: "lapsed"},
+var complaintCases = []disputedMerchant{
+	{name: "neither reporter answers", adviceByDay: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
+	{name: "only one reporter is asked, and does not answer", listing: 1, adviceByDay: "deny* deny* step_up* step_up step_up step_up step_up", finalState: "lapsed"},
 	{name: "the reporters ask for documents, and get none", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.AskPapers)},
-		advices: "deny* deny* deny* step_up* clear clear clear", finalState: "lapsed"},
+		adviceByDay: "deny* deny* deny* step_up* clear clear clear", finalState: "lapsed"},
 	{name: "the reporters get documents, and answer late", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.AskPapers), 8: answerWith(risk.SendPapers), 22: confirmAnswer},
-		advices: "deny* deny* deny* deny* deny* deny* step_up*", finalState: "confirmed"},
-	{name: "the reporters concede", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Concede)}, advices: "deny* clear clear clear clear clear clear", finalState: "conceded"},
+		adviceByDay: "deny* deny* deny* deny* deny* deny* step_up*", finalState: "confirmed"},
+	{name: "the reporters concede", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Concede)}, adviceByDay: "deny* clear clear clear clear clear clear", finalState: "conceded"},
 	{name: "the hub does not decide", answers: map[int]risk.ComplaintAnswer{0: confirmAnswer},
-		advices: "deny* deny* deny* deny* step_up* step_up* step_up*", finalState: "confirmed"},
-	{name: "the hub upholds", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: answerWith(risk.Uphold)}, advices: "deny* deny* deny deny deny deny deny", finalState: "upheld"},
+		adviceByDay: "deny* deny* deny* deny* step_up* step_up* step_up*", finalState: "confirmed"},
+	{name: "the hub upholds", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: answerWith(risk.Uphold)}, adviceByDay: "deny* deny* deny deny deny deny deny", finalState: "upheld"},
 	{name: "the hub amends", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: {Act: risk.Amend, AtMost: risk.Observe}},
-		advices: "deny* deny* observe observe observe observe observe", finalState: "amended"},
+		adviceByDay: "deny* deny* observe observe observe observe observe", finalState: "amended"},
 	{name: "the hub decides that the merchant is a victim", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: answerWith(risk.Amend)},
-		advices: "deny* deny* step_up step_up step_up step_up step_up", finalState: "amended"},
-	{name: "the hub overturns", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: answerWith(risk.Overturn)}, advices: "deny* deny* clear clear clear clear clear", finalState: "overturned"},
-	{name: "the filer cancels the complaint", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Cancel)}, advices: "deny* deny deny deny deny deny deny", finalState: "cancelled"},
+		adviceByDay: "deny* deny* step_up step_up step_up step_up step_up", finalState: "amended"},
+	{name: "the hub overturns", answers: map[int]risk.ComplaintAnswer{4: confirmAnswer, 8: answerWith(risk.Overturn)}, adviceByDay: "deny* deny* clear clear clear clear clear", finalState: "overturned"},
+	{name: "the filer cancels the complaint", answers: map[int]risk.ComplaintAnswer{4: answerWith(risk.Cancel)}, adviceByDay: "deny* deny deny deny deny deny deny", finalState: "cancelled"},
 	// Days 48 to 55 are holidays, which do not count towards deadlines.
-	{name: "a holiday extends the deadlines", openedOn: 46, advices: "deny deny deny deny deny* deny* clear", finalState: "lapsed"},
-	{name: leavingReporterCase, openedOn: 46, listing: 2, advices: "deny deny deny deny deny* deny* step_up", finalState: "lapsed"},
-	{name: "a reporter has left", openedOn: 58, answers: map[int]risk.ComplaintAnswer{58: confirmAnswer}, advices: "deny deny deny deny deny deny* step_up*", finalState: "confirmed"},
+	{name: "a holiday extends the deadlines", openedOn: 46, adviceByDay: "deny deny deny deny deny* deny* clear", finalState: "lapsed"},
+	{name: leavingReporterCase, openedOn: 46, listing: 2, adviceByDay: "deny deny deny deny deny* deny* step_up", finalState: "lapsed"},
+	{name: "a reporter has left", openedOn: 58, answers: map[int]risk.ComplaintAnswer{58: confirmAnswer}, adviceByDay: "deny deny deny deny deny deny* step_up*", finalState: "confirmed"},
 }
 
 // longRunNetwork is a simulated network for tests that span months.
-type longRun struct {
+type longRunNetwork struct {
 	*testing.T
 	*World
 	day        int
@@ -75,10 +75,10 @@ type longRun struct {
 }
 
 // newLongRunNetwork starts a network with one node per given institution, or four nodes by default.
-func newLongRun(t *testing.T, dir string, institutions ...string) (w *longRun, cleanup func()) {
+func newLongRunNetwork(t *testing.T, dir string, institutions ...string) (w *longRunNetwork, cleanup func()) {
 	t.Helper()
 	world, err := newWorld(settings{seed: 1, dir: dir, nodes: max(4, len(institutions)), institutions: institutions, log: simLog()})
-	w = &longRun{T: t, World: world, listings: map[string][]risk.ListingID{}, complaints: map[string][]risk.ID{}}
+	w = &longRunNetwork{T: t, World: world, listings: map[string][]risk.ListingID{}, complaints: map[string][]risk.ID{}}
 	cleanup = func() {
 		if err := world.stop(); err != nil {
 			t.Error(err)
@@ -93,7 +93,7 @@ func newLongRun(t *testing.T, dir string, institutions ...string) (w *longRun, c
 }
 
 // advanceToDay moves the clock to a day.
-func (w *longRun) advanceToDay(day int) {
+func (w *longRunNetwork) advanceToDay(day int) {
 	w.Helper()
 	w.day = day
 	w.advanceClock(time.Duration(day) * 24 * time.Hour)
@@ -101,7 +101,7 @@ func (w *longRun) advanceToDay(day int) {
 
 // advanceClock moves the clock to target. It stops the nodes meanwhile, so that skipping months is
 // fast.
-func (w *longRun) advanceClock(target time.Duration) {
+func (w *longRunNetwork) advanceClock(target time.Duration) {
 	w.Helper()
 	for _, m := range w.machines {
 		if m.currentProcess != nil { // the node is running
@@ -119,7 +119,7 @@ func (w *longRun) advanceClock(target time.Duration) {
 	w.awaitReady()
 }
 
-func (w *longRun) startNode(m *machine) {
+func (w *longRunNetwork) startNode(m *machine) {
 	w.Helper()
 	if err := m.restart(); err != nil {
 		w.Fatal(err)
@@ -127,7 +127,7 @@ func (w *longRun) startNode(m *machine) {
 }
 
 // awaitReady waits until all running nodes are ready, and Raft's voters can take part in elections.
-func (w *longRun) awaitReady() {
+func (w *longRunNetwork) awaitReady() {
 	w.Helper()
 	if err := w.await(time.Minute, func() error {
 		for _, m := range w.machines {
@@ -146,7 +146,7 @@ func (w *longRun) awaitReady() {
 }
 
 // runAs calls run with an institution's client and signing keys.
-func (w *longRun) runAs(name string, run func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error)) *apiv1.Receipt {
+func (w *longRunNetwork) runAs(name string, run func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error)) *apiv1.Receipt {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
@@ -184,7 +184,7 @@ func merchantNumbers(names []string) string {
 	return "0102/" + strings.ReplaceAll(strings.Join(names, "\n0102/"), ",", "")
 }
 
-func (w *longRun) reportMerchants(institution string, names []string) {
+func (w *longRunNetwork) reportMerchants(institution string, names []string) {
 	w.Helper()
 	receipt := w.runAs(institution, func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		keys, err := c.Keyring(ctx)
@@ -216,7 +216,7 @@ func (w *longRun) reportMerchants(institution string, names []string) {
 }
 
 // complain files the complaints about merchants, and returns how many were refused.
-func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
+func (w *longRunNetwork) complain(disputed ...disputedMerchant) (refused int) {
 	w.Helper()
 	var complaints []client.PreparedComplaint
 	for _, m := range disputed {
@@ -238,10 +238,10 @@ func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 }
 
 // sendAnswers sends the answers that are planned for today.
-func (w *longRun) sendAnswers() {
+func (w *longRunNetwork) sendAnswers() {
 	w.Helper()
 	answers := map[string][]client.PreparedAct{}
-	for _, m := range merchants {
+	for _, m := range complaintCases {
 		answer, hasAnswer := m.answers[w.day]
 		if !hasAnswer {
 			continue
@@ -280,15 +280,15 @@ func countRefusals(receipt *apiv1.Receipt) (n int) {
 }
 
 // compareAnswers compares each node's advice with the expected advice for today.
-func (w *longRun) compareAnswers() {
+func (w *longRunNetwork) compareAnswers() {
 	w.Helper()
 	for _, node := range w.machines {
 		c, err := w.dial("shop", node.Institution, node)
 		if err != nil {
 			w.Fatal(err)
 		}
-		for _, m := range merchants {
-			want := strings.Fields(m.advices)[slices.Index(checkDays, w.day)]
+		for _, m := range complaintCases {
+			want := strings.Fields(m.adviceByDay)[slices.Index(checkDays, w.day)]
 			if got := w.checkMerchant(c, m.name); got != want {
 				w.Errorf("day %d: %s: %s advises %s, want %s", w.day, m.name, node.Name, got, want)
 			}
@@ -297,7 +297,7 @@ func (w *longRun) compareAnswers() {
 	}
 }
 
-func (w *longRun) checkMerchant(c *client.Client, name string) string {
+func (w *longRunNetwork) checkMerchant(c *client.Client, name string) string {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
@@ -322,10 +322,10 @@ func (w *longRun) checkMerchant(c *client.Client, name string) string {
 func TestComplaintsOverMonths(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, cleanup := newLongRun(t, dir)
+		w, cleanup := newLongRunNetwork(t, dir)
 		defer cleanup()
 		var names []string
-		for _, m := range merchants {
+		for _, m := range complaintCases {
 			names = append(names, m.name)
 		}
 		for i := range 400 { // many correct reports keep the reporters' reputation high
@@ -347,7 +347,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 			if day > 0 {
 				w.advanceToDay(day)
 			}
-			w.runEvents()
+			w.runTodaysEvents()
 			if w.down != "" {
 				w.startNode(w.machines[2])
 				w.awaitReady()
@@ -355,7 +355,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 			w.compareAnswers()
 			w.compareInboxes()
 		}
-		for _, m := range merchants {
+		for _, m := range complaintCases {
 			if got := w.complaint(m.name); got.State != m.finalState {
 				t.Errorf("%s: the complaint is %s, want %s", m.name, got.State, m.finalState)
 			}
@@ -367,7 +367,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 }
 
 // compareInboxes checks the reporter's and the filer's inbox entries for an unanswered complaint.
-func (w *longRun) compareInboxes() {
+func (w *longRunNetwork) compareInboxes() {
 	w.Helper()
 	for nodeIndex, entryTypeByDay := range map[int]map[int]string{1: {4: "complaint_waits", 8: "complaint_late", 22: "complaint_ended"}, 3: {4: "complaint_moved", 8: "complaint_moved", 22: "complaint_ended"}} {
 		if entryTypeByDay[w.day] == "" {
@@ -397,7 +397,7 @@ func (w *longRun) compareInboxes() {
 	}
 }
 
-func (w *longRun) runEvents() {
+func (w *longRunNetwork) runTodaysEvents() {
 	w.Helper()
 	sendAsHub := func(p risk.Params) {
 		w.Helper()
@@ -414,13 +414,13 @@ func (w *longRun) runEvents() {
 		from := w.createdAt.AddDate(0, 0, 48).UnixMilli()
 		sendAsHub(&risk.SetHolidays{Periods: []risk.Holiday{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
 	case 58:
-		sendAsHub(&risk.ChangeStage{Reporter: w.reporter("member-2"), To: risk.StageSuspended})
+		sendAsHub(&risk.ChangeStage{Reporter: w.reporterID("member-2"), To: risk.StageSuspended})
 		if c := w.complaint(leavingReporterCase); c.State != "referred" || c.WaitsFor != "hub" {
 			w.Errorf("after the reporter left: got state %s, waiting for %s; want referred, waiting for hub", c.State, c.WaitsFor)
 		}
 	}
 	var opened []disputedMerchant
-	for _, m := range merchants {
+	for _, m := range complaintCases {
 		if m.openedOn == w.day {
 			opened = append(opened, m)
 		}
@@ -431,7 +431,7 @@ func (w *longRun) runEvents() {
 	w.sendAnswers()
 }
 
-func (w *longRun) reporter(name string) risk.ID {
+func (w *longRunNetwork) reporterID(name string) risk.ID {
 	w.Helper()
 	profile, err := client.LoadProfile(w.Plan.Profiles[name])
 	if err != nil {
@@ -445,7 +445,7 @@ func (w *longRun) reporter(name string) risk.ID {
 }
 
 // complaint reads a complaint at the node of member-3, which filed it.
-func (w *longRun) complaint(name string) *apiv1.Complaint {
+func (w *longRunNetwork) complaint(name string) *apiv1.Complaint {
 	w.Helper()
 	c, err := w.dial("reader", "member-3", w.machines[3])
 	if err != nil {
@@ -460,7 +460,7 @@ func (w *longRun) complaint(name string) *apiv1.Complaint {
 }
 
 // fileAgain files the same complaint a second time, and returns how many complaints were refused.
-func (w *longRun) fileAgain(name string) (refused int) {
+func (w *longRunNetwork) fileAgain(name string) (refused int) {
 	w.Helper()
 	complaints := w.complaints[name]
 	defer func() { w.complaints[name] = complaints }()

@@ -26,7 +26,7 @@ const (
 
 // checkTextPresence searches the file or directory at path for the texts. If wantPresent is true,
 // at least one must occur. Otherwise none may occur.
-func (w *longRun) wantTextInFiles(path string, wantPresent bool, texts ...[]byte) {
+func (w *longRunNetwork) checkTextPresence(path string, wantPresent bool, texts ...[]byte) {
 	w.Helper()
 	var files []string
 	err := filepath.WalkDir(path, func(path string, entry fs.DirEntry, err error) error {
@@ -67,7 +67,7 @@ func readWithoutHoles(path string) (data []byte, err error) {
 
 // searchFragments cuts ciphertext into pieces to search for, because a file may not store it
 // contiguously.
-func splitBytes(ciphertext []byte) (pieces [][]byte) {
+func searchFragments(ciphertext []byte) (pieces [][]byte) {
 	for offset := 0; offset+32 <= len(ciphertext); offset += 32 {
 		pieces = append(pieces, ciphertext[offset:offset+32])
 	}
@@ -75,7 +75,7 @@ func splitBytes(ciphertext []byte) (pieces [][]byte) {
 }
 
 // addSealingKey registers an encryption (sealing) key for an institution.
-func (w *longRun) addSealingKey(name string) (private []byte) {
+func (w *longRunNetwork) addSealingKey(name string) (private []byte) {
 	w.Helper()
 	private, public, err := sealed.NewKey()
 	if err != nil {
@@ -93,7 +93,7 @@ func (w *longRun) addSealingKey(name string) (private []byte) {
 }
 
 // backup backs up a node once it has caught up, and returns the file's path.
-func (w *longRun) backup(m *machine, name string) string {
+func (w *longRunNetwork) backup(m *machine, name string) string {
 	w.Helper()
 	if err := m.running().AwaitSize(context.Background(), w.size); err != nil {
 		w.Fatal(err)
@@ -115,7 +115,7 @@ func (w *longRun) backup(m *machine, name string) string {
 }
 
 // restoreBackup replaces the data of a node with a backup.
-func (w *longRun) restoreBackup(m *machine, file string) {
+func (w *longRunNetwork) restoreBackup(m *machine, file string) {
 	w.Helper()
 	if err := m.halt(); err != nil {
 		w.Fatal(err)
@@ -141,7 +141,7 @@ func (w *longRun) restoreBackup(m *machine, file string) {
 }
 
 // cleanNode rewrites the files of a node, so that erased data is gone from its disk.
-func (w *longRun) cleanNode(m *machine) {
+func (w *longRunNetwork) cleanNode(m *machine) {
 	w.Helper()
 	if err := m.halt(); err != nil {
 		w.Fatal(err)
@@ -159,7 +159,7 @@ func (w *longRun) cleanNode(m *machine) {
 }
 
 // readComplaintCiphertext returns the encrypted text of a complaint from a node.
-func (w *longRun) readComplaintCiphertext(m *machine, id risk.ID) []byte {
+func (w *longRunNetwork) readComplaintCiphertext(m *machine, id risk.ID) []byte {
 	w.Helper()
 	c, err := w.dial("reader", m.Institution, m)
 	if err != nil {
@@ -179,7 +179,7 @@ func (w *longRun) readComplaintCiphertext(m *machine, id risk.ID) []byte {
 func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, cleanup := newLongRun(t, dir)
+		w, cleanup := newLongRunNetwork(t, dir)
 		defer cleanup()
 		w.reportMerchants("member-1", []string{"one"})
 		w.addSealingKey("member-1")
@@ -188,9 +188,9 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 		id, ciphertext := w.fileSealedComplaint("one")
 
 		earlierBackup := w.backup(uninvolved, "before")
-		w.wantTextInFiles(dir, true, []byte(publicNote))
-		w.wantTextInFiles(earlierBackup, true, splitBytes(ciphertext)...)
-		w.wantTextInFiles(dir, false, []byte(sealedText))
+		w.checkTextPresence(dir, true, []byte(publicNote))
+		w.checkTextPresence(earlierBackup, true, searchFragments(ciphertext)...)
+		w.checkTextPresence(dir, false, []byte(sealedText))
 		if _, err := sealed.Open(w.readComplaintCiphertext(uninvolved, id), ownKey); !errors.Is(err, sealed.ErrNoMatchingKey) {
 			t.Errorf("an uninvolved institution can decrypt the text: %v", err)
 		}
@@ -204,16 +204,16 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 			}
 		}
 		laterBackup := w.backup(uninvolved, "after")
-		w.wantTextInFiles(laterBackup, false, splitBytes(ciphertext)...)
+		w.checkTextPresence(laterBackup, false, searchFragments(ciphertext)...)
 
 		w.restoreBackup(uninvolved, earlierBackup)
 		if got := w.readComplaintCiphertext(uninvolved, id); len(got) > 0 {
 			t.Errorf("a node from an older backup still returns %d bytes of the erased text", len(got))
 		}
-		w.wantTextInFiles(w.backup(uninvolved, "later"), false, splitBytes(ciphertext)...)
+		w.checkTextPresence(w.backup(uninvolved, "later"), false, searchFragments(ciphertext)...)
 		for _, m := range w.machines { // erased data may stay in the files until they are cleaned
 			w.cleanNode(m)
-			w.wantTextInFiles(m.Dir, false, splitBytes(ciphertext)...)
+			w.checkTextPresence(m.Dir, false, searchFragments(ciphertext)...)
 		}
 		w.readComplaintCiphertext(uninvolved, id) // the complaint itself must still exist
 	})
@@ -221,7 +221,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 
 // fileSealedComplaint files a complaint about a merchant, with a text that only the reporter can
 // decrypt.
-func (w *longRun) fileSealedComplaint(name string) (id risk.ID, ciphertext []byte) {
+func (w *longRunNetwork) fileSealedComplaint(name string) (id risk.ID, ciphertext []byte) {
 	w.Helper()
 	_, id = client.NewComplaintReceipt()
 	w.runAs("member-2", func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error) {

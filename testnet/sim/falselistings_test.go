@@ -25,7 +25,7 @@ func endByLift(reason risk.LiftReason) endListingsFunc {
 }
 
 // checkPayment checks a payment to a merchant at one node, and returns the advice.
-func (w *longRun) checkPayment(node *machine, shop string) string {
+func (w *longRunNetwork) checkPayment(node *machine, shop string) string {
 	w.Helper()
 	c, err := w.dial("shop", node.Institution, node)
 	if err != nil {
@@ -50,7 +50,7 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 		{"member-3", endByLift(risk.LiftWrongReport), 2},
 	}
 	synctest.Test(t, func(t *testing.T) {
-		w, end := newLongRun(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
+		w, end := newLongRunNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
 		defer end()
 		for week := range 7 {
 			w.advanceToDay(7*week + 1)
@@ -73,7 +73,7 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 	})
 }
 
-func (w *longRun) endListings(institution string, end endListingsFunc, shops []string) {
+func (w *longRunNetwork) endListings(institution string, end endListingsFunc, shops []string) {
 	w.Helper()
 	var ids []risk.ListingID
 	for _, shop := range shops {

@@ -18,12 +18,12 @@ import (
 
 // dailyTotalsNetwork is a network in which institutions submit encrypted daily payment totals. To
 // submit a day's totals is called closing the day.
-type dayCloser struct {
-	*longRun
+type dailyTotalsNetwork struct {
+	*longRunNetwork
 	keys map[string]string // paths of the keys, by institution
 }
 
-func (c *dayCloser) addSealingKey(institution string) {
+func (c *dailyTotalsNetwork) addSealingKey(institution string) {
 	c.Helper()
 	c.keys[institution] = filepath.Join(c.dir, institution+".seal")
 	public, err := client.NewSealingKey(c.keys[institution])
@@ -35,7 +35,7 @@ func (c *dayCloser) addSealingKey(institution string) {
 	})
 }
 
-func (c *dayCloser) runAt(institution string, run func(ctx context.Context, conn *client.Client) error) error {
+func (c *dailyTotalsNetwork) runAt(institution string, run func(ctx context.Context, conn *client.Client) error) error {
 	c.Helper()
 	conn, err := c.dial("person-"+institution, institution, nil)
 	if err != nil {
@@ -49,7 +49,7 @@ func (c *dayCloser) runAt(institution string, run func(ctx context.Context, conn
 }
 
 // closeDay closes a day with one payment.
-func (c *dayCloser) closeDay(institution, date string, amount int64) error {
+func (c *dailyTotalsNetwork) closeDay(institution, date string, amount int64) error {
 	c.Helper()
 	var book figures.Book
 	day, err := time.ParseInLocation(time.DateOnly, date, time.Local)
@@ -66,7 +66,7 @@ func (c *dayCloser) closeDay(institution, date string, amount int64) error {
 }
 
 // wantMonthReport checks the report for January 2000 as an institution sees it.
-func (c *dayCloser) wantMonth(institution, want string) {
+func (c *dailyTotalsNetwork) wantMonthReport(institution, want string) {
 	c.Helper()
 	var got string
 	if err := c.runAt(institution, func(ctx context.Context, node *client.Client) error {
@@ -89,9 +89,9 @@ func (c *dayCloser) wantMonth(institution, want string) {
 func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, cleanup := newLongRun(t, dir)
+		w, cleanup := newLongRunNetwork(t, dir)
 		defer cleanup()
-		c := &dayCloser{w, map[string]string{}}
+		c := &dailyTotalsNetwork{w, map[string]string{}}
 		hub, memberNode, uninvolved := w.machines[0], w.machines[1], w.machines[3]
 		if hub.Institution != "hub" || memberNode.Institution != "member-1" {
 			t.Fatalf("the first nodes belong to %s and %s", hub.Institution, memberNode.Institution)
@@ -107,11 +107,11 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		c.wantMonth("hub", "closed 1, late [], missing [], 100 fen")
+		c.wantMonthReport("hub", "closed 1, late [], missing [], 100 fen")
 
 		w.down = memberNode.Name // so it misses the deadline for January 2
 		w.advanceToDay(2)
-		c.wantMonth("hub", "closed 1, late [], missing [{member-1 2000-01-02 2000-01-02 0}], 100 fen")
+		c.wantMonthReport("hub", "closed 1, late [], missing [{member-1 2000-01-02 2000-01-02 0}], 100 fen")
 		w.down = hub.Name
 		w.advanceToDay(3)
 		if err := c.closeDay("member-1", "2000-01-02", 20_00); err != nil {
@@ -125,7 +125,7 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 		w.awaitReady()
 		time.Sleep(70 * time.Second)
 		fullReport := "closed 3, late [{member-1 2000-01-02 2000-01-02 0}], missing [], 32100 fen"
-		c.wantMonth("hub", fullReport)
+		c.wantMonthReport("hub", fullReport)
 
 		if err := memberNode.halt(); err != nil {
 			t.Fatal(err)
@@ -136,21 +136,21 @@ func TestClosedDaysReachHubAfterOutage(t *testing.T) {
 		w.startNode(memberNode)
 		w.awaitReady()
 		time.Sleep(70 * time.Second)
-		c.wantMonth("member-1", fullReport)
+		c.wantMonthReport("member-1", fullReport)
 
 		var ciphertextPieces [][]byte
 		if err := c.runAt("hub", func(ctx context.Context, node *client.Client) error {
 			days, err := node.KeptDays(ctx, "2000-01-01", "2000-01-31", false)
 			for _, day := range days {
-				ciphertextPieces = append(ciphertextPieces, splitBytes(day.Sealed)...)
+				ciphertextPieces = append(ciphertextPieces, searchFragments(day.Sealed)...)
 			}
 			return err
 		}); err != nil || len(ciphertextPieces) == 0 {
 			t.Fatalf("the hub's node returns no days: %v", err)
 		}
-		w.wantTextInFiles(hub.data(), true, ciphertextPieces...)
-		w.wantTextInFiles(memberNode.data(), true, ciphertextPieces...)
-		w.wantTextInFiles(uninvolved.data(), false, ciphertextPieces...) // no other node may store the ciphertext
-		w.wantTextInFiles(w.backup(uninvolved, "backup"), false, ciphertextPieces...)
+		w.checkTextPresence(hub.data(), true, ciphertextPieces...)
+		w.checkTextPresence(memberNode.data(), true, ciphertextPieces...)
+		w.checkTextPresence(uninvolved.data(), false, ciphertextPieces...) // no other node may store the ciphertext
+		w.checkTextPresence(w.backup(uninvolved, "backup"), false, ciphertextPieces...)
 	})
 }

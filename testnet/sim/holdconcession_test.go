@@ -57,7 +57,7 @@ func (network *paymentNetwork) concede(merchant string) {
 	}
 }
 
-func (network *paymentNetwork) wantEntry(node *machine, want string) {
+func (network *paymentNetwork) wantNewInboxEntry(node *machine, want string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {
 		if got := network.inbox(node); !slices.Contains(got, want) {
@@ -76,10 +76,10 @@ func (network *paymentNetwork) wantEntry(node *machine, want string) {
 func TestConcessionWithdrawsHoldsExactlyOnce(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir, "hub", "member-2", "member-3", "member-1", "member-1")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-2", "member-3", "member-1", "member-1")
 		defer cleanup()
 		hub, wallets := network.machines[0], network.machines[3:]
-		network.acquirer, network.third = network.machines[1], network.machines[2]
+		network.acquirer, network.bystander = network.machines[1], network.machines[2]
 		merchants := []string{"gym-both", "gym-one", "gym-none"}
 		network.reportMerchants("member-1", merchants)
 		var holds [][]*apiv1.Hold
@@ -87,8 +87,8 @@ func TestConcessionWithdrawsHoldsExactlyOnce(t *testing.T) {
 			holds = append(holds, network.askHoldGroup(wallets[0], merchant, "card-1-"+merchant, "card-2-"+merchant))
 			network.wantHoldState(wallets[1], holds[len(holds)-1][1].Id, "asked")
 		}
-		thirdPartyHolds := network.askHoldGroup(network.third, merchants[0], "card-3", "card-4")
-		network.wantEntry(network.acquirer, "hold_asked  2")
+		thirdPartyHolds := network.askHoldGroup(network.bystander, merchants[0], "card-3", "card-4")
+		network.wantNewInboxEntry(network.acquirer, "hold_asked  2")
 
 		for i, merchant := range merchants {
 			if i > 0 {
@@ -103,9 +103,9 @@ func TestConcessionWithdrawsHoldsExactlyOnce(t *testing.T) {
 			network.wantHoldState(network.acquirer, holds[i][0].Id, "lapsed")
 			network.wantHoldState(network.acquirer, holds[i][1].Id, "lapsed")
 		}
-		network.wantEntry(wallets[0], "holds_conceded  2")
+		network.wantNewInboxEntry(wallets[0], "holds_conceded  2")
 		// The third institution has holds on this merchant too, so it is asked to review them.
-		network.wantEntry(network.third, "holds_doubted  2")
+		network.wantNewInboxEntry(network.bystander, "holds_doubted  2")
 		time.Sleep(time.Minute) // give every node time to send its withdrawals
 		network.wantHoldState(network.acquirer, thirdPartyHolds[0].Id, "asked")
 		withdrawals := 0
@@ -124,13 +124,13 @@ func TestConcessionWithdrawsHoldsExactlyOnce(t *testing.T) {
 		first := holds[0][0]
 		binaryID, _ := hex.DecodeString(first.Id)
 		traces := [][]byte{[]byte(first.Id), binaryID, []byte(first.Group), []byte(first.Order)}
-		network.wantTextInFiles(network.acquirer.data(), true, traces...)
-		network.wantTextInFiles(hub.data(), false, traces...)
-		network.wantTextInFiles(network.third.data(), false, traces...)
+		network.checkTextPresence(network.acquirer.data(), true, traces...)
+		network.checkTextPresence(hub.data(), false, traces...)
+		network.checkTextPresence(network.bystander.data(), false, traces...)
 		for _, m := range network.machines {
-			network.wantTextInFiles(filepath.Join(m.data(), "state"), false, traces...)
-			network.wantTextInFiles(filepath.Join(m.data(), "raft"), false, traces...)
-			network.wantTextInFiles(m.data(), false, []byte("0102/gym"), []byte("0102/GYM"))
+			network.checkTextPresence(filepath.Join(m.data(), "state"), false, traces...)
+			network.checkTextPresence(filepath.Join(m.data(), "raft"), false, traces...)
+			network.checkTextPresence(m.data(), false, []byte("0102/gym"), []byte("0102/GYM"))
 		}
 	})
 }

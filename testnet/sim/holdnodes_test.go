@@ -18,8 +18,8 @@ import (
 // full amount.
 func (network *paymentNetwork) allowAndHold(id string) {
 	network.Helper()
-	if err := errors.Join(network.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "allow"}),
-		network.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "held", Amount: 500_00, PaidBy: "member-1", OrderAmount: 500_00})); err != nil {
+	if err := errors.Join(network.answerHold(&apiv1.AnswerHoldRequest{Id: id, Answer: "allow"}),
+		network.answerHold(&apiv1.AnswerHoldRequest{Id: id, Answer: "held", Amount: 500_00, PaidBy: "member-1", OrderAmount: 500_00})); err != nil {
 		network.Error(err)
 	}
 }
@@ -55,7 +55,7 @@ func (network *redundantNetwork) runAsHub(command risk.Params) {
 }
 
 // Two people answer one request differently at two nodes that are disconnected from each other.
-func (network *redundantNetwork) testTwoAnswers() {
+func (network *redundantNetwork) testConflictingAnswers() {
 	id := network.askHold("A-1", 500_00)
 	network.wantHoldStateEverywhere(id, "asked")
 	var reconnects []func()
@@ -64,7 +64,7 @@ func (network *redundantNetwork) testTwoAnswers() {
 	}
 	network.allowAndHold(id)
 	network.acquirer = network.acquirers[1]
-	if err := network.answer(&apiv1.AnswerHoldRequest{Id: id, Answer: "refused", Reason: "no_balance"}); err != nil {
+	if err := network.answerHold(&apiv1.AnswerHoldRequest{Id: id, Answer: "refused", Reason: "no_balance"}); err != nil {
 		network.Errorf("refusing at the second node: %v", err)
 	}
 	for _, reconnect := range reconnects {
@@ -169,7 +169,7 @@ func (network *redundantNetwork) testLostNode() {
 
 // A suspended institution cannot ask for holds.
 func (network *redundantNetwork) testSuspendedInstitution() {
-	network.runAsHub(&risk.ChangeStage{Reporter: network.reporter("member-1"), To: risk.StageSuspended})
+	network.runAsHub(&risk.ChangeStage{Reporter: network.reporterID("member-1"), To: risk.StageSuspended})
 	if err := network.await(time.Minute, func() error {
 		err := network.runAt(network.wallet, func(ctx context.Context, c *client.Client) error {
 			_, err := c.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-2", Order: "A-9", Amount: 1, Currency: "CNY", Code: 12})
@@ -187,11 +187,11 @@ func (network *redundantNetwork) testSuspendedInstitution() {
 func TestHoldsWithTwoNodesPerInstitution(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-2")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-2")
 		defer cleanup()
 		redundant := &redundantNetwork{paymentNetwork: network, wallets: network.machines[1:3], acquirers: network.machines[3:5]}
 		network.acquirer = redundant.acquirers[0]
-		redundant.testTwoAnswers()
+		redundant.testConflictingAnswers()
 		redundant.testHangingNode()
 		redundant.testBrokenConnections()
 		redundant.testFastClock()
@@ -203,7 +203,7 @@ func TestHoldsWithTwoNodesPerInstitution(t *testing.T) {
 		network.wantHoldState(redundant.acquirers[0], id, "asked")
 		network.wantHoldState(redundant.acquirers[1], id, "asked")
 		network.allowAndHold(id)
-		network.wantHoldStateAtBoth(id, "held")
+		network.wantHoldStateAtBothParties(id, "held")
 		redundant.testSuspendedInstitution()
 	})
 }

@@ -19,9 +19,9 @@ import (
 // an acquirer (member-2) to withhold the payment for a purchase order. The orders field simulates the
 // acquirer's settlement system.
 type paymentNetwork struct {
-	*longRun                // the underlying simulated network
-	wallet, acquirer, third *machine
-	orders                  map[string]order
+	*longRunNetwork             // the underlying simulated network
+	wallet, acquirer, bystander *machine
+	orders                      map[string]order
 }
 
 type order struct {
@@ -81,7 +81,7 @@ func (network *paymentNetwork) answerTasks() {
 	}
 }
 
-func (network *paymentNetwork) answer(req *apiv1.AnswerHoldRequest) error {
+func (network *paymentNetwork) answerHold(req *apiv1.AnswerHoldRequest) error {
 	network.Helper()
 	return network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
 		_, err := c.AnswerHold(ctx, req)
@@ -109,7 +109,7 @@ func (network *paymentNetwork) wantHoldState(m *machine, id, want string) {
 	}
 }
 
-func (network *paymentNetwork) wantHoldStateAtBoth(id, want string) {
+func (network *paymentNetwork) wantHoldStateAtBothParties(id, want string) {
 	network.Helper()
 	network.wantHoldState(network.wallet, id, want)
 	network.wantHoldState(network.acquirer, id, want)
@@ -129,9 +129,9 @@ func (network *paymentNetwork) inbox(m *machine) (entries []string) {
 	return entries
 }
 
-func newHoldNetwork(t *testing.T, dir string, institutions ...string) (*paymentNetwork, func()) {
-	w, cleanup := newLongRun(t, dir, institutions...)
-	return &paymentNetwork{longRun: w, wallet: w.machines[1], acquirer: w.machines[2], third: w.machines[3], orders: map[string]order{
+func newPaymentNetwork(t *testing.T, dir string, institutions ...string) (*paymentNetwork, func()) {
+	w, cleanup := newLongRunNetwork(t, dir, institutions...)
+	return &paymentNetwork{longRunNetwork: w, wallet: w.machines[1], acquirer: w.machines[2], bystander: w.machines[3], orders: map[string]order{
 		"A-1": {"member-1", 500_00, false}, "A-2": {"member-1", 500_00, false}, "A-3": {"member-1", 80_00, false},
 		"A-4": {"member-1", 500_00, true}, "A-5": {"member-3", 500_00, false}, "A-6": {"member-1", 500_00, false}}}, cleanup
 }
@@ -141,7 +141,7 @@ func newHoldNetwork(t *testing.T, dir string, institutions ...string) (*paymentN
 func TestHoldsBetweenTwoInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir)
+		network, cleanup := newPaymentNetwork(t, dir)
 		defer cleanup()
 		if err := network.runAt(network.acquirer, func(ctx context.Context, c *client.Client) error {
 			_, err := c.SetAcceptance(ctx, &apiv1.SetAcceptanceRequest{Partner: "member-1", Currency: "CNY", Amount: 100_00, Hours: 72})
@@ -154,51 +154,51 @@ func TestHoldsBetweenTwoInstitutions(t *testing.T) {
 		network.wantHoldState(network.acquirer, large, "asked")
 		network.wantHoldState(network.acquirer, otherPayer, "asked")
 		network.answerTasks()
-		network.wantHoldStateAtBoth(large, "asked") // a person has to decide
-		network.wantHoldStateAtBoth(small, "partly_held")
-		network.wantHoldStateAtBoth(settled, "refused already_settled")
-		network.wantHoldStateAtBoth(otherPayer, "refused not_your_customer")
-		if err := network.answer(&apiv1.AnswerHoldRequest{Id: large, Answer: "held", Amount: 1, PaidBy: "member-1", OrderAmount: 500_00}); err == nil {
+		network.wantHoldStateAtBothParties(large, "asked") // a person has to decide
+		network.wantHoldStateAtBothParties(small, "partly_held")
+		network.wantHoldStateAtBothParties(settled, "refused already_settled")
+		network.wantHoldStateAtBothParties(otherPayer, "refused not_your_customer")
+		if err := network.answerHold(&apiv1.AnswerHoldRequest{Id: large, Answer: "held", Amount: 1, PaidBy: "member-1", OrderAmount: 500_00}); err == nil {
 			t.Error("a hold was placed without approval")
 		}
-		if err := network.answer(&apiv1.AnswerHoldRequest{Id: large, Answer: "allow"}); err != nil {
+		if err := network.answerHold(&apiv1.AnswerHoldRequest{Id: large, Answer: "allow"}); err != nil {
 			t.Error(err)
 		}
 		for _, invalid := range []*apiv1.AnswerHoldRequest{
 			{Amount: 500_00, PaidBy: "member-3", OrderAmount: 500_00}, {Amount: 500_01, PaidBy: "member-1", OrderAmount: 600_00}, {Amount: 500_00, PaidBy: "member-1", OrderAmount: 499_00},
 		} {
 			invalid.Id, invalid.Answer = large, "held"
-			if err := network.answer(invalid); err == nil {
+			if err := network.answerHold(invalid); err == nil {
 				t.Errorf("an invalid answer was accepted: %v", invalid)
 			}
 		}
 		network.answerTasks()
-		network.wantHoldStateAtBoth(large, "held")
-		if err := network.answer(&apiv1.AnswerHoldRequest{Id: large, Answer: "returned"}); err != nil {
+		network.wantHoldStateAtBothParties(large, "held")
+		if err := network.answerHold(&apiv1.AnswerHoldRequest{Id: large, Answer: "returned"}); err != nil {
 			t.Error(err)
 		}
-		network.wantHoldStateAtBoth(large, "returned")
+		network.wantHoldStateAtBothParties(large, "returned")
 		network.advanceToDay(4)
-		network.wantHoldStateAtBoth(small, "expired")
+		network.wantHoldStateAtBothParties(small, "expired")
 
 		texts := [][]byte{[]byte("was deceived"), []byte("A-1"), []byte(large)}
 		for _, text := range texts {
-			network.wantTextInFiles(filepath.Join(network.wallet.data(), "messages"), true, text)
-			network.wantTextInFiles(filepath.Join(network.acquirer.data(), "messages"), true, text)
+			network.checkTextPresence(filepath.Join(network.wallet.data(), "messages"), true, text)
+			network.checkTextPresence(filepath.Join(network.acquirer.data(), "messages"), true, text)
 		}
 		for _, m := range network.machines {
 			for _, part := range []string{"state", "raft"} {
-				network.wantTextInFiles(filepath.Join(m.data(), part), false, []byte("was deceived"), []byte(large))
+				network.checkTextPresence(filepath.Join(m.data(), part), false, []byte("was deceived"), []byte(large))
 			}
 		}
-		network.wantTextInFiles(network.third.data(), false, []byte("was deceived"), []byte(large))
-		network.wantTextInFiles(network.machines[0].data(), false, []byte("was deceived"), []byte(large))
-		network.wantTextInFiles(network.backup(network.acquirer, "backup"), false, []byte("was deceived"), []byte(large))
+		network.checkTextPresence(network.bystander.data(), false, []byte("was deceived"), []byte(large))
+		network.checkTextPresence(network.machines[0].data(), false, []byte("was deceived"), []byte(large))
+		network.checkTextPresence(network.backup(network.acquirer, "backup"), false, []byte("was deceived"), []byte(large))
 
 		network.advanceToDay(190)
-		network.wantHoldStateAtBoth(large, "nothing")
+		network.wantHoldStateAtBothParties(large, "nothing")
 		for _, m := range []*machine{network.wallet, network.acquirer} {
-			network.wantTextInFiles(filepath.Join(m.data(), "messages"), false, texts...)
+			network.checkTextPresence(filepath.Join(m.data(), "messages"), false, texts...)
 		}
 	})
 }
@@ -208,15 +208,15 @@ func TestHoldsBetweenTwoInstitutions(t *testing.T) {
 func TestHoldsWaitForNodeThatIsDown(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir)
+		network, cleanup := newPaymentNetwork(t, dir)
 		defer cleanup()
 		held := network.askHold("A-1", 500_00)
 		network.wantHoldState(network.acquirer, held, "asked")
-		if err := network.answer(&apiv1.AnswerHoldRequest{Id: held, Answer: "allow"}); err != nil {
+		if err := network.answerHold(&apiv1.AnswerHoldRequest{Id: held, Answer: "allow"}); err != nil {
 			t.Fatal(err)
 		}
 		network.answerTasks()
-		network.wantHoldStateAtBoth(held, "held")
+		network.wantHoldStateAtBothParties(held, "held")
 
 		network.down = network.acquirer.Name
 		network.advanceToDay(1)
@@ -244,7 +244,7 @@ func TestHoldsWaitForNodeThatIsDown(t *testing.T) {
 		}); err != nil {
 			t.Error(err)
 		}
-		network.wantHoldStateAtBoth(held, "released cleared")
+		network.wantHoldStateAtBothParties(held, "released cleared")
 		secondRequest := network.askHold("A-2", 500_00)
 		if secondRequest == missedRequest {
 			t.Error("repeating a lapsed request returned the old id, want a new one")
@@ -271,7 +271,7 @@ func TestHoldsWaitForNodeThatIsDown(t *testing.T) {
 func TestHoldsOnOrdersOfOtherInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir)
+		network, cleanup := newPaymentNetwork(t, dir)
 		defer cleanup()
 		const requests = 1_000
 		if err := network.runAt(network.wallet, func(ctx context.Context, c *client.Client) error {

@@ -17,7 +17,7 @@ import (
 func TestHoldBatchResentThroughOtherNode(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
 		defer cleanup()
 		network.acquirer = network.machines[3]
 		memberOneNodes := network.machines[1:3]

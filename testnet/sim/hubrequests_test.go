@@ -29,7 +29,7 @@ func (network *paymentNetwork) sendToHub(node *machine, payload string) {
 
 // awaitHubRequests waits until the requests at one of the hub's nodes have the space-separated
 // payloads in want, and returns their ids. It first deletes the requests in removedIDs, if any.
-func (network *paymentNetwork) deleteAndAwaitRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
+func (network *paymentNetwork) awaitHubRequests(node *machine, want string, removedIDs ...string) (gotIDs []string) {
 	network.Helper()
 	if err := network.await(time.Minute, func() error {
 		return network.runAt(node, func(ctx context.Context, c *client.Client) error {
@@ -59,7 +59,7 @@ func (network *paymentNetwork) deleteAndAwaitRequests(node *machine, want string
 func TestHubNodesShareReceivedRequests(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir, "hub", "hub", "member-1", "member-1", "member-2")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "hub", "member-1", "member-1", "member-2")
 		defer cleanup()
 		first, second, members := network.machines[0], network.machines[1], network.machines[2:4]
 		stopNode := func(m *machine) {
@@ -78,17 +78,17 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 		stopNode(second)
 		network.sendToHub(members[0], "one")
 		startNode(second)
-		network.deleteAndAwaitRequests(second, "one")
+		network.awaitHubRequests(second, "one")
 		stopNode(first)
 		network.sendToHub(members[1], "two")
-		gotIDs := network.deleteAndAwaitRequests(second, "one two")
-		network.deleteAndAwaitRequests(second, "two", gotIDs[0])
+		gotIDs := network.awaitHubRequests(second, "one two")
+		network.awaitHubRequests(second, "two", gotIDs[0])
 		startNode(first)
-		network.deleteAndAwaitRequests(first, "two")
+		network.awaitHubRequests(first, "two")
 		stopNode(second)
-		network.deleteAndAwaitRequests(first, "", gotIDs[1])
+		network.awaitHubRequests(first, "", gotIDs[1])
 		startNode(second)
-		network.deleteAndAwaitRequests(second, "")
+		network.awaitHubRequests(second, "")
 
 		// A hanging node of an uninvolved institution must cause no delay.
 		network.Switch.SetUnresponsive(network.machines[4].Name, true)
@@ -97,7 +97,7 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 			t.Errorf("the request took %s", time.Since(start))
 		}
 		network.Switch.SetUnresponsive(network.machines[4].Name, false)
-		network.deleteAndAwaitRequests(first, "three")
-		network.deleteAndAwaitRequests(second, "three")
+		network.awaitHubRequests(first, "three")
+		network.awaitHubRequests(second, "three")
 	})
 }

@@ -23,7 +23,7 @@ type inboxNetwork struct {
 }
 
 func newInboxNetwork(t *testing.T, dir string) (*inboxNetwork, func()) {
-	base, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
+	base, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
 	return &inboxNetwork{paymentNetwork: base, nodes: base.machines[1:3], cursors: map[*machine]uint64{}}, cleanup
 }
 

@@ -27,7 +27,7 @@ func checkAheadOfNetwork(m *machine, want risk.Head) error {
 
 // saveAndReplaceData stops some nodes, copies their directories to saveDir, and starts them with the
 // directories in loadDir.
-func (w *longRun) replaceData(nodes []*machine, saveDir, loadDir string) {
+func (w *longRunNetwork) saveAndReplaceData(nodes []*machine, saveDir, loadDir string) {
 	w.Helper()
 	for _, m := range nodes {
 		if err := m.halt(); err != nil {
@@ -50,12 +50,12 @@ func (w *longRun) replaceData(nodes []*machine, saveDir, loadDir string) {
 func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		w, cleanup := newLongRun(t, dir)
+		w, cleanup := newLongRunNetwork(t, dir)
 		defer cleanup()
 		voters, fourth := w.machines[:3], w.machines[3]
 		w.reportMerchants("member-1", []string{"before"})
 		olderDir, newerDir, laterDir := filepath.Join(dir, "older"), filepath.Join(dir, "newer"), filepath.Join(dir, "later")
-		w.replaceData(voters, olderDir, olderDir)
+		w.saveAndReplaceData(voters, olderDir, olderDir)
 		w.awaitReady()
 		for i := range 20 {
 			w.reportMerchants("member-1", []string{fmt.Sprint("lost ", i)})
@@ -71,7 +71,7 @@ func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 			}
 		}
 
-		w.replaceData(voters, newerDir, olderDir)
+		w.saveAndReplaceData(voters, newerDir, olderDir)
 		wantKept("after the voters were rolled back")
 		for i := range 120 { // enough to truncate the log and force snapshots
 			w.reportMerchants("member-1", []string{fmt.Sprint("later ", i)})
@@ -86,7 +86,7 @@ func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 		w.advanceTo(w.now() + 2*time.Minute)
 		wantKept("after the voters have advanced")
 
-		w.replaceData(voters, laterDir, newerDir)
+		w.saveAndReplaceData(voters, laterDir, newerDir)
 		w.awaitReady() // the voters have the lost data again
 		w.reportMerchants("member-1", []string{"in the end"})
 		if err := fourth.running().AwaitSize(t.Context(), w.size); err != nil {

@@ -63,7 +63,7 @@ func (network *paymentNetwork) readEverything(node *machine) string {
 	add := func(message proto.Message) error {
 		text := strings.Join(strings.Fields(protojson.Format(message)), "")
 		for _, m := range network.machines {
-			text = strings.ReplaceAll(text, network.reporter(m.Institution).String(), m.Institution)
+			text = strings.ReplaceAll(text, network.reporterID(m.Institution).String(), m.Institution)
 		}
 		lines = append(lines, text)
 		return nil
@@ -95,7 +95,7 @@ func (network *paymentNetwork) readEverything(node *machine) string {
 // paidMerchants of them. simulateMistake waits until the mistake is detected, and returns what each
 // institution can then read.
 func simulateMistake(t *testing.T, dir string, paidMerchants int) map[string]string {
-	network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
+	network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
 	defer cleanup()
 	var shops []string
 	for i := range 300 {

@@ -79,7 +79,7 @@ func (network *paymentNetwork) wantWrongListingWarnings(m *machine, want string)
 func TestWrongListingsAreReportedToThreeInstitutions(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newHoldNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2", "member-3")
 		defer cleanup()
 		hub, payers, reporter, uninvolved := network.machines[0], network.machines[1:3], network.machines[3], network.machines[4]
 		if n := network.countAllowed(payers, shops(0, 240)); n != 240 {
