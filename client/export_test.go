@@ -8,14 +8,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// GiveUpAfter sets how long the client retries a query that no node answers, until the test ends.
+// GiveUpAfter sets how long the client retries a query that no node answers. The old value is
+// restored when the test ends.
 func GiveUpAfter(t *testing.T, after time.Duration) {
 	before := retryTimeout
 	retryTimeout = after
 	t.Cleanup(func() { retryTimeout = before })
 }
 
-// GoHomeAfter sets how long the client waits before it retries a failed node, until the test ends.
+// GoHomeAfter sets how long the client waits before it retries a failed node. The old value is
+// restored when the test ends.
 func GoHomeAfter(t *testing.T, after time.Duration) {
 	before := failbackDelay
 	failbackDelay = after

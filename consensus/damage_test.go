@@ -80,8 +80,8 @@ func readContents(log logStore) (out []string, err error) {
 	return out, nil
 }
 
-// newUsedLog creates a log that has several entries deleted at both ends, and a stored term. It
-// returns the log's directory and contents.
+// newUsedLog creates a log with the entries 12 to 64 and a stored term. Its first entries were
+// deleted, and its last entries were replaced. It returns the log's directory and contents.
 func newUsedLog(t testing.TB) (dir string, want []string) {
 	t.Helper()
 	dir = t.TempDir()

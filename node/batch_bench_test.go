@@ -40,7 +40,7 @@ func newNodeWithRules(b *testing.B, counters *check.VelocityCounters, extraRules
 	if err := node.reloadState(); err != nil {
 		b.Fatal(err)
 	}
-	if err := node.checker.Rebuild(b.Context()); err != nil { // a new checker has not loaded the listings yet
+	if err := node.checker.Rebuild(b.Context()); err != nil { // build the filter of listed tokens, which a new checker lacks
 		b.Fatal(err)
 	}
 	node.checker.MarkViewComplete(node.at)

@@ -7,8 +7,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Each time a node starts without data, it begins a new incarnation, numbered by the clock. A raft
-// server id consists of the node id and that number.
+// Each time a node loses its data, it begins a new incarnation, numbered by the clock. A raft server
+// id consists of the node id and that number.
 func TestServerIDOfALaterIncarnationIsRecognised(t *testing.T) {
 	self, other := risk.ID{1}, risk.ID{2}
 	now := time.UnixMilli(1_750_000_000_000)

@@ -128,7 +128,8 @@ func TestStatisticsCountHoldsAndWarnings(t *testing.T) {
 		CountWarning(got, &apiv1.OrderWarning{State: state})
 	}
 	// Right counts the holds after which the payer got the money back, and Wrong those released to
-	// the merchant. NotTheirs counts the orders that are unknown or were paid by another institution.
+	// the merchant. NotTheirs counts the holds that were refused because the order is unknown or the
+	// payer is not the requester's customer.
 	want := &apiv1.PartnerRecord{Holds: 12, Open: 3, Right: 2, Wrong: 1, NotTheirs: 2, TooLate: 1, Expired: 1, Warnings: 5, Confirmed: 1, NotConfirmed: 1, Unanswered: 1, Withdrawn: 1}
 	if !proto.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// To save space, an answer on a stream omits the hashes that equal those of the previous answer.
-// The client must be able to restore them.
+// To save space, an answer on a stream omits the ledger's root hash and the rule set's hash if both
+// equal those of the previous answer. The client must be able to restore them.
 func TestShortAnswersAreRestoredExactly(t *testing.T) {
 	var shortener answerShortener
 	var full, short apiv1.CheckBatchResponse

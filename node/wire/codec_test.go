@@ -21,7 +21,7 @@ func TestUnknownFieldsAreRefused(t *testing.T) {
 }
 
 // Both the codec and the reflection-based proto.Unmarshal must be able to read what the codec writes.
-func TestCodecWritesTheSameBytesAsReflection(t *testing.T) {
+func TestCodecOutputIsReadByBothDecoders(t *testing.T) {
 	codec := NewCodec()
 	for _, m := range []*apiv1.CheckRequest{
 		{},
