@@ -40,7 +40,7 @@ func (b dirtyBits) take(word int) uint64 {
 // TrackChanges starts recording changes. It must be called before the first check.
 func (d *VelocityCounters) TrackChanges() {
 	d.changed = newDirtyBits(len(d.slots))
-	// The payment table is tracked with one bit per hash bucket ("set").
+	// The payment table has two bitmaps. Each has one bit per hash bucket, which is called a set.
 	d.payments.setsWithAdditions, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
 	if d.habits.tracked = true; d.habits.current.Load() != nil {
 		d.habits.current.Store(d.habits.newSets(len(d.habits.current.Load().sets)))
@@ -72,25 +72,25 @@ func (d *VelocityCounters) MarkGroupChanged(group int) {
 // MaxPortion is the maximum length of a portion of changes, in bytes.
 const MaxPortion = 1 << 17
 
-// portionCloseLength is the length at which a portion is closed, because another group might not fit into
-// MaxPortion.
-const portionCloseLength = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHeader
+// fullPortionLength is the length at which a portion counts as full, because another group might
+// not fit into MaxPortion.
+const fullPortionLength = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHeader
 
 // AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
 // which the next portion starts. That group may be less than to, because a portion has a maximum
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// Call AppendChanges at least every two minutes, because it normally saves only the payments of the
-// last two minutes. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all
-// groups. For a marked group, all payments of the last day are saved.
+// Call AppendChanges at least every two minutes, because it saves only the payments of the last two
+// minutes unless a group is marked. For a marked group, it saves all payments of the last day.
+// After a longer pause, first mark all groups with [VelocityCounters.MarkGroupChanged].
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {
 		to = min(to, subjectGroups)
 		dst = append(dst, subjectsPortion)
 		headerEnd := len(dst)
-		for ; from < to && len(dst)-start < portionCloseLength; from++ {
+		for ; from < to && len(dst)-start < fullPortionLength; from++ {
 			dst = d.appendSubjects(dst, from, now)
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
@@ -99,14 +99,14 @@ func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (p
 	if from >= habitsStart {
 		dst = append(dst, habitsPortion)
 		headerEnd := len(dst)
-		for ; from < to && len(dst)-start < portionCloseLength; from++ {
+		for ; from < to && len(dst)-start < fullPortionLength; from++ {
 			dst = d.habits.appendGroup(dst, from-habitsStart, now)
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
 	}
 	dst = appendPaymentsHeader(dst, d.payments.sets)
 	headerEnd, previousSet := len(dst), uint64(0)
-	for to = min(to, habitsStart); from < to && len(dst)-start < portionCloseLength; from++ {
+	for to = min(to, habitsStart); from < to && len(dst)-start < fullPortionLength; from++ {
 		dst = d.payments.appendGroup(dst, from-subjectGroups, &previousSet, now)
 	}
 	return trimEmptyPortion(dst, start, headerEnd), from

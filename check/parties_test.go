@@ -22,10 +22,10 @@ func TestDeviceCountsItsCounterparties(t *testing.T) {
 		role risk.Role
 		want int64
 	}{
-		"a device without a role counts payers":         {risk.RoleOther, 5},
-		"the payee's device counts payers":              {risk.RolePayee, 5},
-		"the payer's device counts payees":              {risk.RolePayer, 1},
-		"a device that is its own payer counts nothing": {0, 0},
+		"a device without a role counts payers":          {risk.RoleOther, 5},
+		"the payee's device counts payers":               {risk.RolePayee, 5},
+		"the payer's device counts payees":               {risk.RolePayer, 1},
+		"a device that is also the payer counts nothing": {0, 0}, // role 0: the device is added in both roles
 	} {
 		t.Run(name, func(t *testing.T) {
 			now := time.UnixMilli(startTime)

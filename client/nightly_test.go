@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nightlyImport is the result of an import. An import also sets exceptions, which override the
-// advice locally. Both rejects and exceptions are sorted.
+// nightlyImport is the result of an import, with the rejected rows and the exceptions that it set.
+// An exception is the institution's own advice for a subject. Both slices are sorted.
 type nightlyImport struct {
 	client.ImportResult
 	rejects, exceptions []string
@@ -38,7 +38,8 @@ func importNightly(t *testing.T, n *fakeNetwork, comparer client.ReportComparer,
 	}
 	var mu sync.Mutex
 	exceptions := map[string]int64{}
-	// Standing supplies the current listings. Anyway lets Sync end any number of them.
+	// The field Standing supplies the current listings. The field Sync makes the import lift
+	// listings that are not in the rows, and the field Anyway removes the limit on their number.
 	im := &client.Importer{Template: report, Keys: testKeyring(t, 1), To: n.author(), Comparer: comparer, Reporter: n.reporter, InFlight: 1,
 		Cases: true, Source: "nightly", Standing: n, Sync: true, Anyway: true,
 		Reject: func(r client.Reject) error {
@@ -237,7 +238,7 @@ func TestListingChangedAfterComparisonIsResent(t *testing.T) {
 		}), rows)
 		want := "read 600 accepted 1 unchanged 0 revised 0 extended 598 rejected 1 lifted 0 suspended 1 exceptions 599, <nil>"
 		if got.counts() != want || len(got.rejects) != 1 || !strings.HasPrefix(got.rejects[0], "{7 ") || !strings.Contains(got.rejects[0], rows[5]) {
-			t.Errorf("%s, with the rejects %q; want %s, and line 7 with its text", got.counts(), got.rejects, want)
+			t.Errorf("got %s and the rejected rows %q; want %s and one rejected row that quotes line 7", got.counts(), got.rejects, want)
 		}
 	})
 }

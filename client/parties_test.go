@@ -195,7 +195,7 @@ func TestInvalidUNListIsRefused(t *testing.T) {
 	}
 	_, err := client.NewRowReader(strings.NewReader(un), client.RowOptions{Format: client.FormatUN, Fields: client.QuestionFields()})
 	if err == nil || !strings.Contains(err.Error(), "can only be used to import a list") {
-		t.Errorf("as checks: %v", err)
+		t.Errorf("reading a sanctions list as a file of checks: got %v; want an error that it can only be imported", err)
 	}
 }
 

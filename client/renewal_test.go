@@ -43,12 +43,12 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 		{"a file that is two years old", nextWeek, "a\nb\n", noon.AddDate(-2, 0, 0), valueOptions, nil},
 		{"a file dated six months ahead", nextWeek, "a\nb\n", noon.AddDate(0, 6, 0), valueOptions, nil},
 		{"standard input", nextWeek, "a\nb\n", time.Time{}, valueOptions, nil},
-		{"a copy that is fetched again", nextWeek, "a\nb\n", noon, valueOptions, []string{"origin", "copy:feed"}},
+		{"a copy of a feed, fetched before each import", nextWeek, "a\nb\n", noon, valueOptions, []string{"origin", "copy:feed"}},
 		{"ipsum", nextWeek, "a\t3\nb\t1\n", noon, client.RowOptions{Format: client.FormatIPsum}, nil},
 		{"csv with listing dates", nextWeek, "device,listed\na,2026-12-01\nb,2020-01-01\n", noon, client.RowOptions{Format: client.FormatCSV}, nil},
 		{"ndjson", nextWeek, `{"device":"a"}` + "\n" + `{"device":"b"}`, noon, client.RowOptions{Format: client.FormatNDJSON}, nil},
 		{"the Treasury's list", nextWeek, fixture(t, "sdn.csv"), noon, client.RowOptions{Format: client.FormatOFAC}, nil},
-		{"the Security Council's list, made in February", nextWeek, fixture(t, "consolidated.xml"), noon, client.RowOptions{Format: client.FormatUN}, nil},
+		{"the Security Council's list, with an old date in the file", nextWeek, fixture(t, "consolidated.xml"), noon, client.RowOptions{Format: client.FormatUN}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withFakeClock(t, func(t *testing.T) {
@@ -56,13 +56,13 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 				if source.options = c.options; c.options.Format.Source() != "" {
 					source.kind = 0
 				}
-				maxAccepted := 0
+				wantListings := 0
 				for end := time.Now().AddDate(1, 0, 0); time.Now().Before(end); {
-					if source.fileModTime = c.modTime; strings.HasPrefix(c.name, "a copy") { // the file's modification time
+					if source.fileModTime = c.modTime; strings.HasPrefix(c.name, "a copy") { // each fetch rewrites the file
 						source.fileModTime = time.Now()
 					}
 					got := source.importList(c.text)
-					if maxAccepted = max(maxAccepted, got.Accepted); got.err != nil || maxAccepted == 0 || got.Accepted > 0 && got.Accepted != maxAccepted {
+					if wantListings = max(wantListings, got.Accepted); got.err != nil || wantListings == 0 || got.Accepted > 0 && got.Accepted != wantListings {
 						t.Fatalf("%s: %s (%v)", time.Now().Format(time.DateOnly), got.counts(), got.err)
 					}
 					for _, l := range source.n.currentListings(t) {
@@ -71,8 +71,8 @@ func TestRegularImportKeepsListingsInForce(t *testing.T) {
 						}
 					}
 					time.Sleep(time.Until(c.nextImport(time.Now())) - time.Second)
-					if current := len(source.n.currentListings(t)); current != maxAccepted {
-						t.Fatalf("%s: %d of %d listings are current a second before the next import", time.Now().Format(time.DateOnly), current, maxAccepted)
+					if current := len(source.n.currentListings(t)); current != wantListings {
+						t.Fatalf("%s: %d of %d listings are current a second before the next import", time.Now().Format(time.DateOnly), current, wantListings)
 					}
 					time.Sleep(time.Second)
 				}

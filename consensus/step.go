@@ -10,9 +10,10 @@ import (
 )
 
 // A forged configuration could let an attacker take over the network permanently. A server
-// therefore accepts a new configuration only if at most one server changes. This is called a step.
-// A server that is added must start as a non-voter. Config.Permit can impose further restrictions.
-// It looks only at the state just before the change, so every server reaches the same decision.
+// therefore accepts a new configuration only if at most one server changes. Such a change is called
+// a step. A server that is added must start as a non-voter. Config.Permit can impose further
+// restrictions. It looks only at the state just before the change, so every server reaches the same
+// decision.
 
 // checkStep verifies that the change from before to after is a valid step.
 func checkStep(before, after []Server) error {
@@ -71,10 +72,12 @@ func (r *Replica) checkConfigChanges(c *raft.AppendEntriesRequest) (gap bool, er
 }
 
 // isGap reports whether the entry at c.PrevLogEntry is missing from this server's log or has a
-// different term. If the index and term match, all earlier entries match too. An entry that this
-// server has already applied can conflict with the leader's log only if the network was recovered
-// from an older state. That case must be reported as a gap, not as an error, so that the leader
-// retries with earlier entries and eventually sends an image (a snapshot).
+// different term. If the index and term match, all earlier entries match too.
+//
+// Normally, entries that this server has applied match the leader's log. They can differ only if
+// the network was recovered from an older state. That case must be reported as a gap, not as an
+// error, so that the leader retries with earlier entries and eventually sends an image (a
+// snapshot).
 func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
 	applied := r.fsm.machine.Position()
 	if c.PrevLogEntry == applied.Index {

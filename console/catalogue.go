@@ -63,9 +63,9 @@ var sharedTextsInChinese = map[string]string{
 }
 
 // protocolTermsInChinese maps protocol terms, such as "step_up", to Chinese.
-var protocolTermsInChinese = mergeMaps(checkWordsInChinese, complaintWordsInChinese, ledgerWordsInChinese, inboxWordsInChinese)
+var protocolTermsInChinese = mergeMaps(generalWordsInChinese, complaintWordsInChinese, ledgerWordsInChinese, inboxWordsInChinese)
 
-var checkWordsInChinese = map[string]string{
+var generalWordsInChinese = map[string]string{
 	"allow": "放行", "observe": "观察", "step_up": "核身", "limit": "限额", "delay_settlement": "延迟结算", "hold_funds": "冻结资金", "deny": "拒绝",
 	"pre": "事前", "in": "事中", "post": "事后",
 	"transaction_screening": "交易筛查", "onboarding": "准入审核", "aml": "反洗钱", "investigation": "调查",

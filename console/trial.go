@@ -216,9 +216,10 @@ func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {
-		// A rule is either live or in shadow mode, where it has no effect. Always show a row for the
-		// current mode. Add a row for the other mode only if that mode certainly had hits. A
-		// suppressed count is not enough, because it may be zero.
+		// A rule is now either live or in shadow mode, where it has no effect. It may have been in
+		// the other mode earlier. Always show a row for the current mode. Add a row for the other
+		// mode only if that mode certainly had hits. A suppressed count is not enough, because it
+		// may be zero.
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := pc.newTallyRow(pc.translate("in force"), rule.Rule, rule.Live)

@@ -58,9 +58,10 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
 	earlier := o.findAppliedEvent(Refunded, e.Reference)
-	// A hold is another institution's request to withhold the money. If a refund ended a hold, its
-	// amount has already been subtracted from o.Open. e may be that same refund, so add back the
-	// refunds that the escrow has not recorded yet.
+	// A hold is another institution's request to withhold the money. One refund can be recorded
+	// twice: under the hold and in the escrow. The record under the hold has already reduced
+	// o.Open. The event e may be the escrow's record of that refund, so add back the refunds that
+	// are recorded only under holds.
 	refundable := o.Open + o.refundTotal() - o.escrowRefunds
 	switch {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:

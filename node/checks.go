@@ -40,10 +40,10 @@ func (n *Node) newChecks() *serving.Service {
 
 // newAnswerRecorder returns a callback that passes each answer to the components that record
 // payments. The callback reports whether the journal of past answers dropped the record.
-func newAnswerRecorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
+func newAnswerRecorder(journal *lookback.Keeper, ruleBrake *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
 	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
-			payers.RecordPayer(q)
+			ruleBrake.RecordPayer(q)
 		}
 		if q.Payment.Purpose == risk.PurposeOnboarding {
 			merchants.RecordOnboarding(caller, q)

@@ -11,13 +11,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// restart simulates a restart of m while all other nodes are down.
-func (m *Member) restart(dataSource *testNode) *Member {
+// restart simulates a restart of m while all other nodes are down. The restarted member uses the
+// state of stateOwner.
+func (m *Member) restart(stateOwner *testNode) *Member {
 	restarted := &Member{Record: m.Record, checkpoints: newCheckpoints(m.base, newRecovery(m.base, nil, nil), nil, nil, m.key)}
 	restarted.ask = func(context.Context, *risk.NodeRecord, []byte) (*apiv1.CosignResponse, error) {
 		return nil, errors.New("no other node is up")
 	}
-	restarted.useStateOf(dataSource)
+	restarted.useStateOf(stateOwner)
 	return restarted
 }
 

@@ -12,7 +12,7 @@ import (
 // spread over these files:
 //
 //   - datacheck.go verifies that the data directory belongs to this node and is up to date.
-//   - evidence.go asks peers how far this node had progressed, and rebuilds it if it lost data.
+//   - evidence.go asks peers for evidence that this node lost data, and if so rebuilds the node.
 //   - anchor.go saves the node's last position outside the data directory.
 //   - founding.go decides whether a node without data creates a new network.
 //   - supervise.go restarts or stops the node after a failure.
@@ -23,7 +23,7 @@ type recovery struct {
 	disk  *disk
 	store *store.Store // nil until the store is open
 
-	self          incarnation // identifies this node and the current lifetime of its data
+	self          incarnation // identifies this node and its data since the last rebuild
 	anchor        *anchor
 	peerDirectory *knownPeers
 	founding      founding

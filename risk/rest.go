@@ -30,7 +30,7 @@ const (
 //
 //	u8 0x80 | i64 since | u8 institutions
 type CleanCount struct {
-	Since        int64 // [Listing.ChangedAt] when counted; a later change voids the count
+	Since        int64 // the count is valid while [Listing.ChangedAt] equals this
 	Institutions uint8
 }
 
@@ -61,10 +61,10 @@ func (p *Policy) isAtRest(l *Listing) bool {
 		l.Clean.Since == l.ChangedAt && uint16(l.Clean.Institutions) >= p.RestThreshold
 }
 
-// capAdviceForPlaces returns the strictest advice that the reports can justify together. total is
-// their combined weight. Some reports concern places where cards are skimmed or stolen cards are
-// used. These justify at most step_up, because most payments there are good. Stricter advice is
-// returned only if the remaining reports justify it on their own.
+// capAdviceForPlaces limits the advice for places where cards are skimmed or stolen cards are used.
+// Reports about such places justify at most step_up, because most payments there are good. Stricter
+// advice is returned only if the remaining reports justify it on their own. total is the combined
+// weight of all reports.
 func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advice {
 	uncappedAdvice := total.AtMost
 	if p.RestThreshold == 0 || uncappedAdvice <= StepUp || total.Authority {

@@ -14,7 +14,7 @@ import (
 type cachedListing struct {
 	id        risk.ListingID
 	raw       []byte // nil if the cache is empty
-	version   uint64 // badger's version, before any write by this transaction
+	version   uint64 // the record's version before this transaction wrote it
 	isWritten bool   // written by this transaction
 
 	// isKeyRead is set once key and isCurrent have been decoded from raw. isCurrent means that the listing

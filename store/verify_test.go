@@ -27,7 +27,7 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 	}{
 		"a listing is lost":                           {risk.ListingRecordKey(id), nil, "1 of 2 listings"},
 		"an institution is lost":                      {append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...), nil, "small tables"},
-		"an outcome is forgotten":                     {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not match the digest"},
+		"a command's outcome is lost":                 {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not match the digest"},
 		"a link is lost":                              {log.lookupKeyOf(1), nil, "1 of 2 links"},
 		"a link leads elsewhere":                      {log.lookupKeyOf(1), risk.ItemID{Leaf: 6}.AppendTo(nil), "listing 6.0"},
 		"a link leads nowhere":                        {log.lookupKeyOf(1), listingAt(1<<48+3, 0).AppendTo(nil), "listing 281474976710659.0"},
@@ -36,7 +36,7 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 		"a body is there twice":                       {bodyKey(id), make([]byte, 40), "3 bodies for 2"},
 		"a listing is cut short":                      {risk.ListingRecordKey(id), joinListing(record, nil)[:20], "cut short"},
 		"a body too many":                             {bodyKey(risk.ItemID{Leaf: 1}), make([]byte, 40), "3 bodies for 2"},
-		"an extra due key":                            {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of the index of due times"},
+		"the index of due times has an extra key":     {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of the index of due times"},
 		"a leaf is lost":                              {numberedKey(prefixLeaf, 2), nil, "leaf 2"},
 		"a leaf is changed":                           {numberedKey(prefixLeaf, 2), []byte{1}, "leaf 2"},
 		"a hash is lost":                              {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), nil, "hash 2"},
@@ -75,39 +75,39 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 	log.publish(log.acquirer, "worse", 0)  // leaf 4
 	log.liftAll(3, 2)
 	log.publish(log.acquirer, "again", 1, 3) // leaf 6
-	first, old, sound := listingAt(3, 0), listingAt(3, 1), listingAt(3, 2)
-	again, due, dueBitmap := listingAt(6, 0), findDueKey(t, log, sound), []byte{0, 0, 0, 0, 0, 0, 0, 4}
+	first, old, unchangedID := listingAt(3, 0), listingAt(3, 1), listingAt(3, 2)
+	relistedID, due, dueBitmap := listingAt(6, 0), findDueKey(t, log, unchangedID), []byte{0, 0, 0, 0, 0, 0, 0, 4}
 	for what, one := range map[string]struct {
 		lost, put, value []byte
 		wantText         string
 	}{
 		"the body of a revision is lost":              {lost: bodyKey(listingAt(4, 0)), wantText: "body 4.0"},
 		"the body of a revision is changed":           {put: bodyKey(listingAt(4, 0)), value: make([]byte, 40), wantText: "body 4.0"},
-		"the body before a revision is there":         {lost: bodyKey(listingAt(4, 0)), put: bodyKey(first), value: make([]byte, 40), wantText: "body 3.0"},
-		"why it was lifted is lost":                   {lost: bodyKey(listingAt(5, 0)), wantText: "body 5.0"},
-		"a body beside its record is lost":            {put: risk.ListingRecordKey(again), value: joinListing(recordWithoutBody(t, log, again), nil), wantText: "body 6.0"},
-		"a body stands beside a revision":             {put: risk.ListingRecordKey(first), value: joinListing(recordWithoutBody(t, log, first), make([]byte, 40)), wantText: "stored with its first body"},
+		"a revision's body is under the original id":  {lost: bodyKey(listingAt(4, 0)), put: bodyKey(first), value: make([]byte, 40), wantText: "body 3.0"},
+		"the body with a lift's reason is lost":       {lost: bodyKey(listingAt(5, 0)), wantText: "body 5.0"},
+		"a listing's record has lost its body":        {put: risk.ListingRecordKey(relistedID), value: joinListing(recordWithoutBody(t, log, relistedID), nil), wantText: "body 6.0"},
+		"a revised listing's record still has a body": {put: risk.ListingRecordKey(first), value: joinListing(recordWithoutBody(t, log, first), make([]byte, 40)), wantText: "stored with its first body"},
 		"a link leads to an older listing":            {put: log.lookupKeyOf(1), value: old.AppendTo(nil), wantText: "listing 6.0"},
-		"a link is of another subject":                {lost: log.lookupKeyOf(1), put: log.lookupKeyOf(9), value: again.AppendTo(nil), wantText: "listing 6.0"},
-		"the link of an unchanged listing is moved":   {lost: log.lookupKeyOf(2), put: log.lookupKeyOf(9), value: sound.AppendTo(nil), wantText: "listing 3.2"},
-		"a link is written again":                     {put: log.lookupKeyOf(2), value: sound.AppendTo(nil), wantText: "listing 3.2"},
-		"a due key has the wrong time":                {lost: due, put: dueIndexKey(startTime, sound), value: dueBitmap, wantText: "30002 is due"},
+		"a link is stored under the wrong subject":    {lost: log.lookupKeyOf(1), put: log.lookupKeyOf(9), value: relistedID.AppendTo(nil), wantText: "listing 6.0"},
+		"the link of an unchanged listing is moved":   {lost: log.lookupKeyOf(2), put: log.lookupKeyOf(9), value: unchangedID.AppendTo(nil), wantText: "listing 3.2"},
+		"a link is written again":                     {put: log.lookupKeyOf(2), value: unchangedID.AppendTo(nil), wantText: "listing 3.2"},
+		"a due key has the wrong time":                {lost: due, put: dueIndexKey(startTime, unchangedID), value: dueBitmap, wantText: "30002 is due"},
 		"a due key names another listing":             {lost: due, put: dueIndexKey(startTime, listingAt(9, 9)), value: dueBitmap, wantText: "30002 is due"},
 		"a due bitmap has the wrong item":             {put: due, value: []byte{0, 0, 0, 0, 0, 0, 0, 2}, wantText: "30002 is due"},
 		"a due bitmap has an extra item":              {put: due, value: []byte{0, 0, 0, 0, 0, 0, 1, 4}, wantText: "30008 of the index of due times"},
 		"a due bitmap is truncated":                   {put: due, value: []byte{0, 0, 5}, wantText: "names no record"},
 		"a due key names no record":                   {put: []byte{prefixDueTime, risk.TableListings}, value: []byte{}, wantText: "names no record"},
 		"a due key names a record without a due time": {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, wantText: "index of due times"},
-		"a hash of the tree has a longer tail":        {put: numberedKey(prefixHash, 3), value: make([]byte, 33), wantText: "hash 3"},
+		"a hash of the tree has an extra byte":        {put: numberedKey(prefixHash, 3), value: make([]byte, 33), wantText: "hash 3"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
 			defer s.Close()
-			for i := range log.entries { // so that each is of a version of its own
+			for i := range log.entries { // commit each entry as a separate version
 				mustApply(t, s, log.entries[i:i+1])
 			}
-			// The two bodies without a listing are the reason of a lift and the text before a
-			// revision.
+			// There are two more bodies than listings. One holds the reason for the lift, and the
+			// other holds the original text of the revised listing.
 			if v := verifyAll(t, s); v.Listings != 5 || v.Links != 4 || v.Bodies != 7 {
 				t.Fatalf("verified %+v", v)
 			}
@@ -155,7 +155,8 @@ func dueIndexKey(due int64, id risk.ListingID) []byte {
 	return key[:]
 }
 
-// findDueKey returns the key under which the index in the state has a listing.
+// findDueKey applies the log to a new store, and returns the listing's key in the index of due
+// times.
 func findDueKey(t *testing.T, log *testLog, id risk.ListingID) []byte {
 	t.Helper()
 	s := openStore(t, t.TempDir(), Options{})
@@ -176,8 +177,8 @@ func findDueKey(t *testing.T, log *testLog, id risk.ListingID) []byte {
 	return found
 }
 
-// After a reset of the network's time, a listing can be deleted before the older one that it
-// replaced. Then no link leads to the older one, and this is no damage.
+// A new listing replaces an old one, and then the network's time is set back. The new listing can
+// now be deleted first, which leaves the old listing without a link. That is not damage.
 func TestAListingWithoutALinkAfterAResetOfTimeIsNoDamage(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1)

@@ -22,7 +22,8 @@ func (log *testLog) addNoOpEntries(n int) []Entry {
 }
 
 // A node scans one version of the state to build its filter of listed subjects. Thousands of
-// transactions may commit meanwhile. If they deleted that version, a busy node would never finish.
+// transactions may commit meanwhile. The store must keep that version until the scan ends, or a
+// busy node could never build its filter.
 func TestALongScanKeepsItsVersion(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2, 3)
@@ -56,8 +57,8 @@ func TestALongScanKeepsItsVersion(t *testing.T) {
 	}
 }
 
-// Each version has one note about subject 1, in the listing and in the body. A reader must always
-// see the same note in both.
+// Each commit changes the note in the listing of subject 1. A reader of any version must see the
+// note of that version, even while later commits run.
 func TestConcurrentReadersSeeOneVersion(t *testing.T) {
 	const commits = 60
 	log := newTestLog()
@@ -97,7 +98,7 @@ func TestConcurrentReadersSeeOneVersion(t *testing.T) {
 	}
 }
 
-// Reads of the newest state still work while an image replaces it.
+// Reads of the newest state still work while the store installs a snapshot (an image).
 func TestReadsWorkWhileAnImageIsInstalled(t *testing.T) {
 	log := newTestLog()
 	log.publish(log.acquirer, "", 1, 2)
@@ -176,8 +177,8 @@ func TestReadIsRepeatedAfterARestore(t *testing.T) {
 	}
 }
 
-// The store counts links as they are added and removed, even if the code of package risk has not
-// read them just before.
+// The store counts links as they are added and removed. A change in the count depends on whether
+// the link already exists, so Link and Unlink must find that out even if Find was not called first.
 func TestLinksAreCounted(t *testing.T) {
 	s := openStore(t, t.TempDir(), Options{})
 	defer s.Close()

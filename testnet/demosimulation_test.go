@@ -23,7 +23,7 @@ func TestDemoBackgroundSimulation(t *testing.T) {
 	n.must(sim.makePayment(n.ctx))
 	n.must(sim.reportMerchant(n.ctx))
 	acquirer := n.client("member-1", "")
-	await.Condition(t, "the acquirer's inbox to have the merchant and the hold", func() bool {
+	await.Condition(t, "the acquirer's inbox to show a listed merchant and a request for a hold", func() bool {
 		var entries []string
 		n.must(acquirer.Inbox(n.ctx, 0, nil, func(e *apiv1.InboxEntry) error { entries = append(entries, e.What); return nil }))
 		return slices.Contains(entries, "subject_listed") && slices.Contains(entries, "hold_asked")

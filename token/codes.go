@@ -35,8 +35,9 @@ type institution struct {
 }
 
 // maxLookupNames limits the number of names under which one value is looked up. A check may make
-// risk.MaxTokenLookups lookups, which are divided among its subjects and the hashing keys. Two are
-// subtracted because an account is also looked up under its branch code and as a card number.
+// risk.MaxTokenLookups lookups in total. It may have risk.MaxSubjects subjects, and looks up each
+// under as many as risk.MaxLiveEpochs hashing keys. Two is subtracted because an account is also
+// looked up under its branch code and as a card number.
 const maxLookupNames = risk.MaxTokenLookups/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
 // NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory
@@ -91,18 +92,18 @@ const headOfficeBranch = "XXX"
 // which the code ends. If an account begins with a branch code, find returns the bank. The bank is
 // identified by the first three digits of a CNAPS number, or by the first eight characters of a
 // BIC.
-func (c *Codes) find(kind risk.Kind, value string) (name institutionName, slash int) {
+func (c *Codes) find(kind risk.Kind, value string) (name institutionName, codeEnd int) {
 	if kind == risk.KindWallet {
 		return c.findOperator(value)
 	}
 	if c == nil || c.names[kind] == nil {
 		return institutionName{}, -1
 	}
-	slash = strings.IndexByte(value, '/')
-	if slash < 0 { // an IBAN has no code
+	codeEnd = strings.IndexByte(value, '/')
+	if codeEnd < 0 { // an IBAN has no code
 		return institutionName{}, -1
 	}
-	code := value[:slash]
+	code := value[:codeEnd]
 	name, known := c.names[kind][code]
 	switch {
 	case known || kind != risk.KindAccount:
@@ -111,7 +112,7 @@ func (c *Codes) find(kind risk.Kind, value string) (name institutionName, slash 
 	case len(code) == 11 && isBIC(code[:8]):
 		name = c.names[kind][code[:8]]
 	}
-	return name, slash
+	return name, codeEnd
 }
 
 // In the China National Advanced Payment System (CNAPS), a branch has a 12-digit number. The first
@@ -124,25 +125,25 @@ const (
 // Canonical replaces the code in a normalised value with the institution's main code. It returns
 // the value unchanged if the code is not in the directory.
 func (c *Codes) Canonical(kind risk.Kind, value string) string {
-	name, slash := c.find(kind, value)
-	if name.institution == nil || value[:slash] == name.institution.names[0] {
+	name, codeEnd := c.find(kind, value)
+	if name.institution == nil || value[:codeEnd] == name.institution.names[0] {
 		return value
 	}
-	return name.institution.names[0] + value[slash:]
+	return name.institution.names[0] + value[codeEnd:]
 }
 
 // AppendAliases appends to dst the other spellings under which a normalised value may be listed.
 // There is one spelling for each name of the institution except the main code, including retired
 // names. If the value begins with a branch code, AppendAliases also appends the value itself.
 func (c *Codes) AppendAliases(dst []string, kind risk.Kind, value string) []string {
-	name, slash := c.find(kind, value)
+	name, codeEnd := c.find(kind, value)
 	if name.institution == nil {
 		return dst
 	}
 	for _, alias := range name.institution.names[1:] {
-		dst = append(dst, alias+value[slash:])
+		dst = append(dst, alias+value[codeEnd:])
 	}
-	if !slices.Contains(name.institution.names, value[:slash]) {
+	if !slices.Contains(name.institution.names, value[:codeEnd]) {
 		dst = append(dst, value)
 	}
 	return dst
@@ -160,20 +161,20 @@ const (
 
 // StateOf returns the state of the code in a normalised value, and the code.
 func (c *Codes) StateOf(kind risk.Kind, value string) (CodeState, string) {
-	name, slash := c.find(kind, value)
+	name, codeEnd := c.find(kind, value)
 	switch {
-	case slash < 0:
+	case codeEnd < 0:
 		return CodeKnown, ""
 	case name.institution == nil:
-		return CodeUnknown, value[:slash]
+		return CodeUnknown, value[:codeEnd]
 	case name.isRetired:
-		return CodeRetired, value[:slash]
+		return CodeRetired, value[:codeEnd]
 	}
-	return CodeKnown, value[:slash]
+	return CodeKnown, value[:codeEnd]
 }
 
-// Current returns the current main code of the institution with the given name, which may be a
-// retired name. The result is empty if there is no such institution, or if its main code is
+// Current returns an institution's main code. name may be any code or name of the institution, even
+// a retired one. The result is empty if there is no such institution, or if its main code is
 // retired.
 func (c *Codes) Current(kind risk.Kind, name string) string {
 	separator := "/"
@@ -218,15 +219,15 @@ func (r *Keyring) WithCodes(c *Codes) *Keyring {
 // appendCodeTokens appends the tokens of a value under each name of its institution, beginning with
 // the main code.
 func (r *Keyring) appendCodeTokens(dst []risk.TokenLookup, kind risk.Kind, value string) []risk.TokenLookup {
-	name, slash := r.codes.find(kind, value)
+	name, codeEnd := r.codes.find(kind, value)
 	if name.institution == nil {
 		return appendTokens(r, dst, kind, risk.Scope{}, value)
 	}
 	var buffer [128]byte
 	for _, alias := range name.institution.names {
-		dst = appendTokens(r, dst, kind, risk.Scope{}, append(append(buffer[:0], alias...), value[slash:]...))
+		dst = appendTokens(r, dst, kind, risk.Scope{}, append(append(buffer[:0], alias...), value[codeEnd:]...))
 	}
-	if !slices.Contains(name.institution.names, value[:slash]) {
+	if !slices.Contains(name.institution.names, value[:codeEnd]) {
 		dst = appendTokens(r, dst, kind, risk.Scope{}, value)
 	}
 	return dst

@@ -10,7 +10,7 @@ import (
 
 // readTimes returns the time of each row, or the error message if the row is invalid.
 func readTimes(t *testing.T, file string, format Format) (times []string) {
-	// Repeat marks the file as a file of payments.
+	// The option Repeat is set for payment files, in which a field may repeat in several columns.
 	rows, err := NewRowReader(strings.NewReader(file), RowOptions{Format: format, Fields: []string{"transaction_id", "time", "amount", "payee.merchant"}, Repeat: true, Zone: time.UTC})
 	if err != nil {
 		t.Fatalf("%q: %v", file, err)

@@ -26,11 +26,12 @@ func TestHeaderIsFound(t *testing.T) {
 			"transaction_id,payer.phone,payer.account,payee.merchant,payee.phone,amount: T-1|13800138000|102/1|102/2|13900139000|5"},
 		"payer heading in English":          {paymentFields, "order_no,payer,,amount\n,phone,account,\nT-1,13800138000,102/1,5\n", "transaction_id,payer.phone,payer.account,amount: T-1|13800138000|102/1|5"},
 		"one heading over two columns":      {listFields, "序号,商户信息,,风险类型\n,商户编号,商户名称,\n1,0102/1,某店,套现\n", "merchant,code: 0102/1|套现"},
-		"a unit below the title of amounts": {paymentFields, "订单号,金额,币种\n,(元),\nT-1,5,CNY\n", "transaction_id,amount,currency: T-1|5|CNY"},
+		"a unit below the amount's heading": {paymentFields, "订单号,金额,币种\n,(元),\nT-1,5,CNY\n", "transaction_id,amount,currency: T-1|5|CNY"},
 		"a data row with empty cells":       {listFields, "类型,商户编号,备注\n设备,,\n商户,0102/1,x\n", "merchant,note: |"},
 		"a second header in English":        {listFields, "商户编号,风险类型\nmerchant_no,risk_type\n0102/1,套现\n", "merchant,code: 0102/1|套现"},
 	} {
-		// Repeat marks a file of payments. Only payments have fields such as payer.phone.
+		// The option Repeat is set for payment files, in which a field may repeat in several
+		// columns. Only payments have fields with a dot, such as payer.phone.
 		r, err := NewRowReader(strings.NewReader(c.text), RowOptions{Format: FormatCSV, Fields: c.fields, Repeat: strings.Contains(c.fields[1], ".")})
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {

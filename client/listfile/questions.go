@@ -44,9 +44,9 @@ func removeNoun(topic string) string {
 	return topic
 }
 
-// statusField returns the helper field for the title of a yes-or-no column: helperStatus if "yes"
-// means to import the row, or helperDelisted if "yes" means to skip it. It returns "" for other
-// titles.
+// statusField returns the meaning of a yes-or-no column with the given title. The result is
+// helperStatus if "yes" means to import the row, and helperDelisted if "yes" means to skip the row.
+// For other titles the result is "".
 func statusField(title string) string {
 	switch topic := questionTopic(title); {
 	case unlistedStatuses[topic] && len(topic) > 1:

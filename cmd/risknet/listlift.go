@@ -15,7 +15,7 @@ import (
 type liftedListingsJSON struct {
 	Lifted []string `json:"lifted"`
 	Size   uint64   `json:"size"`            // ledger size after the change
-	Ended  []string `json:"ended,omitempty"` // already ended, or ended along with their case
+	Ended  []string `json:"ended,omitempty"` // had ended before, or ended with a related listing
 	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
 }
 
@@ -83,10 +83,10 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if err := o.confirmLift(cmd, listings, ids, reason); err != nil {
 			return err
 		}
-		liftCommand := &bulkListingChange{cmd, c, "lift", func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
+		bulkLift := &bulkListingChange{cmd, c, "lift", func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
 			return client.Lift(cmd.Context(), signer, reason, o.note, batch...)
 		}}
-		result, err := liftCommand.run(ids, true)
+		result, err := bulkLift.run(ids, true)
 		if err != nil {
 			return err
 		}

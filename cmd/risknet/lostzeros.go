@@ -15,9 +15,9 @@ import (
 const minIDsToDetectLostZeros = 50
 
 // verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet
-// treats the id 41.10 as a number and writes 41.1, which is a different listing. If the file is a table
-// with fewer than minIDsToDetectLostZeros ids, it asks the node whether any id also exists with
-// zeros appended.
+// treats the id 41.10 as a number and writes 41.1, which is a different listing. For a table with
+// fewer than minIDsToDetectLostZeros ids, verifyTrailingZeros asks the node whether any id also
+// exists with zeros appended.
 func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	locations := map[risk.ListingID]string{}
 	var ids []risk.ListingID
@@ -36,27 +36,27 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	if !f.isTable {
 		return nil
 	}
-	fileIDByFullID := map[risk.ListingID]risk.ListingID{}
-	var fullIDs []risk.ListingID
+	unpaddedIDs := map[risk.ListingID]risk.ListingID{} // such as 41.10 to 41.1
+	var paddedIDs []risk.ListingID
 	for _, id := range ids {
 		for item := int(id.Item) * 10; item > 0 && item < risk.MaxItems; item *= 10 {
-			fullID := risk.ListingID{Leaf: id.Leaf, Item: uint16(item)}
-			fileIDByFullID[fullID], fullIDs = id, append(fullIDs, fullID)
+			paddedID := risk.ListingID{Leaf: id.Leaf, Item: uint16(item)}
+			unpaddedIDs[paddedID], paddedIDs = id, append(paddedIDs, paddedID)
 		}
 	}
-	if len(fullIDs) == 0 {
+	if len(paddedIDs) == 0 {
 		return nil
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		// SealingKeys is called only to learn which listings exist. The reporter is empty for a
 		// listing that does not exist.
-		_, reporters, err := c.SealingKeys(cmd.Context(), fullIDs...)
+		_, reporters, err := c.SealingKeys(cmd.Context(), paddedIDs...)
 		if err != nil {
 			return err
 		}
 		for i, reporter := range reporters {
-			if id := fileIDByFullID[fullIDs[i]]; reporter != "" {
-				return fmt.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], lostZerosHint)
+			if id := unpaddedIDs[paddedIDs[i]]; reporter != "" {
+				return fmt.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, paddedIDs[i], lostZerosHint)
 			}
 		}
 		return nil

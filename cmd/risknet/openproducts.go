@@ -12,8 +12,9 @@ import (
 )
 
 // listOrRevokePermits prints a suspended institution's remaining permits to offer payment products,
-// or revokes them if revoke is true. Suspension alone does not revoke permits. The ledger records a
-// suspension under the institution's pseudonym, but a permit under its acquirer code, such as 0102.
+// or revokes them if revoke is true. Suspension alone does not revoke permits, because the ledger
+// records the two under different names. A suspension uses the institution's pseudonym, and a
+// permit uses its acquirer code, such as 0102.
 func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		institution, err := findMember(cmd, c, o.reporter)

@@ -44,8 +44,8 @@ func isDeparture(stage string) bool {
 
 // departureSearch tracks the progress of polling other nodes for departed institutions.
 type departureSearch struct {
-	membership   string             // membershipFingerprint at the start of the search
-	ledgerSize   uint64             // ledger size at the start; replies from nodes behind it are ignored
+	fingerprint  string             // membershipFingerprint at the start of the search
+	ledgerSize   uint64             // at the start; replies from shorter ledgers are ignored
 	pendingNodes []*risk.NodeRecord // nodes of institutions that have not replied
 }
 
@@ -93,8 +93,8 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 		return err
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *risk.NodeRecord) bool { return n.Institution == k.Institution() })
-	if fingerprint := membershipFingerprint(institutions, nodes); fingerprint != search.membership {
-		*search = departureSearch{membership: fingerprint, ledgerSize: k.state.Head().Size, pendingNodes: nodes}
+	if fingerprint := membershipFingerprint(institutions, nodes); fingerprint != search.fingerprint {
+		*search = departureSearch{fingerprint: fingerprint, ledgerSize: k.state.Head().Size, pendingNodes: nodes}
 	}
 	stages := map[string]string{} // by institution name; "" means not departed
 	if !slices.ContainsFunc(institutions, func(i *risk.Institution) bool { return isDeparture(i.Stage.String()) }) {
@@ -110,7 +110,8 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 	}
 	var events []event
 	for name, stage := range stages {
-		// The ledger range is empty, because the event is not tied to a command.
+		// This event comes from a node's reply, not from a command in the ledger. So the ledger
+		// sizes before and after the event are equal.
 		events = append(events, ledgerRange{search.ledgerSize, search.ledgerSize}.newDepartureEvent(name, stage))
 	}
 	if err := k.putEvents(events...); err != nil {

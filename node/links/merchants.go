@@ -151,8 +151,8 @@ func onlySubject(q *check.Query, kind risk.Kind) int {
 }
 
 // saveOnboarded saves the queued merchants, and compares them with the reported fraud cases. If a
-// merchant may belong to a case, it creates a question for the institution's staff. The caller must
-// hold k.mu.
+// merchant may belong to a case, saveOnboarded asks the institution's staff to review the match.
+// The caller must hold k.mu.
 func (k *Keeper) saveOnboarded() error {
 	if n := k.droppedMerchants.Swap(0); n > 0 {
 		k.Log.Warn("onboarding checks arrived too quickly, so some merchants were not compared with reported cases; add them with risknet inbox watch", "merchants", n)

@@ -8,9 +8,10 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// A hold stops the payout for a purchase order, and normally needs a person's permission. With an
-// acceptance, the institution permits a partner's holds in advance, up to a limit. The node then
-// gives the permission itself, and records automaticApprover in place of a person's name.
+// A hold stops the payout for a purchase order. Normally a person must permit each hold. An
+// institution can also agree in advance to a partner's requests, up to a limit. This agreement is
+// called an acceptance. The node then permits the hold itself, and records automaticApprover in
+// place of a person's name.
 const automaticApprover = "acceptance"
 
 // prepareAutomaticPermission prepares the permission for a newly requested hold that an acceptance covers.

@@ -60,8 +60,9 @@ func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequ
 	return requests, nil
 }
 
-// requestHolds sends requests for holds. If requests[i] repeats an open request, it is not sent,
-// and existing[i] is that request's hold. Otherwise existing[i] is nil.
+// requestHolds sends requests for holds. If requests[i] repeats an earlier request that is still
+// open, requests[i] is not sent, and existing[i] is the earlier request's hold. Otherwise
+// existing[i] is nil.
 func (s *Service) requestHolds(requests []*apiv1.PartnerMessage) (existing []*apiv1.Hold, err error) {
 	s.outgoingLock.Lock()
 	defer s.outgoingLock.Unlock()
@@ -105,9 +106,10 @@ func formGroups(requests []*apiv1.PartnerMessage) {
 	}
 }
 
-// wasHeldBefore reports whether the order's money was held under another request from the same
-// partner. If so, the given request must be answered separately from its group. Without this rule,
-// one answer to a group could prolong many holds without anyone noticing.
+// wasHeldBefore reports whether the order's money was held under any other request from the same
+// partner, whichever request came first. If so, the given request must be answered separately from
+// its group. Without this rule, one answer to a group could prolong many holds without anyone
+// noticing.
 func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
 	for _, t := range s.messageStore.ThreadsOfOrder(request.Orders[0], s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.From == request.From && first.To == request.To && first.About != request.About

@@ -216,8 +216,9 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	// The field TookBack is the version that was rolled back in favor of the active set, or zero.
-	// A set may stop more payments than its predecessor, but only up to MayStop more per million.
+	// If a rollback made the current rule set active, TookBack is the version that it replaced.
+	// Otherwise TookBack is zero. MayStop limits how many extra payments per million a set may
+	// stop, compared with the previous set.
 	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: activation.Since, TookBack: activation.TookBack, MayStop: staged.ActiveStopLimit}
 	if staged.Version != 0 {
 		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimitPPM, SinceMs: staged.Since, Institutions: staged.Institutions}

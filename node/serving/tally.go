@@ -40,8 +40,8 @@ func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 	}
 }
 
-// countCause counts the cause of an answer, which is the first reason whose advice equals the
-// verdict's.
+// countCause counts the reason that decided the verdict. This is the first reason that has the same
+// advice as the verdict.
 func (t *tally) countCause(v *risk.Verdict) {
 	for i := range v.Reasons {
 		if v.Reasons[i].Advice != v.Advice {

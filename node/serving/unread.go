@@ -36,7 +36,8 @@ func (s *Service) noteUnreadable(q *check.Query, unreadable *unreadableSubjects,
 	if unreadable.count++; unreadable.firstErr == nil {
 		unreadable.firstErr = unreadableError(subjectIndex, kind, err)
 	}
-	// Fails marks the answer as unreliable, so the rule set's on_error advice becomes the minimum.
+	// The field Fails marks the answer as unreliable. The advice is then at least as strict as the
+	// rule set's on_error advice.
 	s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex, Fails: true,
 		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", subjectIndex, kind, describeProblem(err)),
 		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})

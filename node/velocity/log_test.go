@@ -406,7 +406,8 @@ func FuzzFindBlocks(f *testing.F) {
 	})
 }
 
-// Run saves periodically, and sooner if there is little to write.
+// The method Run saves the counters periodically. A small save is cheap, so only a short pause
+// follows it.
 func TestNodeSavesRegularly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := newTestNode(t, 40)

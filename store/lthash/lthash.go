@@ -1,6 +1,7 @@
 // Package lthash computes hashes of multisets of records. When one record changes, the hash can be
-// updated without reading the other records. The digest of [Lanes] is part of the ledger, so all
-// replicas must agree on it. [Multiset] is a cheaper hash for use within a single process.
+// updated without reading the other records. There are two hashes. [Lanes] is a cryptographic hash.
+// Its digest is part of the ledger, so all replicas must agree on it. [Multiset] is a cheaper hash
+// for use within a single process.
 package lthash
 
 import (

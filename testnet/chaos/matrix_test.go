@@ -82,8 +82,8 @@ func TestMatrix(t *testing.T) {
 	writePage(t, resultsFile, page, allCrashPoints)
 }
 
-// selectRows returns the rows that RISKNET_CHAOS_ROWS selects. The first result has the rows that
-// this package measures. The second has the names of the rows that tests of other packages measure.
+// selectRows returns the rows of the fault matrix that RISKNET_CHAOS_ROWS selects. It returns the
+// rows whose tests are in this package, and then the names of the rows whose tests are elsewhere.
 func selectRows(t *testing.T) ([]row, []string) {
 	all, localRows, externalRows := rows(), []row(nil), []string(nil)
 	names := os.Getenv("RISKNET_CHAOS_ROWS")
@@ -102,7 +102,7 @@ func selectRows(t *testing.T) ([]row, []string) {
 		if name != "page" && !slices.ContainsFunc(externalRowSpecs, func(e externalRowSpec) bool { return e.name == name }) {
 			t.Fatalf("RISKNET_CHAOS_ROWS: there is no row %q", name)
 		}
-		externalRows = append(externalRows, name) // the name "page" only rewrites the page
+		externalRows = append(externalRows, name) // "page" is no row; use it to only rewrite reliability.md
 	}
 	return localRows, externalRows
 }

@@ -16,8 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// askHoldGroup asks the acquirer to withhold (hold) the payments for several purchase orders of a
-// merchant.
+// askHoldGroup asks the acquirer to hold a merchant's money for several orders.
 func (network *paymentNetwork) askHoldGroup(node *machine, merchant string, orders ...string) (holds []*apiv1.Hold) {
 	network.Helper()
 	var requests []*apiv1.AskHoldRequest
@@ -69,10 +68,11 @@ func (network *paymentNetwork) wantNewInboxEntry(node *machine, want string) {
 	}
 }
 
-// A wallet provider admits that it wrongly blacklisted three merchants. Both of its nodes are up
-// for the first merchant, one for the second, and neither for the third. Each admission withdraws
-// the provider's requests to hold that merchant's money. The acquirer must receive each withdrawal
-// once. Neither the hub's node nor the ledger may contain data about the holds.
+// A wallet provider with two nodes admits that it wrongly blacklisted three merchants. Both nodes
+// are running during the first admission, one during the second, and neither during the third. Each
+// admission withdraws the provider's requests to hold that merchant's money. The acquirer must
+// receive each withdrawal once. Neither the hub's node nor the ledger may contain data about the
+// holds.
 func TestConcessionWithdrawsHoldsExactlyOnce(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
