@@ -118,7 +118,7 @@ func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, con
 
 // ErrNoListing means that no listing contributed to the decision, so there is nothing to complain
 // about.
-var ErrNoListing = errors.New("decision: no listing contributed to this decision; your own rules or exceptions stopped the payment (see risknet decision show)")
+var ErrNoListing = errors.New("decision: no listing contributed to this decision; if the payment was stopped, a rule or one of your exceptions stopped it (see risknet decision show)")
 
 // ContributingListings returns the listings that contributed to a decision.
 func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {

@@ -25,7 +25,7 @@ func (e *UnreadableLinesError) Error() string {
 	if e.Count > len(e.Lines) {
 		lines += fmt.Sprintf(" and %d more", e.Count-len(e.Lines))
 	}
-	return fmt.Sprintf("sync: nothing was lifted, because these unreadable lines may contain listed subjects: %s. The readable lines lack %d of the current listings; correct the unreadable lines and import the list again", lines, e.Dropped)
+	return fmt.Sprintf("sync: nothing was lifted, because unreadable lines may contain listed subjects (line numbers: %s). The readable lines lack %d of the current listings; correct the unreadable lines and import the list again", lines, e.Dropped)
 }
 
 // maxShownLines limits the line numbers in the error.

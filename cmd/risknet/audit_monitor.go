@@ -147,7 +147,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		}
 		isReportedAsAlarm := err != nil && slices.ContainsFunc(alarms, func(a audit.Alarm) bool { return strings.Contains(err.Error(), a.Text) })
 		if err != nil && !isReportedAsAlarm && !o.once && ctx.Err() == nil && (lastErr == nil || err.Error() != lastErr.Error()) {
-			note(cmd, "the check failed: %v", err)
+			note(cmd, "could not complete the check, and will try again: %v", err)
 		}
 		if lastErr, hasSucceeded = err, hasSucceeded || err == nil; o.once {
 			break
@@ -172,9 +172,9 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		if stateErr, ok := errors.AsType[*audit.SavedStateError](lastErr); ok {
 			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", stateErr)
 		}
-		return lastErr
+		return fmt.Errorf("audit: no check could be completed: %w", lastErr)
 	case lastErr != nil && ctx.Err() == nil:
-		note(cmd, "read %s ledger entries and found no problems in them, but the last check failed", formatCount(int(m.Size())))
+		note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed", formatCount(int(m.Size())))
 		return nil
 	}
 	note(cmd, "read %s ledger entries; no problems found", formatCount(int(m.Size())))

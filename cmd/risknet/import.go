@@ -164,7 +164,6 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	noteInterpretation(cmd, path, im, result)
 	noteSkippedRecordsAndAliases(cmd, lines, result)
 	noteSuspended(cmd, result)
-	notePredictedShrinkage(cmd, result.PredictedShrinkage)
 	var liftErr error // error from lifting the listings that are absent from the file
 	if onlyLiftingFailed(err) {
 		liftErr, err = err, nil
@@ -176,6 +175,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	out := newImportJSON(result, rejects, time.Since(start))
 	out.LeftOut, out.Paid = lines.SkippedByReason(), comparisonResult
 	err = emit(cmd, out, func(w io.Writer) { printImport(w, result, rejects, o.dryRun) })
+	notePredictedShrinkage(cmd, result.PredictedShrinkage)
 	if liftErr != nil {
 		return errors.Join(liftErr, err)
 	}

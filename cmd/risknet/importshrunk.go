@@ -12,10 +12,10 @@ func notePredictedShrinkage(cmd *cobra.Command, shrunk *client.ShrunkError) {
 	switch {
 	case shrunk == nil:
 	case shrunk.Other:
-		note(cmd, inLocale("sync: the real import would keep the %s listings that the file lacks, and fail, because the file seems to be another list with the same name; give each list its own name with --source",
+		note(cmd, inLocale("sync: the import would fail and keep the %s listings that are missing from the file, because the file seems to be another list with the same name; give each list its own name with --source",
 			"正式导入将保留文件中没有的 %s 条名单记录并报错：该文件似乎是同名的另一份名单；请用 --source 为每份名单单独命名"), formatCount(shrunk.Dropped))
 	default:
-		note(cmd, inLocale("sync: the real import would lift nothing that the file lacks, and fail, because %s of %s current listings are missing and the file may be cut off; if the file is complete, add --yes",
+		note(cmd, inLocale("sync: the import lifts the missing listings only with --yes, and fails otherwise; the file lacks %s of %s current listings, so it may be cut off",
 			"正式导入将不撤销文件中没有的名单记录并报错：文件缺少 %s 条（现有 %s 条），可能不完整；如文件完整请加 --yes"), formatCount(shrunk.Dropped), formatCount(shrunk.Stood))
 	}
 }
