@@ -13,7 +13,7 @@ import (
 // could be a real device ID. A row is skipped only if the whole row matches a pattern in remarks.go.
 
 // skipReasonRemark is the reason under which [RowReader.SkippedByReason] counts such rows.
-const skipReasonRemark = "sums, remarks and signatures that are not part of the table"
+const skipReasonRemark = "sums, remarks and signatures beside the rows of the table"
 
 // tableLayout describes the header of a table. Its methods recognise rows that are not data.
 type tableLayout struct {
