@@ -124,7 +124,7 @@ func (r *release) tasks(archs []string, outDir string) (stages [][]task) {
 			task{"image for " + arch, func() error { return r.writeImage(arch, outDir) }},
 			task{"tarball for " + arch, func() error { return r.writeTarball(arch, outDir) }})
 	}
-	stages = [][]task{programs, {{"manual, completion and licences", r.prepare}}, packages}
+	stages = [][]task{programs, {{"manual, completion and licences", r.collectSupportFiles}}, packages}
 	if r.tag != "" {
 		stages = append(stages, []task{{"checksums", func() error { return writeSums(outDir) }}}, []task{{"release notes", func() error { return r.writeNotes(outDir) }}})
 	}
