@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -44,6 +45,10 @@ const (
 type hints struct {
 	records    *shared.Set
 	wakeSignal chan struct{} // capacity 1; wakes exchangeHints
+
+	// receiveMu lets the hub handle one hint at a time, so that concurrent hints cannot exceed
+	// maxHintsPerDay.
+	receiveMu sync.Mutex
 
 	// The following fields are owned by the exchangeHints goroutine.
 	peers           map[risk.ID]*peerInfo
@@ -310,6 +315,8 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 	if err != nil {
 		return status.Errorf(codes.InvalidArgument, "noticed: %v", err)
 	}
+	k.hints.receiveMu.Lock()
+	defer k.hints.receiveMu.Unlock()
 	id, hintsToday := hintPrefix+reporter.String()+"/"+strconv.FormatInt(hint.SinceMs, 10)+"/"+member, 0
 	for r := range k.hints.records.All() {
 		if r.ID == id {

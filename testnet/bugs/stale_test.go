@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"bytes"
 	"encoding/json"
 	"go/ast"
 	"go/importer"
@@ -104,7 +105,7 @@ func listPackages(t *testing.T) map[string]*listedPackage {
 		t.Fatalf("go list: %v", err)
 	}
 	packages := map[string]*listedPackage{}
-	for decoder := json.NewDecoder(strings.NewReader(string(output))); decoder.More(); {
+	for decoder := json.NewDecoder(bytes.NewReader(output)); decoder.More(); {
 		pkg := &listedPackage{parsed: map[string]*ast.File{}}
 		if err := decoder.Decode(pkg); err != nil {
 			t.Fatal(err)
