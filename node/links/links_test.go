@@ -146,6 +146,22 @@ func TestHubVerifiesAnswers(t *testing.T) {
 	}
 }
 
+func TestOnlyNewRequestsCountAgainstTheLimit(t *testing.T) {
+	h := newTestHub(t)
+	const firstNumber, extraNumber = 2, 2 + maxWaitingRequests
+	for number := range byte(maxWaitingRequests) {
+		if got := h.sendAnswer("yes", firstNumber+number, "0203", h.creditCodeListing, 1); got != "yes" {
+			t.Fatalf("request %d is %s, want yes", number+1, got)
+		}
+	}
+	if got := h.sendAnswer("yes", extraNumber, "0203", h.creditCodeListing, 1); got != "later" {
+		t.Errorf("a request above the limit is %s, want later", got)
+	}
+	if got := h.sendAnswer("yes", firstNumber, "0203", h.creditCodeListing, 2); got != "yes" {
+		t.Errorf("a repeated answer to a waiting request is %s, want yes", got)
+	}
+}
+
 func TestNewRequestKeepsReasonOfEndedLink(t *testing.T) {
 	h := newTestHub(t)
 	h.sendAnswer("yes", 2, "0203", h.creditCodeListing, 1)

@@ -43,13 +43,19 @@ func (k *Keeper) receive(ctx context.Context, sender string, answers *apiv1.Link
 	totalCount := len(requests)
 	waitingCount := len(slices.DeleteFunc(requests, func(link *apiv1.MerchantLink) bool { return link.State != stateYes }))
 	for _, answer := range answers.Links {
+		previous := k.get(linkID(sender, answer.Merchant.Token, answer.CaseListing))
+		isStored, wasWaiting := previous != nil, previous.GetState() == stateYes
 		request, mustSave, err := k.requestFromAnswer(sender, answer)
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
-		if mustSave && request.State == stateYes {
-			if totalCount, waitingCount = totalCount+1, waitingCount+1; totalCount > maxRequests || waitingCount > maxWaitingRequests {
+		if mustSave && request.State == stateYes && !wasWaiting {
+			if waitingCount >= maxWaitingRequests || !isStored && totalCount >= maxRequests {
 				continue
+			}
+			waitingCount++
+			if !isStored {
+				totalCount++
 			}
 		}
 		if mustSave {
