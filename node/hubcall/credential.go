@@ -11,15 +11,12 @@ import (
 // executed again. It serves only as a credential: the hub's nodes have no signing key, so they
 // present an old signed call to prove that they act for the hub.
 func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, subjectAndVerb string, request Request, call Call) error {
-	network, err := verify(keys, now, domain, subjectAndVerb, request)
-	if err != nil {
+	if err := verifyAndDecode(keys, now, domain, subjectAndVerb, request, call); err != nil {
 		return err
 	}
-	if err := call.UnmarshalVT(request.GetCall()); err != nil {
-		return status.Errorf(codes.InvalidArgument, "call: %v", err)
-	}
-	if string(call.GetNetworkId()) != string(network.ID[:]) {
-		return status.Error(codes.InvalidArgument, "network_id: the call is for a different network")
+	// A call with a future time would stay valid for longer than maxAge.
+	if skewMillis := call.GetTimeMs() - now.UnixMilli(); skewMillis > maxSkewMillis {
+		return clockError(skewMillis)
 	}
 	if now.Sub(time.UnixMilli(call.GetTimeMs())) > maxAge {
 		return status.Errorf(codes.InvalidArgument, "time_ms: the call was signed more than %d days ago", maxAge/(24*time.Hour))

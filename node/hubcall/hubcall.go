@@ -48,9 +48,36 @@ const maxSkewMillis = risk.MaxAheadMillis
 // subjectAndVerb begins the sentence in the authentication error. For example, "drafts are" produces
 // "drafts are only for holders of a current signing key of the hub".
 func Read(keys Keys, now time.Time, domain, subjectAndVerb string, request Request, call Call) error {
-	network, err := verify(keys, now, domain, subjectAndVerb, request)
-	if err != nil {
+	if err := verifyAndDecode(keys, now, domain, subjectAndVerb, request, call); err != nil {
 		return err
+	}
+	if skewMillis := call.GetTimeMs() - now.UnixMilli(); skewMillis > maxSkewMillis || skewMillis < -maxSkewMillis {
+		return clockError(skewMillis)
+	}
+	return nil
+}
+
+func clockError(skewMillis int64) error {
+	return status.Errorf(codes.InvalidArgument, "time_ms: the call's time differs by %d s from this node's clock; check the clocks on both machines", skewMillis/1000)
+}
+
+func verifyAndDecode(keys Keys, now time.Time, domain, subjectAndVerb string, request Request, call Call) error {
+	network, err := keys.Network()
+	if err != nil {
+		return env.InternalError(err)
+	}
+	if network == nil {
+		return serving.ErrNoState
+	}
+	authorKeys, err := keys.AuthorKeys()
+	if err != nil {
+		return env.InternalError(err)
+	}
+	i := slices.IndexFunc(authorKeys, func(k *risk.AuthorKey) bool {
+		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
+	})
+	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
+		return status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb)
 	}
 	if err := call.UnmarshalVT(request.GetCall()); err != nil {
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)
@@ -58,29 +85,5 @@ func Read(keys Keys, now time.Time, domain, subjectAndVerb string, request Reque
 	if string(call.GetNetworkId()) != string(network.ID[:]) {
 		return status.Error(codes.InvalidArgument, "network_id: the call is for a different network")
 	}
-	if skewMillis := call.GetTimeMs() - now.UnixMilli(); skewMillis > maxSkewMillis || skewMillis < -maxSkewMillis {
-		return status.Errorf(codes.InvalidArgument, "time_ms: the call's time differs by %d s from this node's clock; check the clocks on both machines", skewMillis/1000)
-	}
 	return nil
-}
-
-func verify(keys Keys, now time.Time, domain, subjectAndVerb string, request Request) (*risk.Network, error) {
-	network, err := keys.Network()
-	if err != nil {
-		return nil, env.InternalError(err)
-	}
-	if network == nil {
-		return nil, serving.ErrNoState
-	}
-	authorKeys, err := keys.AuthorKeys()
-	if err != nil {
-		return nil, env.InternalError(err)
-	}
-	i := slices.IndexFunc(authorKeys, func(k *risk.AuthorKey) bool {
-		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
-	})
-	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
-		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb)
-	}
-	return network, nil
 }

@@ -30,7 +30,12 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 		return &apiv1.HubQuestion{Call: data, Key: publicKey(key).ID().String(), Signature: ed25519.Sign(key, append([]byte(signaturePrefix), data...))}
 	}
 	hubCtx, otherCtx := callerContext(t, "hub", identity.RoleNode), callerContext(t, "other", identity.RoleNode)
-	node.now = node.now.Add(30 * 24 * time.Hour) // an old signed question still identifies the hub
+	signedAt := node.now
+	node.now = signedAt.Add(-24 * time.Hour)
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "check the clocks") {
+		t.Error("question dated tomorrow: got", err)
+	}
+	node.now = signedAt.Add(30 * 24 * time.Hour) // an old signed question still identifies the hub
 	if _, err := node.service.AnswerHubDaily(otherCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "signed for nodes of hub") {
 		t.Error("question replayed by another member: got", err)
 	}
