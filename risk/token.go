@@ -53,8 +53,14 @@ var kindsInChinese = [Kinds]string{
 	KindWallet: "钱包", KindMiniProgram: "小程序", KindAgent: "外包服务机构", KindStore: "门店",
 }
 
-// Chinese returns the name of the kind in Chinese.
-func (k Kind) Chinese() string { return kindsInChinese[min(k, Kinds-1)] }
+// Chinese returns the name of the kind in Chinese. For an unknown kind, such as a kind of a later
+// version, it returns the same as String.
+func (k Kind) Chinese() string {
+	if k >= Kinds {
+		return k.String()
+	}
+	return kindsInChinese[k]
+}
 
 // Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return k > 0 && k < Kinds }

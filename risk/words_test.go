@@ -45,3 +45,9 @@ func TestDocumentedWordsAreUnique(t *testing.T) {
 		t.Errorf("got %d currencies and %d countries, want 188 and 250", n, m)
 	}
 }
+
+func TestUnknownKindIsNotNamedAsAnotherKind(t *testing.T) {
+	if got, want := Kinds.Chinese(), Kinds.String(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
