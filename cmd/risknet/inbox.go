@@ -143,7 +143,7 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = append(parts, "to undo: "+j.Undo)
 	}
 	state := strings.TrimSpace(j.State + " " + oneLine(j.By) + " " + j.Result)
-	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, strings.ReplaceAll(j.What, "_", " "), strings.Join(parts, ", "), state, j.ID)
+	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, inboxHeading(j.What), strings.Join(parts, ", "), state, j.ID)
 }
 
 // partnerText describes the partner, the order and the amount of a hold or warning.
