@@ -56,7 +56,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 		if o.receipt != "" {
 			return o.sendToHub(cmd, c, signer, sealer, statement)
 		}
-		var answers []client.PreparedAct
+		var steps []complaintStep
 		for _, id := range ids {
 			complaint, err := c.Complaint(cmd.Context(), id.String(), 0)
 			if err != nil {
@@ -65,16 +65,17 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 			if file, _ := cmd.Flags().GetString("draft"); isNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
 				return usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
 			}
-			answer, reportersWithoutKey, err := sealer.PrepareAct(signer, complaint, o.answer, statement)
-			for _, reporter := range reportersWithoutKey {
-				newMissingKeyWarner(cmd, sealer)(reporter)
+			step := newComplaintStep(complaint, o.answer.Act, id, signer, sealer.Hub)
+			if step.wrongParty == nil {
+				var keyless []string
+				if step.act, keyless, err = sealer.PrepareAct(signer, complaint, o.answer, statement); err != nil {
+					return err
+				}
+				warnAboutMissingKeys(cmd, sealer, keyless)
 			}
-			if err != nil {
-				return err
-			}
-			answers = append(answers, answer)
+			steps = append(steps, step)
 		}
-		return sendComplaintSteps(cmd, c, signer, answers)
+		return sendComplaintSteps(cmd, c, signer, steps)
 	})
 }
 

@@ -182,12 +182,16 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 		o.printedAuditorNote = true
 		warnAuditorsCanRead(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
 	}
-	return sealer.PrepareComplaints(ids, ground, client.ComplaintContent{Text: o.note, Papers: papers}, func(reporter string) {
+	var keyless []string
+	complaints, err := sealer.PrepareComplaints(ids, ground, client.ComplaintContent{Text: o.note, Papers: papers}, func(reporter string) {
 		if !slices.Contains(o.warnedInstitutions, reporter) {
-			o.warnedInstitutions = append(o.warnedInstitutions, reporter)
-			newMissingKeyWarner(cmd, sealer)(reporter)
+			o.warnedInstitutions, keyless = append(o.warnedInstitutions, reporter), append(keyless, reporter)
 		}
 	})
+	if err == nil { // after an error, there is no text to warn about
+		warnAboutMissingKeys(cmd, sealer, keyless)
+	}
+	return complaints, err
 }
 
 // complaintRows converts complaints to output rows. Unsent complaints have no id.
@@ -229,17 +233,19 @@ func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content clie
 	}
 }
 
-// newMissingKeyWarner returns a function that prints a warning about an institution with no encryption
-// (sealing) key. Such an institution cannot read complaint texts.
-func newMissingKeyWarner(cmd *cobra.Command, sealer *client.Sealer) func(reporter string) {
-	return func(reporter string) {
-		switch reporter {
-		case sealer.Hub:
-			note(cmd, "the hub has no sealing key, so it cannot read the text")
-		case sealer.Own:
-			note(cmd, "you have no sealing key, so you will not be able to read this text later; see risknet key seal")
+// warnAboutMissingKeys prints a warning about each institution in keyless. These institutions have no
+// encryption (sealing) key, so they cannot read complaint texts.
+func warnAboutMissingKeys(cmd *cobra.Command, sealer *client.Sealer, keyless []string) {
+	for _, institution := range keyless {
+		switch {
+		case institution == sealer.Own:
+			note(cmd, "%s", inLocale("you have no sealing key, so you will not be able to read this text later; see risknet key seal", "本机构尚无加密密钥，此后无法查看该内容；见 risknet key seal"))
+		case institution == sealer.Hub:
+			note(cmd, "%s", inLocale("the hub has no sealing key, so it cannot read the text", "清算机构尚无加密密钥，无法查看该内容"))
+		case sealer.HasKey(sealer.Hub):
+			note(cmd, inLocale("institution %s has no sealing key, so it has to ask the hub for the text", "机构 %s 尚无加密密钥，须向清算机构索取该内容"), institution)
 		default:
-			note(cmd, "reporter %s has no sealing key, so the hub will forward the text", reporter)
+			note(cmd, inLocale("institution %s has no sealing key, so it cannot read the text", "机构 %s 尚无加密密钥，无法查看该内容"), institution)
 		}
 	}
 }

@@ -3,8 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -45,7 +43,7 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 			if err != nil {
 				return err
 			}
-			shares, err := sharer.prepareShares(cmd, args)
+			shares, err := sharer.prepareShares(cmd, signer, args)
 			if err != nil {
 				return err
 			}
@@ -89,10 +87,10 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	return sharer, nil
 }
 
-// prepareShares re-encrypts the texts of the complaints in args. It returns one act (a step in a
-// complaint) per complaint. If args is empty, prepareShares selects every open complaint that the
+// prepareShares re-encrypts the texts of the complaints in args. It returns one step
+// per complaint. If args is empty, prepareShares selects every open complaint that the
 // institution's newest key cannot decrypt yet.
-func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (shares []client.PreparedAct, err error) {
+func (s *textSharer) prepareShares(cmd *cobra.Command, signer *client.Author, args []string) (shares []complaintStep, err error) {
 	selectAll := len(args) == 0
 	if selectAll {
 		if args, err = s.findOpenComplaints(cmd); err != nil {
@@ -120,9 +118,11 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (shares []
 				continue
 			}
 		}
-		share, err := s.PrepareShare(s.client.Profile(), complaint, s.readers...)
-		if err != nil {
-			return nil, fmt.Errorf("complaint %s: %w", id, err)
+		share := newComplaintStep(complaint, risk.ShareKeys, id, signer, s.Hub)
+		if share.wrongParty == nil {
+			if share.act, err = s.PrepareShare(s.client.Profile(), complaint, s.readers...); err != nil {
+				return nil, fmt.Errorf("complaint %s: %w", id, err)
+			}
 		}
 		shares = append(shares, share)
 	}
@@ -141,39 +141,4 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 		return nil
 	})
 	return ids, err
-}
-
-// sendComplaintSteps submits steps in complaints, such as answers or re-encrypted texts, and prints
-// the result for each complaint. If the institution concedes a merchant's complaint,
-// sendComplaintSteps also withdraws the institution's holds on that merchant's payouts.
-func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
-	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
-	if err != nil {
-		return err
-	}
-	out, refusedCount := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}, 0
-	var holdsErr error // after an error, no further holds are withdrawn
-	for _, act := range acts {
-		answer := answeredComplaint{ID: act.Complaint.String(), Refusal: act.Refusal}
-		if answer.Refusal != "" {
-			refusedCount++
-		} else if current, err := c.Complaint(cmd.Context(), answer.ID, size); err == nil {
-			answer.State = current.State
-		}
-		if answer.State == risk.Conceded.String() && holdsErr == nil && slices.ContainsFunc(answers, func(a client.PreparedAct) bool { return a.Act == risk.Concede }) {
-			answer.Holds, holdsErr = withdrawConcededHolds(cmd, c, answer.ID)
-		}
-		out.Complaints = append(out.Complaints, answer)
-	}
-	if err := emit(cmd, out, func(w io.Writer) {
-		if out.print(w); len(answers) == 0 {
-			fmt.Fprintln(w, "your newest key can already decrypt the texts of all open complaints")
-		}
-	}); err != nil {
-		return err
-	}
-	if refusedCount > 0 {
-		return fmt.Errorf("%d of %d were refused", refusedCount, len(answers))
-	}
-	return nil
 }
