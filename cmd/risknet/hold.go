@@ -20,11 +20,11 @@ import (
 )
 
 func newHoldCommand() *cobra.Command {
-	return newCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
+	return withHoldFlagErrors(newCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
 		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
 		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
 		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
-		withGroupWithdrawal(newHoldWithdrawCommand()), newHoldExtendCommand())
+		withGroupWithdrawal(newHoldWithdrawCommand()), newHoldExtendCommand()))
 }
 
 func direction(received bool) string {
@@ -38,6 +38,10 @@ func direction(received bool) string {
 // delay the payout for a purchase order. h.Words and h.AnswerWords are the notes in the request
 // and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
+	if isChineseLocale() {
+		printHoldInChinese(w, h)
+		return
+	}
 	requestText := "you ask " + h.Partner
 	if h.Received {
 		requestText = h.Partner + " asks you"
@@ -80,19 +84,22 @@ func localTimeIfSet(millis int64) string {
 func holdText(h *apiv1.Hold) string {
 	// h.Said is the number of messages about the hold. h.Waits says why the last one is undelivered.
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
-		return "request not delivered yet: " + oneLine(h.Waits)
+		return inLocale("request not delivered yet: ", "请求尚未送达：") + holdDelayText(h)
 	}
 	text := holdStateText(h)
 	if next := nextStepText(h); next != "" {
-		text += "; " + next
+		text += inLocale("; ", "；") + next
 	}
 	if h.Waits != "" {
-		text += "; not delivered yet: " + oneLine(h.Waits)
+		text += inLocale("; not delivered yet: ", "；尚未送达：") + holdDelayText(h)
 	}
 	return text
 }
 
 func holdStateText(h *apiv1.Hold) string {
+	if isChineseLocale() {
+		return holdStateInChinese(h)
+	}
 	state := strings.ReplaceAll(strings.TrimSpace(h.State+" "+h.Reason), "_", " ")
 	switch {
 	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHoldHours:
@@ -116,23 +123,23 @@ func holdStateText(h *apiv1.Hold) string {
 func nextStepText(h *apiv1.Hold) string {
 	switch {
 	case h.ToDo == partner.ToLookUpOrder:
-		return "allow or refuse it"
+		return inLocale("allow or refuse it", "请批准或拒绝")
 	case h.ToDo == partner.ToHold:
-		return fmt.Sprintf("allowed by %s: hold the money, then confirm with risknet hold place", oneLine(h.AllowedBy))
+		return fmt.Sprintf(inLocale("allowed by %s: hold the money, then confirm with risknet hold place", "%s 已批准：请止付资金，再用 risknet hold place 登记"), oneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
-		return fmt.Sprintf("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
+		return fmt.Sprintf(inLocale("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", "%s 已批准延长至 %s：请继续止付，再用 risknet hold place 登记"), oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
-		return h.Partner + " no longer needs the hold: release the money, then confirm with risknet hold release"
+		return h.Partner + inLocale(" no longer needs the hold: release the money, then confirm with risknet hold release", " 已不再需要止付：请解除止付，再用 risknet hold release 登记")
 	case h.EndedAtMs != 0:
 		return ""
 	case h.Withdrawn:
-		return "withdrawn: " + h.Partner + " must release the money"
+		return fmt.Sprintf(inLocale("withdrawn: %s must release the money", "已撤回：等待 %s 解除止付"), h.Partner)
 	case h.Longer == partner.Asked && h.Received: // h.Longer is the state of the extension request
-		return fmt.Sprintf("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
+		return fmt.Sprintf(inLocale("%s asks to extend the hold until %s: allow or refuse the extension", "%s 请求延长止付至 %s：请批准或拒绝"), h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
-		return fmt.Sprintf("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)
+		return fmt.Sprintf(inLocale("you asked to extend the hold until %s: waiting for %s to decide", "本机构已请求延长止付至 %s：等待 %s 决定"), localTimeIfSet(h.WantedUntilMs), h.Partner)
 	case h.Longer == partner.Refused:
-		return "the extension was refused"
+		return inLocale("the extension was refused", "延长请求被拒绝")
 	}
 	return ""
 }
@@ -233,9 +240,9 @@ To see all details, give the id of a hold or an order number.`,
 				case len(args) == 0:
 					printHolds(w, holds, req.ToDo)
 				case len(holds) == 0 && req.ToDo:
-					fmt.Fprintf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
+					fmt.Fprintf(w, inLocale("your settlement system has nothing to do about %s; see risknet hold list %s\n", "结算系统无需处理 %s；见 risknet hold list %s\n"), args[0], args[0])
 				case len(holds) == 0:
-					fmt.Fprintf(w, "no hold for %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
+					fmt.Fprintf(w, inLocale("no hold for %s matches the other flags; see risknet hold list %s\n", "%s 没有符合其他参数的止付请求；见 risknet hold list %s\n"), args[0], args[0])
 				default:
 					for _, h := range holds {
 						printHold(w, h)
@@ -267,18 +274,18 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 
 func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 	if len(holds) == 0 && onlyOpenTasks {
-		fmt.Fprintln(w, "your settlement system has nothing to do")
+		fmt.Fprintln(w, inLocale("your settlement system has nothing to do", "结算系统没有待处理的止付请求"))
 		return
 	}
 	if len(holds) == 0 {
-		fmt.Fprintln(w, "no holds found")
+		fmt.Fprintln(w, inLocale("no holds found", "没有止付请求"))
 		return
 	}
 	var rows []table.Row
 	for _, h := range holds {
-		rows = append(rows, table.Row{h.Id, direction(h.Received), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
+		rows = append(rows, table.Row{h.Id, inLocale(direction(h.Received), map[bool]string{true: "收到", false: "发出"}[h.Received]), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
 	}
-	printTable(w, table.Row{"id", "", "partner", "order", "amount", "state"}, rows)
+	printTable(w, headerInLocale(table.Row{"id", "", "partner", "order", "amount", "state"}, table.Row{"编号", "", "合作机构", "订单号", "金额", "状态"}), rows)
 }
 
 func newHoldWatchCommand() *cobra.Command {

@@ -61,10 +61,10 @@ func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold
 	}
 	// Excess is the amount that may have been moved twice.
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
-		note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
+		note(cmd, inLocale("WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant", "警告：资金监管已向商户支付 %s（订单 %s）；如退回付款人而未向商户追回，将重复支付"),
 			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
 	} else if o.Excess > 0 {
-		note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
+		note(cmd, inLocale("WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", "警告：资金监管也登记了订单 %s 的退款或退回，付款人可能重复收到 %s"), oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
 	}
 }
 

@@ -178,7 +178,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	}
 	noteMerchantMismatches(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
-		note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
+		note(cmd, inLocale("cannot tell whether %s has received the request: %v; see risknet hold list %s", "无法确认 %s 是否已收到请求：%v；见 risknet hold list %s"), hold.Partner, inLocale(err.Error(), errorInChinese(cmd, err, false)), hold.Id)
 	}
 	return hold, nil
 }
@@ -187,7 +187,8 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 // specified.
 func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
-		note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release", countText(count, "hold"))
+		note(cmd, "%s", sprintfInLocale("the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release",
+			"%s未记录商户：原请求未填写商户，或本机构节点版本较旧", bilingualCount(count, "hold", "笔止付")))
 	}
 }
 

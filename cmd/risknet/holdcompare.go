@@ -219,18 +219,18 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 // summary returns a sentence with the number of requests in each state.
 func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
-	text := countText(len(s.requests)-len(newlyUndelivered), "hold") + " requested"
+	text := sprintfInLocale("%s requested", "已请求 %s", bilingualCount(len(s.requests)-len(newlyUndelivered), "hold", "笔止付"))
 	switch {
 	case s.replacedWithdrawnCount == 1:
-		text += ", 1 of them replacing a withdrawn request"
+		text += inLocale(", 1 of them replacing a withdrawn request", "，其中 1 笔替代已撤回的请求")
 	case s.replacedWithdrawnCount > 1:
-		text += fmt.Sprintf(", %s of them replacing withdrawn requests", formatCount(s.replacedWithdrawnCount))
+		text += fmt.Sprintf(inLocale(", %s of them replacing withdrawn requests", "，其中 %s 笔替代已撤回的请求"), formatCount(s.replacedWithdrawnCount))
 	}
 	if s.replacedLapsedCount > 0 {
-		text += fmt.Sprintf(", %s of them repeated because the earlier request went unanswered", formatCount(s.replacedLapsedCount))
+		text += fmt.Sprintf(inLocale(", %s of them repeated because the earlier request went unanswered", "，其中 %s 笔因此前未获答复而重新提出"), formatCount(s.replacedLapsedCount))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
-		text += fmt.Sprintf(", %s already requested earlier", formatCount(previousCount))
+		text += fmt.Sprintf(inLocale(", %s already requested earlier", "，%s 笔此前已请求"), formatCount(previousCount))
 	}
 	return text + undeliveredHoldsText(undelivered)
 }
@@ -240,7 +240,8 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
 		if line.ignoredChangedField != "" {
-			note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s", line.number, line.ignoredChangedField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
+			note(cmd, inLocale("line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s", "第 %d 行：%s与 %s 已答复的请求不同，该变更未发送；订单 %s 的状态：%s"),
+				line.number, inLocale(line.ignoredChangedField, holdFieldInChinese(line.ignoredChangedField)), line.coveredBy.Partner, line.coveredBy.Order, inLocale(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
 		}
 	}
 }
@@ -259,7 +260,7 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 		if tokens[merchant] == nil {
 			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
 			if err != nil {
-				note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", err)
+				note(cmd, inLocale("cannot tell whether your earlier requests specified the same merchant: %v", "无法确认此前的请求是否填写了同一商户：%v"), inLocale(err.Error(), errorInChinese(cmd, err, false)))
 				return
 			}
 			tokens[merchant] = subject.Tokens
@@ -270,7 +271,7 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 		}
 	}
 	if len(orders) > 0 {
-		note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
-			countText(len(orders), "hold"), oneLine(orders[0]))
+		note(cmd, "%s", sprintfInLocale("the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
+			"%s的商户未更新（如订单 %s）：此前的请求填写了其他商户；如需更正，请撤回请求（risknet hold withdraw）后重新提出", bilingualCount(len(orders), "hold", "笔止付"), oneLine(orders[0])))
 	}
 }

@@ -72,7 +72,8 @@ func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) er
 	}
 	return c.Holds(ctx, req, func(h *apiv1.Hold) error {
 		if old := byID[h.Id]; old != nil {
-			old.Cursor, old.State, old.Delivered, old.Waits = h.Cursor, h.State, h.Delivered, h.Waits
+			old.Cursor, old.State, old.Delivered = h.Cursor, h.State, h.Delivered
+			old.Waits, old.WaitsInChinese = h.Waits, h.WaitsInChinese
 		}
 		return nil
 	})
@@ -84,9 +85,9 @@ func undeliveredHoldsText(undelivered []*apiv1.Hold) string {
 	if len(undelivered) == 0 {
 		return ""
 	}
-	reason := undelivered[len(undelivered)-1].Waits
+	reason := holdDelayText(undelivered[len(undelivered)-1])
 	if reason == "" {
-		reason = undelivered[0].Partner + " has not received the request"
+		reason = undelivered[0].Partner + inLocale(" has not received the request", " 尚未收到请求")
 	}
-	return fmt.Sprintf(", %s not delivered yet, and your node keeps trying: %s", formatCount(len(undelivered)), oneLine(reason))
+	return fmt.Sprintf(inLocale(", %s not delivered yet, and your node keeps trying: %s", "，%s 笔尚未送达，节点将继续重试：%s"), formatCount(len(undelivered)), oneLine(reason))
 }

@@ -58,7 +58,8 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", countText(defaults.invalidMerchantCount, "line"))
+		note(cmd, "%s", sprintfInLocale("ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead",
+			"%s的商户不是 0102/4711 这样的商户号，已忽略；节点将从已保存的查询中查找商户", bilingualCount(defaults.invalidMerchantCount, "line", "行")))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
@@ -129,7 +130,7 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
-			note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
+			note(cmd, inLocale("skipping line %d: it has no order number, and its amount is the total of the other lines", "已跳过第 %d 行：该行没有订单号，金额为其他各行的合计"), row.Line)
 			break
 		}
 		request, err := defaults.readRequest(f.header, row)

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/partner"
@@ -52,17 +53,17 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 }
 
 // orderCountAndTotalText returns the count and total amount of holds, which must all be in the same currency.
-func orderCountAndTotalText(holds []*apiv1.Hold) string {
-	return countText(len(holds), "order") + " totaling " + partner.Amount(partner.Sum(holds))
+func orderCountAndTotalText(holds []*apiv1.Hold) explain.Text {
+	return explain.Textf("%s totaling %s", "%s（合计 %s）", bilingualCount(len(holds), "order", "笔订单"), partner.Amount(partner.Sum(holds)))
 }
 
 // withGroupAnswer adds --group to the command that allows or refuses a hold.
 func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
 		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
-		verb, result := "allow", "allowed: %s; your settlement system must now hold the money and confirm each order\n"
+		verb, result := explain.Textf("allow", "批准"), inLocale("allowed: %s; your settlement system must now hold the money and confirm each order\n", "已批准：%s；请由结算系统止付资金并逐笔登记\n")
 		if answer == partner.Refused {
-			verb, result, in.Reason = "refuse", "refused: %s\n", cmd.Flag("reason").Value.String()
+			verb, result, in.Reason = explain.Textf("refuse", "拒绝"), inLocale("refused: %s\n", "已拒绝：%s\n"), cmd.Flag("reason").Value.String()
 		}
 		if err := validateNote(in.Words); err != nil {
 			return err
@@ -70,7 +71,9 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
 			in.Count = uint32(len(answerable))
 			in.Amount, _ = partner.Sum(answerable)
-			if err := confirm(cmd, yes, "%s the request from %s to hold %s for %s?", verb, answerable[0].Partner, orderCountAndTotalText(answerable), countText(int(answerable[0].Hours), "hour")); err != nil {
+			question := explain.Textf("%s the request from %s to hold %s for %s?", "确认%s %s 的请求：止付 %s，时长 %s？",
+				verb, answerable[0].Partner, orderCountAndTotalText(answerable), bilingualCount(int(answerable[0].Hours), "hour", "小时"))
+			if err := confirmInLocale(cmd, yes, question); err != nil {
 				return err
 			}
 		}
@@ -78,7 +81,8 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) { fmt.Fprintf(w, result, orderCountAndTotalText(holds)) })
+		total := orderCountAndTotalText(holds)
+		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) { fmt.Fprintf(w, result, inLocale(total.String(), total.Chinese())) })
 	})
 }
 
@@ -91,13 +95,13 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", oneLine(h.Order), h.Id)
+				note(cmd, inLocale("order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", "订单 %s 由公安机关或法院要求止付，未撤回；如需一并撤回，请执行：risknet hold withdraw %s"), oneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
 			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
+		if err := confirmInLocale(cmd, yes, explain.Textf("withdraw your request that %s hold %s?", "确认撤回向 %s 提出的止付请求：%s？", withdrawable[0].Partner, orderCountAndTotalText(withdrawable))); err != nil {
 			return err
 		}
 		for i, h := range withdrawable {
@@ -106,7 +110,9 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 				return fmt.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
 			}
 		}
-		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) { fmt.Fprintf(w, "withdrawn: %s\n", orderCountAndTotalText(withdrawable)) })
+		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) {
+			fmt.Fprintln(w, sprintfInLocale("withdrawn: %s", "已撤回：%s", orderCountAndTotalText(withdrawable)))
+		})
 	})
 }
 
@@ -125,7 +131,7 @@ func groupsText(holds []*apiv1.Hold) string {
 	}
 	var text strings.Builder
 	for _, id := range ids {
-		fmt.Fprintf(&text, "one request to %s for %s: group %s\n", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id)
+		fmt.Fprintln(&text, sprintfInLocale("one request to %s for %s: group %s", "已向 %s 批量请求止付 %s，编号 %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
 	}
 	return text.String()
 }

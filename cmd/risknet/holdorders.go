@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/bilingual"
@@ -149,7 +150,7 @@ func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, tem
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
-		note(cmd, "%s left out, each because %s", countText(leftOut[reason], "payment"), reason)
+		note(cmd, "%s", sprintfInLocale("%s left out, each because %s", "%s未列入：%s", bilingualCount(leftOut[reason], "payment", "笔交易"), inLocale(reason, skipReasonsInChinese[reason])))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
@@ -226,14 +227,16 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 			}
 		}
 		if covered := len(orders) - len(newOrders); covered > 0 && (o.dryRun || len(newOrders) > 0) {
-			note(cmd, "%s left out, because of your earlier hold requests", countText(covered, "order"))
+			note(cmd, "%s", sprintfInLocale("%s left out, because of your earlier hold requests", "%s未列入：此前已请求止付", bilingualCount(covered, "order", "笔订单")))
 		}
 		if o.dryRun {
 			return emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
 		}
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
-			if err := confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?", template.Partner, countText(len(newOrders), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")); err != nil {
+			question := explain.Textf("ask %s to hold the money from %s for %s?", "确认请求 %s 止付 %s的资金，时长 %s？",
+				template.Partner, bilingualCount(len(newOrders), "order", "笔订单"), bilingualCount(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour", "小时"))
+			if err := confirmInLocale(cmd, o.yes, question); err != nil {
 				return err
 			}
 		}
@@ -245,21 +248,21 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 	var rows []table.Row
 	sums := map[string]int64{}
 	for _, order := range orders {
-		outcome := "not reported"
+		outcome := inLocale("not reported", "未登记")
 		if order.isApproved {
-			outcome = "approved"
+			outcome = inLocale("approved", "批准")
 		}
 		sums[order.Currency] += order.minor
 		rows = append(rows, table.Row{oneLine(order.Order), localTime(order.paidAt), partner.Amount(order.minor, order.Currency), outcome})
 	}
 	if len(rows) > 0 {
-		printTable(w, table.Row{"order", "paid", "amount", "outcome"}, rows)
+		printTable(w, headerInLocale(table.Row{"order", "paid", "amount", "outcome"}, table.Row{"订单号", "支付时间", "金额", "交易结果"}), rows)
 	}
-	parts := []string{countText(len(orders), "order")}
+	parts := []string{inLocale(countText(len(orders), "order"), formatCount(len(orders))+" 笔订单")}
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		parts = append(parts, partner.Amount(sums[currency], currency))
 	}
-	fmt.Fprintln(w, strings.Join(parts, ", "))
+	fmt.Fprintln(w, strings.Join(parts, inLocale(", ", "，")))
 }
 
 // refuseUnusedFlags refuses --dry-run without --since, because the flag would be ignored and the
