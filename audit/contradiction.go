@@ -179,7 +179,7 @@ func (r *Replica) findContradictions(ctx context.Context, nodes Nodes, reports [
 		if slices.ContainsFunc(reports, func(report NodeReport) bool { return report.Name == n.Name && report.Err != nil && !report.Wrong }) {
 			continue // the node's records were unreadable, not wrong
 		}
-		_ = m.compareWithTimeout(ctx, n) // a node that does not answer is not accused
+		_, _ = m.compareWithTimeout(ctx, n) // a node that does not answer is not accused
 	}
 	return m.alarms, ctx.Err()
 }

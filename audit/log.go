@@ -386,7 +386,7 @@ func (l *Log) get(ctx context.Context, path string, limit int64) ([]byte, error)
 	defer body.Close()
 	data, err := io.ReadAll(io.LimitReader(body, limit+1))
 	if err != nil {
-		return nil, fmt.Errorf("%s/%s: %w", l.address, path, err)
+		return nil, l.explainConnectionError(ctx, err)
 	}
 	if int64(len(data)) > limit {
 		return nil, fmt.Errorf("%s/%s: the response is longer than %d bytes", l.address, path, limit)
@@ -421,9 +421,11 @@ func (l *Log) fetchOnce(ctx context.Context, path string) (body io.ReadCloser, r
 		return nil, 0, err
 	}
 	resp, err := l.http.Do(req)
-	err = client.ExplainHandshake(l.tls, l.address, err)
 	if err != nil {
-		return nil, 0, err
+		if explained := client.ExplainHandshake(l.tls, l.address, err); !errors.Is(explained, err) {
+			return nil, 0, explained
+		}
+		return nil, 0, l.explainConnectionError(ctx, err)
 	}
 	if resp.StatusCode == http.StatusOK {
 		return resp.Body, 0, nil

@@ -48,6 +48,14 @@ type Monitor struct {
 	checkedCommands map[risk.Hash]bool   // commands that need not be checked again
 	reportedAlarms  map[string]bool
 	alarms          []Alarm
+	unchecked       []UncheckedNode
+}
+
+// UncheckedNode is a node whose ledger the monitor could not compare with its own copy.
+type UncheckedNode struct {
+	Name        string
+	Institution string // the institution that runs the node
+	Err         error  // why the comparison failed
 }
 
 // Nodes connects to the other nodes of the network.
@@ -84,8 +92,12 @@ func (m *Monitor) Size() uint64 {
 	return m.replica.Head().Size
 }
 
+// Unchecked returns the nodes that were left out when [Monitor.Poll] last compared the nodes.
+func (m *Monitor) Unchecked() []UncheckedNode { return m.unchecked }
+
 // Poll runs all checks once and returns the new alarms. On error, some checks may have been
-// skipped, but the returned alarms are still valid.
+// skipped, but the returned alarms are still valid. If another node is down, that is neither an alarm
+// nor an error; see [Monitor.Unchecked].
 func (m *Monitor) Poll(ctx context.Context) ([]Alarm, error) {
 	m.alarms = nil
 	err := m.poll(ctx)
@@ -104,10 +116,18 @@ func (m *Monitor) poll(ctx context.Context) error {
 		return err
 	}
 	var faults []error
+	var unchecked []UncheckedNode
 	for _, n := range nodes { // continue even if one node fails
-		if err := m.compareWithTimeout(ctx, n); err != nil {
+		isFault, err := m.compareWithTimeout(ctx, n)
+		if err != nil {
+			unchecked = append(unchecked, UncheckedNode{n.Name, n.Institution, err})
+		}
+		if isFault {
 			faults = append(faults, fmt.Errorf("%s: %w", n.Name, err))
 		}
+	}
+	if ctx.Err() == nil { // an interrupted poll says nothing about the nodes
+		m.unchecked = unchecked
 	}
 	return errors.Join(append(faults, m.checkOutbox(ctx, nodes))...)
 }
@@ -115,10 +135,14 @@ func (m *Monitor) poll(ctx context.Context) error {
 // compareTimeout is the time limit for the comparison with one node.
 const compareTimeout = time.Minute
 
-func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.NodeRecord) error {
-	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.NodeRecord) (isFault bool, err error) {
+	limited, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
-	return m.compareWithNode(ctx, n)
+	isFault, err = m.compareWithNode(limited, n)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		err = &unreachableError{address: n.HTTP, err: limited.Err()}
+	}
+	return isFault, err
 }
 
 func (m *Monitor) ensureReplica() (err error) {
@@ -207,16 +231,17 @@ func (m *Monitor) followOwnNode(ctx context.Context) error {
 	return nil
 }
 
-// compareWithNode compares another node's checkpoint with our replica.
-func (m *Monitor) compareWithNode(ctx context.Context, n *risk.NodeRecord) error {
+// compareWithNode compares another node's checkpoint with our replica. An error means that the node
+// was not compared. isFault reports whether that error also fails the poll.
+func (m *Monitor) compareWithNode(ctx context.Context, n *risk.NodeRecord) (isFault bool, err error) {
 	key, err := ledger.NewVerifier(m.Log.origin, n.LogKey.Bytes[:])
 	if err != nil {
-		return err
+		return true, err
 	}
 	if _, _, err := ledger.OpenCheckpoint(m.lastCheckpoint.Note, m.Log.origin, key); err == nil {
 		// n signed our checkpoint, so it is our own node. Comparing key hashes would not be enough,
 		// because a key hash can be forged.
-		return nil
+		return false, nil
 	}
 	log := m.Nodes.Ledger(n, key)
 	defer log.Close()
@@ -225,10 +250,10 @@ func (m *Monitor) compareWithNode(ctx context.Context, n *risk.NodeRecord) error
 		if _, notSigning := errors.AsType[*notSigningError](err); notSigning {
 			m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s has stopped signing: %v", n.Name, err), Accused: []string{n.Name}})
 		}
-		return ctx.Err() // a node that is down or slow is not accused
+		return ctx.Err() != nil, cmp.Or(ctx.Err(), err) // a node that is down or slow is not accused
 	}
 	_, err = m.detectContradiction(ctx, log, signed)
-	return err
+	return err != nil, err
 }
 
 // detectContradiction reports whether a checkpoint contradicts the leaves that we have read. If so, it

@@ -53,7 +53,10 @@ deceive the monitor, so protect it. The directory takes as much disk space as th
 
 Each alarm is printed once. If the problem can be proven to a third party, the monitor also writes an
 evidence file of up to 10 KiB. Anybody can verify that file offline with "risknet audit evidence".
-The exit code is 1 if there was an alarm, or if no check could be completed.`,
+The exit code is 1 if there was an alarm, or if no check could be completed.
+
+If another node cannot be reached, that is not an alarm. The monitor says so once, and tries again at
+every check. Its last line names the nodes that were NOT CHECKED in the last check.`,
 		Example: "  risknet --profile acme.yaml audit monitor --keep /var/lib/audit --evidence evidence\n  risknet --profile acme.yaml audit monitor --once -o ndjson",
 		Args:    cobra.NoArgs}
 	flags := cmd.Flags()
@@ -134,6 +137,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	out, format := newRowWriter(cmd), ""
 	format, _ = formatOf(cmd)
 	alarmCount, lastErr, hasSucceeded := 0, error(nil), false
+	var unchecked []audit.UncheckedNode
 	tick := time.NewTicker(time.Duration(o.every))
 	defer tick.Stop()
 	for isOver := false; !isOver; {
@@ -145,6 +149,8 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 				return err
 			}
 		}
+		noteUncheckedChanges(cmd, unchecked, m.Unchecked())
+		unchecked = m.Unchecked()
 		isReportedAsAlarm := err != nil && slices.ContainsFunc(alarms, func(a audit.Alarm) bool { return strings.Contains(err.Error(), a.Text) })
 		if err != nil && !isReportedAsAlarm && !o.once && ctx.Err() == nil && (lastErr == nil || err.Error() != lastErr.Error()) {
 			note(cmd, "could not complete the check, and will try again: %v", err)
@@ -165,7 +171,23 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 			return err
 		}
 	}
+	return summarizeWatch(cmd, m, alarmCount, hasSucceeded, lastErr)
+}
+
+// summarizeWatch prints the monitor's last line, or returns it as an error. hasSucceeded reports
+// whether any poll was completed, and lastErr is the error of the last poll.
+func summarizeWatch(cmd *cobra.Command, m *audit.Monitor, alarmCount int, hasSucceeded bool, lastErr error) error {
+	var gaps []string
+	if lastErr != nil && cmd.Context().Err() == nil {
+		gaps = append(gaps, "the last check could not be completed")
+	}
+	unchecked := uncheckedText(m.Unchecked())
+	if unchecked != "" {
+		gaps = append(gaps, unchecked)
+	}
 	switch {
+	case alarmCount > 0 && unchecked != "":
+		return fmt.Errorf("audit: %s, and %s", countText(alarmCount, "alarm"), unchecked)
 	case alarmCount > 0:
 		return fmt.Errorf("audit: %s", countText(alarmCount, "alarm"))
 	case !hasSucceeded:
@@ -173,12 +195,45 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", stateErr)
 		}
 		return fmt.Errorf("audit: no check could be completed: %w", lastErr)
-	case lastErr != nil && ctx.Err() == nil:
-		note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed", formatCount(int(m.Size())))
+	case len(gaps) > 0:
+		note(cmd, "read %s ledger entries and found no problems in them, but %s", formatCount(int(m.Size())), strings.Join(gaps, ", and "))
 		return nil
 	}
 	note(cmd, "read %s ledger entries; no problems found", formatCount(int(m.Size())))
 	return nil
+}
+
+// uncheckedText names the nodes that the monitor could not compare. It returns "" if there are none.
+func uncheckedText(nodes []audit.UncheckedNode) string {
+	var names []string
+	for _, n := range nodes {
+		names = append(names, n.Name+" of "+n.Institution)
+	}
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return "1 node was NOT CHECKED: " + names[0]
+	}
+	return fmt.Sprintf("%d nodes were NOT CHECKED: %s", len(names), strings.Join(names, ", "))
+}
+
+// noteUncheckedChanges prints a line for each node that became unchecked between two polls, and for
+// each node that is no longer unchecked.
+func noteUncheckedChanges(cmd *cobra.Command, before, now []audit.UncheckedNode) {
+	contains := func(nodes []audit.UncheckedNode, name string) bool {
+		return slices.ContainsFunc(nodes, func(n audit.UncheckedNode) bool { return n.Name == name })
+	}
+	for _, n := range now {
+		if !contains(before, n.Name) {
+			note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, oneLine(n.Err.Error()))
+		}
+	}
+	for _, n := range before {
+		if !contains(now, n.Name) {
+			note(cmd, "node %s of %s is no longer left out of the checks", n.Name, n.Institution)
+		}
+	}
 }
 
 // reportAlarm writes the evidence to files before it prints the alarm.
