@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -93,20 +94,23 @@ func (e *Evidence) Encode() ([]byte, error) {
 	return append(data, '\n'), err
 }
 
+var errNotEvidence = bilingual.Errorf("该文件不是证据文件，或已损坏：请指定 risknet audit monitor 写出的 .json 文件",
+	"evidence: the file is not an evidence file, or is damaged; specify a .json file written by `risknet audit monitor`")
+
 // VerifyEvidence checks evidence offline. Leaf is the content of a leaf that did not
 // fit into it, or nil. An error says that it shows nothing.
 func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, error) {
 	if len(data) > MaxEvidenceBytes {
-		return nil, fmt.Errorf("evidence: has %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
+		return nil, errNotEvidence
 	}
 	e := &Evidence{}
 	in := json.NewDecoder(bytes.NewReader(data))
 	in.DisallowUnknownFields()
-	if err := in.Decode(e); err != nil || in.More() {
-		return nil, fmt.Errorf("evidence: is not a file of `risknet audit monitor`: %v", err)
+	if err := in.Decode(e); err != nil || in.More() || e.Network == "" {
+		return nil, errNotEvidence
 	}
 	if e.Network != network.String() {
-		return nil, fmt.Errorf("evidence: is about network %q and not %s", e.Network, network)
+		return nil, fmt.Errorf("evidence: is about network %q and not %s; if you trust that network, specify its id with --network", e.Network, network)
 	}
 	c, err := newEvidenceVerifier(e, network)
 	if err != nil {

@@ -51,7 +51,7 @@ func OpenLog(address, logKey string, config *tls.Config) (*Log, error) {
 	}
 	verifier, err := ledger.ParseVerifier(logKey)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("profile: log_key: %q is not a node's log key; `risknet cluster status -o json` shows the log_key of each node", logKey)
 	}
 	l := newLog(address, verifier, config)
 	l.keyFromProfile = true

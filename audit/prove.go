@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -70,6 +71,9 @@ func Prove(ctx context.Context, log *Log, leaf *uint64, since []byte) ([]byte, e
 }
 
 func (l *Log) proveLeaf(ctx context.Context, checkpoint ledger.Checkpoint, index uint64) (*LeafProof, error) {
+	if index >= checkpoint.Size && checkpoint.Size > 0 {
+		return nil, bilingual.Errorf("账本中没有第 %d 条记录：请填写 0 至 %d 之间的编号", "leaf: the ledger has no entry %d; specify a number from 0 to %d", index, checkpoint.Size-1)
+	}
 	path, err := ledger.ProveInclusion(checkpoint.Size, index, l.Hashes(ctx, checkpoint))
 	if err != nil {
 		return nil, err
@@ -83,7 +87,7 @@ func (l *Log) proveLeaf(ctx context.Context, checkpoint ledger.Checkpoint, index
 }
 
 func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, since []byte) (*Growth, error) {
-	old, err := l.openCheckpoint(since)
+	old, err := OpenSavedCheckpoint(since, l.verifier)
 	if err != nil {
 		return nil, fmt.Errorf("since: %w", err)
 	}
@@ -92,6 +96,21 @@ func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, sin
 	}
 	path, err := ledger.ProveConsistency(old.Size, checkpoint.Size, l.Hashes(ctx, checkpoint))
 	return &Growth{Checkpoint: string(since), Path: hashesToBytes(path)}, err
+}
+
+// OpenSavedCheckpoint decodes and verifies a file that `risknet audit verify --save` has written. Its
+// errors are written for the person who chose the file.
+func OpenSavedCheckpoint(data []byte, key ledger.Verifier) (ledger.Checkpoint, error) {
+	checkpoint, _, err := ledger.OpenCheckpoint(data, key.Name(), key)
+	switch {
+	case errors.Is(err, ledger.ErrOtherKeys):
+		err = bilingual.Errorf("该检查点由其他节点签名：请使用保存该检查点时所用的配置文件",
+			"the checkpoint was signed by a different node; use the profile with which it was saved")
+	case err != nil:
+		err = bilingual.Errorf("该文件不是检查点，或已被改动：请指定 risknet audit verify --save 写出的文件",
+			"the file is not a checkpoint, or has been changed; specify a file written by `risknet audit verify --save`")
+	}
+	return checkpoint, err
 }
 
 func hashesToBytes(hashes []ledger.Hash) [][]byte {
@@ -122,21 +141,20 @@ type Proven struct {
 	Since      *ledger.Checkpoint // nil if the proof has no earlier checkpoint
 }
 
+var errNotProof = bilingual.Errorf("该文件不是证明文件，或已损坏：请指定 risknet audit prove --out 写出的文件",
+	"proof: the file is not a proof, or is damaged; specify a file written by `risknet audit prove --out`")
+
 // VerifyProof verifies an encoded [Proof] offline. key is the log key of the node that signed the
 // checkpoints.
 func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 	if len(data) > maxProofBytes {
-		return nil, fmt.Errorf("proof: the file has %d bytes; at most %d are allowed", len(data), maxProofBytes)
+		return nil, errNotProof
 	}
 	var p Proof
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
-	err := decoder.Decode(&p)
-	if err == nil && decoder.More() {
-		err = errors.New("unexpected data after the JSON object")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("proof: %w; specify a file written by `risknet audit prove`", err)
+	if err := decoder.Decode(&p); err != nil || decoder.More() || p.Checkpoint == "" {
+		return nil, errNotProof
 	}
 	if p.Leaf == nil && p.Since == nil {
 		return nil, errors.New("proof: the file proves nothing; it must have a \"leaf\" or \"since\" field")
@@ -146,7 +164,7 @@ func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 		return nil, errors.New("proof: the checkpoint was signed by a different node; use that node's key (--log-key), or the profile that created the proof")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("proof: %w", err)
+		return nil, bilingual.Errorf("证明中的检查点已被改动或已损坏：请重新索取证明", "proof: the checkpoint in the proof was changed or is damaged; ask for a new proof")
 	}
 	proven := &Proven{Checkpoint: checkpoint}
 	if p.Leaf != nil {
@@ -168,7 +186,8 @@ func (p *Proven) verifyLeaf(l *LeafProof) error {
 		return err
 	}
 	if err := ledger.VerifyInclusion(path, p.Checkpoint.Size, p.Checkpoint.Root, l.Index, ledger.LeafHash(l.Data)); err != nil {
-		return err
+		return bilingual.Errorf("该文件不能证明第 %d 条记录在账本中：文件已被改动或已损坏，请重新索取证明",
+			"the file does not prove that leaf %d is in the ledger; it was changed or is damaged, so ask for a new proof", l.Index)
 	}
 	if p.Leaf, err = risk.DecodeLeaf(l.Data); err != nil {
 		return err

@@ -88,6 +88,10 @@ func (r *Replica) verify(ctx context.Context, signed *SignedCheckpoint, size uin
 	return report, r.verifySigners(signed, report)
 }
 
+// ErrBeforeNodeJoined means that [VerifyAt] stopped before any leaf had registered the node that
+// signed the checkpoint.
+var ErrBeforeNodeJoined = errors.New("the profile's node had not joined the network at that point; choose a later point, or use the profile of an older node")
+
 // verifySigners verifies the checkpoint's signatures with the keys in the node records.
 func (r *Replica) verifySigners(signed *SignedCheckpoint, report *Report) error {
 	nodes, err := r.store.Nodes()
@@ -108,6 +112,9 @@ func (r *Replica) verifySigners(signed *SignedCheckpoint, report *Report) error 
 		if _, at, ok := cosignedBy(signed.Note, report.Origin, n); ok && own != nil && n.Institution != own.Institution {
 			report.Cosigners = append(report.Cosigners, Cosigner{n.Name, n.Institution, at})
 		}
+	}
+	if own == nil && report.Size < signed.Size {
+		return ErrBeforeNodeJoined
 	}
 	if own == nil {
 		return fmt.Errorf("log_key: no node with this key is registered in the ledger's first %d leaves; ask the hub to identify the node", report.Size)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -151,10 +150,8 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 
 func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	ctx := cmd.Context()
-	if flags.checkpointFile != "" { // fail early, because the audit may take an hour
-		if _, err := os.Stat(filepath.Dir(flags.checkpointFile)); err != nil {
-			return fmt.Errorf("save: %w", err)
-		}
+	if err := errors.Join(validateOutputFile("save", flags.checkpointFile), validateDirectory("keep", flags.stateDir)); err != nil {
+		return err
 	}
 	options, endProgress := a.options(cmd, false /* withBodies */)
 	options.Keep, options.Anew = flags.stateDir, flags.fromStart // Anew discards the saved progress
@@ -177,7 +174,9 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	}
 	err = errors.Join(err, out.addNodes(result.Nodes))
 	if flags.checkpointFile != "" && err == nil {
-		err = os.WriteFile(flags.checkpointFile, checkpoint.Note, 0o644)
+		if err = os.WriteFile(flags.checkpointFile, checkpoint.Note, 0o644); err != nil {
+			err = fmt.Errorf("save: %w", err)
+		}
 	}
 	return errors.Join(printVerified(cmd, out), err)
 }
@@ -275,21 +274,31 @@ func newAuditTailCommand() *cobra.Command {
 		if author != "" {
 			id, err := risk.ParseID(author)
 			if err != nil {
-				return usagef("author: %v", err)
+				return usagef("author: %v; copy a reporting id from the output of `risknet audit tail`", err)
 			}
 			filter.Author = id
+		}
+		if filter.Kind != "" {
+			warnOfUnknownCommandKind(cmd, filter.Kind)
+		}
+		if from > 0 && last > 0 {
+			note(cmd, "warning: from: is ignored because of --last; use only one of the two flags")
 		}
 		a, err := openAudit(cmd)
 		if err != nil {
 			return err
 		}
 		defer a.log.Close()
-		if last > 0 {
+		if last > 0 || from > 0 && !follow {
 			signed, err := a.log.Checkpoint(cmd.Context())
 			if err != nil {
 				return err
 			}
-			from = signed.Size - min(last, signed.Size)
+			if last > 0 {
+				from = signed.Size - min(last, signed.Size)
+			} else if from > signed.Size { // a script that polls for new entries passes the size itself
+				note(cmd, "warning: from: %d is beyond the end of the ledger, which has %d entries", from, signed.Size)
+			}
 		}
 		return tailLedger(cmd, a, from, follow, filter)
 	}

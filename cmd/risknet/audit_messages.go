@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -66,13 +65,11 @@ later. To verify offline, pass the same --keep directory both times.`,
 
 // readFromNodes reads the messages from the nodes of both institutions, and verifies them.
 func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
-	if o.outFile != "" { // fail now rather than after an hour of reading
-		if _, err := os.Stat(o.outFile); !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("out: %s already exists; choose another file name", o.outFile)
-		}
-		if _, err := os.Stat(filepath.Dir(o.outFile)); err != nil {
-			return fmt.Errorf("out: %w", err)
-		}
+	if err := validateOutputFile("out", o.outFile); err != nil {
+		return err
+	}
+	if _, err := os.Stat(o.outFile); o.outFile != "" && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("out: %s already exists; choose another file name", o.outFile)
 	}
 	a, err := openAudit(cmd)
 	if err != nil {
@@ -111,6 +108,9 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 }
 
 func (o *messagesOptions) readNodeKeys(cmd *cobra.Command, a *auditor) (*audit.NodeDirectory, error) {
+	if err := validateDirectory("keep", o.stateDir); err != nil {
+		return nil, err
+	}
 	options, stop := a.options(cmd, false)
 	defer stop()
 	options.Keep = o.stateDir

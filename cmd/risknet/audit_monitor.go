@@ -70,6 +70,15 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 		if o.every < durationValue(10*time.Millisecond) {
 			return usagef("every: %s is too short; use 10ms or more", &o.every)
 		}
+		if o.duration < 0 {
+			note(cmd, "warning: for: a negative time is ignored; use a time such as 1h")
+		}
+		if err := validateDirectory("keep", o.stateDir); err != nil {
+			return err
+		}
+		if err := validateDirectory("evidence", o.evidenceDir); err != nil {
+			note(cmd, "warning: %v", err) // the directory is needed only after an alarm
+		}
 		a, err := openAudit(cmd)
 		if err != nil {
 			return err
@@ -93,7 +102,7 @@ func (a *auditor) newMonitor(outbox string) (*audit.Monitor, error) {
 	if outbox == "" {
 		outbox = a.Profile.Outbox
 	} else if _, err := os.Stat(outbox); err != nil {
-		return nil, fmt.Errorf("outbox: %w", err)
+		return nil, fmt.Errorf("outbox: %w; specify the file in which this institution's programs record the commands they send", err)
 	}
 	if outbox == "" || a.Profile.Reporter == "" {
 		return m, nil
@@ -294,12 +303,12 @@ accused nodes.`,
 		}
 		data, err := os.ReadFile(args[0])
 		if err != nil {
-			return fmt.Errorf("evidence: %w", err)
+			return fmt.Errorf("evidence: %w; specify a .json file written by `risknet audit monitor`", err)
 		}
 		var leaf []byte
 		if leafFile != "" {
 			if leaf, err = os.ReadFile(leafFile); err != nil {
-				return fmt.Errorf("leaf: %w", err)
+				return fmt.Errorf("leaf: %w; specify the .leaf file that the monitor wrote next to the evidence file", err)
 			}
 		}
 		finding, err := audit.VerifyEvidence(data, id, leaf)
@@ -330,7 +339,7 @@ func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, err
 	}
 	id, err := risk.ParseHash(text)
 	if err != nil {
-		return risk.Hash{}, usagef("network: %v", err)
+		return risk.Hash{}, usagef("network: %v; use the network's whole id, as in \"network\" in a profile", err)
 	}
 	return id, nil
 }

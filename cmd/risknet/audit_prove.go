@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/ledger"
 )
 
@@ -72,6 +73,9 @@ about the entry or checkpoint that you expect.`,
 }
 
 func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
+	if err := validateOutputFile("out", o.out); err != nil {
+		return err
+	}
 	a, err := openAudit(cmd)
 	if err != nil {
 		return err
@@ -79,8 +83,8 @@ func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
 	defer a.log.Close()
 	var since []byte
 	if o.since != "" {
-		if since, err = os.ReadFile(o.since); err != nil {
-			return fmt.Errorf("since: %w; specify a file written by `risknet audit verify --save`", err)
+		if since, err = o.readSince(); err != nil {
+			return err
 		}
 	}
 	data, err := audit.Prove(cmd.Context(), a.log, leaf, since)
@@ -97,14 +101,23 @@ func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
 	return printProofSummary(cmd, data, verifier, o.out)
 }
 
+func (o *proveOptions) readSince() ([]byte, error) {
+	data, err := os.ReadFile(o.since)
+	if err != nil {
+		return nil, fmt.Errorf("since: %w; specify a file written by `risknet audit verify --save`", err)
+	}
+	return data, nil
+}
+
 func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	if o.out != "" {
 		return usagef("out: --verify does not write a file; remove --out")
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
-		return fmt.Errorf("verify: %w; specify a file written by `risknet audit prove`", err)
+		return fmt.Errorf("verify: %w; specify a file written by `risknet audit prove --out`", err)
 	}
+	keyField := "log-key"
 	if o.key == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
@@ -114,14 +127,15 @@ func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 		if err != nil {
 			return err
 		}
-		o.key = profile.LogKey
+		o.key, keyField = profile.LogKey, "profile: log_key"
 	}
 	verifier, err := ledger.ParseVerifier(o.key)
 	if err != nil {
-		return err
+		return bilingual.Errorf("%[2]q 不是节点的账本公钥：请填写生成该证明所用配置文件中 log_key 的值",
+			"%s: %q is not a node's log key; use the value of \"log_key\" in the profile that created the proof", keyField, o.key)
 	}
 	if err := o.verifyProof(data, verifier, leaf); err != nil {
-		return err
+		return renameField(err, "proof", "verify")
 	}
 	return printProofSummary(cmd, data, verifier, o.fileToVerify)
 }
@@ -140,11 +154,11 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case o.since == "":
 		return nil
 	}
-	signedCheckpoint, err := os.ReadFile(o.since)
+	signedCheckpoint, err := o.readSince()
 	if err != nil {
-		return fmt.Errorf("since: %w", err)
+		return err
 	}
-	since, _, err := ledger.OpenCheckpoint(signedCheckpoint, key.Name(), key)
+	since, err := audit.OpenSavedCheckpoint(signedCheckpoint, key)
 	switch {
 	case err != nil:
 		return fmt.Errorf("since: %w", err)

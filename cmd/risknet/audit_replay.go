@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -81,6 +82,11 @@ shows the answer without that listing.`,
 		if o.institution != "" && o.check.file == "" {
 			return bilingualUsage("--institution 须与 --check 一起使用", "institution: this flag requires --check FILE")
 		}
+		for _, name := range []string{"kind", "token-keys"} {
+			if flags.Changed(name) && o.check.file == "" {
+				note(cmd, "warning: %s: is ignored without --check FILE", name)
+			}
+		}
 		o.check.setKind(*kind)
 		if err := o.setTime(*at, wallclock.Now()); err != nil {
 			return err
@@ -90,7 +96,8 @@ shows the answer without that listing.`,
 			return err
 		}
 		defer a.log.Close()
-		return a.replay(cmd, o)
+		// Shared code names these two inputs after the flag of "risknet check" and after a node's setting.
+		return renameField(renameField(a.replay(cmd, o), "file", "check"), "token_keys", "token-keys")
 	}
 	return cmd
 }
@@ -122,6 +129,17 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	if err != nil {
 		return err
 	}
+	var checks io.ReadCloser
+	var keys []node.TokenKey
+	if o.check.file != "" { // fail early, because the replay may take an hour
+		if checks, _, _, err = openInput(cmd, o.check.file); err != nil {
+			return err
+		}
+		defer checks.Close()
+		if keys, err = a.tokenKeys(cmd, o.keys); err != nil {
+			return err
+		}
+	}
 	switch {
 	case !o.at.IsZero():
 		if o.until, err = a.log.SizeAt(ctx, checkpoint, o.at); err != nil {
@@ -132,16 +150,25 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 		}
 	case o.until == 0:
 		o.until = checkpoint.Size
+	case o.until > checkpoint.Size:
+		return bilingual.Errorf("--until %d 超出账本范围：请填写 1 至 %d 之间的数", "until: %d is beyond the end of the ledger; specify a number from 1 to %d", o.until, checkpoint.Size)
 	}
 	options, endProgress := a.options(cmd, true /* withBodies */)
 	replica, report, err := audit.VerifyAt(ctx, a.log, checkpoint, o.until, options)
 	endProgress()
+	if errors.Is(err, audit.ErrBeforeNodeJoined) {
+		flag := "at"
+		if o.at.IsZero() {
+			flag = "until"
+		}
+		return bilingual.Errorf("--%s：配置文件中的节点当时尚未加入网络，请选择更晚的时点，或改用更早加入的节点的配置文件", "%s: %w", flag, err)
+	}
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
 	defer replica.Close()
 	if o.check.file != "" {
-		return a.replayChecks(cmd, replica, o)
+		return o.replayChecks(cmd, replica, checks, keys)
 	}
 	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, timeText(report.Time.UnixMilli()), report.Missing, true}
 	return emit(cmd, out, func(w io.Writer) {
@@ -151,11 +178,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 
 // replayChecks answers the payment checks in the --check file as a node would have answered them in
 // the past. replica is the local copy of the network's data that the replay has built.
-func (a *auditor) replayChecks(cmd *cobra.Command, replica *audit.Replica, o replayOptions) error {
-	keys, err := a.tokenKeys(cmd, o.keys)
-	if err != nil {
-		return err
-	}
+func (o *replayOptions) replayChecks(cmd *cobra.Command, replica *audit.Replica, file io.ReadCloser, keys []node.TokenKey) error {
 	past, err := replica.StateAt(cmd.Context(), keys, o.at)
 	if err != nil {
 		return err
@@ -168,11 +191,6 @@ func (a *auditor) replayChecks(cmd *cobra.Command, replica *audit.Replica, o rep
 	if err := past.BrakeRules(o.braked); err != nil {
 		return err
 	}
-	file, _, _, err := openInput(cmd, o.check.file)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
 	if err := o.check.refuseUnclearAmounts(file); err != nil {
 		return err
 	}
@@ -263,7 +281,11 @@ func (w *replayedAnswerWriter) failedChecksError(answered int) error {
 // fetches them from the auditor's node if file is empty.
 func (a *auditor) tokenKeys(cmd *cobra.Command, file string) ([]node.TokenKey, error) {
 	if file != "" {
-		return node.LoadTokenKeys(file)
+		keys, err := node.LoadTokenKeys(file)
+		if _, isUnreadable := errors.AsType[*fs.PathError](err); isUnreadable {
+			err = fmt.Errorf("%w; specify a copy of the hub's token.keys file", err)
+		}
+		return keys, err
 	}
 	c, err := dial(cmd)
 	if err != nil {

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// validateOutputFile returns an error if the file that a flag names cannot be created at that path.
+// An audit may take an hour, so commands call it before they start. An empty path is valid.
+func validateOutputFile(flag, path string) error {
+	if path == "" {
+		return nil
+	}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return bilingual.Errorf("--%s：%s 是目录，请指定文件名", "%s: %s is a directory; specify a file name", flag, path)
+	}
+	dir := filepath.Dir(path)
+	switch info, err := os.Stat(dir); {
+	case errors.Is(err, fs.ErrNotExist):
+		return bilingual.Errorf("--%s：目录 %s 不存在，请先创建或改用其他目录", "%s: the directory %s does not exist; create it, or choose another", flag, dir)
+	case err != nil:
+		return fmt.Errorf("%s: %w; choose another directory", flag, err)
+	case !info.IsDir():
+		return notDirectoryError(flag, dir)
+	}
+	return nil
+}
+
+// validateDirectory returns an error if a file is in the way of the directory that a flag names. The
+// directory need not exist yet. An empty path is valid.
+func validateDirectory(flag, path string) error {
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
+			return nil
+		} else if err == nil {
+			return notDirectoryError(flag, path)
+		}
+	}
+	return nil
+}
+
+func notDirectoryError(flag, path string) error {
+	return bilingual.Errorf("--%s：%s 是文件而不是目录，请改用目录", "%s: %s is a file, not a directory; choose a directory", flag, path)
+}
+
+// renamedFieldError is an error whose text names another field than the error that it wraps.
+type renamedFieldError struct {
+	error
+	text string
+}
+
+func (e renamedFieldError) Error() string { return e.text }
+
+func (e renamedFieldError) Unwrap() error { return e.error }
+
+// renameField replaces the field name at the start of each line of err. Code that several commands
+// share cannot know which flag a value came from.
+func renameField(err error, field, flag string) error {
+	if err == nil {
+		return nil
+	}
+	return renamedFieldError{err, strings.ReplaceAll("\n"+err.Error(), "\n"+field+": ", "\n"+flag+": ")[1:]}
+}
+
+// warnOfUnknownCommandKind warns if no kind of command has the name. This is not an error, because
+// released versions accept any name.
+func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
+	var names []string
+	for number := range 256 {
+		if kind := risk.CommandKind(number); kind.Protocol() > 0 {
+			if kind.String() == name {
+				return
+			}
+			names = append(names, kind.String())
+		}
+	}
+	hint := rules.Suggest(name, names)
+	if hint == "" {
+		hint = "; use one of " + strings.Join(names, ", ")
+	}
+	note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
+}
