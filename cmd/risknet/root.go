@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -44,6 +43,9 @@ To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 			if err := missingFlagsError(cmd); err != nil {
 				return err
 			}
+			if err := missingChoiceError(cmd); err != nil {
+				return err
+			}
 			return followTestClock(cmd)
 		},
 	}
@@ -58,31 +60,6 @@ To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 	explainArguments(root)
 	wrapIntegerFlags(root)
 	return root
-}
-
-// explainArguments adds the usage line to each subcommand's argument errors. It also rewords cobra's
-// misleading "unknown command" error for commands that accept no arguments.
-func explainArguments(cmd *cobra.Command) {
-	if validate := cmd.Args; validate != nil && !cmd.HasSubCommands() {
-		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			err := validate(cmd, args)
-			if err == nil {
-				return nil
-			}
-			if _, isUsageError := errors.AsType[usageError](err); isUsageError {
-				return err
-			}
-			problem := err.Error()
-			if strings.HasPrefix(problem, "unknown command") { // the command accepts only flags
-				problem = fmt.Sprintf("%q is not expected here", args[0])
-			}
-			usage, _, _ := strings.Cut(cmd.UseLine(), " [flags]")
-			return bilingualUsage("命令参数有误，正确写法：%[2]s", "%s; usage: %s", problem, usage)
-		}
-	}
-	for _, child := range cmd.Commands() {
-		explainArguments(child)
-	}
 }
 
 // newCommandGroup returns a command that only has subcommands. This package calls such a command a noun, and its subcommands

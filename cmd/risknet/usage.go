@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -92,6 +94,74 @@ func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 	return err
 }
 
+// missingChoiceError returns an error if a command needs one flag of a group, and none is set. It
+// replaces cobra's message.
+func missingChoiceError(cmd *cobra.Command) (err error) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		for _, group := range f.Annotations["cobra_annotation_one_required"] {
+			names := strings.Fields(group)
+			if slices.ContainsFunc(names, cmd.Flags().Changed) {
+				continue
+			}
+			last := len(names) - 1
+			err = bilingualUsage("请使用以下参数之一：--%[4]s；用法见 %[5]s --help", "%[1]s: one of them is required; add --%[2]s or --%[3]s",
+				strings.Join(names, ", "), strings.Join(names[:last], ", --"), names[last], strings.Join(names, "、--"), cmd.CommandPath())
+		}
+	})
+	return err
+}
+
+// explainArguments replaces cobra's errors about the number of arguments, for cmd and all its
+// subcommands.
+func explainArguments(cmd *cobra.Command) {
+	if validate := cmd.Args; validate != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			err := validate(cmd, args)
+			if _, isUsageError := errors.AsType[usageError](err); err == nil || isUsageError {
+				return err
+			}
+			if cmd.HasSubCommands() && strings.HasPrefix(err.Error(), "unknown command") {
+				return err // unknownCommandError rewords it
+			}
+			return argumentCountError(cmd, args, validate)
+		}
+	}
+	for _, child := range cmd.Commands() {
+		explainArguments(child)
+	}
+}
+
+// argumentCountError returns an error that names the first surplus argument or the first missing
+// one. validate has refused args. If it accepts fewer of them, there are too many.
+func argumentCountError(cmd *cobra.Command, args []string, validate cobra.PositionalArgs) error {
+	usage, _, _ := strings.Cut(cmd.UseLine(), " [flags]")
+	for count, surplus := range slices.Backward(args) {
+		switch {
+		case validate(cmd, args[:count]) != nil:
+		case count == 0:
+			return bilingualUsage("多了参数 %q，正确写法：%s", "%q is not expected here; usage: %s", surplus, usage)
+		default:
+			return bilingualUsage("多了参数 %[1]q（最多 %[4]d 个），正确写法：%[3]s", "%[1]q is not expected here, because the command takes at most %[2]s; usage: %[3]s",
+				surplus, countText(count, "argument"), usage, count)
+		}
+	}
+	if names := requiredArguments(cmd.Use); len(args) < len(names) {
+		return bilingualUsage("缺少参数 %s，正确写法：%s", "the argument %s is missing; usage: %s", names[len(args)], usage)
+	}
+	return bilingualUsage("缺少参数，正确写法：%s", "an argument is missing; usage: %s", usage)
+}
+
+// flagOrOptionalPart matches the parts of a usage line that are not required arguments: a flag
+// with its value, a part in brackets, and the dots that mean repetition.
+var flagOrOptionalPart = regexp.MustCompile(`\{?--\S+( [^-\s]\S*)?|\[[^]]*\]|\.\.\.|…`)
+
+// requiredArguments returns the names of the required arguments in a usage line, such as FILE in
+// "import --kind KIND FILE". If the line has several forms, it reads the first.
+func requiredArguments(use string) []string {
+	firstForm, _, _ := strings.Cut(use, " | ")
+	return strings.Fields(flagOrOptionalPart.ReplaceAllString(firstForm, ""))[1:]
+}
+
 // unknownCommandError replaces cobra's error for an unknown command. It returns any other error
 // unchanged.
 func unknownCommandError(root *cobra.Command, err error) error {
@@ -129,10 +199,7 @@ func usageInChinese(cmd *cobra.Command, text string) string {
 	help := "用法见 " + cmd.CommandPath() + " --help"
 	field, problem, hasField := strings.Cut(text, ": ")
 	isMissing := strings.HasPrefix(problem, "is missing") || strings.HasPrefix(problem, "are missing")
-	switch _, group, isGroup := strings.Cut(text, "at least one of the flags in the group ["); {
-	case isGroup: // this message comes from cobra
-		group, _, _ = strings.Cut(group, "]")
-		return "请使用以下参数之一：--" + strings.ReplaceAll(group, " ", "、--") + "；" + help
+	switch {
 	case hasField && isMissing:
 		return "缺少参数：请用 --" + strings.ReplaceAll(field, ", ", " 和 --") + " 指定；" + help
 	case hasField && !strings.Contains(field, " "):
