@@ -104,13 +104,15 @@ func colourize(word string) string {
 func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) }
 
 // confirm prompts the user and returns an error unless the user agrees. If yes is true, it skips the prompt.
+// Without a terminal, it prints the question, so that the user knows what --yes would confirm.
 func confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 	if yes {
 		return nil
 	}
 	question := fmt.Sprintf(format, args...)
 	if !isTerminal(os.Stdin) {
-		return bilingualUsage("该操作需要确认，同意请加 --yes", "yes: confirmation is required; add --yes if you agree: %s", question)
+		note(cmd, "%s", question)
+		return bilingualUsage("该操作需要确认，但标准输入不是终端，无法询问；同意请加 --yes", "yes: confirmation is required, but standard input is not a terminal; add --yes if you agree")
 	}
 	answer, err := askLine(cmd, "%s [y/N] ", question)
 	if err != nil {
