@@ -78,7 +78,7 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 }
 
 func invalidTimeError(text string) error {
-	return bilingual.Errorf("%q 不是有效时间，请按 2026-01-31 12:00 填写", "%q is not a time; write 2026-01-31, 2026-01-31T12:00:00+08:00 or milliseconds since 1970", text)
+	return bilingual.Errorf("%q 不是有效时间，请按 2026-01-31 12:00 填写", "%q is not a time; write 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00+08:00", text)
 }
 
 // parseCommonTime is the fast path of ParseSpan. It handles the two formats that nearly all payment
@@ -134,7 +134,7 @@ func parseIntegerTime(text string, n int64, zone *time.Location) (Span, error) {
 	if day, err := time.Parse("20060102", text); err == nil && day.UnixMilli() >= 0 && day.Year() < 2200 {
 		return daySpan(day, zone), nil
 	}
-	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q is an ambiguous or invalid time; write a date such as 2026-01-31, or milliseconds since 1970", text)
+	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q is an ambiguous or invalid time; write a date such as 2026-01-31, or a time such as 2026-01-31 12:00", text)
 }
 
 // parseSheetTime converts a fractional spreadsheet day number, rounding to the second.

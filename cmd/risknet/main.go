@@ -38,7 +38,7 @@ func run(args []string) int {
 	if status, ok := errors.AsType[adviceStatus](err); ok {
 		return int(status)
 	}
-	err = unknownCommandError(root, err)
+	err = rewordRefusedTime(unknownCommandError(root, err))
 	_, isUsageError := errors.AsType[usageError](err)
 	text := err.Error()
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {

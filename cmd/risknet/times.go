@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -44,6 +45,33 @@ func parsePastPeriodWithEndFlag(endFlag, from, to string, now time.Time) (start,
 func timeError(flag string, err error) error {
 	return bilingualUsage("--%s 有误：%v", "%s: %v", flag, err)
 }
+
+// These patterns match a node's refusals of the time of a payment or an outcome.
+var (
+	paymentTimeAhead = regexp.MustCompile(`^payment\.time_ms: (\S+) is more than a day ahead of this node's clock \((\S+)\)`)
+	timeOutOfRange   = regexp.MustCompile(`^(?:payment\.time_ms|at_ms): (\d+) is (?:in the year|not a time in the past)`)
+)
+
+// rewordRefusedTime rewords a node's refusal of the time in --time. The node's text is meant for
+// programs, which send milliseconds, but the user typed a date. Any other error is returned unchanged.
+func rewordRefusedTime(err error) error {
+	if match := paymentTimeAhead.FindStringSubmatch(err.Error()); match != nil {
+		return bilingual.Errorf("交易时间 %s 比节点时钟（%s）晚一天以上，请核对日期", "time: %s is more than a day ahead of the node's clock (%s); correct the date", match[1], match[2])
+	}
+	match := timeOutOfRange.FindStringSubmatch(err.Error())
+	if match == nil {
+		return err
+	}
+	millis, _ := strconv.ParseInt(match[1], 10, 64)
+	if millis < earliestAcceptedMillis {
+		return bilingual.Errorf("时间 %s 过早，请核对日期", "time: %s is too long ago; correct the date", timeWithZone(time.UnixMilli(millis)))
+	}
+	return bilingual.Errorf("时间 %s 尚未到来，请填写过去的时间", "time: %s is in the future; specify a time in the past", timeWithZone(time.UnixMilli(millis)))
+}
+
+// earliestAcceptedMillis is the earliest time of a payment or an outcome that a node accepts, in
+// September 2001.
+const earliestAcceptedMillis = 1_000_000_000_000
 
 // parseTimeOfDay parses a time of day such as 18:00 and returns its most recent occurrence.
 func parseTimeOfDay(text string, now time.Time) (t time.Time, ok bool) {
