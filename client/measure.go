@@ -19,6 +19,9 @@ const metricsTimeout = 10 * time.Second
 type ServerUse struct {
 	Checks int64   // answered
 	CPU    float64 // seconds of all its processors; 0 where its system does not tell
+	// AllowsNotStored is the number of "allow" answers that the node did not store as decisions. It
+	// is 0 for an older node that does not count them.
+	AllowsNotStored int64
 }
 
 // ServerUse reads the metrics of the asked node.
@@ -34,6 +37,9 @@ func (c *Client) ServerUse(ctx context.Context) (use ServerUse, err error) {
 	use.Checks = int64(checks)
 	if cpu, err := sumMetric(bytes.NewReader(text), "process_cpu_seconds_total"); err == nil {
 		use.CPU = cpu
+	}
+	if leftOut, err := sumMetric(bytes.NewReader(text), "risknet_decisions_left_out_total"); err == nil {
+		use.AllowsNotStored = int64(leftOut)
 	}
 	return use, nil
 }

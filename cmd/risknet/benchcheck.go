@@ -28,6 +28,8 @@ type benchCheckJSON struct {
 	Refused int64   `json:"refused"`
 	// ServerCPU is the node's CPU time per check, in microseconds. Zero means unknown.
 	ServerCPU float64 `json:"server_cpu_us"`
+	// NotStored is the number of "allow" answers that the node did not store as decisions.
+	NotStored int64 `json:"not_stored"`
 	// With --rate, Rate and Unsent are set. Otherwise Uncorrected is set.
 	Rate        float64          `json:"rate,omitempty"`
 	Unsent      int64            `json:"unsent,omitempty"`
@@ -66,6 +68,10 @@ Some fields of the JSON output:
   unsent         scheduled checks that were still waiting for a free caller when the time ran out
   refused        checks that the overloaded node refused; they count as neither answers nor errors
   server_cpu_us  the node's CPU time per answered check, in microseconds
+  not_stored     "allow" answers that the node did not store as decisions
+
+A node stores only as many "allow" answers per second as its setting decisions.allowed permits. Above
+that rate, the figures do not include the cost of storing every answer.
 
 The benchmark changes the network's data. Unless --hits is 0, it first reports made-up devices for the
 checks to find. These listings expire after an hour. With --rules, it also activates its own rule set.
@@ -135,6 +141,7 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 		}
 		out := o.summarizeResult(&result, latency[0].latency)
 		out.ServerChecks = after.Checks - before.Checks
+		out.NotStored = after.AllowsNotStored - before.AllowsNotStored
 		if out.ServerChecks > 0 {
 			out.ServerCPU = (after.CPU - before.CPU) * 1e6 / float64(out.ServerChecks)
 		}
@@ -175,5 +182,9 @@ func (out *benchCheckJSON) print(w io.Writer) {
 		formatCount(int64(out.ChecksPerSecond)), formatCount(out.Checks), out.Seconds, formatCount(out.ServerChecks), formatCount(out.Errors), formatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
 	if out.Rate > 0 {
 		fmt.Fprintf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
+	}
+	if out.NotStored > 0 {
+		fmt.Fprintf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second\n",
+			formatCount(out.NotStored), formatCount(out.ServerChecks))
 	}
 }
