@@ -16,11 +16,16 @@ var (
 	whiteListWords = regexp.MustCompile(`(?i)白名单|[已被均](?:解除|移出|移除|撤销|删除|失效)|不再列入|(?:解除|移出|移除|撤销|豁免)名单|^(?:以下|下列).*(?:解除|移出|移除|撤销|豁免|失效)|white ?list|allow ?list|no longer listed|delisted|following.*(?:cleared|removed|lifted|released|revoked|withdrawn)`)
 	// introducesNextLines matches a comment that introduces the lines below it. Other comments may
 	// mention a white list harmlessly.
-	introducesNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)[:：]?$`)
+	introducesNextLines = regexp.MustCompile(`(?i)^(?:以下|下列|下面|the following|following|below)|^(?:白名单|white ?list|allow ?list)(?:[:：]?$|\s*[(（]| (?:with|without|except|excluding)\b)`)
 	// identifierPattern matches text that is an identifier rather than a caption, such as
 	// whitelist.example.com.
-	identifierPattern    = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
-	harmlessMentionWords = regexp.MustCompile(`(?i)黑白|不含|不包括|除外|剔除|^注|^备注|^说明|excluding|except|without`)
+	identifierPattern = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
+	// harmlessPhrases matches the parts of a caption that do not describe the rows. These are mainly
+	// exclusions, such as "without the white list". An exclusion ends with its clause.
+	harmlessPhrases = regexp.MustCompile(`(?i)黑白名单|[^\s,;:()，；：（）]*(?:除外|剔除)(?:$|[,;.)，；。）])` +
+		`|(?:不含|不包括|剔除|\b(?:excluding|except|without)\b)[:：]?(?:[^,;:()，；：（）—–-]|\b-\b)*`)
+	// noteLabel matches the label of a note, but not a word that begins like one, such as 注册.
+	noteLabel = regexp.MustCompile(`^(?:注意事项|注[意释]?|备注|说明)[0-9\s:：.、]+`)
 )
 
 // maxCaptionWidth is the maximum width of a caption, counting a Chinese character as two. Longer
@@ -33,7 +38,14 @@ func fitsCaption(text string) bool {
 
 // announcesWhiteList reports whether a caption says that the rows must not be blacklisted.
 func announcesWhiteList(caption string) bool {
-	return fitsCaption(caption) && whiteListWords.MatchString(caption) && !harmlessMentionWords.MatchString(caption) && !identifierPattern.MatchString(caption)
+	if !fitsCaption(caption) {
+		return false
+	}
+	text := strings.TrimPrefix(caption, noteLabel.FindString(caption))
+	if isNote := text != caption; isNote && !introducesNextLines.MatchString(text) {
+		return false
+	}
+	return whiteListWords.MatchString(text) && !identifierPattern.MatchString(text) && whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
 }
 
 // mayBeWhiteList is a quick test that excludes most lines before the slower announcesWhiteList.

@@ -21,6 +21,7 @@ func TestWhiteListIsRefused(t *testing.T) {
 	}
 	for text, wantErr := range map[string]bool{
 		longList: false, longList + "以下IP已解除\n203.0.113.8\n": true, longList + "# the following were delisted\n203.0.113.8\n": true, longList + "# 白名单：\n203.0.113.8\n": true,
+		"# White list without expiry\n" + longList: true, "White list without expiry\n" + longList: true,
 		longList + "# to be delisted write to us\n203.0.113.8\n": false, longList + "whitelist.example.org\n": false, longList + "whitelist@example.org\n": false,
 	} {
 		expectRefusal(t, "list without columns", text, RowOptions{Format: FormatValues, Fields: []string{"value", "delisted"}, Identity: "value"}, wantErr)
@@ -32,6 +33,18 @@ func TestWhiteListIsRefused(t *testing.T) {
 		`{"ip":"203.0.113.7","note":"已解除"}` + "\n" + `{"ip":"203.0.113.8"}`:                                                             false,
 	} {
 		expectRefusal(t, "JSON lines", text, RowOptions{Format: FormatNDJSON, Fields: []string{"ip", "note", "delisted"}}, wantErr)
+	}
+}
+
+// A word such as "without" makes a caption harmless only if it excludes the white list itself.
+func TestExclusionInCaption(t *testing.T) {
+	for caption, wantErr := range map[string]bool{
+		"White list without expiry": true, "White list except test shops": true, "Whitelist exceptions": true, "Shops without expiry (white list)": true, "Shops without expiry - white list": true,
+		"白名单（不含已过期商户）": true, "白名单（测试商户除外）": true, "白名单剔除过期商户": true, "注册商户白名单": true, "注：以下商户已解除": true,
+		"Blacklist without the white list": false, "Blacklist (except: delisted shops)": false, "Blacklist without expiry": false,
+		"黑名单（白名单商户除外）": false, "黑名单（已剔除白名单）": false, "黑名单（白名单已剔除）": false, "以下商户（不含已解除）": false, "注：白名单另行下发": false,
+	} {
+		expectRefusal(t, "caption", caption+"\nip,note\n203.0.113.7,x\n", RowOptions{Fields: []string{"value", "ip", "note", "delisted"}}, wantErr)
 	}
 }
 
