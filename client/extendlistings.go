@@ -219,6 +219,9 @@ func (run *importRun) sendExtension(buffer *importBuffer, command *risk.Extend, 
 		default:
 			run.result.Unchanged++
 		}
+		if outcome.Status != risk.Refused.String() {
+			run.result.recordExisting(l.id())
+		}
 		if outcome.Suspended {
 			run.result.Suspended++
 		}

@@ -156,11 +156,15 @@ type ImportResult struct {
 	From uint64
 	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
 	CanUndo bool
+	// LacksUndo is set if the network's protocol is older than [UndoProtocol].
+	LacksUndo bool
 
 	// Suspended is the number of records whose listings the hub has suspended. These listings stay suspended.
 	Suspended int
 
 	hasUnansweredCommand bool // an interrupted command may still reach the ledger
+
+	existing *listingSet // listings that the records matched; may be nil
 }
 
 const (

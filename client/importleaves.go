@@ -63,6 +63,8 @@ func (r positionRecorder) Do(ctx context.Context, params risk.Params, items []ri
 // move the end of the range but never its start.
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
+	protocol := run.codeTableChoice.protocol // zero without PrepareImport
+	result.LacksUndo = protocol != 0 && protocol < UndoProtocol
 	if run.ledgerSizeAfterExtend > result.Size {
 		result.includeLedgerIndex(run.ledgerSizeAfterExtend - 1)
 	}

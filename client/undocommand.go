@@ -19,12 +19,17 @@ func (r *ImportResult) LedgerRange() string {
 	return undoRange(r.From, r.Size) // Size is the end of the range
 }
 
-// UndoCommand returns the command line that undoes the import, or "" if nothing changed.
+// UndoCommand returns the command line that undoes the import, or "" if nothing changed. If
+// LacksUndo is set, the command only ends the new listings, as false reports. It is then "" if there
+// are no new listings.
 func (r *ImportResult) UndoCommand() string {
-	if r.CanUndo {
-		return "risknet list undo " + r.LedgerRange()
+	switch {
+	case !r.CanUndo, r.LacksUndo && r.Accepted == 0:
+		return ""
+	case r.LacksUndo:
+		return "risknet list undo " + r.LedgerRange() + " --as-errors"
 	}
-	return ""
+	return "risknet list undo " + r.LedgerRange()
 }
 
 // includeLedgerIndex extends the import's ledger range to include leaf.

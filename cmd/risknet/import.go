@@ -65,7 +65,8 @@ lines are imported. One line can have several identifiers, such as a merchant an
 number. Such identifiers form a case: they count as one report, and their listings end together.
 
 You can safely run an interrupted import again, because listings with the same data stay
-unchanged. A later import renews the listings that are still in the file.
+unchanged. Each run prints its own undo command. A later import renews the listings that are still
+in the file.
 
 Dates without a time zone are read in this machine's zone. A listing that expires on a date
 stays in force until the end of that day.
@@ -172,6 +173,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		noteUnfinished(cmd, result, rejects)
 		return err
 	}
+	noteEarlierRuns(cmd, c, im.Reporter, result)
 	out := newImportJSON(result, rejects, time.Since(start))
 	out.LeftOut, out.Paid = lines.SkippedByReason(), comparisonResult
 	err = emit(cmd, out, func(w io.Writer) { printImport(w, result, rejects, o.dryRun) })
@@ -217,6 +219,8 @@ func onlyLiftingFailed(err error) bool {
 func noteUnfinished(cmd *cobra.Command, r client.ImportResult, rejects *rejectsFile) {
 	if r.Accepted > 0 {
 		note(cmd, "%s", inLocale("import: "+countText(r.Accepted, "listing")+" accepted before the interruption; run the command again to continue", "导入中断前已报送 "+formatCount(r.Accepted)+" 条；请再次运行以继续"))
+	} else if r.CanUndo {
+		note(cmd, "%s", inLocale("import: some listings were changed before the interruption; run the command again to continue", "导入中断前已变更部分名单记录；请再次运行以继续"))
 	}
 	noteUndoCommand(cmd, r)
 	if writesDraft(cmd) && r.Rejected > 0 {
@@ -426,11 +430,11 @@ type importJSON struct {
 
 	LeftOut map[string]int         `json:"left_out,omitempty"` // skipped records of a published list, by reason
 	Paid    *paymentComparisonJSON `json:"paid,omitempty"`     // comparison of the list with earlier payments
-	Undo    string                 `json:"undo,omitempty"`     // argument for `risknet list undo`
+	importUndoJSON
 }
 
 func newImportJSON(r client.ImportResult, rejects *rejectsFile, duration time.Duration) importJSON {
-	return importJSON{Undo: r.LedgerRange(), Read: r.Read, Accepted: r.Accepted, Unchanged: r.Unchanged, Revised: r.Revised, Extended: r.Extended, Suspended: r.Suspended,
+	return importJSON{importUndoJSON: newImportUndoJSON(r), Read: r.Read, Accepted: r.Accepted, Unchanged: r.Unchanged, Revised: r.Revised, Extended: r.Extended, Suspended: r.Suspended,
 		Rejected: r.Rejected, RejectsFile: rejects.name(), Seconds: duration.Seconds(), Size: r.Size, Ended: r.Ended, Lifted: r.Lifted, Moved: r.Moved, Here: r.Own, Masked: r.Masked}
 }
 

@@ -22,8 +22,8 @@ type inspectionsJSON struct {
 	Ended       int    `json:"ended"`
 	Rejected    int    `json:"rejected"`
 	RejectsFile string `json:"rejects_file"`
-	Size        uint64 `json:"size"`           // ledger size after the import
-	Undo        string `json:"undo,omitempty"` // argument for `risknet list undo`
+	Size        uint64 `json:"size"` // ledger size after the import
+	importUndoJSON
 }
 
 // addInspections sends merchant inspection results to the network, for `risknet attest add`.
@@ -70,7 +70,8 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 		}
 		// A passed inspection counts in result.Ended. If it ended a listing, it also counts in result.Lifted.
 		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
-			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.LedgerRange()}
+			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, importUndoJSON: newImportUndoJSON(result)}
+		noteEarlierRuns(cmd, c, signer.Reporter, result)
 		if err := emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
 			printUndoCommand(w, result)

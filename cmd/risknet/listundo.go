@@ -123,6 +123,9 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		changeCount := o.countChanges(plan)
 		printNothing := func(w io.Writer) { fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理")) }
 		if o.dryRun {
+			if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
+				note(cmd, inLocale("without --dry-run, this command would be refused: %v", "不加 --dry-run 时，本命令将被拒绝：%v"), err)
+			}
 			return emit(cmd, out, func(w io.Writer) {
 				if o.printPlan(w, plan); changeCount == 0 {
 					printNothing(w)

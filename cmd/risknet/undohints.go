@@ -52,6 +52,9 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 // reporter's precision, which is the share of its reports that were correct.
 func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 	for i, item := range plan.ImportsToUndoFirst {
+		if o.shouldEndAsErrors { // the protocol cannot undo the later imports
+			break
+		}
 		text := client.UndoCommand(item.From, item.To)
 		if o.reporter != "" {
 			text += " --reporter " + plan.Reporter.String()

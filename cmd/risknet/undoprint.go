@@ -166,15 +166,42 @@ func translateUndoError(err error) error {
 	return err
 }
 
-// printUndoCommand prints the command that undoes an import.
+// importUndoJSON has the ledger range of an import, under the key of the command that works.
+type importUndoJSON struct {
+	Undo         string `json:"undo,omitempty"`           // argument for `risknet list undo`
+	UndoAsErrors string `json:"undo_as_errors,omitempty"` // the same, if it needs --as-errors
+}
+
+func newImportUndoJSON(result client.ImportResult) importUndoJSON {
+	switch {
+	case result.UndoCommand() == "":
+		return importUndoJSON{}
+	case result.LacksUndo:
+		return importUndoJSON{UndoAsErrors: result.LedgerRange()}
+	}
+	return importUndoJSON{Undo: result.LedgerRange()}
+}
+
+// printUndoCommand prints the command that undoes an import, as far as the protocol allows.
 func printUndoCommand(w io.Writer, result client.ImportResult) {
-	if result.CanUndo {
-		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), result.UndoCommand())
+	command := result.UndoCommand()
+	switch {
+	case !result.CanUndo:
+	case !result.LacksUndo:
+		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), command)
+	case command == "":
+		fmt.Fprintf(w, inLocale("this cannot be undone, because the network's protocol is below %d; to correct it, import the right data\n", "网络协议低于 %d，无法撤回；如需更正，请导入正确的数据\n"), client.UndoProtocol)
+	default:
+		fmt.Fprintf(w, inLocale("this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n", "网络协议低于 %d，无法撤回；如需终止新增的名单记录（每条计为一次误报）：%s\n"), client.UndoProtocol, command)
 	}
 }
 
 // noteUndoCommand is like printUndoCommand, but writes to standard error. It is used after an
 // interrupted import.
 func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
+	noteListedBefore(cmd, result)
+	if result.UndoCommand() != "" {
+		note(cmd, "%s", inLocale("keep the following command, because the undo command of the next run will not cover this run", "请保存下面的命令：再次运行时给出的撤回命令不包含本次导入"))
+	}
 	printUndoCommand(cmd.ErrOrStderr(), result)
 }
