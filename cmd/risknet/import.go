@@ -329,7 +329,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 	}
 	advice, err := risk.ParseAdvice(name)
 	if err != nil {
-		return nil, bilingualUsage("--here 有误：%v", "here: %v", err)
+		return nil, bilingualUsage("--here 的值 %q 无法识别，请使用：%s", "here: %q is not known; use one of %s", name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
 	}
 	if advice == risk.Allow {
 		return nil, usagef("here: \"allow\" has no effect on an identifier that you list; choose stricter advice, or allow an identifier with \"risknet override put\"")
