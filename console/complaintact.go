@@ -173,6 +173,9 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 		}
 		return nil
 	}
+	if err := client.ValidateComplaintParty(complaint, answer.Act, sealer.Own, sealer.Hub); err != nil {
+		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, err)
+	}
 	needsAuditor := client.NeedsAuditor(complaint, answer.Act, sealer.Hub)
 	if needsAuditor {
 		if author, err = h.withAuditor(pc, author); err != nil {

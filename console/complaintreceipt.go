@@ -19,7 +19,8 @@ const receiptSuffix = " receipt"
 // cancel the complaint is offered only after the user has entered the receipt, as indicated by the
 // query parameter "shown".
 func (h *complaintHandlers) answersNeedingReceipt(pc *pageContext, complaint *apiv1.Complaint, hub string) (answers []option) {
-	if ownReporter := h.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || complaint.Filer != hub {
+	isFiledByHub := complaint.Filer == "" || complaint.Filer == hub // a member sees no filer if it is the hub
+	if ownReporter := h.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || !isFiledByHub {
 		return nil
 	}
 	for _, answer := range []option{

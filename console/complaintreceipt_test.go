@@ -18,7 +18,7 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	node.profile.Reporter, node.network = "1", &apiv1.NetworkResponse{Hub: "2"}
 	node.institutions = []*apiv1.Institution{{Reporter: "3", Role: "member", Stage: "live"}}
 	c := newComplaint(7, "3", "open", "reporter", time.Hour)
-	c.Id, c.Filer = id.String(), "2"
+	c.Id, c.Filer = id.String(), "" // a node does not tell a member that the hub is the filer
 	node.complaints = []*apiv1.Complaint{c}
 	web := openConsole(t, node, "")
 	if page := web.get(200, "complaints/"+c.Id); strings.Contains(page, ` receipt"`) {
@@ -36,6 +36,7 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 	otherReceipt, _ := client.NewComplaintReceipt()
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
 	wantTexts(t, web.postWithDocument(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
+	wantTexts(t, web.post(400, "complaints/"+c.Id, "act", "send_papers", "seen", c.State), "the hub opened this complaint")
 	wantTexts(t, web.post(200, "complaints/"+c.Id, "act", "send_papers receipt", "receipt", receipt, "seen", c.State), "The hub has received your answer")
 	if len(node.forwardedToHub) != 1 || len(node.forwardedToHub[0].Answers) != 1 || node.forwardedToHub[0].Answers[0].Act != "send_papers" || node.forwardedToHub[0].Answers[0].Receipt != receipt {
 		t.Errorf("hub received %+v, want one send_papers answer with the receipt", node.forwardedToHub)

@@ -81,6 +81,9 @@ func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Com
 	if err != nil {
 		return 0, err
 	}
+	if err := client.ValidateComplaintParty(complaint, risk.ShareKeys, sealer.Own, sealer.Hub); err != nil {
+		return 0, err
+	}
 	h.keysMu.RLock()
 	shareStep, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
 	h.keysMu.RUnlock()
