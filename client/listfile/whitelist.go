@@ -22,10 +22,11 @@ var (
 	identifierPattern = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
 	// harmlessPhrases matches the parts of a caption that do not describe the rows. These are mainly
 	// exclusions, such as "without the white list". An exclusion ends with its clause.
-	harmlessPhrases = regexp.MustCompile(`(?i)黑白名单|[^\s,;:()，；：（）]*(?:除外|剔除)(?:$|[,;.)，；。）])` +
-		`|(?:不含|不包括|剔除|\b(?:excluding|except|without)\b)[:：]?(?:[^,;:()，；：（）—–-]|\b-\b)*`)
+	harmlessPhrases = regexp.MustCompile(`(?i)黑白名单|[(（](?:不含|不包括|剔除|excluding|except|without)[^()（）]*[)）]` +
+		`|[^\s,;:()，；：（）]*(?:除外|剔除)(?:$|[,;.)，；。）的])` +
+		`|(?:不含|不包括|剔除|\b(?:excluding|except|without)\b)[:：]?(?:[^,;:()，；：（）的—–-]|\b-\b)*`)
 	// noteLabel matches the label of a note, but not a word that begins like one, such as 注册.
-	noteLabel = regexp.MustCompile(`^(?:注意事项|注[意释]?|备注|说明)[0-9\s:：.、]+`)
+	noteLabel = regexp.MustCompile(`^(?:注意事项|注[意释]?|备注|说明事项|说明)[0-9\s:：.、()（）]+`)
 )
 
 // maxCaptionWidth is the maximum width of a caption, counting a Chinese character as two. Longer
@@ -42,8 +43,13 @@ func announcesWhiteList(caption string) bool {
 		return false
 	}
 	text := strings.TrimPrefix(caption, noteLabel.FindString(caption))
-	if isNote := text != caption; isNote && !introducesNextLines.MatchString(text) {
-		return false
+	if isNote := text != caption; isNote {
+		if !introducesNextLines.MatchString(text) {
+			return false
+		}
+		if end := strings.IndexAny(text, ",，;；"); end >= 0 && strings.Contains(text[:end], "黑名单") { // only the first clause describes the rows
+			text = text[:end]
+		}
 	}
 	return whiteListWords.MatchString(text) && !identifierPattern.MatchString(text) && whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
 }
