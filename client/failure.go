@@ -68,6 +68,9 @@ func connectionCause(message string) string {
 			return "the service at that address is not a node's API; `risknet cluster status` shows the addresses"
 		}
 	}
+	if _, cause, ok := strings.Cut(message, ": connect: "); ok { // the text before it repeats the address
+		return cause
+	}
 	return strings.TrimPrefix(message, "Error while dialing: ")
 }
 

@@ -39,7 +39,7 @@ func importNightly(t *testing.T, n *fakeNetwork, comparer client.ReportComparer,
 	var mu sync.Mutex
 	exceptions := map[string]int64{}
 	// The field Standing supplies the current listings. The field Sync makes the import lift
-	// listings that are not in the rows, and the field Anyway removes the limit on their number.
+	// listings that are not in the rows, and the field Anyway lets the list shrink by more than half.
 	im := &client.Importer{Template: report, Keys: testKeyring(t, 1), To: n.author(), Comparer: comparer, Reporter: n.reporter, InFlight: 1,
 		Cases: true, Source: "nightly", Standing: n, Sync: true, Anyway: true,
 		Reject: func(r client.Reject) error {

@@ -184,7 +184,7 @@ func (out *benchCheckJSON) print(w io.Writer) {
 		fmt.Fprintf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
 	}
 	if out.NotStored > 0 {
-		fmt.Fprintf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second\n",
+		fmt.Fprintf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",
 			formatCount(out.NotStored), formatCount(out.ServerChecks))
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -27,10 +26,9 @@ func bilingualCount(n int, english, chinese string) explain.Text {
 	return explain.Textf("%[1]s", "%[2]s", countText(n, english), formatCount(n)+" "+chinese)
 }
 
-// confirmInLocale is like confirm, but asks in the user's language. Without a terminal, the question
-// becomes part of an error's first line, which is always English.
+// confirmInLocale is like confirm, but asks in the user's language.
 func confirmInLocale(cmd *cobra.Command, yes bool, question explain.Text) error {
-	if isChineseLocale() && isTerminal(os.Stdin) {
+	if isChineseLocale() {
 		return confirm(cmd, yes, "%s", question.Chinese())
 	}
 	return confirm(cmd, yes, "%s", question.String())

@@ -17,7 +17,7 @@ var holdFlagByField = map[string]string{"paid_by": "paid-by", "order_amount": "o
 // holdReasonsByCommand holds the values of --reason.
 var holdReasonsByCommand = map[string][]string{"refuse": partner.Refusals, "release": partner.Releases}
 
-// withHoldFlagErrors makes the errors of a hold command and its subcommands name flags and commands.
+// withHoldFlagErrors makes the errors of a hold or warning command name flags and commands.
 // The node's errors name the fields and answers of the API.
 func withHoldFlagErrors(cmd *cobra.Command) *cobra.Command {
 	if run := cmd.RunE; run != nil {

@@ -20,8 +20,8 @@ import (
 )
 
 func newWarningCommand() *cobra.Command {
-	return newCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
-		newWarningSendCommand(), newWarningListCommand(), newWarningSeenCommand(), newWarningDoneCommand())
+	return withHoldFlagErrors(newCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
+		newWarningSendCommand(), newWarningListCommand(), newWarningSeenCommand(), newWarningDoneCommand()))
 }
 
 func warningStateText(w *apiv1.OrderWarning) string {
