@@ -22,7 +22,7 @@ var (
 	identifierPattern = regexp.MustCompile(`[A-Za-z0-9][@/_.][A-Za-z0-9]|^(?i:name)/`)
 	// harmlessPhrases matches the parts of a caption that do not describe the rows. These are mainly
 	// exclusions, such as "without the white list". An exclusion ends with its clause.
-	harmlessPhrases = regexp.MustCompile(`(?i)黑白名单|[(（](?:不含|不包括|剔除|excluding|except|without)[^()（）]*[)）]` +
+	harmlessPhrases = regexp.MustCompile(`(?i)黑白名单|白名单另|[(（](?:不含|不包括|剔除|excluding|except|without)[^()（）]*[)）]` +
 		`|[^\s,;:()，；：（）]*(?:除外|剔除)(?:$|[,;.)，；。）的])` +
 		`|(?:不含|不包括|剔除|\b(?:excluding|except|without)\b)[:：]?(?:[^,;:()，；：（）的—–-]|\b-\b)*`)
 	// noteLabel matches the label of a note, but not a word that begins like one, such as 注册.
@@ -43,13 +43,8 @@ func announcesWhiteList(caption string) bool {
 		return false
 	}
 	text := strings.TrimPrefix(caption, noteLabel.FindString(caption))
-	if isNote := text != caption; isNote {
-		if !introducesNextLines.MatchString(text) {
-			return false
-		}
-		if end := strings.IndexAny(text, ",，;；"); end >= 0 && strings.Contains(text[:end], "黑名单") { // only the first clause describes the rows
-			text = text[:end]
-		}
+	if isNote := text != caption; isNote && !introducesNextLines.MatchString(text) {
+		return false
 	}
 	return whiteListWords.MatchString(text) && !identifierPattern.MatchString(text) && whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
 }

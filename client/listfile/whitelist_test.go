@@ -45,7 +45,7 @@ func TestExclusionInCaption(t *testing.T) {
 		"黑名单（白名单商户除外）": false, "黑名单（已剔除白名单）": false, "黑名单（白名单已剔除）": false, "以下商户（不含已解除）": false, "注：白名单另行下发": false,
 		"黑名单（不含测试商户，白名单商户）": false, "Blacklist (without expired; delisted shops)": false, "白名单除外的商户": false, "白名单已剔除的黑名单": false,
 		"备注：以下为黑名单，白名单另行下发": false, "注（1）白名单另行下发": false, "说明事项：白名单另行下发": false,
-		"不含过期商户的白名单": true, "注：以下商户经核实，已解除": true,
+		"不含过期商户的白名单": true, "注：以下商户经核实，已解除": true, "注：以下商户曾列入黑名单，现已解除": true,
 	} {
 		expectRefusal(t, "caption", caption+"\nip,note\n203.0.113.7,x\n", RowOptions{Fields: []string{"value", "ip", "note", "delisted"}}, wantErr)
 	}
