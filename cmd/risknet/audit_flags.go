@@ -53,25 +53,6 @@ func notDirectoryError(flag, path string) error {
 	return bilingual.Errorf("--%s：%s 是文件而不是目录，请改用目录", "%s: %s is a file, not a directory; choose a directory", flag, path)
 }
 
-// renamedFieldError is an error whose text names another field than the error that it wraps.
-type renamedFieldError struct {
-	error
-	text string
-}
-
-func (e renamedFieldError) Error() string { return e.text }
-
-func (e renamedFieldError) Unwrap() error { return e.error }
-
-// renameField replaces the field name at the start of each line of err. Code that several commands
-// share cannot know which flag a value came from.
-func renameField(err error, field, flag string) error {
-	if err == nil {
-		return nil
-	}
-	return renamedFieldError{err, strings.ReplaceAll("\n"+err.Error(), "\n"+field+": ", "\n"+flag+": ")[1:]}
-}
-
 // warnOfUnknownCommandKind warns if no kind of command has the name. This is not an error, because
 // released versions accept any name.
 func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {

@@ -38,25 +38,21 @@ func direction(received bool) string {
 // delay the payout for a purchase order. h.Words and h.AnswerWords are the notes in the request
 // and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
-	if isChineseLocale() {
-		printHoldInChinese(w, h)
-		return
-	}
-	requestText := "you ask " + h.Partner
+	requestText := fmt.Sprintf(inLocale("you ask %s", "本机构请求 %s "), h.Partner)
 	if h.Received {
-		requestText = h.Partner + " asks you"
+		requestText = h.Partner + inLocale(" asks you", " 请求本机构")
 	}
-	fmt.Fprintf(w, "%s  %s to hold %s of order %s\n", h.Id, requestText, partner.Amount(h.Amount, h.Currency), oneLine(h.Order))
+	fmt.Fprintf(w, inLocale("%s  %s to hold %s of order %s\n", "%[1]s  %[2]s止付订单 %[4]s 的 %[3]s\n"), h.Id, requestText, partner.Amount(h.Amount, h.Currency), oneLine(h.Order))
 	fmt.Fprintf(w, "  %s\n", holdText(h))
-	fmt.Fprintf(w, "  why: %s\n", reasonText(h.Code, h.Words))
+	fmt.Fprintf(w, "  %s\n", inLocale("why: "+reasonText(h.Code, h.Words), "原因："+reasonInChinese(h.Code, h.Words)))
 	if h.Reference != "" {
-		fmt.Fprintf(w, "  reference %s, until %s\n", oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
+		fmt.Fprintf(w, inLocale("  reference %s, until %s\n", "  文书编号 %s，止付至 %s\n"), oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
 	}
 	if h.Group != "" {
-		fmt.Fprintf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
+		fmt.Fprintf(w, inLocale("  requested together with other orders of the merchant, in group %s\n", "  与该商户的其他订单一并请求，批量止付请求编号 %s\n"), h.Group)
 	}
 	if h.AnswerWords != "" {
-		fmt.Fprintf(w, "  answer: %s\n", oneLine(h.AnswerWords))
+		fmt.Fprintf(w, inLocale("  answer: %s\n", "  答复：%s\n"), oneLine(h.AnswerWords))
 	}
 }
 

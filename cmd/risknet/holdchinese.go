@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
 
 	"github.com/spf13/cobra"
 
@@ -34,28 +33,14 @@ func confirmInLocale(cmd *cobra.Command, yes bool, question explain.Text) error 
 	return confirm(cmd, yes, "%s", question.String())
 }
 
-// printHoldInChinese is the Chinese form of printHold.
-func printHoldInChinese(w io.Writer, h *apiv1.Hold) {
-	requestText := "本机构请求 " + h.Partner + " "
-	if h.Received {
-		requestText = h.Partner + " 请求本机构"
+// reasonInChinese is the Chinese form of reasonText.
+func reasonInChinese(code uint32, comment string) string {
+	riskType, _ := risk.RiskTypeOf(uint16(code))
+	text := fmt.Sprintf("%d %s", code, riskType.Chinese)
+	if comment != "" {
+		text += "：" + oneLine(comment)
 	}
-	fmt.Fprintf(w, "%s  %s止付订单 %s 的 %s\n  %s\n", h.Id, requestText, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h))
-	riskType, _ := risk.RiskTypeOf(uint16(h.Code))
-	fmt.Fprintf(w, "  原因：%d %s", h.Code, riskType.Chinese)
-	if h.Words != "" {
-		fmt.Fprintf(w, "：%s", oneLine(h.Words))
-	}
-	fmt.Fprintln(w)
-	if h.Reference != "" {
-		fmt.Fprintf(w, "  文书编号 %s，止付至 %s\n", oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
-	}
-	if h.Group != "" {
-		fmt.Fprintf(w, "  与该商户的其他订单一并请求，批量止付请求编号 %s\n", h.Group)
-	}
-	if h.AnswerWords != "" {
-		fmt.Fprintf(w, "  答复：%s\n", oneLine(h.AnswerWords))
-	}
+	return text
 }
 
 // holdStateInChinese is the Chinese form of holdStateText.

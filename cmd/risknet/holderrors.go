@@ -44,17 +44,7 @@ func rewordHoldError(cmd *cobra.Command, err error) error {
 	case field == "id" && strings.HasPrefix(problem, "no money is held yet"):
 		return bilingual.Errorf("资金尚未止付，请用 risknet hold place 或 risknet hold refuse 答复", "id: no money is held yet; answer with risknet hold place or risknet hold refuse")
 	case holdFlagByField[field] != "":
-		return rewordedHoldError{err, holdFlagByField[field] + ": " + problem}
+		return renameField(err, field, holdFlagByField[field])
 	}
 	return err
 }
-
-// rewordedHoldError replaces the English text of an error, and keeps its Chinese text.
-type rewordedHoldError struct {
-	cause error
-	text  string
-}
-
-func (e rewordedHoldError) Error() string { return e.text }
-
-func (e rewordedHoldError) Unwrap() error { return e.cause }

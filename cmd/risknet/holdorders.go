@@ -150,7 +150,7 @@ func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, tem
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
-		note(cmd, "%s", sprintfInLocale("%s left out, each because %s", "%s未列入：%s", bilingualCount(leftOut[reason], "payment", "笔交易"), inLocale(reason, skipReasonsInChinese[reason])))
+		note(cmd, "%s", sprintfInLocale("%s left out, each because %s", "%s未列入：%s", bilingualCount(leftOut[reason], "payment", "笔交易"), inLocale(reason, cmp.Or(skipReasonsInChinese[reason], reason))))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
