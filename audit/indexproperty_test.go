@@ -58,7 +58,7 @@ func (history *randomLedger) requireIndexed(id risk.ListingID) {
 	}
 }
 
-// Release e40fe86b has a bug: erasing an old listing also removes a newer listing of the same
+// Release v0.2.0 has a bug: erasing an old listing also removes a newer listing of the same
 // identifier from the index. The next report then creates a third listing instead of revising the
 // second. An auditor cannot see the erased token, but must still accept this honest ledger.
 func TestReplayAcceptsReportAfterHiddenListing(t *testing.T) {

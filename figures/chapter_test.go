@@ -30,7 +30,7 @@ func wantRows(t *testing.T, table *Table, want ...string) {
 }
 
 // The ledger stores hashes of these texts, so they must never change. The text without wallets
-// has the original format, from release e40fe86b.
+// has the original format, from release v0.2.0.
 func TestCommitmentTextIsStable(t *testing.T) {
 	day := newDay("2026-12-03", walletFigure("", "TH", 2, 300), domesticFigure("unionpay", "app", 1, 5))
 	day.Salt = []byte{1, 2}

@@ -177,5 +177,6 @@ const (
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol version that this program supports.
+// ProtocolVersion is the newest protocol version that this program supports. Protocol 8 was
+// released with v0.3.0 and must not change: a new command, field or record needs protocol 9.
 const ProtocolVersion uint32 = 8

@@ -19,7 +19,7 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 		5: {"restore_rules", "switch_rule"},
 		6: {"complain", "answer_complaints", "set_closed_days", "set_sealing_key", "erase", "findings", "item 9"},
 		7: {"set_products", "permits", "close_days"},
-		8: {"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"}, // may grow until the next release; see addedByProtocol8
+		8: {"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"},
 	}
 	got := map[uint32][]string{}
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
@@ -35,8 +35,8 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 	}
 }
 
-// addedByProtocol8 lists what protocol 8 added. New commands, fields and tables belong in protocol
-// 8, because deployed nodes of protocol 7 would refuse or misread them.
+// addedByProtocol8 lists what protocol 8 added. The list is complete since v0.3.0. New commands, fields
+// and tables belong in protocol 9, because deployed nodes would refuse or misread them.
 var addedByProtocol8 = struct {
 	commands, operations, refusals, outcomes, reasons []string
 	tables                                            string // sorted by byte value

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Released versions cannot decompress a snapshot, and they may run until protocol 8 is activated.
+// v0.1.0 and v0.2.0 cannot decompress a snapshot, and they may run until protocol 8 is activated.
 func TestSnapshotIsCompressedFromProtocol8On(t *testing.T) {
 	for protocol, wantPrefix := range map[uint32]string{7: imageMagic, 8: compressedMagic} {
 		log := newTestLogWithProtocol(protocol)

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// corruptState stops a node and simulates the damage that release 13a3970 causes in a network
+// corruptState stops a node and simulates the damage that release v0.1.0 causes in a network
 // created with protocol 3. That release skips the entries that it cannot read. As a result, the
 // Raft log is complete, but the state is empty and marked as up to date.
 func (n *network) corruptState(name string) {

@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// legacySpellings are spellings of identifiers that release 13a3970 accepts and that are now
+// legacySpellings are spellings of identifiers that release v0.1.0 accepts and that are now
 // normalised differently.
 var legacySpellings = []string{
 	"email\tJohn.Smith@example.com", "email\tjose\u0301@example.org", "person\tname/ZHANG, San", "person\tname/买买提•艾力", "person\tHK/ID/A123456(3)",
