@@ -308,7 +308,7 @@ var specialValues = map[string]any{
 	"id": strings.Repeat("1", 32), "reporter": strings.Repeat("2", 32), "network": strings.Repeat("3", 64),
 	"stale.advice": "deny", "log.level": "debug", "log.format": "json", "endpoint": "127.0.0.1:1", "http": "127.0.0.1:2",
 	"listen.raft": "127.0.0.1:1", "listen.api": "127.0.0.1:2", "listen.http": "127.0.0.1:3", "listen.redis": "127.0.0.1:4", "listen.probe": "127.0.0.1:5",
-	"words.currency": []string{"XQQ"}, "words.country": []string{"XQ"},
+	"words.currency": []string{"XQQ"}, "words.country": []string{"XQ"}, "decisions.keep_allowed": "2h",
 	"response_codes.allow": "A1", "response_codes.observe": "A2", "response_codes.step_up": "A3", "response_codes.limit": "A4",
 	"response_codes.delay_settlement": "A5", "response_codes.hold_funds": "A6", "response_codes.deny": "A7",
 }
