@@ -72,7 +72,27 @@ func TestCheckCertificateReportsExpiry(t *testing.T) {
 			if ok != (c.want != "") || ok && (certificateErr.HasExpired != c.wantExpired || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
+			if ok {
+				wantExpiryUnderBothNames(t, err, c.issuedAt.AddDate(1, 0, 0), c.wantExpired)
+			}
 		})
+	}
+}
+
+// wantExpiryUnderBothNames fails unless err has its values under the names of v0.2.0 and of v0.3.0.
+//
+//nolint:staticcheck // the deprecated names are under test
+func wantExpiryUnderBothNames(t *testing.T, err error, endsAt time.Time, hasExpired bool) {
+	t.Helper()
+	got, ok := errors.AsType[*client.CertificateError](err)
+	if !ok {
+		t.Fatalf("got %v, want a CertificateError", err)
+	}
+	if got.EndsAt.Unix() != endsAt.Unix() || got.HasExpired != hasExpired {
+		t.Errorf("EndsAt and HasExpired are %v and %t, want %v and %t", got.EndsAt, got.HasExpired, endsAt, hasExpired)
+	}
+	if got.Ends.Unix() != endsAt.Unix() || got.Over != hasExpired {
+		t.Errorf("Ends and Over are %v and %t, want %v and %t", got.Ends, got.Over, endsAt, hasExpired)
 	}
 }
 
@@ -81,7 +101,8 @@ func TestCheckCertificateReportsExpiry(t *testing.T) {
 func TestRunningProgramUsesRenewedCertificate(t *testing.T) {
 	p := &client.Profile{}
 	ca := newAuthority(t, "net", p)
-	writeCertificate(t, ca, "net", time.Now().AddDate(-1, 0, -1), p)
+	issuedAt := time.Now().AddDate(-1, 0, -1)
+	writeCertificate(t, ca, "net", issuedAt, p)
 	config, err := p.TLS()
 	if err != nil {
 		t.Fatal(err)
@@ -90,6 +111,7 @@ func TestRunningProgramUsesRenewedCertificate(t *testing.T) {
 	if err := connectionError(t.Context(), config, node); err == nil || !strings.Contains(err.Error(), "profile: certificate: "+p.Certificate+" ended at") {
 		t.Errorf("with the expired certificate: %v", err)
 	}
+	wantExpiryUnderBothNames(t, connectionError(t.Context(), config, node), issuedAt.AddDate(1, 0, 0), true)
 	writeCertificate(t, ca, "net", time.Now(), p)
 	if err := os.Chtimes(p.Certificate, time.Time{}, time.Now().Add(time.Minute)); err != nil { // make sure that the change is detected
 		t.Fatal(err)

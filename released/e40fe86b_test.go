@@ -8755,10 +8755,10 @@ func _(x *client.CaseText) {
 }
 
 func _(x *client.CertificateError) {
-	_ = client.CertificateError{File: x.File, EndsAt: *new(time.Time), HasExpired: x.HasExpired}
+	_ = client.CertificateError{File: x.File, Ends: *new(time.Time), Over: x.Over}
 	var _ *string = &x.File
-	var _ *time.Time = &x.EndsAt
-	var _ *bool = &x.HasExpired
+	var _ *time.Time = &x.Ends
+	var _ *bool = &x.Over
 	var _ func(*client.CertificateError) string = (*client.CertificateError).Error
 }
 
@@ -11746,14 +11746,14 @@ func _() {
 }
 
 func _(x *node.Credentials) {
-	_ = node.Credentials{Identity: *new(node.Identity), ReloadError: *new(atomic.Pointer[error])}
+	_ = node.Credentials{Identity: *new(node.Identity), Unusable: *new(atomic.Pointer[error])}
 	var _ *node.Identity = &x.Identity
-	var _ *atomic.Pointer[error] = &x.ReloadError
+	var _ *atomic.Pointer[error] = &x.Unusable
 	var _ func(*node.Credentials, tls.ConnectionState) node.Identity = (*node.Credentials).Caller
 	var _ func(*node.Credentials, []string) error = (*node.Credentials).CheckHosts
 	var _ func(*node.Credentials, net.Conn, ...node.Identity) *tls.Config = (*node.Credentials).ClientTLS
 	var _ func(*node.Credentials) time.Time = (*node.Credentials).Expires
-	var _ func(*node.Credentials, net.Conn) net.Conn = (*node.Credentials).TrackConnection
+	var _ func(*node.Credentials, net.Conn) net.Conn = (*node.Credentials).Follow
 	var _ func(*node.Credentials) *x509.Certificate = (*node.Credentials).Leaf
 	var _ func(*node.Credentials, int) = (*node.Credentials).LimitConnections
 	var _ func(*node.Credentials, net.Listener, int) net.Listener = (*node.Credentials).Listen

@@ -72,21 +72,18 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 	changed, err := k.creds.Reload()
 	switch {
 	case changed:
-		k.creds.ReloadError.Store(nil)
+		identity.SetReloadError(k.creds, nil)
 		k.Log.Info("reloaded the certificate files", "serial", k.creds.Leaf().SerialNumber.Text(16), "expires", k.creds.Expires())
 		*r = reloader{}
 	case err == nil:
-		k.creds.ReloadError.Store(nil)
-		if alarm := k.creds.CheckIssuer(); alarm != nil {
-			k.creds.ReloadError.Store(&alarm)
-		}
+		identity.SetReloadError(k.creds, k.creds.CheckIssuer())
 		*r = reloader{}
 	case err.Error() != r.lastError:
 		*r = reloader{lastError: err.Error()}
 	case !r.isReported:
 		r.isReported = true
 		alarm := fmt.Errorf("the certificate files were changed and cannot be used; the old certificate stays in use until this node restarts: %w", err)
-		k.creds.ReloadError.Store(&alarm)
+		identity.SetReloadError(k.creds, alarm)
 		k.Log.Error("alarm", "error", alarm)
 	}
 	return changed
