@@ -90,7 +90,7 @@ var rooms = map[string][]string{
 	"testnet/sim":          {"api/v1", "risk", "token", "rules", "rules/industry", "node", "client", "testnet"},
 	"testnet/bugs":         {},
 	"testnet/chaos":        {"api/v1", "risk", "token", "rules/industry", "node", "client", "testnet", "fault"},
-	"testnet/frozen":       {"api/v1", "risk", "client"},
+	"testnet/frozen":       {"api/v1", "risk", "client", "internal/frozensums"},
 	"console":              {"api/v1", "escrow", "figures", "figures/workbook", "risk", "rules", "client", "client/listfile", "client/mask", "explain", "fields", "audit", "partner", "textform", "internal/wallclock"},
 	"cmd/risknet":          {"api/v1", "escrow", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock"},
 	"bench/compare":        {"api/v1", "client", "risk"},
@@ -109,6 +109,7 @@ var rooms = map[string][]string{
 	"internal/bilingual":  {},
 	"internal/blame":      {"risk"},
 	"internal/durable":    {},
+	"internal/frozensums": {},
 	"internal/hugepages":  {},
 	"internal/prefetch":   {},
 	"internal/identity":   {},
@@ -121,7 +122,7 @@ var rooms = map[string][]string{
 
 	// What later versions are held to. The tests there import every room.
 	"released":        {},
-	"released/freeze": {},
+	"released/freeze": {"internal/frozensums"},
 }
 
 // everywhere may be imported by each package: errors are made in all of them.

@@ -14,6 +14,9 @@
 //
 // The tests of cmd/risknet read the texts. The command in released/freeze writes all of it.
 //
+// SHA256SUMS has the checksum of each of these files, and of the stored data in
+// testnet/frozen/testdata. A test fails if a file is changed, missing or not listed.
+//
 // What is not held: structs written without field names, numbers that are limits or
 // sizes, and who implements the client interfaces that gRPC generates: each new call
 // adds a method to those, so embed the interface in what stands in for it.

@@ -4,7 +4,8 @@
 //	git worktree add ../old v1.2.0
 //	go run ./released/freeze -name v1.2.0 -tree ../old
 //
-// The same source gives the same bytes under the same version of Go.
+// The same source gives the same bytes under the same version of Go. The command appends
+// their checksums to released/SHA256SUMS, and refuses a release that is frozen already.
 package main
 
 import (
@@ -15,6 +16,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"github.com/risknet/risknet/internal/frozensums"
 )
 
 func main() {
@@ -30,6 +33,10 @@ func main() {
 func run(name, tree string) error {
 	if name == "" {
 		return fmt.Errorf("-name is missing; give the tag or the commit of the release")
+	}
+	written := []string{"released/" + name, "released/" + name + "_test.go"}
+	if err := frozensums.RequireNew(".", written...); err != nil {
+		return err
 	}
 	tree, err := filepath.Abs(tree)
 	if err != nil {
@@ -56,7 +63,10 @@ func run(name, tree string) error {
 	if err := lists(tree, folder); err != nil {
 		return err
 	}
-	return os.WriteFile(folder+"_test.go", text, 0o644)
+	if err := os.WriteFile(folder+"_test.go", text, 0o644); err != nil {
+		return err
+	}
+	return frozensums.Add(".", written...)
 }
 
 // protos copies the .proto files, with which buf compares those of today.

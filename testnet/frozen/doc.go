@@ -18,6 +18,7 @@
 //	killed.tar.gz      the same directories after a SIGKILL while clients were reporting
 //	backup.gz          a backup of the node
 //
-// Each release is frozen only once, with its own program. The recorded keys are safe to publish,
-// because they belong only to this test network.
+// Each release is frozen only once, with its own program. The command appends the checksums of the
+// files to released/SHA256SUMS. The recorded keys are safe to publish, because they belong only to
+// this test network.
 package main

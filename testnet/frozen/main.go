@@ -9,12 +9,14 @@ import (
 	"os/signal"
 	"path/filepath"
 	"time"
+
+	"github.com/risknet/risknet/internal/frozensums"
 )
 
 func main() {
 	program := flag.String("program", "", "path to the released `program` (required)")
 	release := flag.String("release", "", "`name` of the release, such as its commit (required)")
-	outDir := flag.String("out", filepath.Join("testnet", "frozen", "testdata"), "`directory` in which to store the frozen release")
+	outDir := flag.String("out", frozensums.DataDir, "`directory` in which to store the frozen release")
 	flag.Parse()
 	if *program == "" || *release == "" || flag.NArg() > 0 {
 		flag.Usage()
@@ -24,10 +26,26 @@ func main() {
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, freezeTimeout)
 	defer cancel()
-	if err := freeze(ctx, *program, filepath.Join(*outDir, *release)); err != nil {
+	if err := run(ctx, *program, *outDir, *release); err != nil {
 		fmt.Fprintln(os.Stderr, "frozen:", err)
 		os.Exit(1)
 	}
+}
+
+// run freezes a release, and adds the checksums of its files. A recording outside the directory that
+// the tests read is only a trial, and gets no checksums.
+func run(ctx context.Context, program, outDir, release string) error {
+	if filepath.Clean(outDir) != frozensums.DataDir {
+		return freeze(ctx, program, filepath.Join(outDir, release))
+	}
+	dir := frozensums.DataDir + "/" + release
+	if err := frozensums.RequireNew(".", dir); err != nil {
+		return err
+	}
+	if err := freeze(ctx, program, dir); err != nil {
+		return err
+	}
+	return frozensums.Add(".", dir)
 }
 
 // freezeTimeout is generous: freezing a release takes three minutes on two busy cores.

@@ -1,0 +1,130 @@
+package frozensums
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func writeFile(t *testing.T, root, path, text string) {
+	t.Helper()
+	file := filepath.Join(root, path)
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func remove(t *testing.T, root, path string) {
+	t.Helper()
+	if err := os.RemoveAll(filepath.Join(root, path)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func readLines(t *testing.T, root string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, File))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// newModule returns the root of a module in which the release r1 is frozen.
+func newModule(t *testing.T) string {
+	t.Helper()
+	root := t.TempDir()
+	writeFile(t, root, File, "")
+	writeFile(t, root, "released/r1_test.go", programHeader+" from r1.")
+	writeFile(t, root, "released/r1/v1/check.proto", "message")
+	writeFile(t, root, DataDir+"/r1/backup.gz", "data")
+	if err := Add(root, "released/r1_test.go", "released/r1", DataDir+"/r1"); err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+func TestVerifyNamesChangedMissingAndUnlistedFiles(t *testing.T) {
+	for name, c := range map[string]struct {
+		path string
+		text string // empty to remove the file
+		want string // empty if the change is allowed
+	}{
+		"a program is changed":           {"released/r1_test.go", programHeader + " renamed", "was changed"},
+		"a program loses its header":     {"released/r1_test.go", "package released", "was changed"},
+		"data is changed":                {DataDir + "/r1/backup.gz", "other", "was changed"},
+		"a file is removed":              {"released/r1/v1/check.proto", "", "is missing"},
+		"a file is added to a release":   {"released/r1/v1/new.proto", "message", "is not listed"},
+		"a program has no checksum":      {"released/r2_test.go", programHeader, "is not listed"},
+		"a release has no checksums":     {"released/r2/routes.txt", "GET /", "is not listed"},
+		"data has no checksum":           {DataDir + "/r2/backup.gz", "data", "is not listed"},
+		"a test is written by hand":      {"released/values_test.go", "package released", ""},
+		"the freezing command is edited": {"released/freeze/main.go", "package main", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := newModule(t)
+			if c.text == "" {
+				remove(t, root, c.path)
+			} else {
+				writeFile(t, root, c.path, c.text)
+			}
+			err := Verify(root)
+			if c.want == "" && err != nil {
+				t.Errorf("got %v, want no error", err)
+			}
+			if c.want != "" && (err == nil || !strings.Contains(err.Error(), c.path+" "+c.want)) {
+				t.Errorf("got %v, want %q", err, c.path+" "+c.want)
+			}
+		})
+	}
+}
+
+func TestSecondChecksumDoesNotReplaceTheFirst(t *testing.T) {
+	root := newModule(t)
+	writeFile(t, root, "released/r1_test.go", "changed")
+	sum, err := hashFile(root, "released/r1_test.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, root, File, readLines(t, root)+sum+"  released/r1_test.go\n")
+	if err := Verify(root); err == nil || !strings.Contains(err.Error(), "twice") {
+		t.Errorf("got %v, want an error about the second line", err)
+	}
+}
+
+func TestAddKeepsExistingLines(t *testing.T) {
+	root := newModule(t)
+	before := readLines(t, root)
+	writeFile(t, root, "released/r1_test.go", "changed")
+	writeFile(t, root, "released/r2/routes.txt", "abc")
+	if err := Add(root, "released/r2", "released/r1_test.go"); err == nil {
+		t.Error("a listed file was added again")
+	}
+	if err := Add(root, "released/r2"); err != nil {
+		t.Fatal(err)
+	}
+	const newLine = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad  released/r2/routes.txt\n"
+	if got := readLines(t, root); got != before+newLine {
+		t.Errorf("got\n%swant\n%s", got, before+newLine)
+	}
+}
+
+func TestReleaseIsFrozenOnlyOnce(t *testing.T) {
+	root := newModule(t)
+	remove(t, root, "released/r1")
+	writeFile(t, root, "released/r2/routes.txt", "GET /")
+	for path, isNew := range map[string]bool{
+		"released/r1_test.go": false,
+		"released/r1":         false, // removed, but still listed
+		"released/r2":         false, // not listed, but present
+		"released/r":          true,
+	} {
+		if err := RequireNew(root, path); (err == nil) != isNew {
+			t.Errorf("%s: got %v, want new = %t", path, err, isNew)
+		}
+	}
+}
