@@ -1,4 +1,4 @@
-package apiv1
+package apiv1_test
 
 import (
 	"crypto/sha256"
