@@ -1,5 +1,8 @@
 # The standard set of golangci-lint. CI holds new files to it; see .ci/run.
 version: "2"
+run:
+  # The long tests are linted too, and the helpers that only they call are not taken for unused.
+  build-tags: [guides]
 linters:
   exclusions:
     # Errors of Close, of removing files and of printing to a terminal.

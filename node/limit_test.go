@@ -1,3 +1,5 @@
+//go:build guides
+
 package node
 
 import (
@@ -13,25 +15,6 @@ import (
 
 	"github.com/risknet/risknet/internal/await"
 )
-
-// openIdleConnections opens connections and sends nothing.
-func openIdleConnections(t *testing.T, address string, count int) []net.Conn {
-	t.Helper()
-	var conns []net.Conn
-	for range count {
-		conn, err := net.Dial("tcp", address)
-		if err != nil {
-			t.Fatal(err)
-		}
-		conns = append(conns, conn)
-	}
-	t.Cleanup(func() {
-		for _, conn := range conns {
-			conn.Close()
-		}
-	})
-	return conns
-}
 
 // The API port and the HTTP port each get 5,000 idle connections. The node must use little memory for
 // them, and close those that never send anything. It must also limit the connections per certificate.
