@@ -118,6 +118,7 @@ var rooms = map[string][]string{
 	"internal/recordfile": {"internal/durable"},
 	"internal/recordlog":  {"internal/durable"},
 	"internal/tables":     {},
+	"internal/tier":       {},
 	"internal/wallclock":  {},
 
 	// What later versions are held to. The tests there import every room.

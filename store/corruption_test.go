@@ -1,5 +1,3 @@
-//go:build guides
-
 package store
 
 import (
@@ -18,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/internal/tier"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -349,7 +348,7 @@ func (f *fixture) installDamaged(dir string, c corruption) (string, error) {
 // outcomes, as JSON lines.
 func TestDamageIsRefusedOrHarmless(t *testing.T) {
 	t.Parallel()
-	count := 60
+	count := tier.Count(10, 60)
 	if text := os.Getenv("RISKNET_CORRUPTIONS"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil {

@@ -1,0 +1,5 @@
+//go:build !guides
+
+package tier
+
+const hasGuidesTag = false
