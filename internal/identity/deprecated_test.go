@@ -12,16 +12,16 @@ import (
 func TestCertificateErrorCanBeBuiltWithEitherNames(t *testing.T) {
 	endsAt := time.Date(2027, 3, 4, 5, 6, 7, 0, time.UTC)
 	const ends, ended = "tls.pem ends at 2027-03-04T05:06:07Z", "tls.pem ended at 2027-03-04T05:06:07Z"
-	const endsInChinese = "即将到期（2027-03-04）"
+	const endsInChinese, endedInChinese = "即将到期（2027-03-04）", "已过期"
 	for name, c := range map[string]struct {
 		err              CertificateError
 		english, chinese string
 	}{
 		"old names, expires soon": {CertificateError{Ends: endsAt}, ends, endsInChinese},
 		"new names, expires soon": {CertificateError{EndsAt: endsAt}, ends, endsInChinese},
-		"old names, expired":      {CertificateError{Ends: endsAt, Over: true}, ended, CertificateEndedInChinese},
-		"new names, expired":      {CertificateError{EndsAt: endsAt, HasExpired: true}, ended, CertificateEndedInChinese},
-		"one name of each":        {CertificateError{Ends: endsAt, HasExpired: true}, ended, CertificateEndedInChinese},
+		"old names, expired":      {CertificateError{Ends: endsAt, Over: true}, ended, endedInChinese},
+		"new names, expired":      {CertificateError{EndsAt: endsAt, HasExpired: true}, ended, endedInChinese},
+		"one name of each":        {CertificateError{Ends: endsAt, HasExpired: true}, ended, endedInChinese},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.err.File = "tls.pem"

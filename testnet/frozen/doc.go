@@ -6,11 +6,11 @@
 //	go run ./testnet/frozen -program /tmp/risknet -release NAME
 //
 // The command starts a one-node network with the released program and exercises as many features as
-// possible. A second institution's node joins temporarily. Finally, the command queries the
-// blacklist for each line of spellings.tsv, which lists identifiers in various spellings. The
-// recording is written to testdata/NAME:
+// possible. It needs v0.3.0 or later, because it uses protocol 8. A second institution's node joins
+// temporarily. Finally, the command queries the blacklist for each line of spellings.tsv, which
+// lists identifiers in various spellings. The recording is written to testdata/NAME:
 //
-//	release.json       the time of the recording, the last alert, and the last acknowledged reports
+//	release.json       the time of the recording, the last alert and reports, and an import to undo
 //	asked.ndjson       each identifier as it was typed, with the answers
 //	survey.ndjson.gz   the rest of the node's readable state
 //	network.tar.gz     keys, certificates, profiles and the node's configuration

@@ -10,6 +10,7 @@ const secondInstitutionCode = "0188"
 func (s *fixtureBuilder) addInstitutionCodes() {
 	s.run("hub", "", "institution", "code", "add", secondInstitutionCode, secondInstitutionName, "示例", "--kind", "merchant,terminal")
 	s.run("hub", "", "institution", "code", "add", "0189", "--kind", "merchant")
+	s.run("hub", "", "institution", "code", "add", hubCode, "hub", "--kind", "merchant")
 }
 
 // makePermits grants, refuses and revokes acquirers' permits to use payment products.
@@ -22,11 +23,14 @@ func (s *fixtureBuilder) makePermits() {
 	s.run("hub", "", "permit", "revoke", "--product", "pay_score", "--acquirer", "0189", "--reason", "fraud_too_high", "--yes")
 }
 
+// reportedCreditCode is the company of the first case.
+const reportedCreditCode = "91350100M000100Y43"
+
 // reportCases reports two cases that involve the same person. A case is a report with several
 // identifiers.
 func (s *fixtureBuilder) reportCases() {
 	s.run("member-1", `merchant,company,person,phone,note
-0188/4711,91350100M000100Y43,CN-ID/11010519491231002X,+86 138 0013 8000,fixture
+0188/4711,`+reportedCreditCode+`,CN-ID/11010519491231002X,+86 138 0013 8000,fixture
 0188/4712,,CN-ID/11010519491231002X,+86 139 0013 9000,示例
 `, "list", "import", "--format", "csv", "--code", "12", "--column", "merchant=merchant", "--column", "company=company",
 		"--column", "person=person", "--column", "phone=phone", "--column", "note=note", "-")

@@ -59,6 +59,9 @@ type Release struct {
 	LastAlert uint64 `json:"last_alert"`
 	// Acknowledged lists the devices whose reports were acknowledged just before the node was killed.
 	Acknowledged []string `json:"acknowledged"`
+	// UndoableRange is the range of an import that can still be undone, such as "51-57". It is empty
+	// for releases before v0.3.0.
+	UndoableRange string `json:"undoable,omitempty"`
 }
 
 // freeze runs a network with a released program and saves its data in outDir.
@@ -101,7 +104,7 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 // save records the node's state, and saves its data three times: as a backup, after a clean
 // shutdown, and after SIGKILL.
 func (s *fixtureBuilder) save(outDir string) error {
-	var release Release
+	release := Release{UndoableRange: s.undoableRange}
 	facts, err := dialAndSurvey(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", hubAppProfile+".yaml"))
 	if err != nil {
 		return err

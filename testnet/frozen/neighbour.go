@@ -48,6 +48,7 @@ func (s *fixtureBuilder) addSecondInstitution() {
 	s.addSealingKey(secondInstitutionName)
 	s.exchangeHoldRequests() // requests to withhold an order's payment
 	s.sendRequestsToHub()
+	s.makeEscrows()
 	_ = nodeCmd.Process.Signal(syscall.SIGTERM)
 	_ = nodeCmd.Wait() // its exit status does not matter
 

@@ -34,6 +34,9 @@ func TestReleasedProgramStopsAfterProtocolIsRaised(t *testing.T) {
 	if _, err := fmt.Sscanf(out, "protocol %d is in force", &protocol); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	if protocol == int(risk.ProtocolVersion) {
+		t.Skipf("the release supports the newest protocol, %d", protocol)
+	}
 	for protocol++; protocol <= int(risk.ProtocolVersion); protocol++ {
 		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
 		if protocol < min(7, int(risk.ProtocolVersion)) {

@@ -31,10 +31,18 @@ func TestOpenReleasedData(t *testing.T) {
 		t.Run(entry.Name()+"/stopped", func(t *testing.T) {
 			t.Parallel()
 			n := r.open(t, func(dir string, _ node.Config) { unpack(t, r.file(stoppedFile), dir) })
+			if r.hasProtocol8Data() {
+				wantProtocol8Facts(t, r.facts)
+			}
 			n.wantFacts(t, r.facts)
 			n.wantAnswers(t, r.answers)
 			n.verifyLedger(t)
-			n.provokeAlerts(t, r) // last, because it changes the data
+			// The remaining steps change the data.
+			n.provokeAlerts(t, r)
+			if r.hasProtocol8Data() {
+				n.wantKnownPayers(t)
+				n.undoImport(t, r)
+			}
 		})
 		t.Run(entry.Name()+"/killed", func(t *testing.T) {
 			t.Parallel()
@@ -111,10 +119,12 @@ func verifySavedProof(t *testing.T, profiles string) {
 // missingInBackups lists the types of facts (pieces of a node's state) that a backup does not restore.
 // For example, operators must set the limits for approving requests automatically (factPartner)
 // again after a restore.
-var missingInBackups = []string{factAlert, factInbox, factForwardedRequest, factDraft, factVerifiedPayerAdvice, factPartner}
+var missingInBackups = []string{factAlert, factInbox, factForwardedRequest, factDraft, factVerifiedPayerAdvice,
+	factPartner, factHabit, factBrake, factLink}
 
 // filesSavedWithBackup are the files that the manual tells operators to save along with a backup.
-var filesSavedWithBackup = []string{"overrides.json", "exceptions.log", "messages", "figures/", "decisions/"}
+var filesSavedWithBackup = []string{"overrides.json", "exceptions.log", "messages", "figures/", "decisions/",
+	"shared/escrows", "shared/confirmations"}
 
 // restore returns a function that recovers a node from a backup and its saved files, as an operator
 // would.
@@ -151,7 +161,7 @@ func withoutTypes(facts []Fact, types ...string) []Fact {
 // wantFacts fails unless each recorded fact is unchanged. New fields are allowed.
 func (n *openedRelease) wantFacts(t *testing.T, facts []Fact) {
 	t.Helper()
-	currentFacts, err := survey(t.Context(), n.hub, n.localClient, n.now()) // reads the state as facts
+	currentFacts, err := survey(await.Context(t), n.hub, n.localClient, n.now()) // reads the state as facts
 	if err != nil {
 		t.Fatal(err)
 	}

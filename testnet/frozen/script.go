@@ -19,17 +19,20 @@ type fixtureBuilder struct {
 	program string
 	dir     string // working directory
 	err     error
+
+	undoableRange string // see Release.UndoableRange
 }
 
 // reply holds the fields of the program's JSON output that the script needs.
 type reply struct {
-	ID       string `json:"id"`
-	Reporter string `json:"reporter"`
-	Salt     string `json:"salt"`
-	Accepted int    `json:"accepted"`
-	Advice   string `json:"advice"`
-	Listed   bool   `json:"listed"`
-	Reasons  []struct {
+	ID        string `json:"id"`
+	Reporter  string `json:"reporter"`
+	Salt      string `json:"salt"`
+	Accepted  int    `json:"accepted"`
+	Advice    string `json:"advice"`
+	Listed    bool   `json:"listed"`
+	UndoRange string `json:"undo"`
+	Reasons   []struct {
 		Listing string `json:"listing"`
 	} `json:"reasons"`
 	Listings []struct {

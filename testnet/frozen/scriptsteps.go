@@ -33,10 +33,17 @@ rules:
     advice: step_up
     reason: {en: A large payment at night., zh: 夜间大额交易。}
     mode: shadow
+  - id: unusual-amount
+    phase: [pre, in]
+    when: payer.habit_payments >= 10 && payer.excess > 400
+    advice: step_up
+    reason: {en: An unusual amount., zh: 金额异常。}
+    mode: on
 `
 
 // nonDefaultSettings contains the configuration options that a test network normally leaves at
 // their defaults, so that tests can verify that later versions still accept every option.
+// dynamics.subjects is tiny, so that a few payments displace a payer; see habitualPayers.
 const nonDefaultSettings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -45,7 +52,7 @@ raft: {heartbeat: 650ms, election: 650ms, lease: 300ms, commit_timeout: 40ms, tr
   snapshot_threshold: 9000, snapshot_interval: 3m}
 limits: {streams: 250, connections: 4000, connections_each: 500, message: 4000000, submit_wait: 11s, size_wait: 3s, check_wait: 20ms}
 log: {level: warn, format: json}
-dynamics: {subjects: 30000}
+dynamics: {subjects: 8}
 `
 
 // runAll runs the whole script, which exercises as many features as possible.
@@ -61,6 +68,7 @@ func (s *fixtureBuilder) runAll() {
 	s.addQuarantinedInstitution()
 	s.reportEveryNth("hub", "own", 1)
 	s.addTokenKey()
+	s.run(hubAppProfile, "", "escrow", "rekey", escrowedMerchant)
 	s.run("auditor", "", "audit", "verify", "--save", s.networkPath("profiles", savedCheckpoint))
 	s.reportEveryNth("member-1", "own", 2)
 	s.reportEveryNth("third", "copy:fixture feed", 5)
@@ -75,6 +83,9 @@ func (s *fixtureBuilder) runAll() {
 	s.reportCases()
 	s.recordFindings()
 	s.fillInbox()
+	s.makeLinks()
+	s.undoableRange = s.makeUndos()
+	s.rollOutRules()
 	s.submitDailyTotals("hub")
 	s.leaveOpenTasks()
 	s.run("auditor", "", "audit", "prove", "--leaf", "9", "--since", s.networkPath("profiles", savedCheckpoint), "--out", s.networkPath("profiles", savedProof))

@@ -83,6 +83,10 @@ func survey(ctx context.Context, hub, localClient *client.Client, now time.Time)
 	s.readComplaints()
 	s.readPermits()
 	s.readDailyTotals(now)
+	s.readHabits(localClient) // before other checks, because it waits until the counters are loaded
+	s.readBrake(localClient)
+	s.readEscrows(localClient)
+	s.readLinks()
 	s.readInstitutionData(localClient)
 	s.readDrafts(now)
 	return s.facts, s.err
@@ -131,6 +135,9 @@ func (s *surveyor) readNetwork() {
 	s.addError(err)
 	for _, disabled := range sets.GetOff() {
 		s.addMessage("off "+disabled.Rule, disabled)
+	}
+	if staged := sets.GetStaged(); staged != nil {
+		s.addMessage("staged", staged)
 	}
 	for _, set := range sets.GetRuleSets() {
 		s.addMessage(fmt.Sprintf("rules %d", set.Version), set)
