@@ -35,14 +35,16 @@ func TestMain(m *testing.M) {
 		}
 	}
 	testscript.Main(m, map[string]func(){
-		"risknet": main,
-		"jq":      func() { os.Exit(gojq.Run()) }, // for the operations guide; nobody has to install it
-		"issued":  issueOldCertificate,
-		"settle":  runSettlementSystem,
+		"risknet":  main,
+		"jq":       func() { os.Exit(gojq.Run()) }, // for the operations guide; nobody has to install it
+		"issued":   issueOldCertificate,
+		"settle":   runSettlementSystem,
+		"terminal": runTerminal,
 	})
 }
 
-// TestScripts runs most scripts. The longest ones are in TestLongScripts.
+// TestScripts runs the scripts of the main job, and the scripts that need no network.
+// TestLongScripts runs the others.
 func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
 
 // runScripts runs the scripts of a directory. A script may start networks in the subdirectories
