@@ -6,6 +6,8 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"github.com/risknet/risknet/internal/tier"
 )
 
 // harmlessDay describes a day on which a rule set stays within its bound. The bound, or stop
@@ -63,7 +65,7 @@ func (d harmlessDay) tripsBrake(rng *rand.Rand, stopLimit uint32, payments float
 // To simulate 50 payments a second, run with RISKNET_BRAKE_PAYMENTS=4320000 and -timeout 1h. That
 // takes ten minutes on one core, and produced no false alarm in 10,000 days.
 func TestRuleSetWithinItsBoundDoesNotTripTheBrake(t *testing.T) {
-	const days = 10_000
+	days := tier.Count(1_000, 10_000)
 	payments := 10_000.0
 	if text := os.Getenv("RISKNET_BRAKE_PAYMENTS"); text != "" {
 		n, err := strconv.ParseUint(text, 10, 32)

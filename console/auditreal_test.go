@@ -1,3 +1,5 @@
+//go:build guides || browser
+
 package console_test
 
 import (

@@ -1,9 +1,9 @@
+//go:build guides || browser
+
 package console_test
 
 import (
-	"bytes"
 	"errors"
-	"mime/multipart"
 	"os"
 	"regexp"
 	"strings"
@@ -86,22 +86,6 @@ func (n *complaintNetwork) stopPayment(merchant, transaction string) (decision s
 		n.t.Fatal(err)
 	}
 	return answer.DecisionId
-}
-
-// postWithDocument posts a multipart form with one attached document. fields alternates names and
-// values.
-func (web *webClient) postWithDocument(wantStatus int, page, fileName, content string, fields ...string) string {
-	web.t.Helper()
-	var body bytes.Buffer
-	form := multipart.NewWriter(&body)
-	for i := 0; i < len(fields); i += 2 {
-		_ = form.WriteField(fields[i], fields[i+1])
-	}
-	part, _ := form.CreateFormFile("paper", fileName)
-	_, _ = part.Write([]byte(content))
-	_ = form.Close()
-	response, err := web.client.Post(web.baseURL+page, form.FormDataContentType(), &body)
-	return web.readBody(wantStatus, response, err)
 }
 
 var complaintLink = regexp.MustCompile(`/complaints/([0-9a-f]{32})"`)

@@ -1,10 +1,12 @@
 package console_test
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/ed25519"
 	"io"
+	"mime/multipart"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -19,6 +21,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console"
+	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -245,4 +248,31 @@ func TestChinesePagesShowChineseNoteOfListing(t *testing.T) {
 	web := openConsole(t, node, "")
 	web.get(200, "ask?lang=zh-CN")
 	wantTexts(t, web.post(200, "ask", "kind", "ip", "value", "203.0.113.9"), "冒充客服")
+}
+
+// postWithDocument posts a multipart form with one attached document. fields alternates names and
+// values.
+func (web *webClient) postWithDocument(wantStatus int, page, fileName, content string, fields ...string) string {
+	web.t.Helper()
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	for i := 0; i < len(fields); i += 2 {
+		_ = form.WriteField(fields[i], fields[i+1])
+	}
+	part, _ := form.CreateFormFile("paper", fileName)
+	_, _ = part.Write([]byte(content))
+	_ = form.Close()
+	response, err := web.client.Post(web.baseURL+page, form.FormDataContentType(), &body)
+	return web.readBody(wantStatus, response, err)
+}
+
+// waitForText reloads a page until it contains text. Messages between nodes arrive asynchronously.
+func (web *webClient) waitForText(page, text string) string {
+	web.t.Helper()
+	got := ""
+	await.Condition(web.t, page+" has "+text, func() bool {
+		got = web.get(200, page)
+		return strings.Contains(got, text)
+	})
+	return got
 }

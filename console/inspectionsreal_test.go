@@ -1,3 +1,5 @@
+//go:build guides
+
 package console_test
 
 import (
@@ -36,5 +38,3 @@ func TestFirstErrorsOfInspectionFileAreShown(t *testing.T) {
 	wantTexts(t, page, "understood as: line 2: merchant 0102/4711, result better, note x.", `value="店铺=merchant; 结论=result"`)
 	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "map your own headers in the Columns field")
 }
-
-func dateInAMonth() string { return time.Now().AddDate(0, 1, 0).Format(time.DateOnly) }

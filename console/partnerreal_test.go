@@ -1,23 +1,12 @@
+//go:build guides
+
 package console_test
 
 import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/risknet/risknet/internal/await"
 )
-
-// waitForText reloads a page until it contains text. Messages between nodes arrive asynchronously.
-func (web *webClient) waitForText(page, text string) string {
-	web.t.Helper()
-	got := ""
-	await.Condition(web.t, page+" has "+text, func() bool {
-		got = web.get(200, page)
-		return strings.Contains(got, text)
-	})
-	return got
-}
 
 // findID returns the 32-character id that follows the first occurrence of prefix.
 func findID(t *testing.T, page, prefix string) string {

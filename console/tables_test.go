@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -118,3 +119,5 @@ func TestTableInputsAcceptAllFormats(t *testing.T) {
 		}
 	}
 }
+
+func dateInAMonth() string { return time.Now().AddDate(0, 1, 0).Format(time.DateOnly) }

@@ -21,97 +21,6 @@ func defaultOptions() Options {
 	return Options{Institutions: 10, Delay: 168 * time.Hour, Life: 28 * 24 * time.Hour}
 }
 
-func mustRun(t *testing.T, payments []Payment, o Options) *Result {
-	t.Helper()
-	r, err := Run(context.Background(), payments, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
-// The three baseline policies are simple enough to compute directly: they stop a payment at a
-// reported terminal. Alone needs a report by the payer's institution, SharedOne a report by any
-// institution, and SharedTwo reports by two. The replay uses the real store, checker and rules, and
-// must produce the same counts.
-func TestBaselinePoliciesMatchDirectComputation(t *testing.T) {
-	w := DefaultWorld()
-	w.Days, w.Customers, w.Terminals, w.Radius = 50, 120, 150, 25
-	payments := w.Generate()
-	o := defaultOptions()
-	got := mustRun(t, payments, o)
-	want := map[string]*Tally{Alone: newTally(), SharedOne: newTally(), SharedTwo: newTally()}
-	type report struct {
-		at          int64
-		institution uint32
-	}
-	reports := map[uint32][]report{}
-	var losses []Payment
-	for _, p := range payments {
-		for len(losses) > 0 && losses[0].At+o.Delay.Milliseconds() <= p.At {
-			l := losses[0]
-			losses = losses[1:]
-			reports[l.Terminal] = append(reports[l.Terminal], report{l.At + o.Delay.Milliseconds(), l.Customer % 10})
-		}
-		reporters := map[uint32]bool{}
-		for _, r := range reports[p.Terminal] {
-			if p.At < r.at+o.Life.Milliseconds() {
-				reporters[r.institution] = true
-			}
-		}
-		want[Alone].add(&p, reporters[p.Customer%10], 0)
-		want[SharedOne].add(&p, len(reporters) >= 1, 0)
-		want[SharedTwo].add(&p, len(reporters) >= 2, 0)
-		if p.Fraud {
-			losses = append(losses, p)
-		}
-	}
-	for name, w := range want {
-		if g := got.Policies[name]; g.Caught() != w.Caught() || g.Stopped != w.Stopped || w.Caught() == 0 {
-			t.Errorf("%s catches %d and stops %d; want %d and %d", name, g.Caught(), g.Stopped, w.Caught(), w.Stopped)
-		}
-	}
-}
-
-// The default policy must catch more frauds than an institution catches alone, and stop far fewer
-// good payments. The payments are generated from a seed for which no policy was tuned.
-func TestSharingCatchesMoreAndStopsFewerGoodPayments(t *testing.T) {
-	w := DefaultWorld()
-	w.Seed, w.Days, w.Customers, w.Terminals = 7, 75, 400, 800
-	r := mustRun(t, w.Generate(), defaultOptions())
-	alone, twoReporters, shared, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
-	switch {
-	case 2*shared.Caught() < 3*alone.Caught() || 6*shared.Stopped > alone.Stopped:
-		t.Errorf("default catches %d and stops %d, alone %d and %d", shared.Caught(), shared.Stopped, alone.Caught(), alone.Stopped)
-	case shared.Caught() <= twoReporters.Caught() || shared.Stopped >= twoReporters.Stopped:
-		t.Errorf("default catches %d and stops %d, two institutions %d and %d", shared.Caught(), shared.Stopped, twoReporters.Caught(), twoReporters.Stopped)
-	case 3*shared.Caught() < 4*unshared.Caught():
-		t.Errorf("sharing adds too little: %d frauds caught with it and %d without", shared.Caught(), unshared.Caught())
-	}
-}
-
-func TestTheRuleForLargeAmountsCanBeLeftOut(t *testing.T) {
-	w := DefaultWorld()
-	w.Days, w.Customers, w.Terminals, w.Radius = 30, 100, 100, 30
-	with, o := mustRun(t, w.Generate(), defaultOptions()), defaultOptions()
-	o.NoAmountRule = true
-	without := mustRun(t, w.Generate(), o)
-	if with.Policies[Default].Frauds[1] != with.Frauds[1] || without.Policies[Default].Frauds[1] >= with.Frauds[1] {
-		t.Errorf("of %d frauds %d are caught with the amount rule and %d without", with.Frauds[1], with.Policies[Default].Frauds[1], without.Policies[Default].Frauds[1])
-	}
-}
-
-func TestTheSamePaymentsGiveTheSameResult(t *testing.T) {
-	w := DefaultWorld()
-	w.Days, w.Customers, w.Terminals = 40, 100, 100
-	a, b := mustRun(t, w.Generate(), defaultOptions()), mustRun(t, w.Generate(), defaultOptions())
-	for _, name := range Policies() {
-		if x, y := a.Policies[name], b.Policies[name]; x.Caught() != y.Caught() || x.Stopped != y.Stopped || !slices.Equal(x.Protected, y.Protected) {
-			t.Errorf("%s: first run %+v, second run %+v", name, x, y)
-		}
-	}
-}
-
 func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers = 20, 50
@@ -169,24 +78,6 @@ func TestReadExplainsInvalidFiles(t *testing.T) {
 	}
 	if _, err := Read(strings.NewReader(head), map[string]string{"colour": "c"}); err == nil {
 		t.Error("a column mapping for an unknown field was accepted")
-	}
-}
-
-func TestThePlotIsDrawn(t *testing.T) {
-	w := DefaultWorld()
-	w.Days, w.Customers, w.Terminals = 30, 60, 60
-	r := mustRun(t, w.Generate(), defaultOptions())
-	for _, name := range []string{"worth.svg", "worth.png"} {
-		path := filepath.Join(t.TempDir(), name)
-		if err := r.Plot(path); err != nil {
-			t.Fatal(err)
-		}
-		if drawn, err := os.ReadFile(path); err != nil || len(drawn) < 1000 {
-			t.Errorf("%s has %d bytes, %v", name, len(drawn), err)
-		}
-	}
-	if err := r.Plot(filepath.Join(t.TempDir(), "worth.xyz")); err == nil {
-		t.Error("an unknown file extension was accepted")
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build guides
+
 package testnet
 
 import (
@@ -23,16 +25,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/await"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
-
-// submit sends an encoded command to one node, without retries.
-func (n *network) submit(profile, nodeName string, signed []byte) (*apiv1.Receipt, error) {
-	return apiv1.NewCommandsClient(n.conn(profile, nodeName)).Submit(n.ctx, &apiv1.SubmitRequest{Signed: signed})
-}
 
 // wantRefused asserts that err has the given status code and contains the text want. It also
 // asserts that the ledger head of each running node still equals oldHead.
@@ -293,12 +289,6 @@ func (n *network) sendFaultCommand(name, command string) {
 	if err := p.injectFault(name, command); err != nil {
 		n.t.Fatal(err)
 	}
-}
-
-// waitUntil polls a condition until it is true.
-func (n *network) waitUntil(description string, condition func() bool) {
-	n.t.Helper()
-	await.Condition(n.t, description, condition)
 }
 
 func TestIsolatedNodeAnswersAsStaleUntilItIsBack(t *testing.T) {

@@ -92,6 +92,19 @@ func startWithOptions(t *testing.T, o Options) *network {
 	return &network{Local: l, t: t, ctx: ctx}
 }
 
+func (n *network) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// waitUntil polls a condition until it is true.
+func (n *network) waitUntil(description string, condition func() bool) {
+	n.t.Helper()
+	await.Condition(n.t, description, condition)
+}
+
 func (n *network) client(profile, nodeName string) *client.Client {
 	n.t.Helper()
 	c, err := n.Client(profile, nodeName)

@@ -1,3 +1,5 @@
+//go:build guides
+
 package testnet
 
 import (
@@ -20,13 +22,6 @@ func (n *network) dir(name string) string {
 		n.t.Fatal(err)
 	}
 	return planned.Dir
-}
-
-func (n *network) must(err error) {
-	n.t.Helper()
-	if err != nil {
-		n.t.Fatal(err)
-	}
 }
 
 // startAndAwaitReady starts a node and waits until it is ready.

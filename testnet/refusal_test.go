@@ -1,3 +1,5 @@
+//go:build guides
+
 package testnet
 
 import (
@@ -12,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -22,47 +23,6 @@ import (
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
-
-// conn returns a plain gRPC connection to a node, with the certificate of the named profile. Calls
-// on it bypass the validation and retries of package client.
-func (n *network) conn(profile, nodeName string) grpc.ClientConnInterface {
-	n.t.Helper()
-	planned, err := n.planned(nodeName)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	conn, err := n.client(profile, nodeName).Conn(planned.API)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return conn
-}
-
-func (n *network) author(profile string) *client.Author {
-	n.t.Helper()
-	a, err := client.NewAuthor(n.ctx, n.client(profile, "n1"))
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return a
-}
-
-// newListing returns the item and the body of one listing, ready to be signed. If expires is zero,
-// the listing has no expiry date.
-func newListing(expires time.Time, note string) ([]risk.Item, []risk.Body) {
-	content := risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Note: note}
-	data, err := content.Encode()
-	if err != nil {
-		panic(err)
-	}
-	body := risk.NewBody(data)
-	item := risk.Item{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 1, Level: 2, List: risk.ListBlack,
-		Origin: risk.Origin{Kind: risk.OriginOwn}, Commitment: body.Commit()}
-	if !expires.IsZero() {
-		item.Expiry = expires.UnixMilli()
-	}
-	return []risk.Item{item}, []risk.Body{body}
-}
 
 // Each bad command gets a clear error, and leaves the ledger unchanged.
 func TestBadCommandIsRefusedAndNotRecorded(t *testing.T) {

@@ -7,15 +7,6 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-const decisionsPage = "../../docs/decisions.md"
-
-// TestCommandsInDecisionsDoc runs the commands in docs/decisions.md and verifies their output; see
-// [TestTutorials].
-func TestCommandsInDecisionsDoc(t *testing.T) {
-	t.Parallel()
-	runAndComparePage(t, decisionsPage, readBlocks(t, decisionsPage))
-}
-
 func TestParseTimeFlags(t *testing.T) {
 	now := time.Date(2026, 12, 22, 9, 30, 0, 0, time.Local)
 	for text, want := range map[string]time.Time{

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// The slowest tests need the build tag "guides". .ci/run runs them before a change lands.
+// Slow tests need the build tag "guides". .ci/run runs them before a change lands.
 
 // TestOperationsGuide runs the commands in docs/operations.md, from founding a network to an
 // institution's exit. It takes about 90 seconds, during which the nodes of three machines start,
@@ -56,7 +56,7 @@ func releasedBinary(t *testing.T) string {
 // turn.
 func TestSigningGuide(t *testing.T) { runWholeGuide(t, "../../docs/signing.md", 5) }
 
-// TestLongScripts runs the scripts that take longest.
+// TestLongScripts runs the scripts that start a network, except the few in TestScripts.
 func TestLongScripts(t *testing.T) { runScripts(t, "testdata/script/long") }
 
 // runWholeGuide runs all commands on a page in one shell, as a reader would.

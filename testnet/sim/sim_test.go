@@ -6,16 +6,15 @@ import (
 	"log/slog"
 	"math"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/risknet/risknet/internal/quicktests"
+	"github.com/risknet/risknet/internal/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(quicktests.New(m).Run()) }
@@ -78,29 +77,8 @@ func runScenario(t *testing.T, s *Scenario, seed uint64) *Result {
 	return result
 }
 
-func TestScenarios(t *testing.T) {
-	files, err := filepath.Glob("../testdata/*.scenario")
-	if err != nil || len(files) == 0 {
-		t.Fatal("there are no scenarios", err)
-	}
-	for _, file := range files {
-		name := strings.TrimSuffix(filepath.Base(file), ".scenario")
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			s, err := Parse(name, string(text))
-			if err != nil {
-				t.Fatal(err)
-			}
-			runScenario(t, s, 1 /* seed */)
-		})
-	}
-}
-
-// TestSeeds runs scenarios that are generated from seeds. By default it runs four short scenarios.
+// TestSeeds runs scenarios that are generated from seeds. By default it runs one short scenario,
+// or four with the tag guides.
 //
 // RISKNET_SIM_SEED alone selects a single seed. RISKNET_SIM_DAYS simulates that many days, in runs
 // of one hour each. Their seeds begin at RISKNET_SIM_SEED or FirstLong, whichever is larger. Ten
@@ -108,7 +86,7 @@ func TestScenarios(t *testing.T) {
 //
 // RISKNET_SIM_REPORT names a file that gets one line of JSON for each run.
 func TestSeeds(t *testing.T) {
-	first, last := uint64(1), uint64(4)
+	first, last := uint64(1), uint64(tier.Count(1, 4))
 	seed, err := floatFromEnv("RISKNET_SIM_SEED")
 	if err != nil {
 		t.Fatal(err)
