@@ -258,6 +258,9 @@ func (c *stateTxn) commit() error {
 	if err := errors.Join(c.flushPendingListing(), c.writeDueGroups(), c.packLeaves(), c.writeMeta(encoded)); err != nil {
 		return err
 	}
+	if err := m.gen.audit.verify(); err != nil {
+		return err // the commands may have missed records, so their results must not be stored
+	}
 	// If we crash here, nothing was changed, and raft delivers the entries again.
 	fault.Point("store: before commit")
 	if err := c.txn.CommitAt(m.version(), nil); err != nil {

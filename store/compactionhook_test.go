@@ -11,7 +11,8 @@ import (
 func TestCompactionCallsHook(t *testing.T) {
 	options := badgerOptions(t.TempDir(), MinMemTableBytes, discardLogger)
 	var pauses atomic.Int32
-	hook := &compactionHook{Logger: options.Logger, pause: func() { pauses.Add(1) }}
+	audit := newTableAudit(options.Dir, Options{Logger: discardLogger})
+	hook := &compactionHook{Logger: options.Logger, audit: audit, pause: func() { pauses.Add(1) }}
 	db, err := badger.Open(options.WithLogger(hook).WithCompactL0OnClose(true))
 	if err != nil {
 		t.Fatal(err)

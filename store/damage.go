@@ -3,15 +3,14 @@ package store
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
-	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 
+	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/store/sst"
 )
 
@@ -57,15 +56,19 @@ func panickedInBadger() bool {
 // disk, another process, or missing permissions.
 func openError(dir string, err error) error {
 	wrapped := fmt.Errorf("open the state in %s: %w", dir, err)
-	if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "Another process is using") {
+	if strings.Contains(err.Error(), "Another process is using") {
 		return wrapped
 	}
-	for _, cause := range []error{syscall.ENOSPC, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, syscall.EAGAIN, syscall.EWOULDBLOCK} {
-		if errors.Is(err, cause) {
-			return wrapped
-		}
+	return damagedUnlessUnavailable(wrapped)
+}
+
+// damagedUnlessUnavailable converts an error from reading a file into ErrDamaged, unless the file
+// may be intact. The difference matters, because damaged data is discarded.
+func damagedUnlessUnavailable(err error) error {
+	if durable.IsUnavailable(err) {
+		return err
 	}
-	return fmt.Errorf("%w: %w; %s", ErrDamaged, wrapped, damageRemedy)
+	return fmt.Errorf("%w: %w; %s", ErrDamaged, err, damageRemedy)
 }
 
 // checkFiles verifies every table of an open state. Badger itself verifies a block only when it

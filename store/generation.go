@@ -45,6 +45,7 @@ type generation struct {
 	unpacked atomic.Pointer[unpackedTile] // the group of ledger leaves that was decompressed last
 
 	verification *verification
+	audit        *tableAudit
 	choices      choiceCache
 }
 
@@ -98,8 +99,11 @@ func badgerOptions(dir string, memTable int64, log *slog.Logger) badger.Options 
 // openGeneration opens a database directory after verifying its critical tables. The other tables
 // are verified in the background; see verification.
 func openGeneration(dir string, o Options) (g *generation, err error) {
-	g = &generation{dir: dir, log: o.Logger}
+	g = &generation{dir: dir, log: o.Logger, audit: newTableAudit(dir, o)}
 	defer g.recoverBadgerPanic(&err)
+	if err := verifyNoTableWasLost(dir); err != nil {
+		return nil, err
+	}
 	// An empty file left by SIGKILL can prevent badger from opening (badger#2207). The failed
 	// attempt extends the file, so look for empty files first.
 	empty := emptyFiles(dir)
@@ -112,10 +116,11 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 	if err != nil {
 		return nil, err
 	}
-	hook := &compactionHook{Logger: options.Logger, pause: o.compactionGate.Wait}
+	hook := &compactionHook{Logger: options.Logger, audit: g.audit}
 	if o.compactionGate != nil {
-		options.Logger = hook
+		hook.pause = o.compactionGate.Wait
 	}
+	options.Logger = hook
 	db, err := badger.OpenManaged(options)
 	if err != nil && len(empty) > 0 {
 		o.Logger.Warn("removed empty files left by a crash", "files", len(empty), "dir", dir)
@@ -129,7 +134,8 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 	}
 	g.db = db
 	hook.db.Store(db)
-	g.startVerification(unverifiedTables, wasInterrupted)
+	missedCompaction := g.audit.start(db)
+	g.startVerification(unverifiedTables, wasInterrupted || missedCompaction)
 	return g, nil
 }
 

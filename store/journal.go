@@ -28,8 +28,9 @@ import (
 // crash loses only the notes that were not yet written. Alerts are synced before they become
 // visible, because an alert's number must never be reused.
 type Journal struct {
-	journalDB *generation
-	opts      JournalOptions
+	journalDB  *generation
+	opts       JournalOptions
+	lostTables chan error
 
 	mu               sync.Mutex // held during a write
 	counts           atomic.Pointer[journalCounts]
@@ -91,11 +92,12 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	gen, err := openGeneration(dir, Options{Logger: o.Logger, MemTableBytes: MinMemTableBytes})
+	lostTables := make(chan error, 1)
+	gen, err := openGeneration(dir, Options{Logger: o.Logger, MemTableBytes: MinMemTableBytes, lostTables: lostTables})
 	if err != nil {
 		return nil, err
 	}
-	j = &Journal{journalDB: gen, opts: o, changed: make(chan struct{})}
+	j = &Journal{journalDB: gen, opts: o, lostTables: lostTables, changed: make(chan struct{})}
 	if err = gen.waitVerified(context.Background()); err == nil || errors.Is(err, errMergedUnverified) {
 		err = j.load() // an unverified merge may have dropped data; missing alerts count as lost
 	}

@@ -113,7 +113,7 @@ func manifestTables(dir string, manifest badger.Manifest) []tableRef {
 }
 
 func (r *tableRef) damaged(err error) error {
-	return fmt.Errorf("%w: table %s: %w; %s", ErrDamaged, r.path, err, damageRemedy)
+	return damagedUnlessUnavailable(fmt.Errorf("table %s: %w", r.path, err))
 }
 
 // verifyBeforeOpen performs the first step, and returns the tables left for the second. If endsOnly

@@ -59,6 +59,7 @@ type Options struct {
 	Room func(bytes uint64) error
 
 	compactionGate *compactiongate.Gate // set by Open; if nil, compactions are never paused
+	lostTables     chan error           // set by Open; see Store.LostTables
 
 	alter func(key, record []byte) []byte // lets tests change a record before it is written
 }
@@ -95,6 +96,7 @@ func Open(dir string, o Options) (*Store, error) {
 		return nil, err
 	}
 	o.compactionGate = &compactiongate.Gate{}
+	o.lostTables = make(chan error, 1)
 	s := &Store{dir: dir, opts: o, hasher: lthash.NewHasher(), closingSignal: make(chan struct{})}
 	name, err := s.currentStateName()
 	if err != nil {

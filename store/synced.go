@@ -66,7 +66,7 @@ func checkSynced(m *meta) error {
 		return durable.ReplaceFile(filepath.Join(m.gen.dir, syncedFile), encodeSynced(Position{}))
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w; %s", ErrDamaged, err, damageRemedy)
+		return damagedUnlessUnavailable(err)
 	}
 	at, err := decodeSynced(raw)
 	if err != nil {
@@ -107,12 +107,15 @@ func readNumber(b []byte) (uint64, bool) {
 // syncTables syncs the write-ahead logs of badger's memtables, including the inactive ones. If a
 // log has disappeared meanwhile, its memtable is already on disk.
 func syncTables(dir string) error {
-	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	files, err := os.ReadDir(dir) // filepath.Glob would hide an error
 	if err != nil {
 		return err
 	}
-	for _, path := range logs {
-		f, err := os.OpenFile(path, os.O_RDWR, 0)
+	for _, file := range files {
+		if filepath.Ext(file.Name()) != ".mem" {
+			continue
+		}
+		f, err := os.OpenFile(filepath.Join(dir, file.Name()), os.O_RDWR, 0)
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}
