@@ -33,6 +33,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 		sent.lastLogIndex, sent.succeeded = resp.LastLog, resp.Success
 		if sent.matched = matchedIndex(args, resp); sent.matched > 0 {
 			t.commitHints.recordConfirmed(id, args, sent.matched)
+			t.peers.recordAppendTime(string(id), args, time.Since(sent.sentAt))
 		}
 		t.peers.recordContact(string(id), sent)
 	}
@@ -66,6 +67,7 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 		}
 		if n := matchedIndex(args, resp); n > 0 {
 			t.peers.recordContact(string(id), contact{term: args.Term, matched: n})
+			t.peers.recordAppendTime(string(id), args, time.Since(answer.Start()))
 		}
 	})
 	p.begin(id)
@@ -74,12 +76,21 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 
 func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	err := t.peers.faults.record(t.log, voteCall, id, target, t.NetworkTransport.RequestVote(id, dialTarget(id, target), args, resp))
+	t.election.recordVote(args, id)
 	return cmp.Or(err, t.terms.checkPlausible(resp.Term))
 }
 
 func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	t.election.beginPreVote(args)
 	err := t.peers.faults.record(t.log, voteCall, id, target, t.NetworkTransport.RequestPreVote(id, dialTarget(id, target), args, resp))
-	return cmp.Or(err, t.terms.checkPlausible(resp.Term))
+	if err := cmp.Or(err, t.terms.checkPlausible(resp.Term)); err != nil {
+		return err
+	}
+	t.election.recordPreVote(args, id, resp.Granted)
+	if t.election.awaitsVotes() {
+		time.Sleep(timerChangeDelay)
+	}
+	return nil
 }
 
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {

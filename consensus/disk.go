@@ -23,18 +23,20 @@ type disk struct {
 	gate         Gate              // cuts all connections, like the gate of the caller
 	fail         func(error) error // ends the replica's work
 	log          *raftLogger
-	slow         chan struct{} // receives a value if appends are slow
+	slow         chan time.Duration // receives the time of an append if appends are slow
 
 	mu      sync.Mutex
 	lost    error  // the first failure; after it, nothing is written
 	hanging int    // number of current writes that take longer than after
 	stalls  uint64 // number of such writes since the start
 	run     int    // number of consecutive slow appends
+
+	lastSyncs [2]time.Duration // time of one fsync in each of the last two writes
 }
 
 func newDisk(store logStore, cfg *Config, fail func(error) error, log *raftLogger) *disk {
 	return &disk{logStore: store, after: cfg.StallAfter, limit: cfg.StallLimit,
-		fail: fail, log: log, slow: make(chan struct{}, 1)}
+		fail: fail, log: log, slow: make(chan time.Duration, 1)}
 }
 
 // stalled reports whether this server is disconnected because of its disk, and how often this has
@@ -66,7 +68,7 @@ func (d *disk) do(what string, write func() error) (took time.Duration, err erro
 func (d *disk) watch(what string) (end func()) {
 	var mu sync.Mutex
 	over, hangs := false, false
-	stall := time.AfterFunc(d.after, func() {
+	stall := time.AfterFunc(max(d.after, d.longestWrite()), func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if !over {
@@ -86,6 +88,24 @@ func (d *disk) watch(what string) (end func()) {
 			d.resume()
 		}
 	}
+}
+
+// maxSyncsPerWrite is the number of fsyncs for a vote in a new term, and for an append that has to
+// wait for a new file of the log. An ordinary append needs one, and replacing a file two.
+const maxSyncsPerWrite = 6
+
+func (d *disk) recordSync(took time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lastSyncs = [2]time.Duration{took, d.lastSyncs[0]}
+}
+
+// longestWrite estimates the time of maxSyncsPerWrite fsyncs, up to twice Config.StallAfter. The
+// faster of the last two writes counts, because a single large append says little about the disk.
+func (d *disk) longestWrite() time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return min(maxSyncsPerWrite*min(d.lastSyncs[0], d.lastSyncs[1]), 2*d.after)
 }
 
 func (d *disk) hang(what string) {
@@ -139,6 +159,7 @@ func (d *disk) StoreLogs(logs []*raft.Log) error {
 	})
 	if err == nil {
 		d.pace(took)
+		d.recordSync(took)
 	}
 	return err
 }
@@ -156,7 +177,7 @@ func (d *disk) pace(took time.Duration) {
 	}
 	d.run = 0
 	select {
-	case d.slow <- struct{}{}:
+	case d.slow <- took:
 	default:
 	}
 }
@@ -193,20 +214,23 @@ func (d *disk) compact(from, to uint64) error {
 }
 
 func (d *disk) Set(key, value []byte) error {
-	_, err := d.do("store "+string(key), func() error { return d.logStore.Set(key, value) })
+	took, err := d.do("store "+string(key), func() error { return d.logStore.Set(key, value) })
+	d.recordSync(took / 2)
 	return err
 }
 
 func (d *disk) SetUint64(key []byte, value uint64) error {
-	_, err := d.do("store "+string(key), func() error {
+	took, err := d.do("store "+string(key), func() error {
 		// If we crash here, this server has voted for nobody in that term.
 		fault.Point("consensus: before vote")
 		err := d.logStore.SetUint64(key, value)
-		// If we crash here, this server keeps to its vote, which was not sent yet. If only the
-		// term of the vote is stored, it votes for nobody in this term.
+		// If we crash here, this server may know the term, but has not voted in it yet.
 		fault.Point("consensus: after vote")
 		return err
 	})
+	if string(key) == keyTerm { // the term of a vote is written with its candidate
+		d.recordSync(took / 2)
+	}
 	return err
 }
 

@@ -35,8 +35,9 @@ type metaStore struct {
 	acknowledgedIndex uint64    // the log must extend at least to this index; see markedLog
 	dir               string
 
-	mu            sync.Mutex
-	cachedContent metaContent
+	mu              sync.Mutex
+	cachedContent   metaContent
+	pendingVoteTerm []byte // the term of the next vote; see SetStable
 }
 
 type metaContent struct {
@@ -212,20 +213,23 @@ func (m *metaStore) GetStable(key []byte) ([]byte, error) {
 	return slices.Clone(m.cachedContent.Stable[string(key)]), nil
 }
 
-// SetStable stores a value. Raft records a vote in two writes: first the term, then the candidate.
-// SetStable clears the old candidate during the first write. Otherwise, after a crash between the
-// writes, raft would vote for the old candidate in the new term without checking that candidate's
-// log.
+// SetStable stores a value. Raft records a vote in two calls: first the term, then the candidate.
+// SetStable writes both at the second call. This saves two fsyncs, and a crash cannot pair the new
+// term with the old candidate.
 func (m *metaStore) SetStable(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if string(key) == keyVoteTerm {
+		m.pendingVoteTerm = slices.Clone(value)
+		return nil
+	}
 	stable := maps.Clone(m.cachedContent.Stable)
 	if stable == nil {
 		stable = make(map[string][]byte)
 	}
 	stable[string(key)] = slices.Clone(value)
-	if string(key) == keyVoteTerm {
-		delete(stable, keyVoteCandidate)
+	if string(key) == keyVoteCandidate && m.pendingVoteTerm != nil {
+		stable[keyVoteTerm] = m.pendingVoteTerm
 	}
 	return m.write(metaContent{Log: m.cachedContent.Log, Stable: stable})
 }

@@ -295,6 +295,13 @@ func (m *memStore) SetUint64(key []byte, value uint64) error {
 	return m.InmemStore.SetUint64(key, value)
 }
 
+func (m *memStore) Set(key, value []byte) error {
+	if err := m.step(string(key), 0); err != nil {
+		return err
+	}
+	return m.InmemStore.Set(key, value)
+}
+
 func (*memStore) Close() error      { return nil }
 func (*memStore) IsMonotonic() bool { return true }
 

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // contact describes the last response that this server, as leader, received from a peer.
@@ -26,12 +28,37 @@ type peers struct {
 	mu           sync.Mutex
 	seen         map[string]contact
 	refused      map[string]time.Time // time of each server's last refusal; cleared when it accepts entries again
-	changed      chan struct{}        // closed at the next change
+	appendTimes  map[string]appendTimes
+	changed      chan struct{} // closed at the next change
 	faults       faultLog
 }
 
 func newPeers() *peers {
-	return &peers{seen: make(map[string]contact), refused: make(map[string]time.Time), changed: make(chan struct{})}
+	return &peers{seen: make(map[string]contact), refused: make(map[string]time.Time),
+		appendTimes: make(map[string]appendTimes), changed: make(chan struct{})}
+}
+
+// appendTimes has the round-trip times of the last two messages whose entries a server has stored.
+type appendTimes struct {
+	term           uint64
+	last, previous time.Duration
+}
+
+func (p *peers) recordAppendTime(id string, request *raft.AppendEntriesRequest, took time.Duration) {
+	if len(request.Entries) == 0 {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.appendTimes[id] = appendTimes{term: request.Term, last: took, previous: p.appendTimes[id].last}
+}
+
+// storesFasterThan reports whether a server has recently stored entries of term in less than limit.
+func (p *peers) storesFasterThan(id string, term uint64, limit time.Duration) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	times := p.appendTimes[id]
+	return times.term == term && max(times.last, times.previous) < limit
 }
 
 // nextSequence returns a new sequence number. Requests are ordered by these numbers, because the

@@ -88,13 +88,14 @@ type Config struct {
 
 	// If a log write takes longer than StallAfter, this server closes its connections until the
 	// write returns. Otherwise, a leader with a hung disk would keep sending heartbeats and prevent
-	// an election. If the write takes longer than StallLimit, this server fails (see Failed).
+	// an election. A disk that is always slow gets up to twice as long. If the write takes longer
+	// than StallLimit, this server fails (see Failed).
 	StallAfter time.Duration // default 2 s
 	StallLimit time.Duration // default 30 s
 
 	Heartbeat     time.Duration // default 1 s: how long a follower waits for its leader
-	Election      time.Duration // default 1 s: how long a candidate waits for votes
-	Lease         time.Duration // default 500 ms: how long a leader continues without a majority
+	Election      time.Duration // default 1 s: how long a candidate waits before it tries again
+	Lease         time.Duration // default Heartbeat: how long a leader continues without a majority
 	CommitTimeout time.Duration // default 2 ms: time until followers learn of a commit
 	IOTimeout     time.Duration // default 5 s: timeout for one message
 
@@ -125,7 +126,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.Heartbeat = or(c.Heartbeat, time.Second)
 	c.Election = or(c.Election, time.Second)
-	c.Lease = or(c.Lease, 500*time.Millisecond)
+	c.Lease = or(c.Lease, c.Heartbeat)
 	c.CommitTimeout = or(c.CommitTimeout, 2*time.Millisecond)
 	c.IOTimeout = or(c.IOTimeout, 5*time.Second)
 	c.TrailingLogs = or(c.TrailingLogs, 8192)

@@ -89,7 +89,10 @@ func (r *Replica) stop() error {
 	down := r.raft.Shutdown()
 	err := r.trans.Close() // first, so that no goroutine of raft waits for a peer
 	closed := make(chan error, 1)
-	go func() { closed <- errors.Join(down.Error(), r.disk.Close()) }()
+	go func() {
+		r.trans.heartbeats.Wait() // a heartbeat may be storing a term, and raft does not wait for it
+		closed <- errors.Join(down.Error(), r.disk.Close())
+	}()
 	select {
 	case late := <-closed:
 		err = errors.Join(err, late)

@@ -129,8 +129,8 @@ func TestTornVoteHasNoCandidate(t *testing.T) {
 	if err := vote(7); err != nil {
 		t.Fatal(err)
 	}
-	if term, candidate := reopened(); term != 7 || candidate != nil {
-		t.Errorf("the vote of term %d is for %q, and it was torn before anybody was named", term, candidate)
+	if term, candidate := reopened(); term != 5 || string(candidate) != "c:1" {
+		t.Errorf("after a torn vote, the vote of term %d is for %q; want the earlier vote", term, candidate)
 	}
 	if err := log.Close(); err != nil {
 		t.Fatal(err)

@@ -76,6 +76,9 @@ type transport struct {
 	outages          outages
 	terms            *terms
 	stepDowns        stepDowns
+	election         election
+	firstCandidate   firstCandidate
+	disk             *disk
 	commitHints      commitHints
 	admit            func(proposer string, payload []byte) error
 	checkAcceptsData func() error // returns why this server accepts no new entries; nil if it does
@@ -95,6 +98,7 @@ type transport struct {
 
 	inbound          *inboundRouter
 	heartbeatHandler atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
+	heartbeats       sync.WaitGroup                 // running calls of that handler
 	leaderClaims     *leaderClaims
 	servers          atomic.Pointer[func() []Server] // the newest configuration that raft knows
 	replica          atomic.Pointer[Replica]         // nil until raft has started
@@ -112,6 +116,7 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		log:              logger,
 		peers:            r.peers,
 		terms:            r.terms,
+		disk:             r.disk,
 		admit:            cfg.Admit,
 		checkAcceptsData: cfg.checkAcceptsData,
 		unfit:            cfg.unfit,
@@ -123,6 +128,7 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		conns:            conns,
 		ioTimeout:        cfg.IOTimeout,
 	}
+	t.election.t = t
 	t.leaderClaims = &leaderClaims{confirmLeader: cfg.Vouch, ownTerm: t.terms.known.Load, quit: t.done, work: &t.work, beingVerified: map[string]bool{}, lastFailedAt: map[string]time.Time{}}
 	stream := streamLayer{
 		dial:      conns.Dialer(t.stepDownGate.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial)))),
@@ -173,11 +179,30 @@ func (t *transport) heartbeat(from *peerReceiver, rpc raft.RPC) {
 		rpc.Respond(nil, err)
 		return
 	}
-	if handle := t.heartbeatHandler.Load(); handle != nil && *handle != nil {
-		(*handle)(rpc)
+	handle := t.heartbeatHandler.Load()
+	if handle == nil || *handle == nil {
+		t.deliver(rpc)
 		return
 	}
-	t.deliver(rpc)
+	if !t.beginHeartbeat() {
+		rpc.Respond(nil, raft.ErrTransportShutdown)
+		return
+	}
+	defer t.heartbeats.Done()
+	(*handle)(rpc)
+}
+
+// beginHeartbeat adds one to t.heartbeats. It returns false if the transport is closed.
+func (t *transport) beginHeartbeat() bool {
+	t.closing.Lock()
+	defer t.closing.Unlock()
+	select {
+	case <-t.done:
+		return false
+	default:
+		t.heartbeats.Add(1)
+		return true
+	}
 }
 
 // receiveLoop validates and forwards the messages from one peer.
@@ -206,6 +231,10 @@ func (t *transport) forward(rpc raft.RPC) bool {
 	switch c := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
 		rpc = t.watchVote(c, rpc)
+	case *raft.RequestPreVoteRequest:
+		return t.forwardPreVote(c, rpc)
+	case *raft.TimeoutNowRequest:
+		t.election.beginHandOver()
 	case *raft.AppendEntriesRequest:
 		if hasConfigChange(c) {
 			return t.forwardConfigChanges(rpc, c)
@@ -228,14 +257,23 @@ func (t *transport) deliver(rpc raft.RPC) bool {
 // watchVote returns a copy of rpc that intercepts raft's response and records the vote if it was
 // granted.
 func (t *transport) watchVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC {
+	return t.watchResponse(rpc, func(response any) {
+		if vote, ok := response.(*raft.RequestVoteResponse); ok && vote.Granted {
+			t.leaderClaims.vote(string(c.ID), c.Term)
+		}
+	})
+}
+
+// watchResponse returns a copy of rpc that calls see with raft's response before it is sent.
+func (t *transport) watchResponse(rpc raft.RPC, see func(response any)) raft.RPC {
 	replies := make(chan raft.RPCResponse, 1)
 	intercepted := rpc
 	intercepted.RespChan = replies
 	t.work.Go(func() {
 		select {
 		case reply := <-replies:
-			if vote, ok := reply.Response.(*raft.RequestVoteResponse); ok && reply.Error == nil && vote.Granted {
-				t.leaderClaims.vote(string(c.ID), c.Term)
+			if reply.Error == nil {
+				see(reply.Response)
 			}
 			rpc.RespChan <- reply
 		case <-t.done:

@@ -46,13 +46,14 @@ func (r *Replica) handOverLoop() {
 	defer ticker.Stop()
 	for turn := 0; ; turn++ {
 		reason := error(nil)
+		var appendTime time.Duration
 		select {
 		case <-ticker.C:
 			if r.isRejectedByVoters() {
 				r.disconnectToForceElection()
 			}
 			reason = r.cfg.unfit()
-		case <-r.disk.slow:
+		case appendTime = <-r.disk.slow:
 			reason = errSlowDisk
 		case <-r.raftStopped:
 			return
@@ -61,13 +62,30 @@ func (r *Replica) handOverLoop() {
 			turn = -1
 			continue
 		}
+		candidates := r.successors()
+		if reason == errSlowDisk {
+			candidates = r.keepFaster(candidates, appendTime)
+			if len(candidates) == 0 {
+				r.cfg.Logger.Warn("the disk is slow, but no other voter is faster", "append", appendTime)
+				continue
+			}
+		}
 		if turn == 0 || reason == errSlowDisk {
 			r.cfg.Logger.Warn("transferring leadership because this server is unfit to lead", "reason", reason)
 		}
-		if err := r.handOver(turn); err != nil {
+		if err := r.handOver(candidates, turn); err != nil {
 			r.cfg.Logger.Debug("failed to transfer leadership", "error", err)
 		}
 	}
+}
+
+// keepFaster returns the servers that store entries in less than half of appendTime. An election on
+// slow disks takes many seconds, so a smaller gain is not worth it.
+func (r *Replica) keepFaster(servers []Server, appendTime time.Duration) []Server {
+	term := r.raft.CurrentTerm()
+	return slices.DeleteFunc(servers, func(s Server) bool {
+		return !r.peers.storesFasterThan(s.ID, term, appendTime/2)
+	})
 }
 
 // isRejectedByVoters reports whether this server is the leader and so many voters reject its
@@ -108,8 +126,7 @@ func (r *Replica) disconnectToForceElection() {
 	}
 }
 
-func (r *Replica) handOver(turn int) error {
-	candidates := r.successors()
+func (r *Replica) handOver(candidates []Server, turn int) error {
 	if len(candidates) == 0 {
 		return errors.New("no other voter is reachable")
 	}

@@ -183,10 +183,11 @@ type Raft struct {
 	// How long a follower waits for a message from the leader before it starts an election. If the
 	// leader fails, commands are delayed by about twice this value.
 	Heartbeat time.Duration `yaml:"heartbeat"`
-	// How long a candidate waits for votes before it tries again. At least `raft.heartbeat`.
+	// How long a candidate without a majority waits before it tries again. The time that the voters
+	// need to store their votes does not count. At least `raft.heartbeat`.
 	Election time.Duration `yaml:"election"`
 	// How long a leader may go without hearing from a majority before it steps down. At most
-	// `raft.heartbeat`.
+	// `raft.heartbeat`. With 0, it is equal to `raft.heartbeat`.
 	Lease time.Duration `yaml:"lease"`
 	// How often an idle leader resends its commit index to the followers, in case a message was
 	// lost. The actual interval can be up to twice as long. Shorter values cost CPU time on every
@@ -241,7 +242,7 @@ func Default() Config {
 		Journal:       Journal{Keep: 30 * 24 * time.Hour, Bytes: 2 << 30},
 		Decisions:     Decisions{Keep: 180 * 24 * time.Hour, Bytes: 4 << 30, Allowed: 5_000},
 		ResponseCodes: ResponseCodes{Allow: "00", Observe: "00", StepUp: "01", Limit: "61", DelaySettlement: "02", HoldFunds: "59", Deny: "59"},
-		Raft: Raft{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond, Lease: 300 * time.Millisecond,
+		Raft: Raft{Heartbeat: 600 * time.Millisecond, Election: 600 * time.Millisecond,
 			CommitTimeout: 50 * time.Millisecond, TrailingLogs: 8192, TrailingBytes: 128 << 20, SnapshotThreshold: 8192,
 			SnapshotInterval: 2 * time.Minute},
 		Limits: Limits{Streams: 256, Connections: 4096, ConnectionsEach: 512, Message: 4 << 20,

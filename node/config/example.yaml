@@ -126,11 +126,12 @@ raft:
   # How long a follower waits for a message from the leader before it starts an election.
   # If the leader fails, commands are delayed by about twice this value.
   #heartbeat: 600ms
-  # How long a candidate waits for votes before it tries again. At least raft.heartbeat.
+  # How long a candidate without a majority waits before it tries again. The time that the
+  # voters need to store their votes does not count. At least raft.heartbeat.
   #election: 600ms
   # How long a leader may go without hearing from a majority before it steps down. At most
-  # raft.heartbeat.
-  #lease: 300ms
+  # raft.heartbeat. With 0, it is equal to raft.heartbeat.
+  #lease: 0s
   # How often an idle leader resends its commit index to the followers, in case a message
   # was lost. The actual interval can be up to twice as long. Shorter values cost CPU time
   # on every node.

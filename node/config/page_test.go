@@ -148,7 +148,7 @@ func settingRanges() map[string]valueRange {
 		"raft.trailing_bytes": {"", strconv.Itoa(maxTrailingBytes), false},
 	}
 	for _, d := range c.durationRanges() {
-		allRanges[d.key] = valueRange{shortDuration(d.min), shortDuration(d.max), false}
+		allRanges[d.key] = valueRange{shortDuration(d.min), shortDuration(d.max), d.key == "raft.lease"}
 	}
 	for _, n := range c.Limits.countRanges() {
 		allRanges["limits."+n.key] = valueRange{strconv.Itoa(n.min), strconv.Itoa(n.max), false}

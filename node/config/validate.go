@@ -113,7 +113,7 @@ func (c *Config) durationRanges() []durationRange {
 		{"disk.verify_every", c.Disk.VerifyEvery, time.Second, year},
 		{"raft.heartbeat", c.Raft.Heartbeat, minRaftTimeout, time.Hour},
 		{"raft.election", c.Raft.Election, minRaftTimeout, time.Hour},
-		{"raft.lease", c.Raft.Lease, minRaftTimeout, time.Hour},
+		{"raft.lease", cmp.Or(c.Raft.Lease, c.Raft.Heartbeat), minRaftTimeout, time.Hour},
 		{"raft.commit_timeout", c.Raft.CommitTimeout, time.Millisecond, time.Hour},
 		{"raft.snapshot_interval", c.Raft.SnapshotInterval, minRaftTimeout, year},
 		{"limits.submit_wait", c.Limits.SubmitWait, 100 * time.Millisecond, day},
@@ -168,7 +168,7 @@ const minRaftTimeout = 5 * time.Millisecond
 // setDefaults replaces zero values with the defaults.
 func (r *Raft) setDefaults() {
 	d := Default().Raft
-	r.Heartbeat, r.Election, r.Lease = cmp.Or(r.Heartbeat, d.Heartbeat), cmp.Or(r.Election, d.Election), cmp.Or(r.Lease, d.Lease)
+	r.Heartbeat, r.Election = cmp.Or(r.Heartbeat, d.Heartbeat), cmp.Or(r.Election, d.Election)
 	r.CommitTimeout, r.SnapshotInterval = cmp.Or(r.CommitTimeout, d.CommitTimeout), cmp.Or(r.SnapshotInterval, d.SnapshotInterval)
 	r.TrailingLogs, r.TrailingBytes = cmp.Or(r.TrailingLogs, d.TrailingLogs), cmp.Or(r.TrailingBytes, d.TrailingBytes)
 	r.SnapshotThreshold = cmp.Or(r.SnapshotThreshold, d.SnapshotThreshold)
@@ -178,7 +178,7 @@ func (r *Raft) setDefaults() {
 func (r *Raft) validate() error {
 	switch {
 	case r.Lease > r.Heartbeat:
-		return fmt.Errorf("raft.lease: %s is longer than raft.heartbeat (%s); use at most half of raft.heartbeat", r.Lease, r.Heartbeat)
+		return fmt.Errorf("raft.lease: %s is longer than raft.heartbeat (%s); remove raft.lease, so that it follows raft.heartbeat", r.Lease, r.Heartbeat)
 	case r.Election < r.Heartbeat:
 		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat (%s); make raft.election at least as long", r.Election, r.Heartbeat)
 	case r.TrailingBytes > maxTrailingBytes:
