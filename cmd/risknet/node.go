@@ -51,12 +51,28 @@ func runNode(ctx context.Context, cfg node.Config) error {
 	if err != nil {
 		return err
 	}
-	gcCtx, stop := context.WithCancel(ctx)
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	signal.Ignore(syscall.SIGPIPE) // the same hangup may end a program that reads the log
+	backgroundCtx, stop := context.WithCancel(ctx)
 	var background sync.WaitGroup
-	background.Go(func() { limitHeapGrowth(gcCtx) })
+	background.Go(func() { limitHeapGrowth(backgroundCtx) })
+	background.Go(func() { logHangups(backgroundCtx, hangups, log) })
 	defer background.Wait()
 	defer stop()
 	return node.Serve(ctx, cfg, node.Environment{Version: sourceVersion()}, log, nil)
+}
+
+// logHangups logs each SIGHUP, because its sender may expect the node to reload something.
+func logHangups(ctx context.Context, hangups <-chan os.Signal, log *slog.Logger) {
+	for {
+		select {
+		case <-hangups:
+			log.Info("SIGHUP has no effect: certificates are reloaded automatically, and changed settings need a restart")
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // newLogger returns a logger that writes JSON or plain text to standard error. On a terminal, the
