@@ -314,6 +314,13 @@ groups:
           summary: "{{ $labels.instance }} accepts no new commands, because a disk is nearly full."
           log: "the disk of this node is nearly full; the disk of this node's anchor is full"
           runbook: docs/operations.md#full-disk
+      - alert: RisknetDescriptors
+        expr: risknet_alarm{alarm="descriptors"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} accepts no new commands, because it has too few file descriptors."
+          log: "this node has too few file descriptors"
+          runbook: docs/operations.md#file-descriptors
       - alert: RisknetDataGone
         expr: risknet_alarm{alarm="data_gone"} == 1
         labels: {severity: critical}

@@ -30,8 +30,15 @@ type anchor struct {
 
 const headFile = "head"
 
+// emptyAnchor returns an anchor without a position.
+func emptyAnchor(dir string, self incarnation) *anchor {
+	a := &anchor{dir: dir}
+	a.reset(self)
+	return a
+}
+
 func openAnchor(dir string, self incarnation) (*anchor, error) {
-	a := &anchor{dir: dir, last: ledger.Anchor{Network: self.Network, Node: self.Node, Root: ledger.EmptyRoot()}}
+	a := emptyAnchor(dir, self)
 	text, err := os.ReadFile(filepath.Join(dir, headFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return a, nil

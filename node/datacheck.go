@@ -73,16 +73,9 @@ func (r *recovery) openIncarnation() error {
 	if err := finishRejoin(&r.cfg, r.log); err != nil {
 		return err
 	}
-	inAnchor, err := r.readOwnIncarnation("anchor", r.cfg.Anchor)
-	inData, dataErr := r.readOwnIncarnation("data", r.cfg.Data)
-	if err := errors.Join(err, dataErr); err != nil {
+	inAnchor, inData, err := r.readIdentityFiles()
+	if err != nil {
 		return err
-	}
-	if inAnchor != nil {
-		r.self.Number = inAnchor.Number
-	}
-	if r.anchor, err = openAnchor(r.cfg.Anchor, r.self); err != nil {
-		return &untrustedError{reason: err.Error()}
 	}
 	if text, err := os.ReadFile(r.untrustedFile()); err == nil {
 		return &untrustedError{reason: strings.TrimSpace(string(text)), requiredLedgerSize: r.anchor.load().Size}
@@ -116,13 +109,48 @@ func (r *recovery) openIncarnation() error {
 	return newIncarnation(&r.cfg, r.self)
 }
 
+// readIdentityFiles reads both incarnation files and the anchor's position. If a file is damaged, it
+// still reads the others, because they limit what a rebuild may discard.
+func (r *recovery) readIdentityFiles() (inAnchor, inData *incarnation, err error) {
+	inAnchor, anchorErr := r.readOwnIncarnation("anchor", r.cfg.Anchor)
+	inData, dataErr := r.readOwnIncarnation("data", r.cfg.Data)
+	if inAnchor != nil {
+		r.self.Number = inAnchor.Number
+	}
+	saved, positionErr := openAnchor(r.cfg.Anchor, r.self)
+	if positionErr == nil {
+		r.anchor = saved
+	}
+	var reasons []string
+	for _, err := range []error{anchorErr, dataErr, untrustedUnlessUnavailable(positionErr)} {
+		if untrusted, ok := asUntrusted(err); ok {
+			reasons = append(reasons, untrusted.reason)
+		} else if err != nil {
+			return nil, nil, err // a rebuild would not cure this
+		}
+	}
+	if len(reasons) > 0 {
+		return nil, nil, &untrustedError{reason: strings.Join(reasons, "; "), requiredLedgerSize: r.anchor.load().Size}
+	}
+	return inAnchor, inData, nil
+}
+
+// untrustedUnlessUnavailable converts an error from reading a file into an untrustedError, unless
+// the file may be intact.
+func untrustedUnlessUnavailable(err error) error {
+	if err == nil || durable.IsUnavailable(err) {
+		return err
+	}
+	return &untrustedError{reason: err.Error()}
+}
+
 // readOwnIncarnation reads the incarnation file in dir. It returns an untrustedError if the file is
 // damaged. A file from another node or network means that an operator has mixed up the directories,
 // so that case returns a plain error and does not trigger a rebuild.
 func (r *recovery) readOwnIncarnation(configKey, dir string) (*incarnation, error) {
 	inc, err := readIncarnation(dir)
 	if err != nil {
-		return nil, &untrustedError{reason: err.Error()}
+		return nil, untrustedUnlessUnavailable(err)
 	}
 	if inc == nil {
 		return nil, nil

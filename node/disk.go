@@ -22,6 +22,7 @@ type disk struct {
 	freeBytes    atomic.Uint64 // bytes free at the last measurement
 
 	anchor          anchorDisk
+	descriptors     descriptorReserve
 	missingDirError atomic.Pointer[error] // set if the data directory has disappeared
 }
 
@@ -70,7 +71,7 @@ func (d *disk) readOnlyReason() error {
 	if freeBytes := d.lowFreeBytes.Load(); freeBytes > 0 {
 		return fmt.Errorf("the disk of this node is nearly full: %d bytes are free, and disk.reserve is %d. Free some space; the node then resumes automatically", freeBytes, d.reserve)
 	}
-	return nil
+	return loadError(&d.descriptors.shortage)
 }
 
 // requireSpace returns an error if writing the given number of bytes would cut into the reserve. It
@@ -94,9 +95,10 @@ func (d *disk) requireSpaceForState(snapshotBytes uint64) error {
 
 const diskInterval = time.Second
 
-// measureAll measures the free space for the data and anchor directories. If missingErr is not nil,
-// the data directory is gone, and measureAll records only that error.
+// measureAll measures the free descriptors, and the free space for the data and anchor directories.
+// If missingErr is not nil, the data directory is gone, and measureAll records that error instead.
 func (d *disk) measureAll(missingErr error) error {
+	d.descriptors.measure()
 	if missingErr != nil {
 		d.missingDirError.Store(&missingErr)
 		return nil
@@ -118,7 +120,7 @@ func (n *Node) watchDisk(ctx context.Context) error {
 			if lastReason = kind; err != nil {
 				n.log.Error("alarm", "error", err)
 			} else {
-				n.log.Info("the disk has enough free space again")
+				n.log.Info("this node stores new data again")
 			}
 		}
 		if secondsMissing++; n.disk.missingDirError.Load() == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/descriptors"
 	"github.com/risknet/risknet/node/system"
 )
 
@@ -24,6 +25,10 @@ type Environment struct {
 	// Version is the version of the program, for its metrics. If it is empty, Go's build information is
 	// used.
 	Version string
+
+	// descriptors returns the number of open file descriptors and their limit, or zeros if they are
+	// not known. It is nil if Listen is substituted, because such connections may need no descriptors.
+	descriptors func() (open, limit int)
 }
 
 func (e Environment) withDefaults() Environment {
@@ -31,6 +36,7 @@ func (e Environment) withDefaults() Environment {
 		e.Now = time.Now
 	}
 	if e.Listen == nil {
+		e.descriptors = descriptors.Count
 		e.Listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 	}
 	if e.Dial == nil {

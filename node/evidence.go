@@ -235,7 +235,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 	}
 	defer lock.Close()
 	if len(r.peerDirectory.addresses()) == 0 {
-		return fmt.Errorf("%w; this node has no known peers to rebuild from; restore its most recent data directory, or see `risknet cluster recover --help`", untrusted)
+		return fmt.Errorf("%w; this node has no known peers to rebuild from, and keeps its files; restore its most recent data directory, or %s", untrusted, restoreAdvice)
 	}
 	var lastWarning time.Time
 	var discardErr error // why the data cannot be discarded yet
@@ -260,17 +260,21 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLedgerSize, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
 		}
 		if !env.Pause(ctx, wait) {
-			return cmp.Or(discardErr, fmt.Errorf("%w; failed to reach a majority of the other voters that have at least %d leaves; start those voters first, or see `risknet cluster recover --help`", untrusted, untrusted.requiredLedgerSize))
+			return cmp.Or(discardErr, fmt.Errorf("%w; failed to reach a majority of the other voters that have at least %d leaves; start those voters first; if they are lost too, %s", untrusted, untrusted.requiredLedgerSize, restoreAdvice))
 		}
 	}
 }
+
+// restoreAdvice is the cure for untrusted data if no other node can replace it.
+const restoreAdvice = "move the directories state and raft out of the data directory, " +
+	"run `risknet node restore --config node.yaml BACKUP`, and see `risknet cluster recover --help`"
 
 // adviceForTooFewVoters returns instructions for the operator when too few voters are ready. If
 // some voter is ready, the network may have been recovered with fewer voters than this node
 // remembers.
 func adviceForTooFewVoters(hasReadyVoter bool) string {
 	if !hasReadyVoter {
-		return "start the other voters"
+		return "start the other voters; if they are lost too, stop this node, " + restoreAdvice
 	}
 	return "start the voters that are down; if they are permanently lost and the network was recovered without them, stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again"
 }

@@ -191,7 +191,7 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.shared.Run(ctx) })
 	group.Go(func() error { return f.closedDays.Run(ctx) })
-	group.Go(func() error { return f.lookback.Run(ctx) })
+	group.Go(func() error { return reopenIfDamaged(f.lookback.Run(ctx)) })
 	group.Go(func() error { return f.stoppedPayments.Run(ctx) })
 	group.Go(func() error { return f.inbox.Run(ctx) })
 	group.Go(func() error { return f.links.Run(ctx) })

@@ -131,7 +131,7 @@ func (m *metrics) registerDisk(d *disk) {
 		func() float64 { return float64(d.freeBytes.Load()) })
 	m.gauge("risknet_anchor_free_bytes", "Bytes free on the disk of the anchor directory.",
 		func() float64 { return float64(d.anchor.free.Load()) })
-	m.gauge("risknet_disk_held", "1 while the node is read-only, because the data disk or anchor disk is too full, or the data directory is gone; see disk.reserve.",
+	m.gauge("risknet_disk_held", "1 while the node is read-only, because the data disk or anchor disk is too full, file descriptors are lacking, or the data directory is gone; see disk.reserve.",
 		func() float64 { return boolValue(d.readOnlyReason() != nil) })
 }
 

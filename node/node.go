@@ -125,6 +125,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.disk, err = openDisk(&n.cfg, n.env.Free); err != nil {
 		return err
 	}
+	n.disk.descriptors.count = n.env.descriptors
 	n.recovery = newRecovery(&n.base, n.disk, foundingCommands)
 	if err := n.recovery.openIncarnation(); err != nil {
 		return err
@@ -142,6 +143,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.listen(); err != nil {
 		return err
 	}
+	n.warnOfLowLimits(&n.disk.descriptors)
 	n.checkpoints = newCheckpoints(&n.base, n.recovery, n.store, n.checker, logKey)
 	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshCheckpointText, WriteError: n.disk.readOnlyReason}
 	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.membershipError)
@@ -200,7 +202,7 @@ func (n *Node) listen() error {
 		if err != nil {
 			return fmt.Errorf("listen.%s: %w; use an address of this machine with a free port", l.name, err)
 		}
-		*l.into = n.creds.Listen(listener, n.cfg.Limits.Connections)
+		*l.into = n.disk.descriptors.listeners.Listen(n.creds, listener, n.cfg.Limits.Connections)
 	}
 	return nil
 }

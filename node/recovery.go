@@ -24,7 +24,7 @@ type recovery struct {
 	store *store.Store // nil until the store is open
 
 	self          incarnation // identifies this node and its data since the last rebuild
-	anchor        *anchor
+	anchor        *anchor     // empty if its file is missing or damaged
 	peerDirectory *knownPeers
 	founding      founding
 
@@ -43,6 +43,7 @@ func newRecovery(b *base, disk *disk, founding []*risk.Signed) *recovery {
 	r := &recovery{base: b, disk: disk, damage: make(chan struct{}, 1),
 		self:          incarnation{Network: b.network, Node: b.id, Number: 1},
 		peerDirectory: newKnownPeers(&b.cfg, b.id, founding)}
+	r.anchor = emptyAnchor(b.cfg.Anchor, r.self)
 	r.founding.commands = founding
 	return r
 }

@@ -55,6 +55,8 @@ func (r *recovery) watchFailure(ctx context.Context, raft *consensus.Replica) er
 			env.Pause(ctx, missingDataGraceSeconds*time.Second)
 		}
 		return r.handleFailure(err)
+	case err := <-r.store.LostTables():
+		return r.handleFailure(err)
 	case err := <-r.fatal:
 		return r.handleFailure(err)
 	case <-ctx.Done():
@@ -84,6 +86,14 @@ func (r *recovery) handleFailure(err error) error {
 		return fmt.Errorf("%w: %w", errReopen, err)
 	}
 	return fmt.Errorf("this node stops: %w", err)
+}
+
+// reopenIfDamaged converts damage to the journal into errReopen. Opening replaces the journal.
+func reopenIfDamaged(err error) error {
+	if errors.Is(err, store.ErrDamaged) {
+		return fmt.Errorf("%w: %w", errReopen, err)
+	}
+	return err
 }
 
 // alarm handles a problem detected during a payment check. Memory corruption stops the node. Other

@@ -153,7 +153,7 @@ func validateNode(peer Identity, expected []Identity) error {
 // Listen wraps l so that its connections are tracked and at most limit are open at a time. Wrap the
 // result in a TLS listener that uses [Credentials.ServerTLS].
 func (c *Credentials) Listen(l net.Listener, limit int) net.Listener {
-	return newLimitListener(l, &c.conns, limit)
+	return new(ListenerGroup).Listen(c, l, limit)
 }
 
 // TrackConnection wraps an outbound connection so that it is closed if the peer's certificate is

@@ -5,11 +5,16 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/risknet/risknet/internal/durable"
 )
 
 // HandshakeTimeout is how long a new connection may take to present its certificate. It does not
 // apply to the Raft port, which has its own I/O timeout.
 const HandshakeTimeout = 5 * time.Second
+
+// acceptRetryInterval is how long Accept waits if the process has no file descriptor left.
+const acceptRetryInterval = 50 * time.Millisecond
 
 // limitListener limits the number of open connections. At the limit, it evicts the oldest
 // unidentified connection, meaning one that has not presented a certificate yet. If all connections
@@ -17,45 +22,45 @@ const HandshakeTimeout = 5 * time.Second
 type limitListener struct {
 	net.Listener
 	registry *connRegistry
-	slots    chan struct{}
+	group    *ListenerGroup
+	limit    int
 
 	mu           sync.Mutex
-	unidentified []*trackedConn // oldest first; may include identified and closed ones
-	prunedLength int            // len(unidentified) after the last pruning
+	open         map[*trackedConn]uint64 // the value is the order of arrival
+	accepted     uint64                  // number of connections so far
+	unidentified []*trackedConn          // oldest first; may include identified and closed ones
+	prunedLength int                     // len(unidentified) after the last pruning
 }
 
-func newLimitListener(l net.Listener, r *connRegistry, limit int) net.Listener {
-	return &limitListener{Listener: l, registry: r, slots: make(chan struct{}, limit)}
-}
-
+// Accept outlasts a lack of file descriptors, because a server may stop for good at the first error.
 func (l *limitListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := l.Listener.Accept()
+		if durable.IsUnavailable(err) {
+			time.Sleep(acceptRetryInterval)
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
-		if !l.takeSlot() && (!l.closeUnidentified() || !l.takeSlot()) {
-			_ = conn.Close()
-			continue
+		if admitted := l.group.admit(l, conn); admitted != nil {
+			return admitted, nil
 		}
-		accepted := l.registry.trackAccepted(conn, func() { <-l.slots })
-		l.addUnidentified(accepted)
-		return accepted, nil
+		_ = conn.Close()
 	}
 }
 
-func (l *limitListener) takeSlot() bool {
-	select {
-	case l.slots <- struct{}{}:
-		return true
-	default:
-		return false
-	}
+func (l *limitListener) countConnections() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.open)
 }
 
-// addUnidentified adds a new connection to the list, and occasionally prunes identified and closed
-// connections.
-func (l *limitListener) addUnidentified(c *trackedConn) {
+// add tracks a new connection, and occasionally prunes identified and closed connections from the
+// list of unidentified ones.
+func (l *limitListener) add(conn net.Conn) *trackedConn {
+	var c *trackedConn
+	c = l.registry.trackAccepted(conn, func() { l.remove(c) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.unidentified) > 2*l.prunedLength+16 {
@@ -63,21 +68,54 @@ func (l *limitListener) addUnidentified(c *trackedConn) {
 		l.prunedLength = len(l.unidentified)
 	}
 	l.unidentified = append(l.unidentified, c)
+	l.accepted++
+	l.open[c] = l.accepted
+	return c
+}
+
+func (l *limitListener) remove(c *trackedConn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.open, c)
+}
+
+// closeNewest closes the newest connection, if there is one. The connections of other nodes are
+// usually older.
+func (l *limitListener) closeNewest() {
+	var newest *trackedConn
+	l.mu.Lock()
+	for c, order := range l.open {
+		if order > l.open[newest] {
+			newest = c
+		}
+	}
+	l.mu.Unlock()
+	if newest != nil {
+		_ = newest.Close()
+	}
 }
 
 // closeUnidentified closes the oldest unidentified connection, and reports whether there was one.
 func (l *limitListener) closeUnidentified() bool {
+	oldest := l.removeOldestUnidentified()
+	if oldest == nil {
+		return false
+	}
+	_ = oldest.Close()
+	return true
+}
+
+func (l *limitListener) removeOldestUnidentified() *trackedConn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.unidentified) > 0 {
 		oldest := l.unidentified[0]
 		l.unidentified = l.unidentified[1:]
 		if l.registry.isUnidentified(oldest) {
-			_ = oldest.Close()
-			return true
+			return oldest
 		}
 	}
-	return false
+	return nil
 }
 
 // Close also closes the unidentified connections. Otherwise a graceful shutdown would have to wait

@@ -14,6 +14,7 @@ package lookback
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -130,16 +131,24 @@ func fillNote(note *store.PaymentNote, q *check.Query, v *risk.Verdict) {
 	note.Told = appendListings(note.Told, v)
 }
 
-// Run writes notes and searches the journal until the context ends.
+// Run writes notes and searches the journal until the context ends. If the journal loses a table, Run
+// returns [store.ErrDamaged], and the journal must be opened again.
 func (k *Keeper) Run(ctx context.Context) error {
 	if k == nil {
 		return nil
 	}
+	ctx, stop := context.WithCancel(ctx)
 	var group sync.WaitGroup
+	defer group.Wait()
+	defer stop()
 	group.Go(func() { k.writeLoop(ctx) })
-	k.searchChanges(ctx)
-	group.Wait()
-	return nil
+	group.Go(func() { k.searchChanges(ctx) })
+	select {
+	case <-ctx.Done():
+		return nil
+	case err := <-k.journal.LostTables():
+		return fmt.Errorf("journal: %w", err)
+	}
 }
 
 const (

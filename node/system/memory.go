@@ -2,11 +2,11 @@
 package system
 
 import (
-	"bytes"
 	"fmt"
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -15,7 +15,7 @@ import (
 func Memory() uint64 { return readMemoryLimit(os.DirFS("/")) }
 
 // readMemoryLimit returns the minimum of the machine's memory and the limits of the process's
-// cgroup and its ancestors. Only cgroup v2 is supported.
+// cgroup and its ancestors.
 func readMemoryLimit(root fs.FS) uint64 {
 	limit := uint64(0)
 	if text, err := fs.ReadFile(root, "proc/meminfo"); err == nil {
@@ -24,25 +24,44 @@ func readMemoryLimit(root fs.FS) uint64 {
 			limit = kilobytes << 10
 		}
 	}
-	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
-	for line := range bytes.Lines(groups) {
-		group, ok := strings.CutPrefix(strings.TrimSpace(string(line)), "0::/")
-		for dir := path.Join("sys/fs/cgroup", group); ok; dir = path.Dir(dir) {
-			text, _ := fs.ReadFile(root, path.Join(dir, "memory.max")) // "max" or a missing file means no limit
-			if groupLimit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && (limit == 0 || groupLimit < limit) {
-				limit = groupLimit
-			}
-			ok = strings.HasPrefix(dir, "sys/fs/cgroup/")
+	for _, file := range cgroupLimitFiles(root) {
+		text, _ := fs.ReadFile(root, file) // "max" or a missing file means no limit
+		groupLimit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+		if err == nil && (limit == 0 || groupLimit < limit) {
+			limit = groupLimit
 		}
 	}
 	return limit
+}
+
+// cgroupLimitFiles returns the files that may limit the process's memory, in cgroup v1 and v2. It
+// includes the files of all ancestors. A container often sees the host's name for its cgroup,
+// although that cgroup is mounted as the root.
+func cgroupLimitFiles(root fs.FS) (files []string) {
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	for line := range strings.Lines(string(groups)) {
+		_, line, _ = strings.Cut(strings.TrimSpace(line), ":") // the line is ID:CONTROLLERS:PATH
+		controllers, group, _ := strings.Cut(line, ":")
+		name := "memory.max"
+		if slices.Contains(strings.Split(controllers, ","), "memory") {
+			name = "memory.limit_in_bytes"
+		} else if controllers != "" {
+			continue
+		}
+		mount := path.Join("sys/fs/cgroup", controllers)
+		for dir := path.Clean("/" + group); dir != "/"; dir = path.Dir(dir) {
+			files = append(files, path.Join(mount, dir, name))
+		}
+		files = append(files, path.Join(mount, name))
+	}
+	return files
 }
 
 const (
 	// bytesPerKey is the peak memory per blacklisted identifier while the lookup filter is built:
 	// 12 bytes in the filter and 10 temporary bytes.
 	bytesPerKey = 22
-	// baseBytes is the memory used by a node with an empty blacklist.
+	// baseBytes is the least memory in which a node can start. It needs more to do its work.
 	baseBytes = 64 << 20
 )
 

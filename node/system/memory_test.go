@@ -20,7 +20,11 @@ func TestMemoryReturnsTheSmallestLimit(t *testing.T) {
 			"proc/self/cgroup": file("1:name=systemd:/x\n0::/system.slice/risknet@n2.service\n")}, 1 << 20},
 		"a slice with a smaller limit than the service": {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), limitFile: file("1048576\n"),
 			"sys/fs/cgroup/system.slice/memory.max": file("4096\n"), "proc/self/cgroup": file("0::/system.slice/risknet@n2.service\n")}, 4096},
-		"a container":                  {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), "sys/fs/cgroup/memory.max": file("4096\n"), "proc/self/cgroup": file("0::/\n")}, 4096},
+		"a container": {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), "sys/fs/cgroup/memory.max": file("4096\n"), "proc/self/cgroup": file("0::/\n")}, 4096},
+		"a container with cgroup v1": {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), "sys/fs/cgroup/memory/memory.limit_in_bytes": file("4096\n"),
+			"proc/self/cgroup": file("5:cpu,cpuacct:/docker/4f2a\n4:memory:/docker/4f2a\n0::/\n")}, 4096},
+		"a service with cgroup v1": {fstest.MapFS{"proc/meminfo": file("MemTotal: 2048 kB\n"), "sys/fs/cgroup/memory/memory.limit_in_bytes": file("9223372036854771712\n"),
+			"sys/fs/cgroup/memory/system.slice/memory.limit_in_bytes": file("8192\n"), "proc/self/cgroup": file("4:memory:/system.slice/risknet@n2.service\n")}, 8192},
 		"a system without these files": {fstest.MapFS{}, 0},
 	} {
 		if got := readMemoryLimit(c.root); got != c.want {

@@ -1,0 +1,49 @@
+package node
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/identity"
+)
+
+// maxReservedDescriptors is enough for all compactions of the state and the journal at once. A
+// compaction opens its new tables before it closes the old ones.
+const maxReservedDescriptors = 512
+
+// descriptorAdvice is the cure for a lack of file descriptors.
+const descriptorAdvice = "raise the limit on open files (LimitNOFILE= in systemd, or ulimit -n)"
+
+// descriptorReserve keeps file descriptors free for storage, because badger loses data if it cannot
+// create a file. Incoming connections get only the descriptors that files and the reserve leave. If
+// the files alone reach the reserve, the node becomes read-only, as with a full disk.
+type descriptorReserve struct {
+	count     func() (open, limit int) // nil if descriptors are not counted
+	listeners identity.ListenerGroup
+	shortage  atomic.Pointer[error] // why the node is read-only
+}
+
+// measure adjusts the limit on incoming connections, and returns it. Zero means no limit.
+func (d *descriptorReserve) measure() (maxConnections int) {
+	if d.count == nil {
+		return 0
+	}
+	connections := d.listeners.Connections()
+	open, limit := d.count()
+	if limit == 0 {
+		return 0
+	}
+	files := open - max(connections, d.listeners.Connections()) // includes outgoing connections
+	reserve := min(limit/4, maxReservedDescriptors)
+	room := limit - reserve - files
+	maxConnections = max(room, reserve/4, 1) // a read-only node still answers checks
+	d.listeners.SetLimit(maxConnections)
+	if room >= 0 {
+		d.shortage.Store(nil)
+		return maxConnections
+	}
+	err := fmt.Errorf("this node has too few file descriptors: its files use %d of %d, and %d must stay free; %s",
+		files, limit, reserve, descriptorAdvice)
+	d.shortage.Store(&err)
+	return maxConnections
+}
