@@ -100,7 +100,7 @@ func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (p
 		dst = append(dst, habitsPortion)
 		headerEnd := len(dst)
 		for ; from < to && len(dst)-start < fullPortionLength; from++ {
-			dst = d.habits.appendGroup(dst, from-habitsStart, now)
+			dst = d.habits.appendGroup(dst, from-habitsStart, d.boundsAt(now))
 		}
 		return trimEmptyPortion(dst, start, headerEnd), from
 	}

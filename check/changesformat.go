@@ -67,6 +67,7 @@ var errBadPortion = errors.New("the saved payment counters have an invalid forma
 // appendSubjects appends the changed subjects of a group, and removes those that were idle for too
 // long. If concurrent writes prevent a consistent read, the subject stays dirty for the next call.
 func (d *VelocityCounters) appendSubjects(dst []byte, group int, now int64) []byte {
+	bounds := d.boundsAt(now)
 	for changed := d.changed.take(group); changed != 0; changed &= changed - 1 {
 		index := group*bitsPerWord + bits.TrailingZeros64(changed)
 		if index >= len(d.slots) {
@@ -74,9 +75,12 @@ func (d *VelocityCounters) appendSubjects(dst []byte, group int, now int64) []by
 		}
 		sl, start, isConsistent := &d.slots[index], len(dst), false
 		// Do not write to an empty slot, because that would make the OS allocate its memory page.
-		if atomic.LoadUint64(&sl.hash) != 0 && now-atomic.LoadInt64(&sl.last) > IdleMillis {
-			d.removeIdle(sl, now)
+		if atomic.LoadUint64(&sl.hash) != 0 && bounds.isIdle(atomic.LoadInt64(&sl.last)) {
+			d.removeIdle(sl, bounds)
 			continue
+		}
+		if bounds.isFuture(atomic.LoadInt64(&sl.last)) {
+			sl.redate(bounds.latest)
 		}
 		for attempt := 0; attempt < maxAttempts && !isConsistent; attempt++ {
 			sequence := atomic.LoadUint32(&sl.sequence)

@@ -30,6 +30,8 @@ type VelocityCounters struct {
 	isRestoring     atomic.Bool          // saved data is being loaded; see Restore
 	shortageWarning atomic.Pointer[Note] // added to answers; nil if there is enough memory; see FindMemoryShortage
 
+	clockBounds func(now int64) (earliest, latest int64) // may be nil; see SetClockBounds
+
 	_ [64]byte // keeps the counters below off the cache line that checks read
 
 	lost         atomic.Uint64
@@ -266,6 +268,7 @@ func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 	if sl.kind != uint32(s.kind) {
 		atomic.StoreUint32(&sl.kind, uint32(s.kind))
 	}
+	d.resetIdleHabit(sl, s.now)
 	changeFlags := sl.addPayment(s)
 	atomic.StoreUint32(&sl.sequence, sequence+2)
 	d.changed.set(i)
@@ -336,12 +339,12 @@ func (d *VelocityCounters) lockSlot(hash uint64) (index uint64, sequence uint32)
 }
 
 // removeIdle removes the subject of a slot if its last payment was too long ago.
-func (d *VelocityCounters) removeIdle(sl *slot, now int64) {
+func (d *VelocityCounters) removeIdle(sl *slot, bounds timeBounds) {
 	sequence := atomic.LoadUint32(&sl.sequence)
 	if sequence%2 != 0 || !atomic.CompareAndSwapUint32(&sl.sequence, sequence, sequence+1) {
 		return // a check is writing to it
 	}
-	if now-sl.last > IdleMillis {
+	if bounds.isIdle(sl.last) {
 		sl.clear()
 		atomic.StoreUint64(&sl.hash, 0)
 		d.subjectCount.Add(-1)
@@ -387,9 +390,6 @@ func partyBit(party uint64) uint64 {
 // addPayment adds a payment to a slot that the caller has locked. It returns the change flags to
 // store in the payment's [paymentTable] entry.
 func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
-	if s.now-sl.last > IdleMillis {
-		atomic.StoreUint64(&sl.usualCount, 0)
-	}
 	if sl.signs != 0 {
 		atomic.StoreUint32(&sl.signs, uint32(stolenCardSigns(sl.signs).shiftDays(sl.last, s.now)))
 	}

@@ -450,7 +450,7 @@ func (t *habitTable) groups() int {
 
 // appendGroup appends the changed entries of a group, 24 bytes each. It removes entries that were
 // idle for too long.
-func (t *habitTable) appendGroup(dst []byte, group int, now int64) []byte {
+func (t *habitTable) appendGroup(dst []byte, group int, bounds timeBounds) []byte {
 	s := t.current.Load()
 	for changed := s.changed.take(group); changed != 0; changed &= changed - 1 {
 		index := group*bitsPerWord + bits.TrailingZeros64(changed)
@@ -467,10 +467,14 @@ func (t *habitTable) appendGroup(dst []byte, group int, now int64) []byte {
 		}
 		switch e := set.entry(i); {
 		case e.hash == 0: // moved to a slot meanwhile
-		case now-e.lastPaymentMillis() > IdleMillis:
+		case bounds.isIdle(e.lastPaymentMillis()):
 			set.store(i, habitEntry{})
 			t.subjects.Add(-1)
 		default:
+			if bounds.isFuture(e.lastPaymentMillis()) { // see slot.redate
+				e, _ = newHabitEntry(e.hash, e.habit(), e.currency(), bounds.latest, e.signs())
+				set.store(i, e)
+			}
 			dst = binary.LittleEndian.AppendUint64(dst, e.hash)
 			dst = binary.LittleEndian.AppendUint64(dst, e.state)
 			dst = binary.LittleEndian.AppendUint64(dst, e.amounts)

@@ -12,6 +12,8 @@ import (
 type Restorer struct {
 	d   *VelocityCounters
 	now int64
+	// bounds decides which subjects are too old or too new to be restored.
+	bounds timeBounds
 	// restored holds, for each slot of d, the fingerprint of the subject (payer or payee) that was
 	// restored into it. Portions arrive newest first, so any further record of that subject is out
 	// of date and is ignored.
@@ -38,7 +40,7 @@ const maxFutureMillis = 5 * int64(time.Minute/time.Millisecond)
 // may be missing.
 func (d *VelocityCounters) Restore(now int64) *Restorer {
 	d.isRestoring.Store(true)
-	return &Restorer{d: d, now: now, restored: make([]uint32, len(d.slots))}
+	return &Restorer{d: d, now: now, bounds: d.boundsAt(now), restored: make([]uint32, len(d.slots))}
 }
 
 // Done ends the restore.
@@ -81,16 +83,16 @@ func IsPaymentsPortion(portion []byte) bool { return len(portion) > 0 && portion
 
 // restoreSubject merges a saved record into the counters collected since startup.
 func (r *Restorer) restoreSubject(subject *savedSubject) {
-	if subject.last > r.now+maxFutureMillis {
+	if r.bounds.isFuture(subject.last) {
 		r.Ahead++
 		return
 	}
-	if r.now-subject.last > IdleMillis {
+	if r.bounds.isIdle(subject.last) {
 		return
 	}
 	// A habit summarizes a subject's usual amounts. Signs are recent payments that suggest a stolen
 	// card.
-	if e, ok := r.d.habits.take(subject.hash, r.now); ok { // a newer habit was already restored
+	if e, ok := r.d.habits.take(subject.hash, r.bounds.earliest); ok { // a newer habit was already restored
 		last := max(subject.last, e.lastPaymentMillis())
 		subject.last, subject.currency, subject.habit, subject.signs = last, e.currency(), e.habit(), e.signs().shiftDays(e.lastPaymentMillis(), last)
 	}
@@ -136,11 +138,12 @@ func (r *Restorer) lockSlot(hash uint64) (index uint64, sequence uint32) {
 
 // restoreHabit merges a subject's saved usual amounts into those collected since startup.
 func (r *Restorer) restoreHabit(e habitEntry) {
-	if e.lastPaymentMillis() > r.now+maxFutureMillis {
+	if r.bounds.isFuture(e.lastPaymentMillis()) {
 		r.Ahead++
 		return
 	}
-	if _, exists := r.d.habits.find(e.hash, r.now); exists || e.hash == 0 || r.now-e.lastPaymentMillis() > IdleMillis {
+	_, exists := r.d.habits.find(e.hash, r.bounds.earliest)
+	if exists || e.hash == 0 || r.bounds.isIdle(e.lastPaymentMillis()) {
 		return // a newer record was restored, or the subject was idle for too long
 	}
 	r.d.GrowHabits()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,6 +25,8 @@ type base struct {
 	gate    consensus.Gate // lets tests cut the node's connections
 	peers   *peers
 	data    *dataDir
+
+	trustedTime *trustedtime.Clock // limits deleting by age; nil until data is open
 
 	closing      chan struct{} // closed on shutdown, to end running calls
 	simulateKill atomic.Bool   // shut down as if the process were killed

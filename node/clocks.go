@@ -99,6 +99,14 @@ type medianTime struct {
 	clockCount int // number of compared clocks
 }
 
+// confirmByFollower lets a follower's clock confirm the leader's, unless most voters disagree with it.
+// The median alone is no confirmation, because it is the leader's own time if few clocks are known.
+func (c *clocks) confirmByFollower(followerTime time.Time, median medianTime) {
+	if followerTime.Sub(median.at).Abs() <= maxClockDifference {
+		c.trustedTime.Confirm(followerTime, maxClockDifference)
+	}
+}
+
 // compareWithLeader reports whether the local clock agrees with the time in the leader's response,
 // and raises an alarm if it does not. requestedAt and answeredAt are the local times before and
 // after the request.

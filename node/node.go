@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
@@ -119,6 +120,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.data, err = openDataDir(n.cfg.Data); err != nil {
 		return err
 	}
+	n.trustedTime = trustedtime.Open(n.cfg.Data, n.now, n.log)
+	n.features.env.TrustedTime = n.trustedTime
 	if err := removeIncomplete(&n.cfg); err != nil { // frees space before openDisk measures it
 		return err
 	}
@@ -221,6 +224,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return renewal.New(n.features.env, n.creds, n.peers.netDialer).Run(ctx) })
 	group.Go(func() error { return n.recovery.watchRecordedAddresses(ctx, n.access.ownRecord, n.ready) })
 	group.Go(func() error { return n.trackFreshness(ctx) })
+	group.Go(func() error { return n.trustedTime.Run(ctx) })
 	group.Go(func() error { return n.watchHealth(ctx) })
 	group.Go(func() error { return n.replication.syncMembers(ctx) })
 	group.Go(func() error { return n.replication.watchLeaders(ctx) })

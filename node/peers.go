@@ -177,6 +177,7 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 		s.replication.clocks.record(clockOwner{caller.Institution, caller.Name}, time.UnixMilli(req.TimeMs), s.replication.now())
 	}
 	medianTime := s.replication.clocks.medianTime() // median of the voters' clocks
+	s.replication.clocks.confirmByFollower(time.UnixMilli(req.TimeMs), medianTime)
 	return &apiv1.ReadIndexResponse{Index: index, TimeMs: medianTime.at.UnixMilli(), Clocks: uint32(medianTime.clockCount)}, nil
 }
 
@@ -197,6 +198,7 @@ func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index u
 	resp, err := peer.ReadIndex(ctx, &apiv1.ReadIndexRequest{TimeMs: r.now().UnixMilli(), LagMs: uint32(min(lag, time.Hour).Milliseconds())})
 	if resp.GetTimeMs() != 0 {
 		networkTime = medianTime{time.UnixMilli(resp.TimeMs), int(resp.Clocks)}
+		r.trustedTime.Confirm(networkTime.at, maxClockDifference)
 	}
 	return resp.GetIndex(), networkTime, err
 }

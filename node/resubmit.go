@@ -120,8 +120,12 @@ func (r *replication) resubmit(ctx context.Context, file string) error {
 		return errors.Join(fmt.Errorf("%s: %w", file, err), os.Remove(file))
 	}
 	command, err := risk.DecodeCommand(entry.Signed.Header)
-	if err != nil || r.now().UnixMilli() > command.NotAfter {
+	now := r.now().UnixMilli()
+	if err != nil || r.trustedTime.DeletionTime(now) > command.NotAfter {
 		return os.Remove(file) // the command has expired
+	}
+	if now > command.NotAfter {
+		return nil // keep the file, because the clock may be ahead
 	}
 	submitCtx, cancel := context.WithTimeout(ctx, r.cfg.Limits.SubmitWait)
 	defer cancel()

@@ -35,6 +35,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	counters := check.NewVelocityCountersWithPayments(c.Subjects, c.Payments)
 	habits := cmp.Or(c.Habits, counters.HabitCapacity(n.env.Memory()/velocityMemoryDivisor))
 	counters.SetMaxHabits(habits)
+	counters.SetClockBounds(n.trustedTime.Bounds)
 	if !c.Persist {
 		return counters
 	}
@@ -44,6 +45,8 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	n.rules.velocity, err = velocity.Open(filepath.Join(n.cfg.Data, "velocity"), counters, velocity.Options{
 		Logger: n.log, Origin: binary.LittleEndian.Uint64(origin[:]), Hold: n.disk.readOnlyReason, Now: n.now,
 		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesPerSubject + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,
+
+		TrustedTime: n.trustedTime,
 	})
 	if err != nil {
 		n.log.Error("alarm", "error", fmt.Errorf("failed to open the saved velocity counters; counting starts from zero, and the counts will be lost on restart: %w", err))

@@ -62,6 +62,9 @@ type journalCounts struct {
 	Bytes                 int64
 	Cursor                uint64 // see Journal.Cursor
 	Rules                 string `json:",omitempty"` // see SetRules
+
+	Newest    int64     `json:",omitempty"` // latest date of a note or alert; see LimitDates
+	DateLimit dateLimit `json:",omitzero"`
 }
 
 const (
@@ -267,6 +270,7 @@ func (t *journalTxn) addNote(n *PaymentNote) error {
 	t.counts.NextNote++
 	t.counts.Cursor = min(t.counts.Cursor, n.Size)
 	t.counts.Bytes += n.cost()
+	t.counts.Newest = max(t.counts.Newest, n.At)
 	if t.oldest == 0 {
 		t.oldest = n.At
 	}
@@ -289,9 +293,11 @@ func (t *journalTxn) expire(now int64) error {
 		if err != nil {
 			return err
 		}
-		if n != nil && n.At >= now-o.Keep && t.counts.Bytes <= o.Bytes {
-			t.oldest = n.At
-			break
+		if n != nil && t.counts.Bytes <= o.Bytes {
+			if at := t.counts.DateLimit.noteTime(n.ID, n.At); at >= now-o.Keep {
+				t.oldest = at
+				break
+			}
 		}
 		if err := t.removeNote(t.counts.FirstNote, n); err != nil {
 			return err

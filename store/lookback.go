@@ -189,6 +189,7 @@ func (t *journalTxn) examine(id uint64, examine Examine) error {
 func (t *journalTxn) addAlert(a *Alert) error {
 	a.Cursor = t.counts.NextAlert
 	t.counts.NextAlert++
+	t.counts.Newest = max(t.counts.Newest, a.At)
 	encoded, err := json.Marshal(a)
 	if err != nil {
 		return err
@@ -211,7 +212,7 @@ func (t *journalTxn) dropAlert() error {
 func (t *journalTxn) expireAlerts(before int64) error {
 	for t.removed < 2*maxWrites && t.counts.FirstAlert < t.counts.NextAlert {
 		a, err := t.journal.readAlert(t.txn, t.counts.FirstAlert)
-		if err != nil || a != nil && a.At >= before {
+		if err != nil || a != nil && t.counts.DateLimit.alertTime(t.counts.FirstAlert, a.At) >= before {
 			return err
 		}
 		if err := t.dropAlert(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
 )
@@ -26,6 +27,8 @@ func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) e
 	errs := []error{wallclock.Advance(p.ProfileDir(), duration)}
 	for i := range p.Nodes {
 		errs = append(errs, node.AdvanceClock(p.Nodes[i].faultControl(), duration))
+		// A single node has no other clock to confirm the jump, so it would not delete old data.
+		errs = append(errs, trustedtime.Advance(p.Nodes[i].Data, duration))
 	}
 	for _, n := range runningNodes {
 		errs = append(errs, p.start(n))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/trustedtime"
 )
 
 // Options are the settings of a log.
@@ -30,6 +31,9 @@ type Options struct {
 	// are dropped and counted as lost.
 	CheckDiskSpace func() error
 	Now            func() time.Time
+	// TrustedTime, if not nil, delays the removal of expired records while Now may be ahead. Reads
+	// skip these records all the same.
+	TrustedTime *trustedtime.Clock
 }
 
 const (

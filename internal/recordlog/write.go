@@ -24,6 +24,10 @@ func (l *Log) flush() error {
 	if l.opts.CheckDiskSpace != nil {
 		diskSpaceErr = l.opts.CheckDiskSpace()
 	}
+	if diskSpaceErr == nil && l.index.records > 0 && l.isOld() {
+		// The clock may have jumped. A record from the future would keep the whole segment on disk.
+		l.seal()
+	}
 	for _, chunk := range l.chunks {
 		err := diskSpaceErr
 		if err == nil {
@@ -94,7 +98,7 @@ func (l *Log) writeRecords(frames []byte) error {
 		return err
 	}
 	if l.index.records == 0 {
-		l.firstRecordAt = l.opts.Now()
+		l.firstRecordAt = l.opts.Now().Round(0) // a monotonic reading would hide a jump
 	}
 	if _, err := l.file.WriteAt(frames, l.size); err != nil {
 		l.needsTruncate = true
@@ -187,7 +191,7 @@ func (l *Log) maintain() {
 	if l.index.records > 0 && (l.size+l.index.fileBytes() >= l.segmentSizeLimit() || l.isOld()) {
 		l.seal()
 	}
-	cutoff := l.retentionCutoff()
+	cutoff := l.cutoffAt(l.opts.TrustedTime.DeletionTime(l.opts.Now().UnixMilli()))
 	for _, s := range l.sealed {
 		if s.newest < cutoff && l.canRemove(s) {
 			if err := l.remove(s); err != nil {
@@ -208,11 +212,14 @@ func (l *Log) isOld() bool {
 }
 
 // retentionCutoff returns the time before which records have expired, in Unix milliseconds.
-func (l *Log) retentionCutoff() int64 {
+func (l *Log) retentionCutoff() int64 { return l.cutoffAt(l.opts.Now().UnixMilli()) }
+
+// cutoffAt is like retentionCutoff, but for the time now, in Unix milliseconds.
+func (l *Log) cutoffAt(now int64) int64 {
 	if l.opts.Retention == 0 {
 		return math.MinInt64
 	}
-	return l.opts.Now().Add(-l.opts.Retention).UnixMilli()
+	return now - l.opts.Retention.Milliseconds()
 }
 
 // maxBytes returns how many bytes the log may use now. Zero means no limit.

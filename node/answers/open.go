@@ -43,7 +43,8 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 	if c.Keep != 0 && c.Bytes != 0 {
 		// The option Hold suspends writing while checkWritable returns an error.
 		logs, err := decisions.Open(filepath.Join(e.Config.Data, "decisions"),
-			decisions.Options{Logger: e.Log, Keep: c.Keep, KeepAllowed: c.KeepAllowed, Bytes: c.Bytes, Now: e.Now, Hold: checkWritable})
+			decisions.Options{Logger: e.Log, Keep: c.Keep, KeepAllowed: c.KeepAllowed, Bytes: c.Bytes,
+				Now: e.Now, TrustedTime: e.TrustedTime, Hold: checkWritable})
 		if err != nil {
 			return nil, err
 		}

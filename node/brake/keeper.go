@@ -185,6 +185,9 @@ func (k *Keeper) update() error {
 	if !k.watched.Load().isFirstDay(now.UnixMilli()) {
 		k.payers.endDay()
 	}
+	if k.TrustedTime.IsTrusted(now.UnixMilli()) {
+		k.payers.forget(now)
+	}
 	k.payers.saveIfDue(now)
 	return errors.Join(k.saveRecord(), k.closeEntries())
 }

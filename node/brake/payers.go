@@ -161,6 +161,7 @@ func (p *payers) mergeFirstDay() {
 // forget clears one part of the table for each day that has passed.
 func (p *payers) forget(now time.Time) {
 	today := now.UnixMilli() / dayMillis
+	p.nextDayToClear = min(p.nextDayToClear, today) // the clock may have been ahead
 	for p.nextDayToClear = max(p.nextDayToClear, today-forgetCycleDays); p.nextDayToClear < today; p.nextDayToClear++ {
 		p.known.Load().ClearPart(int(p.nextDayToClear%forgetCycleDays), int(forgetCycleDays))
 		p.hasUnsaved.Store(true)
@@ -215,7 +216,6 @@ func (p *payers) read() error {
 }
 
 func (p *payers) saveIfDue(now time.Time) {
-	p.forget(now)
 	if !p.mustSaveSoon.Swap(false) && now.Sub(p.savedAt) < saveInterval {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/internal/trustedtime"
 )
 
 // Options configures the logs.
@@ -23,6 +24,8 @@ type Options struct {
 	Bytes       int64 // disk space for all logs
 	Now         func() time.Time
 	Hold        func() error // checks the disk space; writing pauses while it returns an error
+	// TrustedTime, if not nil, delays the removal of old records while Now may be ahead.
+	TrustedTime *trustedtime.Clock
 }
 
 // Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
@@ -62,7 +65,9 @@ func Open(dir string, o Options) (*Logs, error) {
 		{"allowed", &l.Allowed, l.keepAllowed, o.Bytes * 31 / 64, l.unusedBytes, 0},
 	} {
 		log, err := recordlog.Open(filepath.Join(dir, spec.name),
-			recordlog.Options{Logger: o.Logger, Retention: spec.keep, MaxBytes: spec.bytes, ExtraBytes: spec.extraBytes, QueueBytes: spec.queueBytes, Now: o.Now, CheckDiskSpace: o.Hold})
+			recordlog.Options{Logger: o.Logger, Retention: spec.keep, MaxBytes: spec.bytes,
+				ExtraBytes: spec.extraBytes, QueueBytes: spec.queueBytes,
+				Now: o.Now, TrustedTime: o.TrustedTime, CheckDiskSpace: o.Hold})
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("decisions: %w", err), l.Close())
 		}

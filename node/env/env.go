@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
@@ -28,6 +29,9 @@ type Env struct {
 	Identity identity.Identity // from the node's certificate
 	Log      *slog.Logger
 	Now      func() time.Time
+	// TrustedTime tells whether Now can be relied on for deleting; see [Env.DeletionTime]. If it is
+	// nil, Now is always trusted.
+	TrustedTime *trustedtime.Clock
 	// Nodes returns the records of all nodes in the network, including this one.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.
@@ -43,6 +47,11 @@ type Env struct {
 
 // Institution returns the name of the institution that runs the node.
 func (e *Env) Institution() string { return e.Identity.Institution }
+
+// DeletionTime returns the time up to which data may be deleted, in Unix milliseconds. It is earlier
+// than Now while the clock may be ahead. Use it instead of Now wherever data is dropped for good
+// because of its age.
+func (e *Env) DeletionTime() int64 { return e.TrustedTime.DeletionTime(e.Now().UnixMilli()) }
 
 // RawIdentifiers is the right to send checks with plain identifiers instead of their hashes.
 const RawIdentifiers = "raw identifiers in a check"

@@ -153,7 +153,9 @@ func (s *Service) sendPending(ctx context.Context, senders *sync.WaitGroup) {
 	for key := range s.pendingIDs.Range {
 		id := key.(string)
 		if _, isStored := s.confirmations.Get(id); !isStored { // the confirmation has expired
-			s.pendingIDs.Delete(id)
+			if s.TrustedTime.IsTrusted(s.now()) {
+				s.pendingIDs.Delete(id)
+			}
 			continue
 		}
 		acquirer := id[:max(0, strings.LastIndexByte(id, ' '))]

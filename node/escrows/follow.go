@@ -116,7 +116,7 @@ func (s *Service) removeExpired() error {
 func (s *Service) expiredRecords() (ids []string) {
 	s.book.lock()
 	defer s.book.mu.Unlock()
-	isExpired, cutoff := map[string]bool{}, s.now()-escrow.Retention.Milliseconds()
+	isExpired, cutoff := map[string]bool{}, s.DeletionTime()-escrow.Retention.Milliseconds()
 	for id, stored := range s.book.escrows {
 		if stored.lastEventAt > cutoff || stored.state != nil && stored.state.End == nil {
 			continue

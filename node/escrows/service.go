@@ -122,7 +122,7 @@ func Open(e *env.Env, records *shared.Store, deps Dependencies) (s *Service, err
 	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, TombstoneRetention: escrow.Retention, OnChange: s.updatePendingIDs}); err != nil {
 		return nil, err
 	}
-	s.updatePendingIDs(slices.Collect(s.confirmations.All()))
+	s.updatePendingIDs(slices.Collect(s.confirmations.Retained()))
 	return s, nil
 }
 

@@ -32,10 +32,10 @@ type IdentityChecks struct {
 func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*IdentityChecks, error) {
 	checks := &IdentityChecks{replicatedSet: newReplicatedSet(e, checker, "identitychecks.log"), payers: payers}
 	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
-	now := checks.Now().UnixMilli()
-	if _, _, err := checks.loadFile(now); err != nil {
+	deletionTime := checks.DeletionTime()
+	if _, _, err := checks.loadFile(deletionTime); err != nil {
 		checks.Log.Warn("cannot read the identity checks; payers will have to verify their identity again", "error", err)
-		if err := checks.file.rewrite(checks.snapshotParts(checks.set, now)); err != nil {
+		if err := checks.file.rewrite(checks.snapshotParts(checks.set, deletionTime)); err != nil {
 			return nil, err
 		}
 	}

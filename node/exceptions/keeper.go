@@ -65,8 +65,8 @@ type legacyOverride struct {
 func (k *Keeper) overridesFile() string { return filepath.Join(k.Config.Data, "overrides.json") }
 
 func (k *Keeper) load() error {
-	now := k.Now().UnixMilli()
-	scopes, droppedBytes, err := k.loadFile(now)
+	deletionTime := k.DeletionTime()
+	scopes, droppedBytes, err := k.loadFile(deletionTime)
 	if err != nil {
 		return fmt.Errorf("exceptions: %w", err)
 	}
@@ -83,7 +83,7 @@ func (k *Keeper) load() error {
 	// Exceptions from the legacy file have no change time, so every change in the current file
 	// supersedes them. This makes it safe to read the legacy file at every start.
 	var applied []check.ExceptionChange
-	k.set, applied = k.set.With(now, legacy)
+	k.set, applied = k.set.With(deletionTime, legacy)
 	scopes = scopes.union(requiredScopes(applied))
 	k.scopes.Store(&scopes)
 	k.publish(k.set)

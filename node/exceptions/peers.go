@@ -40,6 +40,7 @@ const (
 // ended, so the cache is valid only until the next record's retention ends.
 type checksumCache struct {
 	set        *check.Exceptions
+	validFrom  int64 // the clock may be set back
 	validUntil int64
 	sums       []uint64
 }
@@ -51,7 +52,7 @@ func bucketIndex(token *risk.Token) int {
 // computeSums computes the bucket checksums of a set. The algorithm must not change between
 // releases, or nodes would keep refetching the same exceptions.
 func computeSums(set *check.Exceptions, now int64) checksumCache {
-	cache := checksumCache{set: set, validUntil: 1<<63 - 1}
+	cache := checksumCache{set: set, validFrom: now, validUntil: 1<<63 - 1}
 	for token, e := range set.All() {
 		if e.Keep <= now {
 			continue
@@ -75,7 +76,7 @@ func (s *replicatedSet) currentWithSums() (*check.Exceptions, []uint64) {
 	now := s.Now().UnixMilli()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.sums.set != s.set || s.sums.validUntil <= now {
+	if s.sums.set != s.set || now < s.sums.validFrom || s.sums.validUntil <= now {
 		s.sums = computeSums(s.set, now)
 	}
 	return s.set, s.sums.sums

@@ -44,11 +44,11 @@ const maxExceptionTokens = 3 << 20
 
 // loadFile loads the set from its file. It returns the scopes in use, and the number of bytes
 // ignored because the last write to the file was incomplete.
-func (s *replicatedSet) loadFile(now int64) (scopes scopeSet, droppedBytes int64, err error) {
+func (s *replicatedSet) loadFile(deletionTime int64) (scopes scopeSet, droppedBytes int64, err error) {
 	s.set = s.checker.EmptyExceptions()
 	droppedBytes, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
 		changes, partScopes, err := decodePart(part)
-		s.set, _ = s.set.With(now, changes)
+		s.set, _ = s.set.With(deletionTime, changes)
 		scopes = scopes.union(partScopes)
 		return err
 	})
@@ -61,12 +61,13 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.Now().UnixMilli()
-	newSet, applied := s.set.With(now, buildChanges(s.set, now))
+	deletionTime := s.TrustedTime.DeletionTime(now)
+	newSet, applied := s.set.With(deletionTime, buildChanges(s.set, now))
 	if len(applied) == 0 {
 		return nil, nil
 	}
 	if newSet.Len() > maxExceptionTokens {
-		newSet = newSet.Pruned(now)
+		newSet = newSet.Pruned(now) // a full set cannot wait until the clock is trusted
 	}
 	if newSet.Len() > maxExceptionTokens && newSet.Len() > s.set.Len() {
 		return nil, status.Errorf(codes.ResourceExhausted, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptionTokens)
@@ -82,7 +83,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	s.set = newSet
 	s.publish(newSet)
 	if s.file.size > s.file.rewriteThreshold {
-		if err := s.file.rewrite(s.snapshotParts(newSet, now)); err != nil {
+		if err := s.file.rewrite(s.snapshotParts(newSet, deletionTime)); err != nil {
 			s.file.rewriteThreshold = 2 * s.file.size // the old file is intact; retry later
 			s.Log.Warn("failed to compact the exceptions file; continuing with the old file", "error", err)
 		}

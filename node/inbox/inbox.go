@@ -67,6 +67,7 @@ const (
 // Box holds the entries of an inbox. It is safe for concurrent use.
 type Box struct {
 	now          func() time.Time
+	deletionTime func() int64 // see [env.Env.DeletionTime]
 	path         string
 	node         string // id of this node, used in its payment count records
 	shared       *shared.Set
@@ -94,7 +95,9 @@ func Open(path string, now func() time.Time) (*Box, error) {
 }
 
 func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
-	b := &Box{now: e.Now, path: path, node: e.ID.String(), entries: map[string]*storedEntry{}, paymentsByNode: map[string]map[string]uint32{}, changed: make(chan struct{})}
+	b := &Box{now: e.Now, deletionTime: e.DeletionTime, path: path, node: e.ID.String(),
+		entries: map[string]*storedEntry{}, paymentsByNode: map[string]map[string]uint32{},
+		changed: make(chan struct{})}
 	var err error
 	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * MaxEntries, MaxBytes: 1 << 30, TombstoneRetention: 48 * time.Hour, OnChange: b.applyRecords})
 	if err != nil {
@@ -103,7 +106,7 @@ func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 	// The record with an entry's payment count can come before the entry's own record, so apply all
 	// records twice.
 	for range 2 {
-		for r := range b.shared.All() {
+		for r := range b.shared.Retained() {
 			b.applyRecord(&r)
 		}
 	}
@@ -301,7 +304,7 @@ func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) err
 func (b *Box) Get(id string) *apiv1.InboxEntry {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if stored := b.entries[id]; stored != nil {
+	if stored := b.entries[id]; stored != nil && stored.expiresAt > b.now().UnixMilli() {
 		return stored.entry
 	}
 	return nil
@@ -312,7 +315,11 @@ func (b *Box) Get(id string) *apiv1.InboxEntry {
 func (b *Box) After(cursor uint64, limit int, states []string) (entries []*apiv1.InboxEntry, hasMore bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	now := b.now().UnixMilli()
 	for _, stored := range b.entries {
+		if stored.expiresAt <= now {
+			continue
+		}
 		if stored.entry.Cursor > cursor && (len(states) == 0 || slices.Contains(states, stored.entry.State)) {
 			entries = append(entries, stored.entry)
 		}
@@ -362,8 +369,8 @@ func (b *Box) SaveReadPosition(size, alertCursor uint64) error {
 func (b *Box) removeExpired() (idsOverLimit []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now := b.now().UnixMilli()
-	maps.DeleteFunc(b.entries, func(id string, stored *storedEntry) bool { return stored.expiresAt <= now })
+	deletionTime := b.deletionTime()
+	maps.DeleteFunc(b.entries, func(id string, stored *storedEntry) bool { return stored.expiresAt <= deletionTime })
 	if len(b.entries) <= MaxEntries {
 		return nil
 	}

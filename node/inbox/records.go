@@ -99,7 +99,7 @@ func (b *Box) readFile() (records []shared.Record, err error) {
 	}
 	for id, e := range entries {
 		r := shared.Record{ID: id, Cursor: e.Cursor, EndsAt: e.AtMs + retentionMillis(e)}
-		if r.EndsAt <= b.now().UnixMilli() {
+		if r.EndsAt <= b.deletionTime() {
 			continue
 		}
 		if e.State == StateNew {

@@ -186,6 +186,10 @@ func (k *Keeper) updateLink(link *apiv1.MerchantLink) error {
 		if link.State == stateNo && caseListing != nil && caseListing.Listing.State == risk.Withdrawn {
 			return nil // keep the answer, because an undo can restore the case
 		}
+		snapshot.now = max(k.DeletionTime(), snapshot.view.Time)
+		if snapshot.isCurrent(caseListing) {
+			return nil // the case has expired only by a clock that may be ahead
+		}
 		return k.remove(link, "case_ended")
 	}
 	linkListing, isReported, err := snapshot.findMerchantListing(link.Merchant.Token, caseListing)

@@ -243,7 +243,12 @@ func (k *Keeper) write(batch []*store.PaymentNote, examiner *noteExaminer) (err 
 		}
 	}()
 	cursor := k.journal.Cursor()
-	if err := k.journal.Write(batch, k.Now().UnixMilli()); err != nil {
+	if now := k.Now().UnixMilli(); k.TrustedTime.IsTrusted(now) {
+		if err := k.journal.LimitDates(now); err != nil {
+			return err
+		}
+	}
+	if err := k.journal.Write(batch, k.DeletionTime()); err != nil {
 		return err
 	}
 	size := k.checker.Load().Head.Size

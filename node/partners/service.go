@@ -142,7 +142,7 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	s.backgroundTasks.Go(func() {
 		s.repeat(ctx, nil, func() error {
-			changedThreads, err := s.messageStore.Tick(s.IsClockConfirmed())
+			changedThreads, err := s.messageStore.Tick(s.mayDelete())
 			changedThreads = append(changedThreads, s.schedule.takeDueNotices(s.Now().UnixMilli())...)
 			return errors.Join(err, s.updateInboxEntries(changedThreads), s.updateMistakenRequestEntries())
 		})
@@ -153,6 +153,12 @@ func (s *Service) Run(ctx context.Context) error {
 	})
 	s.repeat(ctx, s.wakeSignal, func() error { return s.deliverPending(ctx) })
 	return nil
+}
+
+// mayDelete reports whether old messages may be deleted now. A node without other clocks to compare
+// counts as confirmed, so IsClockConfirmed is not enough.
+func (s *Service) mayDelete() bool {
+	return s.IsClockConfirmed() && s.TrustedTime.IsTrusted(s.Now().UnixMilli())
 }
 
 // repeat runs task every second and on each signal from wake, until the context ends.

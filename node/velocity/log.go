@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/trustedtime"
 )
 
 // Options configure a [Log].
@@ -28,6 +29,8 @@ type Options struct {
 	// low, and may be nil.
 	Hold func() error
 	Now  func() time.Time
+	// TrustedTime, if not nil, keeps the older files while Now may be wrong.
+	TrustedTime *trustedtime.Clock
 }
 
 const (
@@ -210,7 +213,7 @@ func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err 
 // rotateIfDue removes the older files once the current file contains a full pass. After that, it
 // starts a new file when the current one reaches rotateAtSize or maxFileAge.
 func (l *Log) rotateIfDue(groups int) error {
-	if l.nextGroup < groups {
+	if l.nextGroup < groups || l.mustKeepOlderFiles() {
 		return nil
 	}
 	if l.rotateAtSize == 0 {
@@ -235,6 +238,14 @@ func (l *Log) rotateIfDue(groups int) error {
 	l.fileNumber++
 	l.file, l.size, l.syncedSize, l.nextGroup, l.rotateAtSize = nil, 0, 0, 0, 0
 	return err
+}
+
+// mustKeepOlderFiles reports whether the clock may be wrong, and there is disk space to wait. A subject
+// that pays while the clock is ahead is dated in the future. A start with the right clock skips such a
+// record, and uses the subject's record in an older file.
+func (l *Log) mustKeepOlderFiles() bool {
+	hasSpace := l.opts.Bytes == 0 || l.olderBytes+l.size <= l.opts.Bytes
+	return hasSpace && !l.opts.TrustedTime.IsTrusted(l.opts.Now().UnixMilli())
 }
 
 // appendChanges appends the changes in groups [from, to) and returns the number of bytes written.
