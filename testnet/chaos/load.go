@@ -38,6 +38,8 @@ type load struct {
 	many    atomic.Int64 // subjects published in one go
 	acks    atomic.Int64
 	lastAck atomic.Int64 // when the newest acknowledged command was begun, ns since the epoch
+
+	wrongClock atomic.Value // the name of a node that the readers skip; see startWithClockAhead
 }
 
 // sentCommand is one that was acknowledged.
@@ -274,6 +276,9 @@ func (n *network) item(name string) (risk.Item, risk.Body, error) {
 // read asks one node all the time, with and without a size to reach.
 func (l *load) read(me int, name string, dice *rand.Rand) {
 	for wait(l.ctx, time.Duration(dice.Int64N(int64(2*readerPause)))) {
+		if l.wrongClock.Load() == name {
+			continue
+		}
 		subject := l.subject(dice)
 		l.n.check(l.ctx, me, name, subject, dice.IntN(2) == 0)
 	}

@@ -22,6 +22,7 @@ func rows() []row {
 		{name: "kill-all", description: "SIGKILL of all nodes at once", options: fiveVoters, fault: killAll},
 		{name: "pause", description: "SIGSTOP of a random node for 1 to 60 s", options: threeVoters, fault: pauseOne},
 		{name: "rolling", description: "rolling restart", options: threeVoters, fault: rollingRestart},
+		{name: "clock", description: "a node's clock jumps", options: clockOptions, fault: startWithClockAhead},
 		{name: "cut", description: "partition: a random node or two of five, both ways", options: fiveVoters, fault: partition},
 		{name: "cut-real", description: "partition in the kernel: a random node or two of five, both ways", options: fiveVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: partitionInKernel},
 		{name: "cut-one-way", description: "partition in the kernel: single directions, also those of the leader", options: fiveVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: cutOneWay},
