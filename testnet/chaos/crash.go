@@ -5,6 +5,7 @@ package chaos
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,12 +36,18 @@ var crashScenarios = []way{
 	{"while it sends an image", crashSender},
 	{"at a start without its data", crashLost},
 	{"at a start with damaged data", crashDamaged},
+	{"while it writes its own records", crashWritingOwnData},
+	{"while a new leader replaces its entries", crashDroppingEntries},
 	{"while a backup is restored", crashRestoring},
 	{"while a lost majority is recovered", crashRecovering},
 }
 
 // hints say with which way to begin, by a word in the name of a point.
 var hints = []struct{ word, way string }{
+	{"exceptions", "while it writes its own records"},
+	{"shared records", "while it writes its own records"},
+	{"velocity", "while it writes its own records"},
+	{"handed over", "while a new leader replaces its entries"},
 	{"recovery", "while a lost majority is recovered"},
 	{"archive", "while a backup is restored"},
 	{"image written", "while it sends an image"},
@@ -214,6 +221,31 @@ func crashElecting(ctx context.Context, r *rig, point string) error {
 	}
 	r.expectAnswers(name)
 	return r.startNodes(ctx, leader)
+}
+
+// crashDroppingEntries disconnects the leader while it accepts commands. When it is connected again,
+// the next leader replaces its last entries.
+func crashDroppingEntries(ctx context.Context, r *rig, point string) error {
+	name, err := r.leader(ctx)
+	if err != nil {
+		return err
+	}
+	r.expectFailures(name)
+	if err := errors.Join(r.CrashAt(name, point, 1), r.Cut(name)); err != nil {
+		return err
+	}
+	if _, err := r.load.awaitWriteStartedAfter(ctx, time.Now()); err != nil {
+		return err
+	}
+	if err := r.Heal(name); err != nil && r.Runs(name) {
+		return err
+	}
+	if !r.gone(ctx, name, 3*time.Second) {
+		if err := r.Stop(name); err != nil && r.Runs(name) { // disarms the point
+			return err
+		}
+	}
+	return r.startNodes(ctx, name)
 }
 
 // armed starts a node with a point armed, waits until it ended there or is ready,

@@ -102,7 +102,7 @@ func fillDiskCompletely(ctx context.Context, r *rig) error {
 
 // leadInTurn has the node with the small disk lead in each second run.
 func (r *rig) leadInTurn(ctx context.Context) error {
-	if r.run%2 == 1 {
+	if !r.isSecondVariant() {
 		return nil
 	}
 	return r.lead(ctx, smallDiskNode)
@@ -167,7 +167,7 @@ func canTrace() error {
 // is started again then. Writes through mapped files are out of its reach.
 func badDisk(ctx context.Context, r *rig) error {
 	name := r.randomNode()
-	if r.run%2 == 0 {
+	if r.isSecondVariant() {
 		leader, err := r.leader(ctx)
 		if err != nil {
 			return err

@@ -11,12 +11,15 @@
 // The result of each row is appended to a file of JSON lines, and the page is rendered from that
 // file. So the rows can be measured in several test runs.
 //
+// The script .ci/faults runs each row once, and leaves the page as it is.
+//
 // These environment variables control the test. Defaults are in parentheses.
 //
 //	RISKNET_CHAOS_ROWS      names of the rows to measure, separated by commas (all)
 //	RISKNET_CHAOS_RUNS      number of runs of each row (20)
 //	RISKNET_CHAOS_RESULTS   results file (docs/results/reliability.jsonl)
-//	RISKNET_CHAOS_POINTS    comma-separated crash point groups; "store" selects "store: …" (all)
+//	RISKNET_CHAOS_POINTS    comma-separated crash point groups, where "store" selects "store: …",
+//	                        or a number of points that the seed chooses (all)
 //	RISKNET_CHAOS_HITS      target number of crashes per crash point, including earlier results (50)
 //	RISKNET_CHAOS_PAGE      results page (docs/results/reliability.md)
 //	RISKNET_CHAOS_DIR       directory for the networks' files (the temporary directory)

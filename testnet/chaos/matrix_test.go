@@ -5,6 +5,7 @@ package chaos
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -23,16 +24,12 @@ func TestMatrix(t *testing.T) {
 	root := moduleRoot(t)
 	m := &rowRunner{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 20),
 		seed: uint64(intFromEnv(t, "RISKNET_CHAOS_SEED", int(time.Now().Unix())))}
-	var err error
-	if m.points, err = CrashPoints(root); err != nil {
+	t.Logf("RISKNET_CHAOS_SEED=%d", m.seed)
+	allCrashPoints, err := CrashPoints(root)
+	if err != nil {
 		t.Fatal(err)
 	}
-	allCrashPoints := m.points
-	if names := os.Getenv("RISKNET_CHAOS_POINTS"); names != "" {
-		m.points = slices.DeleteFunc(slices.Clone(allCrashPoints), func(p string) bool {
-			return !slices.ContainsFunc(strings.Split(names, ","), func(pkg string) bool { return strings.HasPrefix(p, pkg+":") })
-		})
-	}
+	m.points = selectPoints(t, allCrashPoints, m.seed)
 	m.program = filepath.Join(t.TempDir(), "risknet")
 	build := exec.Command("go", "build", "-tags", "faults", "-o", m.program, "./cmd/risknet")
 	build.Dir = root
@@ -64,6 +61,14 @@ func TestMatrix(t *testing.T) {
 			for invariant, count := range result.Broken {
 				t.Errorf("invariant %s was violated %d times", invariant, count)
 			}
+			if result.Skipped != "" {
+				t.Logf("not run: %s", result.Skipped)
+			}
+			for _, point := range m.points {
+				if faultRow.needsMoreRuns != nil && m.hits[point]+result.Hits[point] == 0 {
+					t.Errorf("the crash point %q was not hit", point)
+				}
+			}
 			if result.Runs == 0 && result.Skipped == "" {
 				return
 			}
@@ -80,6 +85,25 @@ func TestMatrix(t *testing.T) {
 		page = path
 	}
 	writePage(t, resultsFile, page, allCrashPoints)
+}
+
+// selectPoints returns the crash points that RISKNET_CHAOS_POINTS selects.
+func selectPoints(t *testing.T, all []string, seed uint64) []string {
+	selection, points := os.Getenv("RISKNET_CHAOS_POINTS"), slices.Clone(all)
+	if count, err := strconv.Atoi(selection); err == nil {
+		random := rand.New(rand.NewPCG(seed, 0))
+		random.Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
+		points = points[:min(count, len(points))]
+	} else if selection != "" {
+		groups := strings.Split(selection, ",")
+		points = slices.DeleteFunc(points, func(point string) bool {
+			return !slices.ContainsFunc(groups, func(group string) bool { return strings.HasPrefix(point, group+":") })
+		})
+	}
+	if len(points) == 0 {
+		t.Fatalf("RISKNET_CHAOS_POINTS: %q selects no crash point", selection)
+	}
+	return points
 }
 
 // selectRows returns the rows of the fault matrix that RISKNET_CHAOS_ROWS selects. It returns the

@@ -142,7 +142,7 @@ func partitionInKernel(ctx context.Context, r *rig) error {
 func cutOneWay(ctx context.Context, r *rig) error {
 	count := len(r.Nodes)
 	var edges []edge
-	if r.run%2 == 0 {
+	if r.isSecondVariant() {
 		leader, err := r.leader(ctx)
 		if err != nil {
 			return err

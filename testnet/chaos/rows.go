@@ -40,6 +40,9 @@ func rows() []row {
 		{name: "last-byte", description: "a node's disk is filled to the last byte by somebody else", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fillDiskCompletely},
 		{name: "older-program", description: "a program of an earlier release is started again, after the protocol was raised", options: networkOptions{nodes: 3, voters: 3, protocol: 2}, checkSupport: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
 		{name: "bad-disk", description: "EIO or ENOSPC of a node's writes and syncs", options: threeVoters, checkSupport: canTrace, fault: badDisk},
+		{name: "slow-disks", description: "each fsync of all voters takes 200 or 500 ms, and the leader is killed", options: threeVoters, checkSupport: canTrace, fault: slowDownDisks},
+		{name: "link-gaps", description: "ten gaps of 300 ms in the leader's link, which must cost no election", options: threeVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: interruptLink},
+		{name: "descriptors", description: "more connections than file descriptors, and then no descriptors at all", options: threeVoters, checkSupport: canLimitDescriptors, fault: exhaustDescriptors},
 	}
 }
 
@@ -53,6 +56,9 @@ func truncateLogOften(c *node.Config) {
 func (r *rig) randomDuration(low, high time.Duration) time.Duration {
 	return low + time.Duration(r.random.Int64N(int64(high-low)))
 }
+
+// isSecondVariant alternates from run to run. The seed decides about the first run.
+func (r *rig) isSecondVariant() bool { return (r.result.Seed+uint64(r.run))%2 == 0 }
 
 func (r *rig) randomNode() string { return r.names()[r.random.IntN(len(r.Nodes))] }
 
