@@ -1,9 +1,10 @@
+//go:build guides || chaos
+
 package audit
 
 import (
 	"bytes"
 	"context"
-	"crypto/ed25519"
 	"encoding/binary"
 	"errors"
 	"os"
@@ -15,22 +16,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
-
-// sign signs a checkpoint with the key of the node with the given index.
-func (network *testNetwork) sign(nodeIndex int, c ledger.Checkpoint) []byte {
-	network.t.Helper()
-	key, err := nodeKey(network.net.Plan.Nodes[nodeIndex].Dir)
-	network.must(err)
-	signer, err := ledger.NewSigner(c.Origin, key)
-	network.must(err)
-	note, err := ledger.SignCheckpoint(c, signer)
-	network.must(err)
-	return note
-}
 
 func TestAuditOfASmallNetwork(t *testing.T) { auditNetwork(t, 3, 3_000) }
 
@@ -290,19 +278,6 @@ func TestADivergedNodeStopsSigning(t *testing.T) {
 		signed, err := newLog(last.HTTP, divergedKey, network.tls).Checkpoint(network.ctx)
 		return err == nil && signed.Size == network.net.Node("n1").Head().Size
 	})
-}
-
-func (network *testNetwork) verifierOf(node int) ledger.Verifier {
-	network.t.Helper()
-	key, err := nodeKey(network.net.Plan.Nodes[node].Dir)
-	network.must(err)
-	verifier, err := ledger.NewVerifier(network.log().origin, key.Public().(ed25519.PublicKey))
-	network.must(err)
-	return verifier
-}
-
-func nodeKey(dir string) (ed25519.PrivateKey, error) {
-	return node.LoadSigningKey(filepath.Join(dir, "log.key"))
 }
 
 // lift ends a listing early.

@@ -3,6 +3,7 @@ package audit
 import (
 	"bytes"
 	"context"
+	"crypto/ed25519"
 	"crypto/tls"
 	"encoding/pem"
 	"fmt"
@@ -245,4 +246,29 @@ func (network *testNetwork) leaves() (all [][]byte) {
 		return nil
 	}))
 	return all
+}
+
+// sign signs a checkpoint with the key of the node with the given index.
+func (network *testNetwork) sign(nodeIndex int, c ledger.Checkpoint) []byte {
+	network.t.Helper()
+	key, err := nodeKey(network.net.Plan.Nodes[nodeIndex].Dir)
+	network.must(err)
+	signer, err := ledger.NewSigner(c.Origin, key)
+	network.must(err)
+	note, err := ledger.SignCheckpoint(c, signer)
+	network.must(err)
+	return note
+}
+
+func (network *testNetwork) verifierOf(node int) ledger.Verifier {
+	network.t.Helper()
+	key, err := nodeKey(network.net.Plan.Nodes[node].Dir)
+	network.must(err)
+	verifier, err := ledger.NewVerifier(network.log().origin, key.Public().(ed25519.PublicKey))
+	network.must(err)
+	return verifier
+}
+
+func nodeKey(dir string) (ed25519.PrivateKey, error) {
+	return node.LoadSigningKey(filepath.Join(dir, "log.key"))
 }
