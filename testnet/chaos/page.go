@@ -18,7 +18,7 @@ One command runs networks of real processes, injects faults, continuously verifi
 
 In every run, writers on several nodes add and remove blacklist entries (listings), and a reader on each node sends checks. Some checks require a minimum size of the ledger, the replicated log of commands. A fault is injected and then removed, and the network must recover within 30 s. Then every node is compared with every acknowledgement and with every other node. [DESIGN.md](../../DESIGN.md#how-a-node-survives) explains how nodes survive the faults.
 
-The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated cluster-days and 1,000 damaged files, without a violation. Results accumulate each time the command is run. A fault that is missing from the table, or has fewer runs, has not been fully measured yet.
+The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated cluster-days and 1,000 damaged files, without a violation. Results accumulate each time the command is run. A fault that is missing from the table, or has fewer runs, has not been fully measured yet. The tables have runs of programs before v0.3.0, and the notes name the runs that they leave out. The script .ci/faults runs each fault once on today's program, and does not change this page.
 
 | | invariant |
 |---|---|
