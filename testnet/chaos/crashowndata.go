@@ -4,11 +4,14 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/risknet/risknet/node"
 )
 
 // ownDataNode is the node of ownDataProfile's institution. It has no other node that could restore
@@ -34,7 +37,7 @@ func (r *rig) writeOwnData(address string) error {
 		{"override", "put", "--kind", "ip", "--advice", "deny", "--expires", "24h", "--comment", "own data", address},
 		{"inbox", "watch", "--kind", "merchant", merchants},
 		{"check", "--subject", "payer.phone=13800138000", "--subject", "payee.merchant=acquirer/1",
-			"--amount", "100", "--currency", "CNY"},
+			"--amount", "100", "--currency", "CNY", "--transaction-id", fmt.Sprint(r.random.Uint64())},
 	} {
 		if _, err := r.runAsMember(command...); err != nil {
 			return err
@@ -43,23 +46,34 @@ func (r *rig) writeOwnData(address string) error {
 	return nil
 }
 
-// crashWritingOwnData arms a node while its institution writes records that are not replicated. An
-// exception that was acknowledged earlier must survive. The node is stopped afterwards, because it
-// then saves its velocity counters.
+// ownDataAttempts, half a second apart, last until a node has saved its velocity counters twice.
+const ownDataAttempts = 10
+
+// withFewCounters lets a node write all of its velocity counters in its first save.
+func withFewCounters(c *node.Config) {
+	c.Dynamics.Subjects, c.Dynamics.Payments, c.Dynamics.Habits = 128, 512, 128
+}
+
+// crashWritingOwnData starts a node with a point armed, and has its institution write records that
+// are not replicated. An exception that was acknowledged earlier must survive.
 func crashWritingOwnData(ctx context.Context, r *rig, point string) error {
 	acknowledged := fmt.Sprintf("203.0.113.%d", 1+r.random.IntN(250))
-	if err := r.writeOwnData(acknowledged); err != nil {
+	if err := errors.Join(r.writeOwnData(acknowledged), r.kill(ownDataNode)); err != nil {
 		return err
 	}
-	r.expectFailures(ownDataNode)
-	if err := r.CrashAt(ownDataNode, point, 1); err != nil {
+	r.setCrashPoint(ownDataNode, point+"@1")
+	err := r.startProcess(ownDataNode)
+	r.setCrashPoint(ownDataNode, "")
+	if err != nil {
 		return err
 	}
-	if err := r.writeOwnData("198.51.100.1"); err != nil && !r.gone(ctx, ownDataNode, time.Second) {
-		return err
+	for attempt := 0; attempt < ownDataAttempts && !r.gone(ctx, ownDataNode, 500*time.Millisecond); attempt++ {
+		_ = r.writeOwnData("198.51.100.1") // fails while the node starts, and when it crashes
 	}
-	if err := r.Stop(ownDataNode); err != nil && r.Runs(ownDataNode) {
-		return err
+	if r.Runs(ownDataNode) {
+		if err := r.kill(ownDataNode); err != nil {
+			return err
+		}
 	}
 	if err := r.startNodes(ctx, ownDataNode); err != nil {
 		return err

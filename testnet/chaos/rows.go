@@ -16,6 +16,11 @@ func rows() []row {
 	// With a short Raft log, the writers must be slow. Otherwise the log would be truncated again
 	// while a node installs a snapshot, and the node would never catch up.
 	shortLog := networkOptions{nodes: 3, voters: 3, tune: truncateLogOften, writePause: 200 * time.Millisecond}
+	manyWrites := shortLog
+	manyWrites.tune = func(c *node.Config) {
+		truncateLogOften(c)
+		withFewCounters(c)
+	}
 	return []row{
 		{name: "kill", description: "SIGKILL of a random node", options: threeVoters, fault: killOne},
 		{name: "kill-leader", description: "SIGKILL of the leader", options: threeVoters, fault: killLeader},
@@ -28,7 +33,7 @@ func rows() []row {
 		{name: "cut-one-way", description: "partition in the kernel: single directions, also those of the leader", options: fiveVoters, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: cutOneWay},
 		// An image is a Raft snapshot.
 		{name: "slow-image", description: "a slow link while an image is on its way", options: shortLog, checkSupport: checkNamespaceSupport, prepare: createNamespaces, fault: slowImage},
-		{name: "points", description: "SIGKILL at the named crash points", options: shortLog, needsMoreRuns: crashPointsNeedHits, fault: hitCrashPoints},
+		{name: "points", description: "SIGKILL at the named crash points", options: manyWrites, needsMoreRuns: crashPointsNeedHits, fault: hitCrashPoints},
 		{name: "old-backup", description: "an old copy of a voter's data is put back", options: threeVoters, fault: restoreOldData},
 		{name: "recovered", description: "all nodes with a vote are lost, and an old backup is restored and recovered", options: networkOptions{nodes: 5, voters: 3}, fault: recoverOldBackup},
 		{name: "lost", description: "a voter's data is gone", options: threeVoters, fault: lostData},
