@@ -2,7 +2,9 @@ package node
 
 import (
 	"fmt"
+	"strings"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/risknet/risknet/internal/identity"
 )
@@ -10,6 +12,9 @@ import (
 // maxReservedDescriptors is enough for all compactions of the state and the journal at once. A
 // compaction opens its new tables before it closes the old ones.
 const maxReservedDescriptors = 512
+
+// minDescriptors is the lowest limit with which a node starts. An idle node uses about 40.
+const minDescriptors = 64
 
 // descriptorAdvice is the cure for a lack of file descriptors.
 const descriptorAdvice = "raise the limit on open files (LimitNOFILE= in systemd, or ulimit -n)"
@@ -21,6 +26,28 @@ type descriptorReserve struct {
 	count     func() (open, limit int) // nil if descriptors are not counted
 	listeners identity.ListenerGroup
 	shortage  atomic.Pointer[error] // why the node is read-only
+}
+
+// start sets the function that counts descriptors. It fails if the limit is too low for opening the
+// node, because badger would then hang or end the process.
+func (d *descriptorReserve) start(count func() (open, limit int)) error {
+	d.count = count
+	if count == nil {
+		return nil
+	}
+	if _, limit := count(); limit > 0 && limit < minDescriptors {
+		return fmt.Errorf("this node has too few file descriptors: the limit is %d; %s to 65536", limit, descriptorAdvice)
+	}
+	return nil
+}
+
+// addDescriptorAdvice adds the cure to an error that a lack of descriptors has caused. It searches the
+// text, because badger does not wrap its errors.
+func addDescriptorAdvice(err error) error {
+	if err != nil && strings.Contains(err.Error(), syscall.EMFILE.Error()) {
+		return fmt.Errorf("%w; %s", err, descriptorAdvice)
+	}
+	return err
 }
 
 // measure adjusts the limit on incoming connections, and returns it. Zero means no limit.

@@ -30,6 +30,13 @@ func TestConnectionsGetOnlyTheDescriptorsThatFilesLeave(t *testing.T) {
 	}
 }
 
+func TestNodeDoesNotStartWithTooFewDescriptors(t *testing.T) {
+	err := new(descriptorReserve).start(func() (int, int) { return 8, 27 })
+	if err == nil || !strings.Contains(err.Error(), "the limit is 27") || !strings.Contains(err.Error(), "ulimit -n") {
+		t.Errorf("got %v, want the limit and the cure", err)
+	}
+}
+
 func TestLowLimitsAreNamedAtTheStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		memory      uint64

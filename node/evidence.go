@@ -235,7 +235,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 	}
 	defer lock.Close()
 	if len(r.peerDirectory.addresses()) == 0 {
-		return fmt.Errorf("%w; this node has no known peers to rebuild from, and keeps its files; restore its most recent data directory, or %s", untrusted, restoreAdvice)
+		return fmt.Errorf("%w; this node has no known peers to rebuild from, and keeps its files; %s", untrusted, restoreAdvice)
 	}
 	var lastWarning time.Time
 	var discardErr error // why the data cannot be discarded yet
@@ -266,8 +266,10 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 }
 
 // restoreAdvice is the cure for untrusted data if no other node can replace it.
-const restoreAdvice = "move the directories state and raft out of the data directory, " +
-	"run `risknet node restore --config node.yaml BACKUP`, and see `risknet cluster recover --help`"
+// Recovering comes first, because it loses nothing if the state is intact.
+const restoreAdvice = "run `risknet cluster recover --config node.yaml`, which continues from this node's data; " +
+	"if that data is damaged or old, first move the directories state and raft out of the data directory, " +
+	"and run `risknet node restore --config node.yaml BACKUP`"
 
 // adviceForTooFewVoters returns instructions for the operator when too few voters are ready. If
 // some voter is ready, the network may have been recovered with fewer voters than this node

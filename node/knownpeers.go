@@ -3,6 +3,8 @@ package node
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +19,14 @@ type knownPeer struct {
 	Name        string `json:"name"`
 	API         string `json:"api"`
 	Voter       bool   `json:"voter"`
+	Checksum    uint32 `json:"checksum,omitempty"` // of the other fields; releases up to v0.3.0 wrote none
 }
+
+func (p *knownPeer) computeChecksum() uint32 {
+	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%q %q %q %t", p.Institution, p.Name, p.API, p.Voter))
+}
+
+func (p *knownPeer) isDamaged() bool { return p.Checksum != 0 && p.Checksum != p.computeChecksum() }
 
 func knownPeerOf(record *risk.NodeRecord) knownPeer {
 	return knownPeer{Institution: record.Institution, Name: record.Name, API: record.API, Voter: record.Suffrage == risk.Voter}
@@ -29,8 +38,8 @@ func (p *knownPeer) identity(network string) Identity {
 }
 
 // knownPeers finds the other nodes of the network. The store holds a record for each node. The list
-// is also saved in two files, so that peers can be found even if the store is unreadable. The files
-// need no integrity protection, because peers are authenticated by their certificates.
+// is also saved in two files, so that peers can be found even if the store is unreadable. A damaged
+// file is ignored. Otherwise a rebuild would wait for ever for a voter that does not exist.
 type knownPeers struct {
 	self     risk.ID
 	dirs     []string       // directories that hold peersFile, newest first
@@ -51,6 +60,9 @@ func (k *knownPeers) save() error {
 	peers, err := k.fromStore()
 	if err != nil || len(peers) == 0 {
 		return err
+	}
+	for i := range peers {
+		peers[i].Checksum = peers[i].computeChecksum()
 	}
 	text, err := json.Marshal(peers)
 	if err != nil {
@@ -87,6 +99,9 @@ func readPeersFile(dir string) []knownPeer {
 	var peers []knownPeer
 	text, err := os.ReadFile(filepath.Join(dir, peersFile))
 	if err != nil || json.Unmarshal(text, &peers) != nil {
+		return nil
+	}
+	if slices.ContainsFunc(peers, func(p knownPeer) bool { return p.isDamaged() }) {
 		return nil
 	}
 	return peers

@@ -128,7 +128,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.disk, err = openDisk(&n.cfg, n.env.Free); err != nil {
 		return err
 	}
-	n.disk.descriptors.count = n.env.descriptors
+	if err := n.disk.descriptors.start(n.env.descriptors); err != nil {
+		return err
+	}
 	n.recovery = newRecovery(&n.base, n.disk, foundingCommands)
 	if err := n.recovery.openIncarnation(); err != nil {
 		return err

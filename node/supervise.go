@@ -40,7 +40,7 @@ func Serve(ctx context.Context, cfg Config, env Environment, log *slog.Logger, o
 		}
 		if !errors.Is(err, errReopen) || errors.Is(err, consensus.ErrDisk) || ctx.Err() != nil {
 			log.Info("stopped", "requested", ctx.Err() != nil)
-			return err
+			return addDescriptorAdvice(err)
 		}
 		log.Warn("opening the node again", "because", err)
 	}

@@ -19,7 +19,8 @@ import (
 var ErrDamaged = errors.New("the store is damaged")
 
 // damageRemedy is appended to error messages about damage.
-const damageRemedy = "remove the state and raft subdirectories from the node's data directory so that the node rejoins the network, or restore a backup"
+const damageRemedy = "a node rebuilds itself from the other nodes; without them, " +
+	"move the subdirectories state and raft out of its data directory, and restore a backup"
 
 // recoverBadgerPanic converts a panic in badger into an error, because damaged data can cause such
 // panics. Panics in our own code propagate, so that a bug is not mistaken for a damaged disk.

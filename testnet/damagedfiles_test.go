@@ -3,6 +3,7 @@
 package testnet
 
 import (
+	"bytes"
 	"fmt"
 	"log/slog"
 	"os"
@@ -54,6 +55,21 @@ func TestNodeRebuildsItselfIfItsStateAndItsAnchorAreDamaged(t *testing.T) {
 		}
 		n.must(n.awaitPlannedVoters(n.ctx))
 	}
+}
+
+// The damaged list is still valid JSON, but names a voter that does not exist.
+func TestDamagedListOfPeersDoesNotBlockARebuild(t *testing.T) {
+	t.Parallel()
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: shortElections})
+	n.awaitEqualRoots()
+	n.must(n.Kill("n3"))
+	peersFile := filepath.Join(n.dir("n3"), "anchor", "peers.json")
+	peers, err := os.ReadFile(peersFile)
+	n.must(err)
+	n.must(os.WriteFile(peersFile, bytes.Replace(peers, []byte(`"n2"`), []byte(`"o2"`), 1), 0o600))
+	n.overwrite("n3", "anchor/head")
+	n.must(n.start(n.ctx, "n3"))
+	n.must(n.AwaitReady(n.ctx, "n3"))
 }
 
 func TestSoleNodeWithDamagedFilesNamesTheCure(t *testing.T) {
