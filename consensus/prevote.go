@@ -11,41 +11,57 @@ import (
 // while the first one is still storing its term, and the two split the vote. A server therefore
 // refuses a pre-vote while another election is likely to be under way.
 
-// firstCandidate is the first server that got this server's pre-vote for a term.
-type firstCandidate struct {
-	mu     sync.Mutex
+// candidacy is a request of a candidate.
+type candidacy struct {
 	term   uint64
 	server string
 	at     time.Time
 }
 
-func (f *firstCandidate) record(request *raft.RequestPreVoteRequest) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if request.Term != f.term { // later grants do not count, so a losing candidate cannot block the others
-		f.term, f.server, f.at = request.Term, string(request.ID), time.Now()
+// recentCandidates remembers the requests that show an election under way.
+type recentCandidates struct {
+	mu           sync.Mutex
+	firstPreVote candidacy // the first pre-vote that this server has granted for a term
+	lastVote     candidacy // the last vote request
+}
+
+func (c *recentCandidates) recordPreVote(request *raft.RequestPreVoteRequest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if request.Term != c.firstPreVote.term { // later grants do not count, so a loser cannot block the others
+		c.firstPreVote = candidacy{request.Term, string(request.ID), time.Now()}
 	}
 }
 
-// excludes reports whether another candidate got the pre-vote for the same term within headStart.
-func (f *firstCandidate) excludes(request *raft.RequestPreVoteRequest, headStart time.Duration) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return request.Term == f.term && string(request.ID) != f.server && time.Since(f.at) < headStart
+func (c *recentCandidates) recordVoteRequest(request *raft.RequestVoteRequest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lastVote = candidacy{request.Term, string(request.ID), time.Now()}
+}
+
+// exclude reports whether a pre-vote must be refused. voteTime is how long it takes to store a vote.
+func (c *recentCandidates) exclude(request *raft.RequestPreVoteRequest, voteTime time.Duration) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	server, first := string(request.ID), c.firstPreVote
+	isRival := request.Term == first.term && server != first.server && time.Since(first.at) < voteTime
+	// A server of v0.3.0 or earlier begins the next term without waiting for its votes. It would
+	// always be first, and never win.
+	isImpatient := server == c.lastVote.server && time.Since(c.lastVote.at) < 2*voteTime
+	return isRival || isImpatient
 }
 
 // forwardPreVote passes a pre-vote request to raft, or refuses it. It returns false if the transport
 // is closed.
 func (t *transport) forwardPreVote(request *raft.RequestPreVoteRequest, rpc raft.RPC) bool {
-	// The first candidate's disk is assumed to be like ours. On a fast disk, its head start is a few
-	// milliseconds.
-	if t.election.awaitsVotes() || t.firstCandidate.excludes(request, t.disk.longestWrite()) {
+	// The candidates' disks are assumed to be like ours. On a fast disk, a refusal lasts milliseconds.
+	if t.election.awaitsVotes() || t.candidates.exclude(request, t.disk.longestWrite()) {
 		rpc.Respond(&raft.RequestPreVoteResponse{Term: t.terms.known.Load()}, nil)
 		return true
 	}
 	return t.deliver(t.watchResponse(rpc, func(response any) {
 		if preVote, ok := response.(*raft.RequestPreVoteResponse); ok && preVote.Granted {
-			t.firstCandidate.record(request)
+			t.candidates.recordPreVote(request)
 		}
 	}))
 }

@@ -77,7 +77,7 @@ type transport struct {
 	terms            *terms
 	stepDowns        stepDowns
 	election         election
-	firstCandidate   firstCandidate
+	candidates       recentCandidates
 	disk             *disk
 	commitHints      commitHints
 	admit            func(proposer string, payload []byte) error
@@ -230,6 +230,7 @@ func (t *transport) receiveLoop(from *peerReceiver) {
 func (t *transport) forward(rpc raft.RPC) bool {
 	switch c := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
+		t.candidates.recordVoteRequest(c)
 		rpc = t.watchVote(c, rpc)
 	case *raft.RequestPreVoteRequest:
 		return t.forwardPreVote(c, rpc)

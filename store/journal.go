@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -79,7 +80,8 @@ const (
 func OpenJournal(dir string, o JournalOptions) (*Journal, error) {
 	j, err := openJournal(dir, o)
 	if errors.Is(err, ErrDamaged) {
-		o.Logger.Error("alarm", "error", fmt.Errorf("the journal begins anew, what it held is lost: %w", err))
+		reason := strings.TrimSuffix(err.Error(), "; "+damageRemedy) // the remedy is for the state
+		o.Logger.Error("alarm", "error", fmt.Errorf("the journal begins anew, what it held is lost: %s", reason))
 		if err := os.RemoveAll(dir); err != nil {
 			return nil, err
 		}
