@@ -267,7 +267,7 @@ func (k *Keeper) takeChangedSubjects() subjectChanges {
 // updateWatched updates the entries of watched subjects whose listings have changed. It must be
 // called after readLedger, which finds the reports that an undo command has reverted.
 func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
-	now := max(k.Now().UnixMilli(), view.Time)
+	now := max(k.DeletionTime(), view.Time) // a change that is dropped here is not looked at again
 	reader, changedSubjects := k.state.Reader(), changes.epochs
 	retryLater := func(err error) error { // the next update retries all these subjects
 		k.mu.Lock()

@@ -41,3 +41,19 @@ func TestEntriesReturnWhenTheClockIsCorrected(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// The entry is made only once, when the listing arrives. By the wrong clock, the listing has expired.
+func TestWatchedSubjectGetsItsEntryWhileTheClockIsAhead(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	inbox.watchPhones(1)
+	rightClock := inbox.Keeper.Now
+	inbox.Keeper.TrustedTime = trustedtime.Open(t.TempDir(), rightClock, slog.New(slog.DiscardHandler))
+	inbox.reportMany(inbox.Members[0], 0, 1)
+
+	inbox.Keeper.Env.Now = func() time.Time { return rightClock().Add(20 * 365 * 24 * time.Hour) }
+	requireNoError(t, inbox.updateEntries(t.Context()))
+	inbox.Keeper.Env.Now = rightClock
+	if got := inbox.entryState(phoneEntryID(0)); got != "subject_listed new" {
+		t.Errorf("the subject's entry is %q", got)
+	}
+}
