@@ -68,7 +68,7 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 		return err
 	}
 	r.programs[name] = filepath.Join(r.releasesDir, release)
-	err = r.network.startProcess(name)
+	err = r.startProcess(name)
 	delete(r.programs, name)
 	if err != nil {
 		return err
