@@ -32,6 +32,7 @@ var alarmsInChinese = []struct{ words, chinese string }{
 	{"the memory for payments is full", "节点可记录的交易已满：按交易计数的规则可能偏低，请在 node.yaml 中调高 dynamics.subjects 或 dynamics.habits，或为节点增加内存"},
 	{"the disk of this node is nearly full", "节点磁盘即将写满：节点不再接收新数据，请清理磁盘"},
 	{"the disk of this node's anchor is full", "节点 anchor 所在磁盘已满：请清理磁盘"},
+	{"this node has too few file descriptors", "节点的文件描述符不足：请调高打开文件数上限（systemd 的 LimitNOFILE= 或 ulimit -n）"},
 	{"the data directory of this node is gone", "节点的数据目录已丢失：可能被删除，或存储卷未挂载"},
 	{"this node's clock is", "节点时钟不准：其应答按数据过期处理，请用 NTP 校时"},
 	{"runs twice: ", "同一节点运行了两份：请停止多余的一份，并删除其数据"},
