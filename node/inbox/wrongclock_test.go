@@ -46,13 +46,13 @@ func TestEntriesReturnWhenTheClockIsCorrected(t *testing.T) {
 func TestWatchedSubjectGetsItsEntryWhileTheClockIsAhead(t *testing.T) {
 	inbox := newTestInbox(t, acquirerID)
 	inbox.watchPhones(1)
-	rightClock := inbox.Keeper.Now
-	inbox.Keeper.TrustedTime = trustedtime.Open(t.TempDir(), rightClock, slog.New(slog.DiscardHandler))
+	rightClock := inbox.Now
+	inbox.TrustedTime = trustedtime.Open(t.TempDir(), rightClock, slog.New(slog.DiscardHandler))
 	inbox.reportMany(inbox.Members[0], 0, 1)
 
-	inbox.Keeper.Env.Now = func() time.Time { return rightClock().Add(20 * 365 * 24 * time.Hour) }
+	inbox.Now = func() time.Time { return rightClock().Add(20 * 365 * 24 * time.Hour) }
 	requireNoError(t, inbox.updateEntries(t.Context()))
-	inbox.Keeper.Env.Now = rightClock
+	inbox.Now = rightClock
 	if got := inbox.entryState(phoneEntryID(0)); got != "subject_listed new" {
 		t.Errorf("the subject's entry is %q", got)
 	}
