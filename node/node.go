@@ -148,7 +148,6 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.listen(); err != nil {
 		return err
 	}
-	n.warnOfLowLimits(&n.disk.descriptors)
 	n.checkpoints = newCheckpoints(&n.base, n.recovery, n.store, n.checker, logKey)
 	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshCheckpointText, WriteError: n.disk.readOnlyReason}
 	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.membershipError)
@@ -209,6 +208,7 @@ func (n *Node) listen() error {
 		}
 		*l.into = n.disk.descriptors.listeners.Listen(n.creds, listener, n.cfg.Limits.Connections)
 	}
+	n.warnOfLowLimits(&n.disk.descriptors)
 	return nil
 }
 
