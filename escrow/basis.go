@@ -60,16 +60,23 @@ func (l *Listings) ExpireAt() int64 {
 	if !l.JustifiesEscrow() {
 		return 0
 	}
+	return l.findExpiry(false)
+}
+
+// findExpiry returns the first expiry after l.Now at which the remaining listings do not justify an
+// escrow, or zero. If withSuspended is set, it treats suspended listings as in force.
+func (l *Listings) findExpiry(withSuspended bool) int64 {
 	var expiries []int64
 	for _, detail := range l.All {
-		if canJustifyEscrow(detail, l.Now) && detail.ActiveAt(l.Now) {
+		isCounted := detail.ActiveAt(l.Now) || withSuspended && detail.Listing.StateAt(l.Now) == risk.Suspended
+		if isCounted && canJustifyEscrow(detail, l.Now) {
 			expiries = append(expiries, detail.Listing.Item.Expiry)
 		}
 	}
 	slices.Sort(expiries)
 	later := *l
 	for _, later.Now = range expiries {
-		if !later.JustifiesEscrow() {
+		if !later.isEnoughForEscrow(later.weigh(withSuspended)) {
 			return later.Now
 		}
 	}
@@ -117,42 +124,4 @@ func (l *Listings) ValidateForEscrow() error {
 	}
 	return bilingual.Errorf("现有报送的权重不足（置信度 %d/1000），或仅有名称；资金监管需要更可靠的报送或有权机关的报送",
 		"merchant: the reports are too weak (confidence %d of 1000), or identify the merchant only by name; an escrow needs a stronger report or a report from an authority", weight.Confidence)
-}
-
-// EndReason returns why the listings no longer permit an escrow that started at startedAt. If
-// several listings have ended since then, the most recent one determines the reason.
-func (l *Listings) EndReason(startedAt int64) string {
-	reason, lastEndedAt := TooFewSources, startedAt
-	for _, detail := range l.All {
-		if !risk.EndangersPrepayments(detail.Listing.Item.Code) {
-			continue
-		}
-		if endReason, endedAt := listingEnd(detail, l.Now); endReason != "" && endedAt >= lastEndedAt {
-			reason, lastEndedAt = endReason, endedAt
-		}
-	}
-	return reason
-}
-
-// listingEnd returns why and when a listing stopped justifying an escrow. The reason is empty if
-// that has not happened.
-func listingEnd(detail *risk.ListingDetail, now int64) (reason string, endedAt int64) {
-	l := &detail.Listing
-	switch state := l.StateAt(now); {
-	case l.Dispute.Freed: // a complaint has ended the listing
-		return Complaint, max(l.EndedAt, l.ChangedAt)
-	case l.IsLimitedToStepUpAt(now): // an answer to a complaint is overdue
-		return Complaint, l.Dispute.Late // when the answer became overdue
-	case l.Dispute.Complaint != (risk.ID{}) && !canJustifyEscrow(detail, now):
-		return Complaint, l.ChangedAt
-	case state == risk.Expired:
-		return ListingExpired, l.Item.Expiry
-	case state == risk.Withdrawn:
-		return ListingWithdrawn, l.EndedAt
-	case state == risk.Undone:
-		return ListingUndone, l.EndedAt
-	case state == risk.LiftedError:
-		return ListingLifted, l.EndedAt
-	}
-	return "", 0
 }

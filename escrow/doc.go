@@ -7,6 +7,7 @@
 // reads the clock.
 //
 //   - basis.go: whether the reports about a merchant (its listings) justify an escrow
+//   - end.go: why listings no longer justify an escrow, and whether it then ends at once
 //   - escrow.go: the state of an escrow, and the sums of its orders
 //   - order.go: the state of an order
 //   - changes.go: which changes of an order are allowed
@@ -105,17 +106,18 @@ const day = 24 * time.Hour
 
 const (
 	// DecideAfter is the time from the start of an escrow until a person must decide whether to pay
-	// the merchant or return the money.
+	// the merchant or return the money. It is shorter if the listings expire; see [State.DecisionDue].
 	DecideAfter = 30 * day
 	// DecisionReminderLead is how long before that deadline the acquirer is reminded to decide.
 	DecisionReminderLead = 3 * day
-	// ExpiryAhead is how much advance warning the acquirer gets before an escrow's listings expire.
+	// ExpiryAhead is how long before an escrow's listings expire the acquirer is warned, and the
+	// decision is due at the latest.
 	ExpiryAhead = 7 * day
 	// MaxPostponement is how far into the future a person can postpone the decision.
 	MaxPostponement = 90 * day
-	// MaxSuspension is how long the money stays in escrow while one of the required listings is
-	// suspended. A payout cannot be reversed, so the network's operator needs time to review
-	// the listing first. The value matches the longest hold allowed without a police or court document.
+	// MaxSuspension is how long the money stays in escrow after the listings have stopped justifying
+	// it. A payout cannot be reversed, so a reporter needs time to correct a slip, and the network's
+	// operator to review a listing. The value matches the longest hold without a police or court document.
 	MaxSuspension = 72 * time.Hour
 	// Retention is how long an ended escrow with no open money is stored after its last event.
 	Retention = 180 * day

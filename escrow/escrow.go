@@ -19,7 +19,8 @@ type State struct {
 	Tokens   []*apiv1.AskedToken
 	Acquirer string
 	// DecideBy is the time by which a person has to decide whether the withheld money goes to the
-	// merchant or back to the buyers. If the deadline was postponed, PostponeReason explains why.
+	// merchant or back to the buyers, unless the listings expire too early; see [State.DecisionDue].
+	// If the deadline was postponed, PostponeReason explains why.
 	DecideBy       int64
 	PostponeReason string
 	// SuspendedUntil is zero unless the escrow is suspended.
@@ -29,6 +30,8 @@ type State struct {
 	// justify it.
 	LedgerSize uint64
 	LastAt     int64 // time of the last event
+
+	isPostponed bool
 }
 
 // StateOf computes the state of an escrow from its sorted events. It returns nil if the Start event
@@ -49,6 +52,7 @@ func StateOf(events []*Event) *State {
 			s.Tokens, s.Acquirer = append(s.Tokens, s.NewTokens(e.Tokens)...), e.Acquirer
 		case Postpone:
 			s.DecideBy, s.PostponeReason = e.UntilMs, e.Words
+			s.isPostponed = true
 		case Suspend:
 			if s.SuspendedUntil == 0 { // several nodes may have recorded the suspension
 				s.SuspendedUntil = e.UntilMs
@@ -124,6 +128,24 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 	return view
 }
 
+// DecisionDue returns the time by which a person has to decide about the withheld orders. expiresAt
+// is when the escrow's listings expire, or zero. A date that a person has set does not depend on it.
+func (s *State) DecisionDue(expiresAt int64) int64 {
+	if s.isPostponed {
+		return s.DecideBy
+	}
+	return s.firstDecisionDue(expiresAt)
+}
+
+// firstDecisionDue returns the deadline of the decision without any postponement.
+func (s *State) firstDecisionDue(expiresAt int64) int64 {
+	due := s.Start.AtMs + DecideAfter.Milliseconds()
+	if expiresAt != 0 {
+		due = min(due, expiresAt-ExpiryAhead.Milliseconds())
+	}
+	return max(due, s.Start.AtMs)
+}
+
 // NeedsDecision reports whether a person must now decide what to do with an escrow's withheld orders.
 // This period starts DecisionReminderLead before the deadline.
 func NeedsDecision(v *apiv1.Escrow, now int64) bool {
@@ -147,21 +169,18 @@ func (s *State) ValidateNotEnded() error {
 // ValidateTakesOrders checks that the escrow accepts new orders. A suspended or ended one does not.
 func (s *State) ValidateTakesOrders() error {
 	if s.SuspendedUntil != 0 {
-		return bilingual.Errorf("清算机构已暂停该商户的名单记录，资金监管暂不接收新订单；新订单请照常结算",
-			"id: the escrow accepts no new orders, because the hub has suspended one of the merchant's listings; settle new orders as usual")
+		return bilingual.Errorf("该商户的名单记录目前不足以支持资金监管，监管已暂停，不接收新订单；新订单请照常结算",
+			"id: the escrow accepts no new orders, because it is suspended "+
+				"until the merchant's listings permit it again; settle new orders as usual")
 	}
 	return s.ValidateNotEnded()
 }
 
 // ValidateDecision returns an error if it is too early for a person to decide about the orders, or
 // if the escrow has ended. The merchant must first have time to deliver. expiresAt is when the
-// escrow's listings expire, or zero. Expiry releases all the money to the merchant, so a decision
-// is also allowed once the expiry is at most ExpiryAhead away.
+// escrow's listings expire, or zero.
 func (s *State) ValidateDecision(now, expiresAt int64) error {
-	earliest := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecisionReminderLead.Milliseconds()
-	if expiresAt != 0 {
-		earliest = min(earliest, expiresAt-ExpiryAhead.Milliseconds())
-	}
+	earliest := min(s.firstDecisionDue(expiresAt), s.DecideBy) - DecisionReminderLead.Milliseconds()
 	if s.End == nil && now < earliest {
 		return bilingual.Errorf("%s 起方可作出决定；在此之前，订单须经付款人机构或承运方确认送达后才能结算。如需提前结束整个资金监管，请用 risknet escrow end",
 			"id: a manual decision is not allowed before %s; until then, an order is paid out when the buyer's institution or the carrier confirms delivery. To end the whole escrow, use risknet escrow end", formatTime(earliest))

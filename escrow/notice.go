@@ -65,7 +65,8 @@ var englishNotice = noticeTemplates{
 	reportedRiskType: "Reported as: %s. This has not been proven.\n",
 	ended:            "Payment for your orders is no longer withheld\n\nTo the merchant:\n\nThe escrow ended on %s. The remaining money will be paid out to you. This excludes money that is under a separate hold, or that we had already decided to return to the buyer. New orders are settled as usual.\n",
 	sum:              "Taken into escrow: %s. Paid out to you: %s. Refunded or returned to buyers: %s. Open: %s.\n",
-	suspended:        "A report has been suspended pending review. New orders are settled as usual. Unless the report is reinstated by %s, the escrow will end at that time.\n",
+	suspended: "The reports do not apply at present. New orders are settled as usual. " +
+		"Unless the reports apply again by %s, the escrow will end at that time.\n",
 	decisionDeadline: "Deadline: by %s, our staff will decide whether to pay the open money out to you, return it to the buyers, or withhold it until a new date. The escrow ends earlier if the reports no longer apply.\n",
 	remedies: "\nWhat you can do:\n" +
 		"1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we will check with the carrier.\n" +
@@ -81,7 +82,7 @@ var chineseNotice = noticeTemplates{
 	reportedRiskType: "报送的风险类型：%s（尚待核实）。\n",
 	ended:            "资金监管解除通知\n\n尊敬的商户：\n\n资金监管已于 %s结束。除另有止付或此前已决定退回付款人的订单外，未结资金将结算给贵方。新订单照常结算。\n",
 	sum:              "纳入监管 %s，已结算 %s，已退还付款人 %s，未结 %s。\n",
-	suspended:        "相关报送正在核查，新订单照常结算。如该报送在 %s前未恢复，资金监管届时结束。\n",
+	suspended:        "相关报送目前不再适用，新订单照常结算。如相关报送在 %s前未恢复，资金监管届时结束。\n",
 	decisionDeadline: "期限：%s前，由人工决定将未结资金结算给贵方、退回付款人，或继续监管至新的日期。相关报送提前终止的，资金监管随之结束。\n",
 	remedies: "\n解除途径：\n" +
 		"1. 履约。付款人的支付机构或承运方确认送达后，该订单即予结算。请提供运单号，由我方向承运方核实。\n" +

@@ -42,13 +42,21 @@ func explainEscrow(e *apiv1.InboxEntry) []Text {
 		return []Text{Textf("decide by %[2]s what to do with %[1]s not yet delivered: pay the merchant, return the money to the buyers, or keep it in escrow with a reason and a new deadline: risknet escrow decide %[3]s pay|return|keep",
 			"%[1]s仍未确认送达，请于 %[2]s 前决定：结算给商户、退回付款人，或说明理由后继续监管：risknet escrow decide %[3]s pay|return|keep", orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_expiring":
-		return []Text{Textf("the merchant's listings expire at %[2]s. Escrow %[3]s ends then, and the merchant gets the money for %[1]s not yet delivered. If the risk remains, report the merchant yourself, and ask the buyers' institutions to submit or renew their own reports. Or decide before the listings expire: risknet escrow decide %[3]s pay|return",
-			"该商户的名单记录将于 %[2]s 到期，资金监管 %[3]s 届时结束，未确认送达的 %[1]s将结算给商户。如风险仍然存在，请由本机构报送该商户，并请付款人机构报送或续期。也可在到期前作出决定：risknet escrow decide %[3]s pay|return", orders, formatUTC(e.DueMs), e.Escrow)}
+		return []Text{Textf("the merchant's listings expire at %[2]s. Escrow %[3]s ends 72 hours later, "+
+			"and the merchant gets the money for %[1]s not yet delivered. "+
+			"If the risk remains, report the merchant yourself, "+
+			"and ask the buyers' institutions to submit or renew their own reports. "+
+			"Or decide before the listings expire: risknet escrow decide %[3]s pay|return",
+			"该商户的名单记录将于 %[2]s 到期，资金监管 %[3]s 将在 72 小时后结束，未确认送达的 %[1]s将结算给商户。"+
+				"如风险仍然存在，请由本机构报送该商户，并请付款人机构报送或续期。"+
+				"也可在到期前作出决定：risknet escrow decide %[3]s pay|return",
+			orders, formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_due":
 		return []Text{Textf("pay out or return the money for %[1]s: risknet escrow orders %[2]s --to-do", "%[1]s待结算或退回：risknet escrow orders %[2]s --to-do", orders, e.Escrow)}
 	case e.What == "escrow_suspended":
-		return []Text{Textf("the hub has suspended one of the merchant's listings; settle new orders as usual. Escrow %[2]s ends at %[1]s, unless the listing is resumed by then",
-			"清算机构已暂停该商户的名单记录，新订单请照常结算。如记录未恢复，资金监管 %[2]s 将于 %[1]s 结束", formatUTC(e.DueMs), e.Escrow)}
+		return []Text{Textf("the merchant's listings no longer permit an escrow; settle new orders as usual. "+
+			"Escrow %[2]s ends at %[1]s, unless the listings are in force again by then",
+			"该商户的名单记录已不足以支持资金监管，新订单请照常结算。如记录未恢复，资金监管 %[2]s 将于 %[1]s 结束", formatUTC(e.DueMs), e.Escrow)}
 	case e.What == "escrow_needs_merchant":
 		return []Text{Textf("the key for hashing identifiers has changed, so the node cannot see when the merchant's listings end; enter the merchant again: risknet escrow rekey %[1]s MERCHANT",
 			"商户的令牌已变更，节点无法得知其名单记录何时终止；请重新指定商户：risknet escrow rekey %[1]s 商户号", e.Escrow)}

@@ -73,7 +73,8 @@ func escrowStateText(v *apiv1.Escrow) string {
 	case escrow.Ended:
 		return fmt.Sprintf("ended at %s: %s", localTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
 	case escrow.Suspended:
-		return "suspended: the escrow accepts no new orders, and ends at " + localTime(v.SuspendedUntilMs) + " unless the listing comes back into force"
+		return "suspended: the escrow accepts no new orders, and ends at " + localTime(v.SuspendedUntilMs) +
+			" unless the listings come back into force"
 	}
 	return fmt.Sprintf("%s; manual decision due by %s", oneLine(v.State), localTime(v.DecideByMs))
 }
@@ -85,7 +86,8 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 	}
 	fmt.Fprintf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		fmt.Fprintf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money then goes to the merchant\n", localTime(v.ExpiresAtMs))
+		fmt.Fprintf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, "+
+			"the withheld money goes to the merchant 72 hours later\n", localTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
 		fmt.Fprintf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
@@ -203,9 +205,9 @@ does not name the institutions that reported the merchant.
 
 func newEscrowDecideCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "decide ESCROW pay|return|keep [ORDER...] --reason REASON", Short: "Decide who gets the money that is still withheld after 30 days",
-		Long: `Decide who gets the money that is still withheld 30 days after the start of an escrow. Your inbox
-reminds you three days before that deadline. If the merchant's listings expire before the deadline,
-you can decide as early as seven days before they expire.
+		Long: `Decide who gets the money that is still withheld. The decision is due 30 days after the start of an
+escrow, or seven days before the merchant's listings expire if that is sooner. You can decide from
+three days before that deadline, and your inbox reminds you then.
 
   pay      pay the money to the merchant
   return   return the money to the buyers
@@ -253,7 +255,8 @@ func newEscrowEndCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "end ESCROW --reason REASON", Short: "End an escrow, so that the merchant gets the withheld money",
 		Long: `End an escrow. All orders that are still withheld become payable to the merchant.
 
-An escrow also ends automatically when the listings that permitted it expire or are lifted.
+An escrow also ends automatically when the listings no longer permit it: at once after a complaint,
+a lift as an error, or the hub's finding of abuse or its protection, and otherwise after 72 hours.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'", Args: cobra.ExactArgs(1)}

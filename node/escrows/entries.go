@@ -31,7 +31,7 @@ func (s *Service) updateEntries() error {
 	for _, v := range views {
 		// KeptOrders counts the orders whose money is still withheld.
 		errs = append(errs,
-			s.setTask("escrow-decide-", v, escrow.NeedsDecision(v, now), &apiv1.InboxEntry{What: "escrow_decide", Count: v.KeptOrders, DueMs: v.DecideByMs}),
+			s.setDecisionTask(v, now),
 			s.setTask("escrow-expiring-", v, escrow.ExpiresSoon(v, now), &apiv1.InboxEntry{What: "escrow_expiring", Count: v.KeptOrders, DueMs: v.ExpiresAtMs}),
 			s.setTask("escrow-due-", v, v.ToDoOrders > 0, &apiv1.InboxEntry{What: "escrow_due", Count: v.ToDoOrders}),
 			s.setTask("escrow-key-", v, v.NeedsMerchant, &apiv1.InboxEntry{What: "escrow_needs_merchant"}),
@@ -39,6 +39,25 @@ func (s *Service) updateEntries() error {
 			s.addEndedEntry(v, now))
 	}
 	return errors.Join(errs...)
+}
+
+// setDecisionTask maintains the entry that asks a person to decide about the orders.
+//
+// A decision that is due early because the listings expire has an entry with another id. A node of
+// v0.3.0 does not know that date, so the nodes would open and close a shared entry in turn.
+func (s *Service) setDecisionTask(v *apiv1.Escrow, now int64) error {
+	task := &apiv1.InboxEntry{What: "escrow_decide", Count: v.KeptOrders, DueMs: v.DecideByMs}
+	withoutExpiry := &apiv1.Escrow{State: v.State, KeptOrders: v.KeptOrders}
+	withoutExpiry.DecideByMs = v.StartedAtMs + escrow.DecideAfter.Milliseconds()
+	isPostponed := v.Words != ""
+	isEarly := !isPostponed && v.DecideByMs < withoutExpiry.DecideByMs
+	needsDecision := escrow.NeedsDecision(v, now)
+
+	err := s.setTask("escrow-decide-early-", v, needsDecision && isEarly, task)
+	if isEarly && escrow.NeedsDecision(withoutExpiry, now) {
+		return err // leave the other entry as an older node sets it
+	}
+	return errors.Join(err, s.setTask("escrow-decide-", v, needsDecision && !isEarly, task))
 }
 
 // setTask opens an inbox entry for a pending task, and closes the entry when the task is gone. If a

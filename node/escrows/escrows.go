@@ -118,7 +118,13 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 }
 
 func validateEventCount(stored *storedEscrow) error {
-	if len(stored.events) >= maxEscrowEvents {
+	changes := 0
+	for _, e := range stored.events {
+		if e.What != escrow.Suspend && e.What != escrow.Resume { // other institutions cause these
+			changes++
+		}
+	}
+	if changes >= maxEscrowEvents {
 		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow has reached the limit of %d changes; end this escrow and start a new one", maxEscrowEvents)
 	}
 	return nil
@@ -189,9 +195,10 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 		if state.End == nil && state.DecideBy == event.UntilMs && state.PostponeReason == event.Words {
 			return nil, nil
 		}
-		return []*escrow.Event{event}, cmp.Or(state.ValidateDecision(s.now(), s.view(stored).ExpiresAtMs), escrow.ValidateUntil(event.UntilMs, s.now()), validateEventCount(stored))
+		err := cmp.Or(s.validateDecision(state), escrow.ValidateUntil(event.UntilMs, s.now()))
+		return []*escrow.Event{event}, cmp.Or(err, validateEventCount(stored))
 	}
-	if err := state.ValidateDecision(s.now(), s.view(stored).ExpiresAtMs); err != nil {
+	if err := s.validateDecision(state); err != nil {
 		return nil, err
 	}
 	if len(orders) == 0 {
@@ -201,6 +208,24 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在该资金监管中", "orders: %s is not in this escrow; see risknet escrow orders", orders[i]))
 	}
 	return s.eventsForOrders(event, orders)
+}
+
+func (s *Service) validateDecision(state *escrow.State) error {
+	expiresAt := int64(0)
+	if listings := s.knownListings(state); listings != nil {
+		expiresAt = listings.ExpiryForDecision(state.Start.AtMs)
+	}
+	return state.ValidateDecision(s.now(), expiresAt)
+}
+
+// knownListings returns the listings of an escrow's merchant, or nil if the node cannot read them.
+// syncAllWithListings reads the same listings and reports any error.
+func (s *Service) knownListings(state *escrow.State) *escrow.Listings {
+	listings, _, err := s.Merchants.Listings(state.Tokens, s.now())
+	if err != nil || s.mustReenterMerchantNumber(state) {
+		return nil
+	}
+	return listings
 }
 
 // ListEscrows returns escrows with the totals of their orders.
@@ -235,9 +260,9 @@ func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	}
 	v = proto.CloneOf(v)
 	v.NeedsMerchant = s.mustReenterMerchantNumber(stored.state)
-	// Ignore errors here. syncAllWithListings reads the same listings and reports any error.
-	if listings, _, err := s.Merchants.Listings(stored.state.Tokens, s.now()); err == nil && !v.NeedsMerchant {
+	if listings := s.knownListings(stored.state); listings != nil {
 		v.ExpiresAtMs = listings.ExpireAt()
+		v.DecideByMs = stored.state.DecisionDue(listings.ExpiryForDecision(v.StartedAtMs))
 	}
 	return v
 }

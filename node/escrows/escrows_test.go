@@ -48,6 +48,9 @@ type testNode struct {
 	expiries     map[int]int64       // by the index in states; other listings expire after more than a year
 	holds        []*apiv1.Hold
 	holdsVersion uint64
+
+	changes     map[int]func(*risk.ListingDetail) // by the index in states; see changeListing
+	isProtected bool
 }
 
 func (n *testNode) token() *apiv1.AskedToken {
@@ -59,11 +62,14 @@ func (n *testNode) Identify(context.Context, *apiv1.Subject, uint64) ([]*apiv1.A
 }
 
 func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.Listings, uint64, error) {
-	listings := &escrow.Listings{Policy: risk.DefaultPolicy(), Now: now}
+	listings := &escrow.Listings{Policy: risk.DefaultPolicy(), Now: now, IsProtected: n.isProtected}
 	for i, state := range n.states {
 		if slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == n.epoch }) {
 			listings.All = append(listings.All, &risk.ListingDetail{Body: risk.ListingBody{Tier: 2, Action: risk.Deny, Purposes: risk.AllPurposes}, Listing: risk.Listing{Reporter: risk.ID{byte(i + 1)}, State: state,
 				ReportedAt: now, ChangedAt: now, Item: risk.Item{Kind: risk.KindMerchant, Code: 9, Expiry: cmp.Or(n.expiries[i], now+400*day.Milliseconds()), Origin: risk.Origin{Kind: risk.OriginOwn}}}})
+			if change := n.changes[i]; change != nil {
+				change(listings.All[i])
+			}
 		}
 	}
 	return listings, n.ledgerSize, nil
@@ -92,6 +98,7 @@ func testKey(node byte) ed25519.PrivateKey {
 // paid by customers of the institution "wallet".
 func newTestNode(t *testing.T) *testNode {
 	n := &testNode{t: t, clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), ledgerSize: 10, epoch: 1, states: []risk.ListingState{risk.Active, risk.Active}}
+	n.changes = map[int]func(*risk.ListingDetail){}
 	var nodes []*risk.NodeRecord
 	for i, institution := range []string{"bank", "wallet", "rival"} {
 		nodes = append(nodes, &risk.NodeRecord{Node: risk.ID{byte(i)}, Institution: institution})
@@ -164,6 +171,7 @@ func (n *testNode) advanceAndExpect(d time.Duration, want string) {
 		got = []string{v.State, fmt.Sprint(v.Sums[0].Open)}
 	}
 	entries, _ := n.box.After(0, 100, []string{inbox.StateNew, inbox.StateClaimed})
+	slices.SortFunc(entries, func(a, b *apiv1.InboxEntry) int { return strings.Compare(a.What, b.What) })
 	for _, e := range entries {
 		got = append(got, e.What)
 	}
@@ -198,28 +206,30 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 func TestInboxWarnsBeforeTheListingsExpire(t *testing.T) {
 	n := newTestNode(t)
 	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli(), 1: n.clock.Add(25 * day).UnixMilli()}
-	n.advanceAndExpect(12*day, "running 2000")
-	n.advanceAndExpect(day, "running 2000 escrow_expiring")
+	n.advanceAndExpect(12*day, "running 2000 escrow_decide")
+	n.advanceAndExpect(day, "running 2000 escrow_decide escrow_expiring")
 	n.states = append(n.states, risk.Active) // now two listings remain after the first one expires
 	n.advanceAndExpect(0, "running 2000")
-	n.advanceAndExpect(8*day, "running 2000 escrow_expiring")
+	n.advanceAndExpect(8*day, "running 2000 escrow_decide escrow_expiring")
 	if due := n.box.Get("escrow-expiring-" + n.id).DueMs; due != n.expiries[1] {
 		t.Errorf("the entry is due at %d; want %d", due, n.expiries[1])
 	}
-	n.advanceAndExpect(4*day, "ended 2000 escrow_due escrow_ended")
+	n.advanceAndExpect(4*day, "suspended 2000 escrow_decide escrow_suspended")
+	n.advanceAndExpect(3*day, "ended 2000 escrow_due escrow_ended")
 }
 
-func TestDecisionIsAllowedAfterExpiryWarning(t *testing.T) {
+func TestDecisionIsAllowedThreeDaysBeforeItIsDue(t *testing.T) {
 	n := newTestNode(t)
 	n.expiries = map[int]int64{0: n.clock.Add(20 * day).UnixMilli()}
 	decision := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Return, Words: "closed", Orders: []string{"T-1"}}
-	n.advanceAndExpect(12*day, "running 2000")
+	n.advanceAndExpect(9*day, "running 2000")
 	_, err := n.ChangeEscrow(t.Context(), decision)
-	n.wantError(err, "decision is not allowed before 2027-01-14")
-	n.advanceAndExpect(day, "running 2000 escrow_expiring")
+	n.wantError(err, "decision is not allowed before 2027-01-11")
+	n.advanceAndExpect(day, "running 2000 escrow_decide")
 	_, err = n.ChangeEscrow(t.Context(), decision)
 	n.must(err)
-	n.clock = n.clock.Add(8 * day)
+	n.advanceAndExpect(10*day, "suspended 2000 escrow_decide escrow_due escrow_suspended")
+	n.clock = n.clock.Add(escrow.MaxSuspension)
 	n.must(n.tick())
 	n.must(n.changeOrders(escrow.Returned, "", "T-1"))
 	n.must(n.changeOrders(escrow.PaidOut, "", "T-2"))
@@ -262,7 +272,7 @@ func TestLaggingNodeDoesNotEndEscrow(t *testing.T) {
 	n.states, n.ledgerSize = nil, 9
 	n.advanceAndExpect(0, "running 2000")
 	n.ledgerSize = 11
-	n.wantError(n.addOrders("T-3"), "the escrow ended at") // even before the next tick
+	n.wantError(n.addOrders("T-3"), "accepts no new orders") // even before the next tick
 }
 
 func TestEscrowSurvivesANewTokenKey(t *testing.T) {
@@ -273,7 +283,7 @@ func TestEscrowSurvivesANewTokenKey(t *testing.T) {
 	n.must(err)
 	n.advanceAndExpect(0, "running 2000")
 	n.states[0] = risk.Withdrawn
-	n.advanceAndExpect(0, "ended 2000 escrow_due escrow_ended")
+	n.advanceAndExpect(0, "suspended 2000 escrow_suspended")
 }
 
 func TestEscrowIsDeletedOnlyWhenSettled(t *testing.T) {

@@ -1,6 +1,7 @@
 package escrows
 
 import (
+	"context"
 	"errors"
 
 	"google.golang.org/protobuf/proto"
@@ -53,6 +54,10 @@ func (s *Service) syncWithListings(state *escrow.State) error {
 	if err != nil || event == nil {
 		return err
 	}
+	if event.What == escrow.End {
+		// While this node was down, the others may have resumed the escrow and suspended it anew.
+		s.events.Refresh(context.Background()) // waits a second at most
+	}
 	return s.saveEvents(func() ([]*escrow.Event, error) {
 		if stored := s.book.escrows[event.Escrow]; stored == nil || stored.state != state { // the escrow has changed meanwhile
 			return nil, nil
@@ -64,29 +69,36 @@ func (s *Service) syncWithListings(state *escrow.State) error {
 // eventFromListings returns a suspend, resume or end event if the merchant's listings require one.
 // Otherwise it returns nil.
 func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) {
-	listings, size, err := s.Merchants.Listings(state.Tokens, s.now())
+	now := s.now()
+	if !s.TrustedTime.IsTrusted(now) { // an end is final, so no deadline may pass by a wrong clock
+		return nil, nil
+	}
+	listings, size, err := s.Merchants.Listings(state.Tokens, now)
 	if err != nil || size < state.LedgerSize {
 		return nil, err
 	}
-	event := &escrow.Event{Escrow: state.Start.Escrow, What: escrow.End, LedgerSize: size}
-	switch isSuspended := state.SuspendedUntil != 0; {
-	case listings.JustifiesEscrow():
-		if event.What = escrow.Resume; !isSuspended {
-			return nil, nil
-		}
-	case listings.AreSuspended() && !isSuspended:
-		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
-	case s.mustReenterMerchantNumber(state):
+	event := &escrow.Event{Escrow: state.Start.Escrow, LedgerSize: size}
+	isJustified, isSuspended := listings.JustifiesEscrow(), state.SuspendedUntil != 0
+	switch {
+	case isJustified && isSuspended:
+		event.What = escrow.Resume
+	case isJustified:
+		return nil, nil
+	case s.mustReenterMerchantNumber(state) && (isSuspended || !listings.AreSuspended()):
 		// The merchant may still be listed. After a key rotation, the merchant number has a new
 		// hash, and listings under the old hash are withdrawn. Wait until a person reenters the
 		// number, so that the escrow gets the new hash.
 		return nil, nil
+	case listings.RequireImmediateEnd(state.Start.AtMs):
+		event.What, event.Reference = escrow.End, listings.EndReason(state.Start.AtMs)
+	case !isSuspended:
+		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
+	case listings.Now < state.SuspendedUntil:
+		return nil, nil
 	case listings.AreSuspended():
-		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
-			return nil, nil
-		}
+		event.What, event.Reference = escrow.End, escrow.ListingSuspended
 	default:
-		event.Reference = listings.EndReason(state.Start.AtMs)
+		event.What, event.Reference = escrow.End, listings.EndReason(state.Start.AtMs)
 	}
 	return event, nil
 }
