@@ -40,7 +40,7 @@ var rooms = map[string][]string{
 	"store/compactiongate": {},
 	"store/sst":            {"internal/durable"},
 	"check":                {"risk", "rules", "internal/blame", "internal/hugepages"},
-	"node":                 {"api/v1", "risk", "rules", "ledger", "store", "check", "consensus", "fault", "settings", "internal/blame", "internal/descriptors", "internal/durable", "internal/identity", "node/alarms", "node/answers", "node/brake", "node/closeddays", "node/cluster", "node/complaints", "node/config", "node/connect", "node/decisions", "node/drafts", "node/env", "node/escrows", "node/exceptions", "node/hubcall", "node/imports", "node/inbox", "node/ledgerhttp", "node/links", "node/lookback", "node/partners", "node/peerledger", "node/permits", "node/registry", "node/renewal", "node/serving", "node/shared", "node/statemachine", "node/system", "node/trials", "node/usual", "node/velocity", "node/wire", "internal/trustedtime"},
+	"node":                 {"api/v1", "risk", "rules", "ledger", "store", "check", "consensus", "fault", "settings", "internal/blame", "internal/descriptors", "internal/durable", "internal/identity", "node/alarms", "node/answers", "node/brake", "node/closeddays", "node/cluster", "node/complaints", "node/config", "node/connect", "node/decisions", "node/drafts", "node/env", "node/escrows", "node/exceptions", "node/hubcall", "node/imports", "node/inbox", "node/ledgerhttp", "node/links", "node/lookback", "node/partners", "node/peerledger", "node/permits", "node/registry", "node/renewal", "node/serving", "node/shared", "node/statemachine", "node/system", "node/trials", "node/usual", "node/velocity", "node/wire", "internal/trustedtime", "node/internal/conflicts"},
 	"node/env":             {"risk", "fault", "internal/durable", "internal/identity", "node/config", "internal/trustedtime"},
 	"node/alarms":          {"api/v1", "risk"},
 	"node/closeddays":      {"api/v1", "risk", "internal/identity", "node/env"},
@@ -57,8 +57,11 @@ var rooms = map[string][]string{
 	"node/imports":         {"api/v1", "risk", "store", "check", "node/env", "node/shared"},
 	"node/importrun":       {"risk", "store"},
 	"node/inbox":           {"api/v1", "escrow", "risk", "store", "check", "partner", "internal/recordfile", "node/env", "node/config", "node/importrun", "node/shared", "node/wire"},
-	"node/partners":        {"api/v1", "risk", "ledger", "partner", "client/mask", "node/env", "node/inbox", "node/messages", "node/serving", "node/wire"},
-	"node/escrows":         {"api/v1", "risk", "store", "check", "ledger", "escrow", "partner", "client/mask", "internal/identity", "node/env", "node/inbox", "node/serving", "node/shared", "node/wire"},
+	"node/partners":        {"api/v1", "risk", "ledger", "partner", "client/mask", "node/env", "node/inbox", "node/messages", "node/serving", "node/wire", "node/internal/conflicts"},
+	"node/escrows":         {"api/v1", "risk", "store", "check", "ledger", "escrow", "partner", "client/mask", "internal/identity", "node/env", "node/inbox", "node/serving", "node/shared", "node/wire", "node/internal/conflicts"},
+
+	"node/internal/conflicts": {"api/v1", "escrow", "partner", "risk", "node/env", "node/inbox", "node/shared"},
+
 	"node/links":           {"api/v1", "risk", "token", "store", "check", "internal/identity", "node/env", "node/inbox", "node/serving", "node/shared", "node/wire"},
 	"node/renewal":         {"internal/identity", "node/env"},
 	"node/messages":        {"api/v1", "partner", "internal/recordfile"},

@@ -77,6 +77,10 @@ const (
 
 var entryKinds = []entryKind{
 	{"payments_stopped", paymentTopic, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, viewButton, oneMinute, true},
+	{"steps_conflict", otherTopic,
+		phrase{"Two of your nodes have accepted conflicting steps", "本机构的两个节点受理了相互冲突的操作"},
+		phrase{"Your nodes have accepted conflicting steps %d times", "本机构的节点 %d 次受理了相互冲突的操作"},
+		viewButton, threeHours, true},
 	{"hold_asked", holdTopic, phrase{"Hold the money of an order", "止付一笔订单资金"}, phrase{"Hold the money of %d orders", "止付 %d 笔订单资金"}, decideButton, threeHours, true},
 	{"hold_longer", holdTopic, phrase{"Police or a court want a hold extended", "公安或法院要求延长止付"}, phrase{"Police or a court want %d holds extended", "公安或法院要求延长 %d 笔止付"}, decideButton, threeHours, true},
 	{"hold_allowed", holdTopic, phrase{"A hold was allowed: hold the money, then confirm it", "已批准止付：请止付资金并登记"}, phrase{"%d holds were allowed: hold the money, then confirm it", "已批准 %d 笔止付：请止付资金并登记"}, openButton, threeHours, true},

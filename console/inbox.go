@@ -161,6 +161,9 @@ func (l locale) entryTitle(e *apiv1.InboxEntry) string {
 	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" || explain.IsAboutComplaintHolds(e) {
 		return l.describeEntry(e)
 	}
+	if len(e.Steps) > 0 {
+		return l.describeEntry(e)
+	}
 	if l.chinese || slices.ContainsFunc(partnerEntryTitles, func(f field) bool { return f.Name == e.What }) {
 		return l.lookupLabel(partnerEntryTitles, e.What)
 	}

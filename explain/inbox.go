@@ -34,6 +34,8 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	switch {
 	case strings.HasPrefix(e.What, "escrow_"):
 		return explainEscrow(e)
+	case e.What == "steps_conflict":
+		return explainConflict(e)
 	case e.MerchantLink != nil:
 		texts = append(texts, Link(e.MerchantLink))
 	case e.What == "word_lost_weight":

@@ -21,6 +21,7 @@ import (
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/partners"
@@ -43,8 +44,9 @@ type features struct {
 	cluster         *cluster.Service
 	lookback        *lookback.Keeper // nil if this node does not record past checks
 	stoppedPayments *lookback.StoppedPayments
-	inbox           *inbox.Keeper // nil until the state is open
-	links           *links.Keeper // nil until the state is open
+	inbox           *inbox.Keeper  // nil until the state is open
+	steps           *conflicts.Log // nil until the state is open
+	links           *links.Keeper  // nil until the state is open
 	imports         *imports.Service
 	complaints      *complaints.Service
 	answers         *answers.Service
@@ -86,6 +88,9 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	if f.inbox, err = inbox.OpenKeeper(f.env, f.shared, n.store, n.checker, f.lookback, n.institution.reporterID); err != nil {
+		return err
+	}
+	if f.steps, err = conflicts.Open(f.env, f.shared, f.inbox.Box); err != nil {
 		return err
 	}
 	if f.links, err = links.Open(f.env, f.shared, n.store, n.checker, f.inbox.Box); err != nil {
@@ -171,20 +176,20 @@ func (n *Node) openPartners() (*partners.Service, error) {
 func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterFiguresServer(server, f.closedDays)
 	apiv1.RegisterClusterServer(server, f.cluster)
-	apiv1.RegisterInboxServer(server, f.inbox)
-	apiv1.RegisterLinksServer(server, f.links)
+	apiv1.RegisterInboxServer(server, conflicts.InboxServer{InboxServer: f.inbox, Log: f.steps})
+	apiv1.RegisterLinksServer(server, conflicts.LinksServer{LinksServer: f.links, Log: f.steps})
 	apiv1.RegisterComplaintsServer(server, f.complaints)
 	apiv1.RegisterDecisionsServer(server, f.answers)
 	apiv1.RegisterCountsServer(server, f.paymentCounts)
 	apiv1.RegisterTrialsServer(server, f.trials)
 	apiv1.RegisterPermitsServer(server, f.permits)
 	apiv1.RegisterRegistryServer(server, f.registry)
-	apiv1.RegisterOverridesServer(server, f.exceptions)
+	apiv1.RegisterOverridesServer(server, conflicts.OverridesServer{OverridesServer: f.exceptions, Log: f.steps})
 	apiv1.RegisterAttestationsServer(server, f.identityChecks)
-	apiv1.RegisterHoldsServer(server, f.partners)
-	apiv1.RegisterEscrowsServer(server, f.escrows)
+	apiv1.RegisterHoldsServer(server, conflicts.HoldsServer{HoldsServer: f.partners, Log: f.steps})
+	apiv1.RegisterEscrowsServer(server, conflicts.EscrowsServer{EscrowsServer: f.escrows, Log: f.steps})
 	apiv1.RegisterWarningsServer(server, f.partners)
-	apiv1.RegisterPartnersServer(server, f.partners)
+	apiv1.RegisterPartnersServer(server, conflicts.PartnersServer{PartnersServer: f.partners, Log: f.steps})
 }
 
 // run runs the background work of all features until the context ends.

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/connect"
+	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
 )
@@ -20,7 +21,8 @@ func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks 
 	checks.Register(server)
 	apiv1.RegisterCommandsServer(server, &commandService{replication: n.replication, institution: n.institution, metrics: n.metrics, ready: n.ready})
 	n.features.register(server)
-	apiv1.RegisterBrakesServer(server, n.rules.brake) // reverts new rules that stop too many payments
+	// The brake reverts new rules that stop too many payments.
+	apiv1.RegisterBrakesServer(server, conflicts.BrakesServer{BrakesServer: n.rules.brake, Log: n.features.steps})
 }
 
 // jsonAPI serves POST /SERVICE/METHOD, with the same permissions as gRPC. It rejects cross-origin

@@ -173,6 +173,7 @@ type InboxEntry struct {
 	// partner_suspended, partner_exited, partner_resumed: the hub has changed the stage of another institution.
 	// link_asked: does a merchant's number belong to a case? link_passed to the hub, link_entered, link_refused, link_ended.
 	// link_requested: at the hub, an acquirer has answered yes.
+	// steps_conflict: two nodes of the institution have acknowledged steps that cannot both count.
 	What string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
 	// new, taken or done. What happens to a done one makes it new again.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
@@ -272,7 +273,9 @@ type InboxEntry struct {
 	MerchantLink *MerchantLink `protobuf:"bytes,80,opt,name=merchant_link,json=merchantLink,proto3" json:"merchant_link,omitempty"`
 	// Of subject_listed and subject_suspended: the listing is a link. Measures on it are not reported, because the ledger
 	// would then have the acquirer's reporting id beside the merchant's number.
-	IsLink        bool `protobuf:"varint,81,opt,name=is_link,json=isLink,proto3" json:"is_link,omitempty"`
+	IsLink bool `protobuf:"varint,81,opt,name=is_link,json=isLink,proto3" json:"is_link,omitempty"`
+	// Of steps_conflict: both steps, the earlier one first.
+	Steps         []*ConflictingStep `protobuf:"bytes,90,rep,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -692,6 +695,84 @@ func (x *InboxEntry) GetIsLink() bool {
 	return false
 }
 
+func (x *InboxEntry) GetSteps() []*ConflictingStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// ConflictingStep was acknowledged by a node that did not know another node's step about the same matter.
+type ConflictingStep struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The matter and the step, for a person to read, such as "hold: released cleared".
+	What string `protobuf:"bytes,1,opt,name=what,proto3" json:"what,omitempty"`
+	// Who has made the step, and the name of the node. Each is empty if it was not stored.
+	By            string `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	Node          string `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
+	AtMs          int64  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConflictingStep) Reset() {
+	*x = ConflictingStep{}
+	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConflictingStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConflictingStep) ProtoMessage() {}
+
+func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConflictingStep.ProtoReflect.Descriptor instead.
+func (*ConflictingStep) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ConflictingStep) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *ConflictingStep) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *ConflictingStep) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ConflictingStep) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
 type HandleEntryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -710,7 +791,7 @@ type HandleEntryRequest struct {
 
 func (x *HandleEntryRequest) Reset() {
 	*x = HandleEntryRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +803,7 @@ func (x *HandleEntryRequest) String() string {
 func (*HandleEntryRequest) ProtoMessage() {}
 
 func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +816,7 @@ func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandleEntryRequest.ProtoReflect.Descriptor instead.
 func (*HandleEntryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *HandleEntryRequest) GetId() string {
@@ -795,7 +876,7 @@ type WatchSubjectsRequest struct {
 
 func (x *WatchSubjectsRequest) Reset() {
 	*x = WatchSubjectsRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -807,7 +888,7 @@ func (x *WatchSubjectsRequest) String() string {
 func (*WatchSubjectsRequest) ProtoMessage() {}
 
 func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -820,7 +901,7 @@ func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsRequest.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WatchSubjectsRequest) GetAnew() bool {
@@ -861,7 +942,7 @@ type WatchSubjectsResponse struct {
 
 func (x *WatchSubjectsResponse) Reset() {
 	*x = WatchSubjectsResponse{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +954,7 @@ func (x *WatchSubjectsResponse) String() string {
 func (*WatchSubjectsResponse) ProtoMessage() {}
 
 func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +967,7 @@ func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsResponse.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WatchSubjectsResponse) GetWatched() uint64 {
@@ -913,7 +994,7 @@ type InboxRecord struct {
 
 func (x *InboxRecord) Reset() {
 	*x = InboxRecord{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -925,7 +1006,7 @@ func (x *InboxRecord) String() string {
 func (*InboxRecord) ProtoMessage() {}
 
 func (x *InboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -938,7 +1019,7 @@ func (x *InboxRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxRecord.ProtoReflect.Descriptor instead.
 func (*InboxRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *InboxRecord) GetEntry() *InboxEntry {
@@ -988,7 +1069,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x85\f\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xb8\f\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1051,7 +1132,13 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\n" +
 	"group_size\x18G \x01(\rR\tgroupSize\x12=\n" +
 	"\rmerchant_link\x18P \x01(\v2\x18.risknet.v1.MerchantLinkR\fmerchantLink\x12\x17\n" +
-	"\ais_link\x18Q \x01(\bR\x06isLink\"\x93\x01\n" +
+	"\ais_link\x18Q \x01(\bR\x06isLink\x121\n" +
+	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\"^\n" +
+	"\x0fConflictingStep\x12\x12\n" +
+	"\x04what\x18\x01 \x01(\tR\x04what\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x13\n" +
+	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\"\x93\x01\n" +
 	"\x12HandleEntryRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x0e\n" +
@@ -1091,39 +1178,41 @@ func file_risknet_v1_inbox_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_inbox_proto_rawDescData
 }
 
-var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*ListInboxRequest)(nil),      // 0: risknet.v1.ListInboxRequest
 	(*ListInboxResponse)(nil),     // 1: risknet.v1.ListInboxResponse
 	(*InboxEntry)(nil),            // 2: risknet.v1.InboxEntry
-	(*HandleEntryRequest)(nil),    // 3: risknet.v1.HandleEntryRequest
-	(*WatchSubjectsRequest)(nil),  // 4: risknet.v1.WatchSubjectsRequest
-	(*WatchSubjectsResponse)(nil), // 5: risknet.v1.WatchSubjectsResponse
-	(*InboxRecord)(nil),           // 6: risknet.v1.InboxRecord
-	(*AskedToken)(nil),            // 7: risknet.v1.AskedToken
-	(*Refusals)(nil),              // 8: risknet.v1.Refusals
-	(*MerchantLink)(nil),          // 9: risknet.v1.MerchantLink
+	(*ConflictingStep)(nil),       // 3: risknet.v1.ConflictingStep
+	(*HandleEntryRequest)(nil),    // 4: risknet.v1.HandleEntryRequest
+	(*WatchSubjectsRequest)(nil),  // 5: risknet.v1.WatchSubjectsRequest
+	(*WatchSubjectsResponse)(nil), // 6: risknet.v1.WatchSubjectsResponse
+	(*InboxRecord)(nil),           // 7: risknet.v1.InboxRecord
+	(*AskedToken)(nil),            // 8: risknet.v1.AskedToken
+	(*Refusals)(nil),              // 9: risknet.v1.Refusals
+	(*MerchantLink)(nil),          // 10: risknet.v1.MerchantLink
 }
 var file_risknet_v1_inbox_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
-	7,  // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
-	8,  // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
-	9,  // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
-	7,  // 4: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
-	2,  // 5: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
-	0,  // 6: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
-	0,  // 7: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
-	3,  // 8: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
-	4,  // 9: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
-	1,  // 10: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
-	2,  // 11: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
-	2,  // 12: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
-	5,  // 13: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
-	10, // [10:14] is the sub-list for method output_type
-	6,  // [6:10] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	8,  // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
+	9,  // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
+	10, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
+	3,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
+	8,  // 5: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
+	2,  // 6: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
+	0,  // 7: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
+	0,  // 8: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
+	4,  // 9: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
+	5,  // 10: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
+	1,  // 11: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
+	2,  // 12: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
+	2,  // 13: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
+	6,  // 14: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
+	11, // [11:15] is the sub-list for method output_type
+	7,  // [7:11] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_inbox_proto_init() }
@@ -1140,7 +1229,7 @@ func file_risknet_v1_inbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_inbox_proto_rawDesc), len(file_risknet_v1_inbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

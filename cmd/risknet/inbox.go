@@ -75,7 +75,24 @@ type inboxJSON struct {
 	Refusals *refusalsJSON `json:"refusals,omitempty"` // outcomes of the payments that the rule refused
 	Link     *linkJSON     `json:"link,omitempty"`     // possible match between a merchant and a case
 
+	Steps []stepJSON `json:"steps,omitempty"` // steps that cannot both count
+
 	texts []explain.Text
+}
+
+// stepJSON is a step that conflicts with a step at another node of the institution.
+type stepJSON struct {
+	What string `json:"what"`
+	By   string `json:"by,omitempty"`
+	Node string `json:"node,omitempty"`
+	At   string `json:"at"`
+}
+
+func newStepsJSON(steps []*apiv1.ConflictingStep) (list []stepJSON) {
+	for _, step := range steps {
+		list = append(list, stepJSON{What: step.What, By: step.By, Node: step.Node, At: apiv1.FormatMillis(step.AtMs)})
+	}
+	return list
 }
 
 func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSON {
@@ -86,6 +103,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), CurrentShare: e.Share, UsualShare: e.UsualShare, ReasonTenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
+		Steps:  newStepsJSON(e.Steps),
 		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: newLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 

@@ -34,6 +34,7 @@ type escrowBook struct {
 	orders                   map[string]*storedOrder  // by order number; each order is in at most one escrow
 	staleOrders              map[string]bool          // orders whose state must be recomputed
 	ordersWithUnsavedRefunds map[string]bool          // by order number; see saveRefundEvents
+	uncheckedOrders          map[string]bool          // by order number; see reportConflicts
 	lastHoldChange           uint64                   // most recently processed hold change
 	cursor                   uint64
 	changed                  chan struct{} // closed when an order next changes
@@ -59,7 +60,8 @@ const cursorBits = 32
 func newBook(holds Holds) *escrowBook {
 	first := (1 + rand.Uint64N(1<<20-1)) << cursorBits
 	return &escrowBook{holds: holds, firstCursor: first, cursor: first, eventsByRecordID: map[string]*escrow.Event{}, escrows: map[string]*storedEscrow{}, orders: map[string]*storedOrder{},
-		staleOrders: map[string]bool{}, ordersWithUnsavedRefunds: map[string]bool{}, changed: make(chan struct{})}
+		staleOrders: map[string]bool{}, ordersWithUnsavedRefunds: map[string]bool{},
+		uncheckedOrders: map[string]bool{}, changed: make(chan struct{})}
 }
 
 // applyRecords updates the book with records that add or remove events. The records may come from
@@ -162,6 +164,7 @@ func (b *escrowBook) update() {
 
 func (b *escrowBook) computeOrder(number string) {
 	order := b.orders[number]
+	b.uncheckedOrders[number] = true
 	oldState := order.state
 	if oldState != nil {
 		delete(b.escrows[oldState.Escrow].orders, number)

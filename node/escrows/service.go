@@ -11,6 +11,7 @@
 //   - escrows.go, orders.go: the API for the acquirer's staff and settlement system
 //   - follow.go: suspends and ends escrows as the blacklist changes, and deletes old ones
 //   - entries.go: creates inbox entries about escrows
+//   - conflicts.go: finds steps of different nodes that cannot both count
 //   - confirmations.go: at the buyer's institution, confirms deliveries and sends the confirmations
 //   - incoming.go: at the acquirer, serves calls from buyers' institutions
 package escrows
@@ -149,7 +150,8 @@ func (s *Service) tick() error {
 	if s.Ready() != nil { // stale listings or a wrong clock must not end an escrow
 		return nil
 	}
-	return errors.Join(s.syncAllWithListings(), s.saveRefundEvents(), s.removeExpired(), s.updateEntries(), s.updateEscrowSuggestions())
+	return errors.Join(s.syncAllWithListings(), s.saveRefundEvents(), s.removeExpired(),
+		s.reportConflicts(), s.updateEntries(), s.updateEscrowSuggestions())
 }
 
 func (s *Service) now() int64 { return s.Now().UnixMilli() }

@@ -33,6 +33,7 @@ func (s *Service) updateInboxEntries(changedThreads []string) error {
 	for _, threadID := range changedThreads {
 		t := s.messageStore.Thread(threadID, s.Institution())
 		now := s.Now().UnixMilli()
+		errs = append(errs, s.reportConflicts(t.Messages))
 		if h := partner.HoldOf(t.Messages, now); h != nil {
 			errs = append(errs, s.updateHoldEntryAndReminder(t, h))
 			for _, relatedThread := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool { return partner.GroupOf(first) != "" }) {
@@ -71,8 +72,10 @@ func (s *Service) updateHoldEntryAndReminder(t messages.Thread, h *partner.HoldS
 // after storing a message.
 func (s *Service) updateOpenEntries() error {
 	var openIDs []string
+	var errs []error
 	now := s.Now().UnixMilli()
 	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), partner.IsOpening) {
+		errs = append(errs, s.reportConflicts(t.Messages))
 		if h := partner.HoldOf(t.Messages, now); h != nil && h.IsOpen() {
 			openIDs = append(openIDs, t.About)
 		} else if h != nil {
@@ -81,7 +84,7 @@ func (s *Service) updateOpenEntries() error {
 			openIDs = append(openIDs, t.About)
 		}
 	}
-	return errors.Join(s.permitHoldsWithinLimits(openIDs), s.updateInboxEntries(openIDs))
+	return errors.Join(errors.Join(errs...), s.permitHoldsWithinLimits(openIDs), s.updateInboxEntries(openIDs))
 }
 
 // holdEntryKind returns the kind of inbox entry that a hold needs, or "" if nobody has to act.

@@ -1,0 +1,117 @@
+package conflicts
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/shared"
+	"github.com/risknet/risknet/risk"
+)
+
+// testNode is one of three nodes of an institution. It gets other nodes' steps only through copyFrom.
+type testNode struct {
+	t   *testing.T
+	log *Log
+	box *inbox.Box
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newTestNodes(t *testing.T) (a, b, c *testNode) {
+	records := []*risk.NodeRecord{{Node: risk.ID{1}}, {Node: risk.ID{2}}, {Node: risk.ID{3}}}
+	var nodes []*testNode
+	for i, record := range records {
+		clock := time.Date(2027, 1, 1, i, 0, 0, 0, time.UTC) // the clocks differ by an hour
+		e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: record.Node, Log: slog.New(slog.DiscardHandler),
+			Now:    func() time.Time { return clock },
+			Nodes:  func() ([]*risk.NodeRecord, error) { return records, nil },
+			Dial:   func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, errors.New("cut off") },
+			Caller: func(context.Context) identity.Identity { return identity.Identity{Name: "li"} }}
+		box, err := inbox.Open(filepath.Join(t.TempDir(), "inbox"), e.Now)
+		must(t, err)
+		store := shared.New(e)
+		log, err := Open(e, store, box)
+		must(t, err)
+		t.Cleanup(func() { must(t, errors.Join(store.Close(), box.Close())) })
+		nodes = append(nodes, &testNode{t, log, box})
+	}
+	return nodes[0], nodes[1], nodes[2]
+}
+
+// call makes a call that sets the brake, and returns result.
+func (n *testNode) call(state string, result error) {
+	method := func(context.Context, string) (any, error) { return nil, result }
+	_, err := record(n.t.Context(), n.log, set("brake", state), method, state)
+	if !errors.Is(err, result) {
+		n.t.Fatalf("got %v; want %v", err, result)
+	}
+}
+
+func (n *testNode) copyFrom(other *testNode) {
+	must(n.t, n.log.steps.Put(slices.Collect(other.log.steps.All())...))
+}
+
+func (n *testNode) expectSteps(want string) {
+	n.t.Helper()
+	var steps []string
+	entries, _ := n.box.After(0, 100, nil)
+	for _, e := range entries {
+		for _, step := range e.Steps {
+			steps = append(steps, step.What)
+		}
+	}
+	if got := strings.Join(steps, "; "); got != want {
+		n.t.Errorf("got %q; want %q", got, want)
+	}
+}
+
+func TestEveryNodeReportsStepsThatDidNotKnowEachOther(t *testing.T) {
+	a, b, c := newTestNodes(t)
+	a.call("off", nil)
+	b.call("on", nil)
+	a.copyFrom(b)
+	c.copyFrom(a)
+	b.copyFrom(c)
+	for _, node := range []*testNode{a, b, c} {
+		node.expectSteps("brake: off; brake: on")
+	}
+}
+
+func TestCorrectionIsNoConflict(t *testing.T) {
+	a, b, _ := newTestNodes(t)
+	for range 2 {
+		b.call("off", nil)
+		a.copyFrom(b)
+		a.call("on", nil)
+		b.copyFrom(a)
+	}
+	a.expectSteps("")
+	b.expectSteps("")
+}
+
+func TestEqualAndRefusedStepsAreNoConflict(t *testing.T) {
+	a, b, c := newTestNodes(t)
+	a.call("off", nil)
+	b.call("off", nil)
+	c.call("on", errors.New("refused"))
+	a.copyFrom(b)
+	a.copyFrom(c)
+	a.expectSteps("")
+}
