@@ -69,10 +69,7 @@ func (s *Service) syncWithListings(state *escrow.State) error {
 // eventFromListings returns a suspend, resume or end event if the merchant's listings require one.
 // Otherwise it returns nil.
 func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) {
-	now := s.now()
-	if !s.TrustedTime.IsTrusted(now) { // an end is final, so no deadline may pass by a wrong clock
-		return nil, nil
-	}
+	now := s.TrustedTime.DeletionTime(s.now()) // an end is final, so no deadline may pass by a wrong clock
 	listings, size, err := s.Merchants.Listings(state.Tokens, now)
 	if err != nil || size < state.LedgerSize {
 		return nil, err
