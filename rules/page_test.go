@@ -140,6 +140,7 @@ From mildest to strictest: ` + adviceOrder() + `.
 - The node evaluates every rule of the phase, and answers with the strictest advice of all listings and matching rules. Advice to hold or delay the payee's money, however, [does not hide advice about the payer](sharing.md#the-payer-comes-first), such as ` + "`step_up`" + `.
 - An institution's own exception (` + "`risknet override`" + `) replaces the listings of its subject, so rules do not see these listings. Rules that match for other reasons, such as the amount, still apply. However, the listings still count if an authority, such as a court, has listed the subject and the policy allows ` + "`deny`" + `.
 - If a rule reads listings, its advice is never stricter than the network's policy allows for these listings ([sharing.md](sharing.md)).
+- The facts ` + "`listed`" + `, ` + "`level`" + ` and ` + "`codes`" + ` include listings on the watch list. To keep such a listing from stopping a payment on its own, add ` + "`(payee.black || payee.hint)`" + ` to the condition, as the starter rules do. Do not write ` + "`!payee.watch`" + `: a watch listing would then turn the rule off for a payee that is also on the black list.
 - In a condition, advice is written in capitals and can be compared: ` + "`payee.advice >= HOLD_FUNDS`" + `.
 
 ## What a condition may use

@@ -4,6 +4,8 @@
 # the network's policy lets the listings bear: see risknet policy show.
 # All rules run in phase pre: many institutions ask only then, before the authorization.
 # Also advice that is for later, such as delay_settlement, has to reach them with that answer.
+# A watch listing only observes. The facts listed, level and codes include watch listings,
+# so a rule that can stop a payment because of a listing also asks for black or hint.
 name: industry-starter
 utc_offset: "+08:00"
 # What a rule advises that fails at run time. Never allow.
@@ -32,7 +34,8 @@ rules:
     phase: [pre, in]
     when: >-
       (42 in payee.codes || 43 in payee.codes || 46 in payee.codes || 47 in payee.codes ||
-      1027 in payee.codes || 1029 in payee.codes || 1030 in payee.codes) && !payee.victim
+      1027 in payee.codes || 1029 in payee.codes || 1030 in payee.codes) &&
+      (payee.black || payee.hint) && !payee.victim
     advice: deny
     code: 46
     reason:
@@ -42,7 +45,7 @@ rules:
   - id: payee-cash-out
     phase: [pre, in, post]
     when: >-
-      (02 in payee.codes || 1012 in payee.codes) && !payee.victim &&
+      (02 in payee.codes || 1012 in payee.codes) && (payee.black || payee.hint) && !payee.victim &&
       payment.currency == "CNY" && payment.amount >= 100000
     advice: delay_settlement
     code: 02
@@ -72,7 +75,7 @@ rules:
     phase: [pre, in]
     when: >-
       (04 in payer.codes || 05 in payer.codes || 29 in payer.codes ||
-      1013 in payer.codes || 1014 in payer.codes) && !payer.victim
+      1013 in payer.codes || 1014 in payer.codes) && (payer.black || payer.hint) && !payer.victim
     advice: hold_funds
     code: 04
     reason:
@@ -133,7 +136,8 @@ rules:
     phase: [pre, in]
     when: >-
       payment.channel in ["app", "web", "mini_program"] &&
-      (ip.listed || device.listed || email.listed || domain.listed || url.listed)
+      (ip.black || ip.hint || device.black || device.hint || email.black || email.hint ||
+      domain.black || domain.hint || url.black || url.hint)
     advice: step_up
     reason:
       en: An online payment from an address, device, mailbox or site that is listed.
@@ -161,7 +165,9 @@ rules:
 
   - id: night-listed
     phase: [pre, in]
-    when: (payment.hour >= 23 || payment.hour >= 0 && payment.hour < 6) && any.listed && any.level in [1, 2]
+    when: >-
+      (payment.hour >= 23 || payment.hour >= 0 && payment.hour < 6) &&
+      (any.black || any.hint) && any.level in [1, 2]
     advice: limit
     reason:
       en: A listed subject of level one or two pays or is paid at night.
@@ -185,8 +191,8 @@ rules:
   - id: inbound-wallet-listed
     phase: [pre, in]
     when: >-
-      payment.scene == "inbound" && payment.country == "CN" &&
-      payment.payer_country != "CN" && (wallet.listed || payer.listed || payee.listed)
+      payment.scene == "inbound" && payment.country == "CN" && payment.payer_country != "CN" &&
+      (wallet.black || wallet.hint || payer.black || payer.hint || payee.black || payee.hint)
     advice: hold_funds
     reason:
       en: A foreign wallet used in China, with a listed wallet, payer or payee.
@@ -196,8 +202,8 @@ rules:
     phase: [pre, in]
     when: >-
       payment.scene == "outbound" && payment.payer_country == "CN" && payment.country != "CN" &&
-      (42 in any.codes || 43 in any.codes || 1027 in any.codes || 1029 in any.codes || 1030 in any.codes ||
-      payment.mcc in ["7801", "7802", "7995"])
+      ((42 in any.codes || 43 in any.codes || 1027 in any.codes || 1029 in any.codes || 1030 in any.codes) &&
+      (any.black || any.hint) || payment.mcc in ["7801", "7802", "7995"])
     advice: deny
     code: 42
     reason:
@@ -207,7 +213,7 @@ rules:
   - id: exchange-fraud
     phase: [pre, in, post]
     when: >-
-      payment.country != payment.payer_country &&
+      payment.country != payment.payer_country && (any.black || any.hint) &&
       any.codes.exists(code, code >= 30 && code <= 32)
     advice: delay_settlement
     code: 32
@@ -219,7 +225,10 @@ rules:
 
   - id: mini-program-funds
     phase: [pre, in, post]
-    when: payment.channel == "mini_program" && (mini_program.listed || merchant.listed || 09 in payee.codes)
+    when: >-
+      payment.channel == "mini_program" &&
+      (mini_program.black || mini_program.hint || merchant.black || merchant.hint ||
+      09 in payee.codes && (payee.black || payee.hint))
     advice: delay_settlement
     code: 09
     reason:
@@ -230,7 +239,7 @@ rules:
     phase: [pre, in]
     when: >-
       payment.channel == "ecny" && payment.currency == "CNY" && payment.amount >= 500000 &&
-      (wallet.listed || payee.listed)
+      (wallet.black || wallet.hint || payee.black || payee.hint)
     advice: hold_funds
     reason:
       en: 5,000 yuan or more of e-CNY to or from a listed wallet or payee.
@@ -238,7 +247,7 @@ rules:
 
   - id: agent-struck-off
     phase: [pre, in, post]
-    when: agent.black || 17 in agent.codes || 24 in agent.codes
+    when: agent.black || agent.hint && (17 in agent.codes || 24 in agent.codes)
     advice: delay_settlement
     code: 17
     reason:
@@ -269,7 +278,9 @@ rules:
 
   - id: terminal-moved
     phase: [pre, in, post]
-    when: (11 in terminal.codes || 45 in terminal.codes) && payment.country != "CN"
+    when: >-
+      (11 in terminal.codes || 45 in terminal.codes) && (terminal.black || terminal.hint) &&
+      payment.country != "CN"
     advice: hold_funds
     code: 11
     mode: shadow

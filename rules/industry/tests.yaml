@@ -188,6 +188,16 @@
   payment: {time: "2026-03-01T12:00:00+08:00"}
   listed: {terminal: {level: 2, black: true}}
   want: {advice: allow}
+- name: night-listed does not fire on a watch listing
+  phase: in
+  payment: {time: "2026-03-01T23:15:00+08:00"}
+  listed: {terminal: {level: 2, watch: true}}
+  want: {advice: observe, rules: [any-watch]}
+- name: night-listed fires on a black listing beside a watch listing
+  phase: in
+  payment: {time: "2026-03-01T23:15:00+08:00"}
+  listed: {terminal: {level: 2, black: true, watch: true}}
+  want: {advice: limit, rules: [night-listed]}
 - name: night-listed keeps still for level three
   phase: in
   payment: {time: "2026-03-01T23:15:00+08:00"}
