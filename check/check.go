@@ -88,8 +88,10 @@ func (w *workspace) reset(view *View, q *Query) {
 		now = w.checker.config.Now()
 	}
 	w.view, w.exceptions, w.now, w.lookupsInCheck = view, view.exceptions, max(now.UnixMilli(), view.Time), 0
-	if q.Foreign != nil {
+	if !w.checker.exceptionsApplyTo(q) {
 		w.exceptions = &noExceptions
+	}
+	if q.Foreign != nil {
 		q.Foreign.reset()
 	}
 	w.programs = view.rules.periodAt(w.now)

@@ -18,6 +18,10 @@ type Config struct {
 	// own listings. Zero means none.
 	Self risk.ID
 
+	// Institution is the name of this node's institution. Its exceptions do not apply to a query that
+	// names another institution. Empty means that no query is compared with it.
+	Institution string
+
 	// Dynamics holds this node's payment counters (the "transaction dynamics"), which rules can read.
 	// Nil disables counting.
 	Dynamics *VelocityCounters

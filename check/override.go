@@ -53,3 +53,9 @@ func (c *Checker) SetExceptions(set *Exceptions) {
 		return true
 	})
 }
+
+// exceptionsApplyTo reports whether a query comes from the institution that made the exceptions.
+func (c *Checker) exceptionsApplyTo(q *Query) bool {
+	own := c.config.Institution
+	return q.Foreign == nil && (q.Institution == own || q.Institution == "" || own == "")
+}

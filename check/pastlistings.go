@@ -25,8 +25,7 @@ type PastListings struct {
 	verdict     risk.Verdict
 }
 
-// NewPastListings returns a PastListings. Use it only for queries from the institution that runs
-// this node.
+// NewPastListings returns a PastListings. Use it only for queries without [Query.Foreign].
 func (c *Checker) NewPastListings() *PastListings { return &PastListings{checker: c} }
 
 // Read loads the listings for q as of paymentTime (Unix milliseconds). ledgerSize is the number of

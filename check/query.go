@@ -19,7 +19,8 @@ type Query struct {
 	// Foreign is non-nil if the query comes from another institution. The check fills it with extra
 	// data for that institution, and ignores this node's exceptions.
 	Foreign *ForeignDetails
-	// Institution is the caller's institution. Identity checks by other institutions are ignored.
+	// Institution is the caller's institution. Exceptions and identity checks of other institutions
+	// are ignored. A query without it gets the node's exceptions.
 	Institution string
 	// Now optionally supplies the current time, so that many checks can share one clock reading. If
 	// Now is zero, the check calls Config.Now.

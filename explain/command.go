@@ -269,6 +269,9 @@ func (e *Explainer) explainInstitutionStage(effect *Effect, p *risk.ChangeStage)
 		effect.addEffect("its reports take effect, and its systems act on the results of checks", "其报送开始生效，其系统可依据应答处置交易")
 	case risk.StageSuspended:
 		effect.addEffect("it can no longer submit anything; with protocol 4 or later, the suspension can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
+		effect.addEffect(
+			"it can read listings at other nodes until you revoke its certificates and remove its nodes",
+			"吊销其证书并移除其节点之前，该机构仍可通过其他机构的节点读取名单")
 	case risk.StageExited:
 		effect.addEffect("an institution that has left cannot come back", "退出后不能恢复")
 	}

@@ -23,9 +23,11 @@ func (n *Node) newChecks() *serving.Service {
 		Now:         n.now,
 		Checker:     n.checker,
 		Keys:        n.keys,
-		Stage:       &n.institution.answerUsage, // whether and how the institution may use answers
 		Metrics:     n.metrics.checks,
 
+		StageOf: func(caller Identity) (*serving.AnswerUsage, error) {
+			return n.access.usageOf(caller, &n.institution.answerUsage)
+		},
 		CallerOf:   callerOf,
 		IsServed:   n.access.isServed,
 		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) }, // unhashed identifiers

@@ -165,6 +165,7 @@ func (n *Node) openState() error {
 	// memory, and to count payment fields with unrecognized values.
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
 		Dynamics: paymentCounters, Members: n.listedTokenCacheSize(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
+		Institution:       n.creds.Identity.Institution,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(payment *check.FirstDayPayment) { n.rules.brake.CountPayment(payment) },
 		Noted:             func(field string) { n.metrics.checks.CountBadField(field) }})

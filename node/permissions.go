@@ -26,23 +26,27 @@ import (
 // Callers are identified by their TLS certificates. The right to write a command to the ledger is
 // separate: it depends on the command's signing keys; see package risk.
 
-// access decides which calls this node accepts. Its methods are in three files:
+// access decides which calls this node accepts. Its methods are in four files:
 //
 //   - permissions.go has the table, and applies it to each gRPC call and HTTP request.
 //   - noderecords.go compares the certificates of other nodes with the node records, which are the
 //     ledger's list of nodes.
+//   - guests.go follows the stage and purposes of the institutions in the setting "serves".
 //   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
 	store   *store.Store
 	records atomic.Pointer[nodeRecords] // nil until load is called
+	guests  map[string]*guest           // by institution
 }
 
 // newAccess returns the access control for an open store. Call load to read the node records.
-func newAccess(b *base, s *store.Store) *access { return &access{base: b, store: s} }
+func newAccess(b *base, s *store.Store) *access {
+	return &access{base: b, store: s, guests: newGuests(b)}
+}
 
-// load reads the revocations and the node records from the state.
-func (a *access) load() error { return errors.Join(a.loadRevoked(), a.loadRecords()) }
+// load reads the revocations, the node records and the stages of guests from the state.
+func (a *access) load() error { return errors.Join(a.loadRevoked(), a.loadRecords(), a.loadGuests()) }
 
 // listener is one of a node's four ports.
 type listener = identity.Listener
@@ -327,7 +331,8 @@ func (a *access) mayUse(caller Identity, door string) error {
 		return fmt.Errorf("role %q of %s may not use %s: nobody may use it", caller.Role, caller.Institution, door)
 	}
 	var allowed bool
-	switch row.Extent(caller.Role) {
+	scope := row.Extent(caller.Role)
+	switch scope {
 	case scopeOwn:
 		allowed = a.isOwnInstitution(caller)
 	case scopeServed:
@@ -341,9 +346,14 @@ func (a *access) mayUse(caller Identity, door string) error {
 		allowed = true
 	}
 	if allowed {
-		return nil
+		return a.validateGuestStage(caller, door)
 	}
-	return fmt.Errorf("role %q of %s may not use %s on a node of %s: %s", caller.Role, caller.Institution, door, a.creds.Identity.Institution, row.describe())
+	reason := errors.New(row.describe())
+	if scope == scopeOwn && a.isServed(caller) {
+		reason = errNeedsOwnNode
+	}
+	return fmt.Errorf("role %q of %s may not use %s on a node of %s: %w",
+		caller.Role, caller.Institution, door, a.creds.Identity.Institution, reason)
 }
 
 // isOwnInstitution reports whether a caller belongs to the institution that runs this node.
@@ -354,7 +364,7 @@ func (a *access) isOwnInstitution(caller Identity) bool {
 // isServed reports whether the caller's institution runs this node, or is listed in the node's
 // setting "serves".
 func (a *access) isServed(caller Identity) bool {
-	return a.isOwnInstitution(caller) || slices.Contains(a.cfg.Serves, caller.Institution)
+	return a.isOwnInstitution(caller) || a.guests[caller.Institution] != nil
 }
 
 // describe lists the callers that may use the door, for an error message.
@@ -397,7 +407,7 @@ func (a *access) authorize(ctx context.Context, method string) error {
 		return status.Error(codes.Unavailable, "this node has been deliberately cut off from the network")
 	}
 	if err := a.mayUse(caller, method); err != nil {
-		return status.Error(codes.PermissionDenied, err.Error())
+		return wire.AddErrorDetails(wire.Refuse(codes.PermissionDenied, err))
 	}
 	return nil
 }

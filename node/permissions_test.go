@@ -90,7 +90,7 @@ A node verifies two things:
 | ` + "`recorded`" + ` | nodes that are registered in the ledger with the name and institution in their certificate |
 | – | nobody |
 
-Nobody may use a method or path that is not in these tables. A revoked certificate is refused everywhere.
+Nobody may use a method or path that is not in these tables. A revoked certificate is refused everywhere. A suspended institution cannot export listings at its own nodes, nor at a [host](hosted.md#stage-and-purposes) that has its reporting id.
 
 An institution can also issue certificates from its own CA (setting ` + "`tls.programs`" + `). A node with this setting treats the caller as a member or operator of its own institution. Other nodes refuse these certificates.
 `

@@ -50,7 +50,7 @@ func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
 		n.replication.clockSetBack.Store(true) // the hub has set the ledger's time back, with a quorum of its keys
 	}
 	if changes.InstitutionsChanged { // load first, so that answers from the new view use the new status
-		if err := n.institution.load(n.store); err != nil {
+		if err := errors.Join(n.institution.load(n.store), n.access.loadGuests()); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 	}

@@ -189,7 +189,7 @@ func (w *planWriter) writeNodeConfig(i int, tune func(*node.Config)) error {
 	cfg.TLS = node.TLSConfig{CA: "../../ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	for _, name := range w.order {
 		if w.homeNode(name) == n && name != n.Institution {
-			cfg.Serves = append(cfg.Serves, name)
+			cfg.Serves = append(cfg.Serves, name+"="+w.institutions[name].reporter.String())
 		}
 	}
 	if i == 0 {

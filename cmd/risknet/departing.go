@@ -153,6 +153,10 @@ mark their answers as "unenforced", which tells its systems not to act on them. 
 suspend an institution, and the required number of its keys (usually two) must sign. In a terminal,
 the command shows the institution and asks for confirmation.
 
+Other institutions' nodes cannot know that it is suspended, so it can still check and export listings
+there. Only revoking its certificates and removing its nodes closes everything. The command prints the
+commands for that.
+
 To undo a suspension within a day, run "risknet institution advance" and set --to to the previous
 stage. After that day, the institution can only leave the network (--to exited).
 
@@ -196,6 +200,7 @@ JSON: {"reporter","stage","size"}.`,
 				return err
 			}
 			if o.to != risk.StageQuarantined.String() {
+				noteRemainingAccess(cmd, institution)
 				if canBeUndone {
 					note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s", o.reporter, institution.Stage)
 				}

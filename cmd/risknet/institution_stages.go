@@ -73,7 +73,16 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 		if err := o.advance(cmd); err != nil || o.to != risk.StageSuspended.String() {
 			return err
 		}
-		return o.listOrRevokePermits(cmd, false)
+		if err := o.listOrRevokePermits(cmd, false); err != nil {
+			return err
+		}
+		return withNode(cmd, func(c *client.Client) error {
+			institution, err := findMember(cmd, c, o.reporter)
+			if err == nil {
+				noteRemainingAccess(cmd, institution)
+			}
+			return err
+		})
 	}
 	return cmd
 }

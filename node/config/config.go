@@ -44,8 +44,10 @@ type Config struct {
 	// waits until all nodes listed in the commands have confirmed that they have no data. Then it
 	// applies the commands, writes FILE.done next to the file, and ignores the file from then on.
 	Founding string `yaml:"founding"`
-	// Other institutions whose programs may use this node as their own. The node always serves its
-	// own institution and the hub.
+	// Other institutions (guests) whose programs may use this node as their own. Write each as
+	// `NAME=ID`, with its reporting id, so that the node applies the guest's stage and purposes. If
+	// an entry is only a name, the node warns at its start. The node always serves its own
+	// institution and the hub.
 	Serves []string `yaml:"serves"`
 	// The reporting id, 32 hex digits, of the institution that runs this node. The node uses it to
 	// find out whether the institution is live, that is, fully admitted. Until the institution is

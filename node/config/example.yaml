@@ -34,9 +34,11 @@ log_key: log.key
 # from then on.
 #founding: founding.bin
 
-# Other institutions whose programs may use this node as their own. The node always serves
-# its own institution and the hub.
-#serves: [member-2, member-3]
+# Other institutions (guests) whose programs may use this node as their own. Write each as
+# NAME=ID, with its reporting id, so that the node applies the guest's stage and purposes.
+# If an entry is only a name, the node warns at its start. The node always serves its own
+# institution and the hub.
+#serves: [member-2=ca40a5cb8b7bd40dee438eeed498a5c9, member-3]
 
 # The reporting id, 32 hex digits, of the institution that runs this node. The node uses
 # it to find out whether the institution is live, that is, fully admitted. Until the

@@ -29,7 +29,8 @@ var requiredSettings = map[string]string{
 
 // optionalSettings holds example values for keys that are empty by default.
 var optionalSettings = map[string]string{
-	"founding": "founding.bin", "serves": "[member-2, member-3]", "reporter": "ffeeddccbbaa99887766554433221100",
+	"serves":   "[member-2=ca40a5cb8b7bd40dee438eeed498a5c9, member-3]",
+	"founding": "founding.bin", "reporter": "ffeeddccbbaa99887766554433221100",
 	"fault_control": "fault.sock", "listen.redis": "127.0.0.1:7004", "listen.probe": "127.0.0.1:7005",
 }
 

@@ -55,6 +55,9 @@ func (c *Config) validateIdentity() error {
 			return fmt.Errorf("reporter: %w; use the reporting id that the hub registered, or omit this setting", err)
 		}
 	}
+	if _, err := c.Guests(); err != nil {
+		return err
+	}
 	if _, err := risk.ParseHash(c.Network); err != nil {
 		return fmt.Errorf("network: %w; use the network's id, which is the hash of the command that created the network", err)
 	}

@@ -90,7 +90,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		scratch.unrecorded++
 	}
 	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
-	response.message.Unenforced = s.config.Stage.IsAdvisoryOnly() // for example, the institution is not live yet
+	response.message.Unenforced = scratch.usage.IsAdvisoryOnly() // for example, the institution is not live yet
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
@@ -105,7 +105,10 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 // fillQuery sets the payment, the subjects and their tokens in the query.
 func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q, decoded := &scratch.query, &scratch.decoded
-	if err := s.config.Stage.validatePurpose(decoded.payment.Purpose); err != nil {
+	if scratch.usageErr != nil {
+		return scratch.usageErr
+	}
+	if err := scratch.usage.validatePurpose(decoded.payment.Purpose); err != nil {
 		return wire.Refuse(codes.PermissionDenied, err)
 	}
 	// Keys.NonIdentifyingNote and Keys.Products read the raw identifiers through q.Origin.

@@ -21,7 +21,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 	}
 	scratch := s.scratch.Get().(*checkScratch)
 	defer s.scratch.Put(scratch)
-	scratch.caller, scratch.isServedCaller, scratch.mayUseRaw = caller, s.config.IsServed(caller), false
+	s.setCaller(scratch, caller)
 	if err := s.decodeRequest(&scratch.decoded, request); err != nil {
 		return 0, 0, err
 	}

@@ -165,7 +165,7 @@ func (r *Redis) answerPendingLookups(c *respConn) {
 	}
 	refusal := r.config.MayAsk(c.Conn)
 	if refusal == nil {
-		r.lookupMembers(c.lookups)
+		r.lookupMembers(r.callerOf(c), c.lookups)
 	}
 	for i := range c.lookups {
 		switch lookup := &c.lookups[i]; {
@@ -183,7 +183,7 @@ func (r *Redis) answerPendingLookups(c *respConn) {
 // answerSMISMEMBER answers SMISMEMBER. An error for one value fails the whole command, because clients
 // expect a result for every value.
 func (r *Redis) answerSMISMEMBER(c *respConn) {
-	r.lookupMembers(c.lookups)
+	r.lookupMembers(r.callerOf(c), c.lookups)
 	lookups := c.lookups
 	c.lookups = c.lookups[:0]
 	for i := range lookups {
@@ -198,12 +198,30 @@ func (r *Redis) answerSMISMEMBER(c *respConn) {
 	}
 }
 
+// callerOf returns the identity of a connection's peer. It reads the certificate only once.
+func (r *Redis) callerOf(c *respConn) identity.Identity {
+	if c.caller == (identity.Identity{}) {
+		c.caller = r.config.CallerOf(c.Conn)
+	}
+	return c.caller
+}
+
+// validateLookupPurpose returns an error if the caller may not use SISMEMBER, whose purpose is always
+// screening.
+func (r *Redis) validateLookupPurpose(caller identity.Identity) error {
+	usage, err := r.checks.config.StageOf(caller)
+	if err != nil {
+		return errors.New(status.Convert(err).Message())
+	}
+	return usage.validatePurpose(risk.PurposeScreening)
+}
+
 var errStaleData = errors.New("this node has lost touch with the others; ask another one")
 
 // lookupMembers fills in the results of lookups. The checker's in-memory filter and cache resolve
 // most values. The rest go through the slower [Redis.isListed].
-func (r *Redis) lookupMembers(lookups []memberLookup) {
-	if err := r.checks.config.Stage.validatePurpose(risk.PurposeScreening); err != nil { // SISMEMBER cannot specify another purpose
+func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) {
+	if err := r.validateLookupPurpose(caller); err != nil {
 		for i := range lookups {
 			lookups[i].err = err
 		}
@@ -286,7 +304,7 @@ func (r *Redis) check(c *respConn, args [][]byte) {
 	req, err := parseRedisCheck(args)
 	if err == nil {
 		var resp *apiv1.CheckResponse
-		if resp, err = r.checks.Answer(context.Background(), req, r.config.CallerOf(c.Conn)); err == nil {
+		if resp, err = r.checks.Answer(context.Background(), req, r.callerOf(c)); err == nil {
 			var text []byte
 			if text, err = json.Marshal(apiv1.AnswerOf(resp)); err == nil {
 				c.appendBulk(text)

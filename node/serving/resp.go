@@ -11,6 +11,8 @@ import (
 
 	"github.com/tidwall/redcon"
 
+	"github.com/risknet/risknet/internal/identity"
+
 	"github.com/risknet/risknet/risk"
 )
 
@@ -18,10 +20,11 @@ import (
 // batch and writes all answers at once. It is used by a single goroutine.
 type respConn struct {
 	net.Conn
-	data             []byte // input buffer
-	unansweredOffset int    // offset of the first unanswered byte in data
-	out              []byte // output buffer
-	minCommandSize   int    // minimum size of the next command, if it is incomplete
+	caller           identity.Identity // see Redis.callerOf
+	data             []byte            // input buffer
+	unansweredOffset int               // offset of the first unanswered byte in data
+	out              []byte            // output buffer
+	minCommandSize   int               // minimum size of the next command, if it is incomplete
 	args             [][]byte
 	lookups          []memberLookup
 	closing          bool

@@ -23,9 +23,12 @@ type Config struct {
 
 	Checker *check.Checker
 	Keys    *Keys
-	Stage   *AnswerUsage // what the institution's admission stage lets it do with answers
+	Stage   *AnswerUsage // applies to every caller if StageOf is nil
 	Metrics *Metrics
 
+	// StageOf returns what the caller's admission stage and purposes let it do with answers. An error
+	// is a gRPC status, and refuses the caller's checks.
+	StageOf func(identity.Identity) (*AnswerUsage, error)
 	// CallerOf returns the identity in the caller's certificate.
 	CallerOf func(context.Context) identity.Identity
 	// IsServed reports whether this node serves the caller as it serves its own institution's clients.
@@ -65,8 +68,10 @@ type Service struct {
 type checkScratch struct {
 	// These fields are the same for all checks of a request:
 	caller         identity.Identity
-	isServedCaller bool // result of Config.IsServed
-	mayUseRaw      bool // the caller may send raw identifiers; see Config.MaySendRaw
+	isServedCaller bool         // result of Config.IsServed
+	mayUseRaw      bool         // the caller may send raw identifiers; see Config.MaySendRaw
+	usage          *AnswerUsage // result of Config.StageOf; nil if usageErr is set
+	usageErr       error
 	// stream is nil for a unary call. Before a check blocks, it must flush the stream's responses.
 	stream *streamHandler
 
@@ -89,6 +94,9 @@ func New(config Config) *Service {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
+	if config.StageOf == nil {
+		config.StageOf = func(identity.Identity) (*AnswerUsage, error) { return config.Stage, nil }
+	}
 	s := &Service{config: config, checker: config.Checker, keys: config.Keys, metrics: config.Metrics,
 		shedder: newLoadShedder(config.CheckWait, newMonotonicClock(), config.Metrics.refused)}
 	s.scratch.New = func() any { return &checkScratch{} }
@@ -98,9 +106,16 @@ func New(config Config) *Service {
 // takeScratch takes a checkScratch from the pool and prepares it for a request.
 func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
-	scratch.caller, scratch.isServedCaller, scratch.mayUseRaw = caller, s.isReplayingPast || s.config.IsServed(caller), false
+	s.setCaller(scratch, caller)
 	scratch.setTime(s.config.Now())
 	return scratch
+}
+
+// setCaller sets the fields of scratch that depend on the caller.
+func (s *Service) setCaller(scratch *checkScratch, caller identity.Identity) {
+	scratch.caller, scratch.mayUseRaw = caller, false
+	scratch.isServedCaller = s.isReplayingPast || s.config.IsServed(caller)
+	scratch.usage, scratch.usageErr = s.config.StageOf(caller)
 }
 
 // setTime sets the timestamp for subsequent checks and their stored answers.

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AnswerUsage holds this institution's permission to use answers. The permission depends on the
+// AnswerUsage holds an institution's permission to use answers. The permission depends on the
 // admission stage. An institution that is in its trial period (生产验证), is suspended, or has left
 // the network gets normal answers but must not act on them. The zero value permits enforcement and
 // all purposes.
@@ -22,9 +22,12 @@ type AnswerUsage struct {
 func (s *AnswerUsage) Set(institution *risk.Institution) {
 	isLive := institution != nil && (institution.Stage == risk.StageLive || institution.Stage == risk.StageQuarantined)
 	s.unenforced.Store(!isLive)
-	if isLive {
-		s.purposes.Store(uint32(institution.Purposes))
+	hasLeft := institution != nil && (institution.Stage == risk.StageSuspended || institution.Stage == risk.StageExited)
+	var purposes risk.Purpose
+	if isLive || hasLeft {
+		purposes = institution.Purposes
 	}
+	s.purposes.Store(uint32(purposes))
 }
 
 // IsAdvisoryOnly reports whether answers must not be enforced.

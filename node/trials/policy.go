@@ -84,7 +84,7 @@ func (p *policyComparison) reproduces(policy *risk.Policy, answer *apiv1.CheckRe
 // uses a kind or role from a newer release.
 func restoreQuery(decision *apiv1.Decision, facts *rules.Facts, q *check.Query) bool {
 	var ok bool
-	q.Payment = facts.Payment
+	q.Payment, q.Institution = facts.Payment, decision.Institution
 	q.Subjects, ok = AppendSubjects(q.Subjects[:0], decision)
 	return ok
 }

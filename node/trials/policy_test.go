@@ -40,7 +40,8 @@ func newPolicyNode(t *testing.T) *policyNode {
 	}
 	var err error
 	// Nobody recognizes values that identify no one, such as placeholders.
-	node.checker, err = check.New(check.Config{Now: now, Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products})
+	node.checker, err = check.New(check.Config{Institution: "member", Now: now,
+		Nobody: node.keys.NonIdentifyingNote, Products: node.keys.Products})
 	requireNoError(err)
 	node.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: node.applyChanges})
 	requireNoError(err)

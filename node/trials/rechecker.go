@@ -66,7 +66,6 @@ func (r *Rechecker) Answer(decision *apiv1.Decision) (*risk.Verdict, *check.Quer
 	if !restoreQuery(decision, &r.facts, &r.query) || !wasQueryReadable(decision.Answer) || !r.coversAllListings(r.query.Subjects, decision.Answer.Size) || r.mayHaveNewException(decision.AtMs) {
 		return nil, nil, false
 	}
-	r.query.Institution = decision.Institution
 	v := &r.verdict
 	if err := r.checker.CheckAgain(&r.query, &r.facts, v); err != nil || v.Stale || v.Head.Size < decision.Answer.Size {
 		return nil, nil, false

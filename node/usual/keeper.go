@@ -97,12 +97,15 @@ const (
 // New returns a Keeper. The state must already be open.
 func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint64, inbox Inbox, reporterID func() risk.ID) (*Keeper, error) {
 	k := &Keeper{Env: e, state: state, ledgerSize: ledgerSize, inbox: inbox, reporterID: reporterID, counters: map[string]*counter{}, lastHourByInstitution: map[string]recentBuckets{}, unsaved: map[string]answerCounts{}, stoppedPayments: map[string][]stoppedPayment{}, causeSearchedAt: map[string]int64{}}
-	for _, institution := range append([]string{e.Institution()}, e.Config.Serves...) {
+	guests, err := e.Config.Guests()
+	if err != nil {
+		return nil, err
+	}
+	for _, institution := range slices.AppendSeq([]string{e.Institution()}, maps.Keys(guests)) {
 		c := &counter{}
 		c.sample.Store(&sample{})
 		k.counters[institution] = c
 	}
-	var err error
 	if k.records, err = records.Open(shared.Kind{Name: "usual", MaxRecords: 100_000, MaxBytes: 64 << 20, TombstoneRetention: 8 * 24 * time.Hour}); err != nil {
 		return nil, err
 	}
