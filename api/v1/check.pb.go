@@ -630,7 +630,7 @@ type CheckResponse struct {
 	Trace []*RuleTrace `protobuf:"bytes,12,rep,name=trace,proto3" json:"trace,omitempty"`
 	// Set in a batch when this one question could not be asked.
 	Error string `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`
-	// The institution of this node is not live: the verdict is computed and must not
+	// The caller's institution is not live: the verdict is computed and must not
 	// be enforced.
 	Unenforced bool `protobuf:"varint,14,opt,name=unenforced,proto3" json:"unenforced,omitempty"`
 	// For each subject that is listed: what its listings come to together.
