@@ -19,7 +19,7 @@ type election struct {
 	mu       sync.Mutex
 	preVote  *raft.RequestPreVoteRequest // of the latest round; raft sends the same value to all voters
 	grants   int
-	hasVoted map[raft.ServerID]bool // has the voters that are known to be up
+	hasVoted map[raft.ServerID]bool // by voter; only voters that are known to be up
 	isLong   bool
 }
 

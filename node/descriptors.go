@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// maxReservedDescriptors is enough for all compactions of the state and the journal at once. A
-// compaction opens its new tables before it closes the old ones.
+// maxReservedDescriptors limits the reserve. It is mainly for compactions, which open their new
+// tables before they close the old ones.
 const maxReservedDescriptors = 512
 
-// minDescriptors is the lowest limit with which a node starts. An idle node uses about 40.
+// minDescriptors is the lowest limit with which a node starts.
 const minDescriptors = 64
 
 // descriptorAdvice is the cure for a lack of file descriptors.
