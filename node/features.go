@@ -22,6 +22,7 @@ import (
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/conflicts"
+	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/partners"
@@ -65,7 +66,8 @@ type features struct {
 // function Env.Nodes must not be called before the state is open.
 func (n *Node) newEnv() *env.Env {
 	return &env.Env{Config: &n.cfg, ID: n.id, Identity: n.creds.Identity, Log: n.log, Now: n.now, Closing: n.closing, Caller: callerOf,
-		Nodes: func() ([]*risk.NodeRecord, error) { return n.store.Nodes() },
+		OwnData: &owndata.Registry{},
+		Nodes:   func() ([]*risk.NodeRecord, error) { return n.store.Nodes() },
 		Dial: func(record *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 			return n.peers.dial(addressOf(record))
 		},

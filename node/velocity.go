@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/velocity"
 )
 
@@ -39,6 +40,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	if !c.Persist {
 		return counters
 	}
+	n.features.env.OwnData.Register(owndata.Kind{Name: "habits", Files: []string{"velocity"}})
 	origin := sha256.Sum256(append(n.network[:], n.id[:]...))
 	var err error
 	// The option Hold suspends writing while it returns an error.

@@ -49,6 +49,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 			return nil, err
 		}
 		s.logs = logs
+		s.register()
 		s.Archive = decisions.NewArchive(logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.

@@ -79,6 +79,7 @@ func New(e *env.Env, records *shared.Store, checker *check.Checker, state State,
 		return nil, err
 	}
 	k.payers.open(e)
+	k.payers.register(e)
 	return k, nil
 }
 

@@ -43,7 +43,10 @@ type Keeper struct {
 
 // New returns a Keeper that stores days in the node's data directory.
 func New(e *env.Env, state State) *Keeper {
-	return &Keeper{Env: e, state: state, days: &dayFiles{Env: e}, wakeSignal: make(chan struct{}, 1), exchanges: map[risk.ID]*exchangeState{}}
+	k := &Keeper{Env: e, state: state, days: &dayFiles{Env: e}, wakeSignal: make(chan struct{}, 1)}
+	k.exchanges = map[risk.ID]*exchangeState{}
+	k.register()
+	return k
 }
 
 const (

@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -32,6 +33,8 @@ type Env struct {
 	// TrustedTime tells whether Now can be relied on for deleting; see [Env.DeletionTime]. If it is
 	// nil, Now is always trusted.
 	TrustedTime *trustedtime.Clock
+	// OwnData is the registry in which a feature declares the data that it stores. It may be nil.
+	OwnData *owndata.Registry
 	// Nodes returns the records of all nodes in the network, including this one.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.

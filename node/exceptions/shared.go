@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/owndata"
 )
 
 // replicatedSet is a persistent set of exceptions, replicated among the nodes of one institution. An
@@ -22,7 +23,8 @@ type replicatedSet struct {
 	*env.Env
 	checker    *check.Checker
 	publish    func(*check.Exceptions) // makes a set visible to checks
-	errorField string                  // request field that prefixes error messages
+	copyStep   *owndata.CopyStep
+	errorField string // request field that prefixes error messages
 	// onNewScopes is called when an exception uses a new IP prefix length or domain depth.
 	onNewScopes func()
 	scopes      atomic.Pointer[scopeSet] // nil or empty until an exception has a scope
@@ -35,7 +37,10 @@ type replicatedSet struct {
 
 // newReplicatedSet returns an empty set. loadFile fills it.
 func newReplicatedSet(e *env.Env, checker *check.Checker, fileName string) *replicatedSet {
-	return &replicatedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions(), file: exceptionsFile{path: filepath.Join(e.Config.Data, fileName)}}
+	s := &replicatedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions()}
+	s.file.path = filepath.Join(e.Config.Data, fileName)
+	s.register(fileName)
+	return s
 }
 
 // maxExceptionTokens is the maximum number of tokens. It allows for a million identifiers with two

@@ -79,6 +79,7 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 		return nil, err
 	}
 	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, journal: journal, queue: make(chan *store.PaymentNote, maxQueuedNotes)}
+	k.register()
 	k.backlog.wake = make(chan struct{}, 1)
 	k.notePool.New = func() any { return &store.PaymentNote{} }
 	return k, nil

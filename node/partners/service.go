@@ -123,6 +123,7 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 	if s.messageStore, err = messages.Open(filepath.Join(e.Config.Data, "messages"), incarnation, e.Now); err != nil {
 		return nil, err
 	}
+	s.register()
 	if s.messageStore.WasDamaged() {
 		s.Log.Error("alarm", "error", "holds and warnings were damaged on the disk")
 	}

@@ -1,0 +1,11 @@
+package closeddays
+
+import (
+	"github.com/risknet/risknet/node/internal/owndata"
+)
+
+// register declares the closed days as a kind of own data.
+func (k *Keeper) register() {
+	step := &owndata.CopyStep{Name: "closed days"}
+	k.OwnData.Register(owndata.Kind{Name: "closed-days", Files: []string{"figures"}, Copy: step})
+}

@@ -1,0 +1,102 @@
+// Package owndata is the registry of an institution's own data: everything in a node's data
+// directory that the other institutions do not have, such as exceptions, escrows and stored answers.
+//
+// Each [Kind] registers once, when its feature opens. Copying between the institution's nodes,
+// backups and the alarm about lost data all work from the registry.
+package owndata
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// Kind describes one kind of own data.
+type Kind struct {
+	// Name identifies the kind in backups, so it must never change.
+	Name string
+	// Files lists the kind's files and directories, relative to the data directory.
+	Files []string
+	// Copy is the step that copies the kind from a sibling, which is another node of the institution.
+	// It is nil if the kind is not copied. Kinds that travel in one call share one step.
+	Copy *CopyStep
+}
+
+// IsCopied reports whether the institution's other nodes have the kind too.
+func (k *Kind) IsCopied() bool { return k.Copy != nil }
+
+// CopyStep copies one or more kinds from a sibling.
+type CopyStep struct {
+	Name string // for the log
+	// Run merges the sibling's records into this node's. After it has returned nil, this node has all
+	// records that the sibling had. It must be safe for concurrent use, because a restore calls it too.
+	// It is nil if the kind's package copies the records by itself.
+	Run func(ctx context.Context, sibling *risk.NodeRecord) error
+}
+
+// Registry holds the kinds of one node. It is safe for concurrent use. A nil Registry ignores all
+// kinds, so that a feature can be tested without one.
+type Registry struct {
+	mu    sync.Mutex
+	kinds []*Kind
+}
+
+// Register adds a kind. It panics if the kind has no name or no file, or if its name is taken.
+func (r *Registry) Register(kind Kind) {
+	if r == nil {
+		return
+	}
+	if kind.Name == "" || len(kind.Files) == 0 {
+		panic(fmt.Sprintf("own data: the kind %q needs a name and at least one file", kind.Name))
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if slices.ContainsFunc(r.kinds, func(k *Kind) bool { return k.Name == kind.Name }) {
+		panic(fmt.Sprintf("own data: the kind %q is registered twice", kind.Name))
+	}
+	r.kinds = append(r.kinds, &kind)
+}
+
+// Kinds returns all kinds, in the order of their registration.
+func (r *Registry) Kinds() []*Kind {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.kinds)
+}
+
+// CopySteps returns the copy steps of all kinds, each step once.
+func (r *Registry) CopySteps() (steps []*CopyStep) {
+	for _, kind := range r.Kinds() {
+		if kind.IsCopied() && kind.Copy.Run != nil && !slices.Contains(steps, kind.Copy) {
+			steps = append(steps, kind.Copy)
+		}
+	}
+	return steps
+}
+
+// Declares reports whether a file belongs to a kind. The name is relative to the data directory, with
+// forward slashes.
+func (r *Registry) Declares(name string) bool {
+	return slices.ContainsFunc(r.Kinds(), func(kind *Kind) bool { return Matches(kind.Files, name) })
+}
+
+// Matches reports whether a file, or a directory above it, matches one of the patterns of [path.Match].
+// The temporary file that replaces a file, with the suffix ".new", matches like the file itself.
+func Matches(patterns []string, name string) bool {
+	for name = strings.TrimSuffix(name, ".new"); name != "." && name != "/"; name = path.Dir(name) {
+		for _, pattern := range patterns {
+			if isMatch, _ := path.Match(pattern, name); isMatch {
+				return true
+			}
+		}
+	}
+	return false
+}

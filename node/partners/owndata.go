@@ -1,0 +1,11 @@
+package partners
+
+import (
+	"github.com/risknet/risknet/node/internal/owndata"
+)
+
+// register declares the holds and warnings as a kind of own data.
+func (s *Service) register() {
+	step := &owndata.CopyStep{Name: "holds and warnings", Run: s.copyMessagesFromNode}
+	s.OwnData.Register(owndata.Kind{Name: "holds-and-warnings", Files: []string{"messages"}, Copy: step})
+}
