@@ -61,7 +61,7 @@ var rooms = map[string][]string{
 	"node/escrows":         {"api/v1", "risk", "store", "check", "ledger", "escrow", "partner", "client/mask", "internal/identity", "node/env", "node/inbox", "node/serving", "node/shared", "node/wire", "node/internal/conflicts"},
 
 	"node/internal/owndata":   {"risk"},
-	"node/internal/conflicts": {"api/v1", "escrow", "partner", "risk", "node/env", "node/inbox", "node/shared"},
+	"node/internal/conflicts": {"api/v1", "escrow", "partner", "risk", "internal/identity", "node/env", "node/inbox", "node/shared"},
 
 	"node/links":           {"api/v1", "risk", "token", "store", "check", "internal/identity", "node/env", "node/inbox", "node/serving", "node/shared", "node/wire"},
 	"node/renewal":         {"internal/identity", "node/env"},

@@ -95,6 +95,7 @@ func (n *Node) openFeatures() (err error) {
 	if f.steps, err = conflicts.Open(f.env, f.shared, f.inbox.Box); err != nil {
 		return err
 	}
+	f.inbox.OnOwnEvents = f.steps.RecordEvents
 	if f.links, err = links.Open(f.env, f.shared, n.store, n.checker, f.inbox.Box); err != nil {
 		return err
 	}
@@ -176,7 +177,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 
 // register registers the features' gRPC services.
 func (f *features) register(server grpc.ServiceRegistrar) {
-	apiv1.RegisterFiguresServer(server, f.closedDays)
+	apiv1.RegisterFiguresServer(server, conflicts.FiguresServer{FiguresServer: f.closedDays, Log: f.steps})
 	apiv1.RegisterClusterServer(server, f.cluster)
 	apiv1.RegisterInboxServer(server, conflicts.InboxServer{InboxServer: f.inbox, Log: f.steps})
 	apiv1.RegisterLinksServer(server, conflicts.LinksServer{LinksServer: f.links, Log: f.steps})

@@ -18,6 +18,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/registry"
 	"github.com/risknet/risknet/node/serving"
@@ -52,7 +53,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterPartnerNodesServer(server, n.features.partners)
 	apiv1.RegisterEscrowNodesServer(server, n.features.escrows)
 	apiv1.RegisterLinkNodesServer(server, n.features.links)
-	apiv1.RegisterDraftsServer(server, n.features.drafts)
+	apiv1.RegisterDraftsServer(server, conflicts.DraftsServer{DraftsServer: n.features.drafts, Log: n.features.steps})
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
 	apiv1.RegisterHintsServer(server, n.features.paymentCounts)

@@ -2,6 +2,7 @@ package exceptions
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,10 +50,18 @@ const maxIdentityValidityMillis = int64(24 * time.Hour / time.Millisecond)
 // cancel revokes a payer's identity checks. It also records a failed check under deviceKeys, which
 // invalidates all earlier identity checks made on the same device.
 func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (changes []check.ExceptionChange, hadValidCheck bool, err error) {
-	if changes, err = checks.add(keys, 0, 0); err != nil {
-		return nil, false, err
+	set, now := checks.currentSet(), checks.Now().UnixMilli()
+	hadValidCheck = slices.ContainsFunc(keys, func(k check.IdentityKey) bool {
+		old := set.Lookup(k.Key)
+		return old != nil && old.InForce(now)
+	})
+	// Another node may have a check that this node does not know yet. Without a device, only the
+	// revocation cancels that check.
+	if hadValidCheck || len(deviceKeys) == 0 {
+		if changes, err = checks.add(keys, 0, 0); err != nil {
+			return nil, false, err
+		}
 	}
-	hadValidCheck = len(changes) > 0
 	deviceChanges, err := checks.add(deviceKeys, 0, checks.Now().UnixMilli()+maxIdentityValidityMillis)
 	return append(changes, deviceChanges...), hadValidCheck, err
 }
@@ -67,16 +76,12 @@ func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, exp
 		if expiresAt != 0 {
 			entry.Advice = risk.Allow
 		}
-		tokens, hasValidCheck := map[risk.Epoch][]risk.Token{}, false
+		tokens := map[risk.Epoch][]risk.Token{}
 		for _, k := range keys {
 			if old := set.Lookup(k.Key); old != nil {
-				hasValidCheck = hasValidCheck || old.InForce(now)
 				entry.Changed = max(entry.Changed, old.Changed+1) // another node's clock may be ahead
 			}
 			tokens[k.Epoch] = append(tokens[k.Epoch], k.Token)
-		}
-		if expiresAt == 0 && !hasValidCheck {
-			return nil
 		}
 		var changes []check.ExceptionChange
 		for epoch, epochTokens := range tokens {

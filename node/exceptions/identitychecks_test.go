@@ -87,8 +87,9 @@ func TestIdentityChecksSurviveRestartAndExpire(t *testing.T) {
 	if node.countValid(keys) != 4 {
 		t.Error("identity checks were lost in a restart")
 	}
-	if changes := node.addIdentityChecks(identityKeys("bank"), 0); len(changes) != 0 {
-		t.Error("revoking the identity checks of an unknown payer caused changes")
+	changes, _, err := node.identities.cancel(identityKeys("bank"), identityKeys("device")[:1])
+	if err != nil || len(changes) != 1 {
+		t.Errorf("a failure of an unknown payer: got %d changes and %v, want only the device's change", len(changes), err)
 	}
 	path := node.identities.file.path
 	data, err := os.ReadFile(path)
@@ -107,5 +108,21 @@ func TestIdentityChecksSurviveRestartAndExpire(t *testing.T) {
 	}
 	if node.now = node.now.Add(time.Hour); node.countValid(keys) != 0 {
 		t.Error("identity checks are valid after their expiry")
+	}
+}
+
+// A payment at a terminal has no device under which the failure could be stored.
+func TestFailureCancelsAnEarlierCheckAtANodeThatWasCutOff(t *testing.T) {
+	node, peer, keys := newTestNode(t), newTestNode(t), identityKeys("acme")
+	passed := node.addIdentityChecks(keys, node.now.Add(time.Hour).UnixMilli())
+	peer.setClockAfter(node)
+	if _, hadValidCheck, err := peer.identities.cancel(keys, nil); err != nil || hadValidCheck {
+		t.Fatalf("got %t and %v, want no valid check and no error", hadValidCheck, err)
+	}
+	for part := range encodeParts(passed, nil) {
+		peer.handlePeerRequest(&apiv1.IdentityChecksRequest{News: part})
+	}
+	if n := peer.countValid(keys); n != 0 {
+		t.Errorf("got %d valid keys after the merge, want 0", n)
 	}
 }

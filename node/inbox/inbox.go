@@ -66,6 +66,10 @@ const (
 
 // Box holds the entries of an inbox. It is safe for concurrent use.
 type Box struct {
+	// OnOwnEvents, if not nil, is called with the ids of the entries that were opened by events which
+	// only this node has seen. Set it before the first change.
+	OnOwnEvents func(ids []string)
+
 	now          func() time.Time
 	deletionTime func() int64 // see [env.Env.DeletionTime]
 	path         string
@@ -171,8 +175,15 @@ func (b *Box) putEvents(events ...event) error {
 	if len(events) == 0 {
 		return nil
 	}
-	if err := b.shared.Change(func() ([]shared.Record, error) { return b.changedRecords(events), nil }); err != nil {
+	var openedIDs []string
+	if err := b.shared.Change(func() (records []shared.Record, _ error) {
+		records, openedIDs = b.changedRecords(events)
+		return records, nil
+	}); err != nil {
 		return err
+	}
+	if len(openedIDs) > 0 && b.OnOwnEvents != nil {
+		b.OnOwnEvents(openedIDs)
 	}
 	b.mu.Lock()
 	hasTooManyEntries := len(b.entries) > 2*MaxEntries
@@ -184,11 +195,14 @@ func (b *Box) putEvents(events ...event) error {
 }
 
 // changedRecords applies events to copies of the entries, and returns the records of the changed copies.
-func (b *Box) changedRecords(events []event) (records []shared.Record) {
+// openedIDs names the entries that need attention because of an event that is not derived. Only their records
+// can replace a person's change at another node.
+func (b *Box) changedRecords(events []event) (records []shared.Record, openedIDs []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	updatedEntries, newPayments := map[string]*storedEntry{}, map[string]uint32{}
-	var firstEvents []*event // one event per changed entry
+	isOpened := map[string]bool{}
+	var changedIDs []string
 	for i := range events {
 		event := &events[i]
 		previousEntry := b.entries[event.id]
@@ -207,27 +221,31 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 		}
 		if mustAct {
 			changedEntry.entry.State, changedEntry.entry.By, changedEntry.entry.Result, changedEntry.entry.AtMs = StateNew, "", "", b.now().UnixMilli()
+			isOpened[event.id] = isOpened[event.id] || !event.isDerived
 		}
 		changedEntry.ledgerSize = max(changedEntry.ledgerSize, event.sizeAfter)
 		if updatedEntries[event.id] == nil {
-			firstEvents = append(firstEvents, event)
+			changedIDs = append(changedIDs, event.id)
 		}
 		updatedEntries[event.id] = &changedEntry
 		newPayments[event.id] += event.payments
 	}
-	for _, event := range firstEvents {
-		stored, entryPayments := updatedEntries[event.id], newPayments[event.id]
+	for _, id := range changedIDs {
+		stored, entryPayments := updatedEntries[id], newPayments[id]
 		// An entry's payment count is the sum of one counter per node. These counters never decrease,
 		// so a reset is stored as an offset to subtract from the sum.
-		stored.paymentsBeforeReset = b.countPayments(event.id) + entryPayments - stored.entry.Payments
+		stored.paymentsBeforeReset = b.countPayments(id) + entryPayments - stored.entry.Payments
 		r := b.entryRecord(stored)
-		r.IsDerived = event.isDerived
+		r.IsDerived = !isOpened[id]
+		if !r.IsDerived {
+			openedIDs = append(openedIDs, id)
+		}
 		if entryPayments > 0 {
-			records = append(records, b.paymentCountRecord(event.id, b.paymentsByNode[event.id][b.node]+entryPayments, r.EndsAt))
+			records = append(records, b.paymentCountRecord(id, b.paymentsByNode[id][b.node]+entryPayments, r.EndsAt))
 		}
 		records = append(records, r)
 	}
-	return records
+	return records, openedIDs
 }
 
 // ErrNoEntry is returned for an unknown entry id.

@@ -240,3 +240,19 @@ func TestMigratedEntriesKeepCursors(t *testing.T) {
 	b.putEntry("m2", "subject_listed")
 	b.wantEntries(6, "m2 subject_listed new")
 }
+
+// The version of a record decides a merge. An update must stay older than a result that a colleague
+// has entered at another node in the meantime.
+func TestUpdateThatNeedsNoActionCannotReplaceAResult(t *testing.T) {
+	b := openTestBox(t)
+	b.putEntry("m1", "listings_doubted")
+	closedAt := b.now.Add(time.Minute)
+	b.now = b.now.Add(time.Hour)
+	requireNoError(t, b.putEvents(event{id: "m1", change: func(e *apiv1.InboxEntry) bool {
+		e.Count++
+		return false
+	}}))
+	if r, _ := b.shared.Get("m1"); r.ChangedAt >= closedAt.UnixMilli() {
+		t.Errorf("the update has version %d, which replaces a result of version %d", r.ChangedAt, closedAt.UnixMilli())
+	}
+}

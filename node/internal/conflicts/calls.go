@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -19,6 +20,23 @@ import (
 // set returns the change of a call that gives one matter a new state.
 func set(matter string, state ...string) []change {
 	return []change{{key: matter, label: matter, value: strings.TrimSpace(strings.Join(state, " "))}}
+}
+
+// changeList returns the change of a call that adds items to a list, or replaces the list. If a list
+// is replaced in several calls, the later calls are additions.
+func changeList(matter string, isReplaced bool, size uint64) []change {
+	c := change{key: matter, label: matter}
+	switch {
+	case isReplaced && size == 0:
+		c.value = "emptied"
+	case isReplaced:
+		c.value, c.class = fmt.Sprintf("replaced by %d", size), setsWhole
+	case size > 0:
+		c.value, c.class = "added", addsItems
+	default:
+		return nil
+	}
+	return []change{c}
 }
 
 // InboxServer records how entries are handled, and changes to the watched subjects.
@@ -46,26 +64,43 @@ func (s InboxServer) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequ
 func (s InboxServer) WatchSubjects(
 	ctx context.Context, req *apiv1.WatchSubjectsRequest,
 ) (*apiv1.WatchSubjectsResponse, error) {
+	size := max(req.Total, uint64(len(req.Tokens)))
 	var changes []change
-	switch matter := "watched " + cmp.Or(req.Kind, "subjects"); {
-	case req.Anew:
-		changes = set(matter, fmt.Sprintf("replaced by %d", max(req.Total, uint64(len(req.Tokens)))))
-	case len(req.Tokens) > 0:
-		changes = set(matter, "added") // additions of two nodes both count
+	if kind, err := risk.ParseKind(req.Kind); err == nil {
+		changes = changeList("watched "+kind.String(), req.Anew, size)
+	} else if req.Anew { // without a kind, the call empties all lists
+		for kind := risk.Kind(1); kind.Valid(); kind++ {
+			changes = append(changes, changeList("watched "+kind.String(), true, 0)...)
+		}
 	}
 	return record(ctx, s.Log, changes, s.InboxServer.WatchSubjects, req)
 }
 
-// OverridesServer records changes to exceptions that were made by hand. It leaves out exceptions
-// that are tied to a listing, because an import makes millions of them.
+// OverridesServer records changes to exceptions. An exception that was made by hand is a matter of its
+// own. An import makes millions of exceptions, so its matter is all exceptions of a kind.
 type OverridesServer struct {
 	apiv1.OverridesServer
 	Log *Log
 }
 
+// changeOfKind returns what an exception changes about all exceptions of its kind.
+func changeOfKind(o *apiv1.Override) change {
+	matter := o.Kind + " exceptions"
+	if o.Reporter == "" {
+		return change{key: matter, label: matter, value: "changed by hand", class: addsItems}
+	}
+	return change{key: matter, label: matter, value: "changed by an import", class: setsWhole, isIgnoredWhenConnected: true}
+}
+
 func exceptionChanges(isRemoval bool, overrides ...*apiv1.Override) (changes []change) {
 	for _, o := range overrides {
-		if o.GetReporter() != "" || len(o.GetTokens()) == 0 {
+		if len(o.GetTokens()) == 0 {
+			continue
+		}
+		if c := changeOfKind(o); !slices.Contains(changes, c) {
+			changes = append(changes, c)
+		}
+		if o.Reporter != "" {
 			continue
 		}
 		newest := slices.MaxFunc(o.Tokens, func(a, b *apiv1.AskedListing) int {
@@ -160,10 +195,18 @@ func (s EscrowsServer) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrow
 	return record(ctx, s.Log, changes, s.EscrowsServer.ChangeEscrow, req)
 }
 
-// LinksServer records decisions about links.
+// LinksServer records decisions about links, and changes to the list of credit codes.
 type LinksServer struct {
 	apiv1.LinksServer
 	Log *Log
+}
+
+func (s LinksServer) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRequest) (*apiv1.LinkList, error) {
+	changes := changeList("credit codes", req.Anew, uint64(len(req.Merchants)))
+	if req.Anew && len(req.Merchants) > 0 {
+		changes[0].value = "replaced" // the first call does not have the size of the whole list
+	}
+	return record(ctx, s.Log, changes, s.LinksServer.WatchMerchants, req)
 }
 
 func (s LinksServer) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (*apiv1.MerchantLink, error) {
@@ -187,4 +230,42 @@ func (s BrakesServer) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeReq
 	}
 	changes := set(fmt.Sprintf("brake of rule set %d", req.RulesVersion), state)
 	return record(ctx, s.Log, changes, s.BrakesServer.SwitchBrake, req)
+}
+
+// DraftsServer records the saving of a draft, which each signer does, and its removal.
+type DraftsServer struct {
+	apiv1.DraftsServer
+	Log *Log
+}
+
+func (s DraftsServer) KeepDrafts(ctx context.Context, req *apiv1.KeepDraftsRequest) (*apiv1.KeepDraftsResponse, error) {
+	call := &apiv1.DraftsCall{}
+	_ = call.UnmarshalVT(req.Call) // the service refuses a malformed call, so nothing is recorded
+	var changes []change
+	if _, err := risk.ParseHash(call.Remove); err == nil {
+		changes = set(fmt.Sprintf("draft %.12s", call.Remove), "removed")
+	}
+	if call.Put != nil {
+		matter, state := fmt.Sprintf("draft %.12s", call.Put.Id), fmt.Sprintf("signed by key %.12s", req.Key)
+		changes = append(changes, change{key: matter, label: matter, value: state, class: setsWhole})
+	}
+	return record(ctx, s.Log, changes, s.DraftsServer.KeepDrafts, req)
+}
+
+// FiguresServer records the closing of days.
+type FiguresServer struct {
+	apiv1.FiguresServer
+	Log *Log
+}
+
+func (s FiguresServer) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*apiv1.KeepDaysResponse, error) {
+	isCopy := s.Log.env.Caller(ctx).Role == identity.RoleNode
+	var changes []change
+	for _, day := range req.Days {
+		if !isCopy && !day.Again { // Again marks the same totals, encrypted for other readers
+			matter, state := "day "+day.Date, fmt.Sprintf("closed as version %d", day.Version)
+			changes = append(changes, change{key: matter, label: matter, value: state, class: setsWhole})
+		}
+	}
+	return record(ctx, s.Log, changes, s.FiguresServer.KeepDays, req)
 }

@@ -36,7 +36,7 @@ func Report(box Inbox, now int64, subject *apiv1.InboxEntry, a, b *apiv1.Conflic
 	}
 	steps := []*apiv1.ConflictingStep{a, b}
 	slices.SortFunc(steps, func(x, y *apiv1.ConflictingStep) int {
-		return cmp.Or(cmp.Compare(x.AtMs, y.AtMs), cmp.Compare(x.What, y.What))
+		return cmp.Or(cmp.Compare(x.AtMs, y.AtMs), cmp.Compare(x.What, y.What), cmp.Compare(x.Node, y.Node))
 	})
 	key := fmt.Appendf(nil, "%q %q %q %x", subject.Hold, subject.Warning, subject.Order, subject.Token.GetToken())
 	for _, step := range steps {

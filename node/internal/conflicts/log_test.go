@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/node/config"
@@ -27,6 +29,8 @@ type testNode struct {
 	box *inbox.Box
 }
 
+var errCutOff = status.Error(codes.Unavailable, "cut off")
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -42,7 +46,7 @@ func newTestNodes(t *testing.T) (a, b, c *testNode) {
 		e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: record.Node, Log: slog.New(slog.DiscardHandler),
 			Now:    func() time.Time { return clock },
 			Nodes:  func() ([]*risk.NodeRecord, error) { return records, nil },
-			Dial:   func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, errors.New("cut off") },
+			Dial:   func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, errCutOff },
 			Caller: func(context.Context) identity.Identity { return identity.Identity{Name: "li"} }}
 		box, err := inbox.Open(filepath.Join(t.TempDir(), "inbox"), e.Now)
 		must(t, err)
@@ -68,7 +72,8 @@ func (n *testNode) copyFrom(other *testNode) {
 	must(n.t, n.log.steps.Put(slices.Collect(other.log.steps.All())...))
 }
 
-func (n *testNode) expectSteps(want string) {
+// expectSteps compares the start of each step in the inbox with want.
+func (n *testNode) expectSteps(want ...string) {
 	n.t.Helper()
 	var steps []string
 	entries, _ := n.box.After(0, 100, nil)
@@ -77,8 +82,8 @@ func (n *testNode) expectSteps(want string) {
 			steps = append(steps, step.What)
 		}
 	}
-	if got := strings.Join(steps, "; "); got != want {
-		n.t.Errorf("got %q; want %q", got, want)
+	if !slices.EqualFunc(steps, want, strings.HasPrefix) {
+		n.t.Errorf("got %q; want %q", steps, want)
 	}
 }
 
@@ -90,7 +95,7 @@ func TestEveryNodeReportsStepsThatDidNotKnowEachOther(t *testing.T) {
 	c.copyFrom(a)
 	b.copyFrom(c)
 	for _, node := range []*testNode{a, b, c} {
-		node.expectSteps("brake: off; brake: on")
+		node.expectSteps("brake: off", "brake: on")
 	}
 }
 
@@ -102,8 +107,8 @@ func TestCorrectionIsNoConflict(t *testing.T) {
 		a.call("on", nil)
 		b.copyFrom(a)
 	}
-	a.expectSteps("")
-	b.expectSteps("")
+	a.expectSteps()
+	b.expectSteps()
 }
 
 func TestEqualAndRefusedStepsAreNoConflict(t *testing.T) {
@@ -113,5 +118,5 @@ func TestEqualAndRefusedStepsAreNoConflict(t *testing.T) {
 	c.call("on", errors.New("refused"))
 	a.copyFrom(b)
 	a.copyFrom(c)
-	a.expectSteps("")
+	a.expectSteps()
 }
