@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/recordfile"
+	"github.com/risknet/risknet/node/shared"
 )
 
 type testBox struct {
@@ -255,4 +256,19 @@ func TestUpdateThatNeedsNoActionCannotReplaceAResult(t *testing.T) {
 	if r, _ := b.shared.Get("m1"); r.ChangedAt >= closedAt.UnixMilli() {
 		t.Errorf("the update has version %d, which replaces a result of version %d", r.ChangedAt, closedAt.UnixMilli())
 	}
+}
+
+func TestSameEntryFromAnotherNodeIsNotReadAgain(t *testing.T) {
+	b, other := openTestBox(t), openTestBox(t)
+	other.now = other.now.Add(time.Second)
+	b.putEntry("m1", "subject_listed")
+	b.putEntry("m2", "subject_listed")
+	other.putEntry("m1", "subject_listed")
+	other.putEntry("m2", "subject_cleared")
+	last := b.wantEntries(0, "m1 subject_listed new", "m2 subject_listed new")
+	for r := range other.shared.All() {
+		r.Cursor += last
+		b.applyRecords([]shared.Record{r})
+	}
+	b.wantEntries(last, "m2 subject_cleared new")
 }

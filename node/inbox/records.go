@@ -18,6 +18,7 @@ type storedEntry struct {
 	// paymentsBeforeReset is the total payment count at the time entry.Payments was last reset to zero.
 	paymentsBeforeReset uint32
 	expiresAt           int64
+	version             int64 // the record's ChangedAt
 }
 
 // Some entries count the payments that they concern. Each node stores its own count in a separate
@@ -49,7 +50,21 @@ func (b *Box) applyRecord(r *shared.Record) {
 		delete(b.entries, r.ID)
 		return
 	}
-	b.replaceEntry(storedEntry{content.Entry, content.Size, content.Payments, r.EndsAt}, r.Cursor)
+	stored, cursor := storedEntry{content.Entry, content.Size, content.Payments, r.EndsAt, r.ChangedAt}, r.Cursor
+	if previous := b.entries[r.ID]; previous != nil && previous.differsOnlyInTime(&stored) {
+		cursor = previous.entry.Cursor // a reader has seen this entry already
+	}
+	b.replaceEntry(stored, cursor)
+}
+
+// differsOnlyInTime reports whether two nodes have derived the same entry, each at its own time.
+func (s *storedEntry) differsOnlyInTime(other *storedEntry) bool {
+	if s.version != other.version || s.paymentsBeforeReset != other.paymentsBeforeReset {
+		return false
+	}
+	e := proto.CloneOf(other.entry)
+	e.AtMs, e.Cursor, e.Payments = s.entry.AtMs, s.entry.Cursor, s.entry.Payments
+	return proto.Equal(s.entry, e)
 }
 
 // replaceEntry stores an entry and recomputes its payment count across all nodes.
