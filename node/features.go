@@ -23,6 +23,7 @@ import (
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/links"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/partners"
@@ -66,8 +67,8 @@ type features struct {
 // function Env.Nodes must not be called before the state is open.
 func (n *Node) newEnv() *env.Env {
 	return &env.Env{Config: &n.cfg, ID: n.id, Identity: n.creds.Identity, Log: n.log, Now: n.now, Closing: n.closing, Caller: callerOf,
-		OwnData: &owndata.Registry{},
-		Nodes:   func() ([]*risk.NodeRecord, error) { return n.store.Nodes() },
+		OwnData: &owndata.Registry{}, DownSiblings: &owndata.NodeSet{},
+		Nodes: func() ([]*risk.NodeRecord, error) { return n.store.Nodes() },
 		Dial: func(record *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 			return n.peers.dial(addressOf(record))
 		},
@@ -197,7 +198,10 @@ func (f *features) register(server grpc.ServiceRegistrar) {
 
 // run runs the background work of all features until the context ends.
 func (f *features) run(ctx context.Context, group *errgroup.Group) {
-	group.Go(func() error { return f.shared.Run(ctx) })
+	group.Go(func() error {
+		siblings.Run(ctx, f.env, f.env.OwnData.CopySteps()...)
+		return nil
+	})
 	group.Go(func() error { return f.closedDays.Run(ctx) })
 	group.Go(func() error { return reopenIfDamaged(f.lookback.Run(ctx)) })
 	group.Go(func() error { return f.stoppedPayments.Run(ctx) })
@@ -206,7 +210,6 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.answers.Run(ctx) })
 	group.Go(func() error { return f.trials.Run(ctx) })
 	group.Go(func() error { return f.exceptions.Run(ctx) })
-	group.Go(func() error { return f.identityChecks.Run(ctx) })
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })

@@ -3,39 +3,44 @@ package closeddays
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/risk"
 )
 
 // A closed day holds an institution's final payment totals for one day. It is stored on all of that
 // institution's nodes, and on the nodes of the hub, the network's clearing house.
 //
-// Each node periodically contacts every other node. If the peer stores this institution's days, the
-// node sends any days that the peer is missing. Once after startup, the node also fetches its own
-// missing days, in case its disk was replaced.
+// If another node stores this institution's days, this node sends it any days that it is missing. Once
+// after startup, this node also fetches its own missing days, in case its disk was replaced. The
+// institution's own nodes are contacted by the node's copy loop, and all other nodes by Run.
 
 const (
-	retryInterval    = time.Minute // after a failed exchange
+	retryInterval    = time.Minute // after a failed exchange with another institution
 	exchangeInterval = time.Hour   // after a successful exchange
 	callTimeout      = 10 * time.Second
 )
 
+// exchangeState is the progress of the exchange with one node.
 type exchangeState struct {
-	nextAt     time.Time
-	hasFetched bool // days were fetched from this peer since startup
+	nextAtMillis atomic.Int64
+	submissions  atomic.Uint64 // the Keeper's count before the last exchange
+	hasFetched   atomic.Bool   // days were fetched from this peer since startup
 }
 
 // Run exchanges days with other nodes until the context ends.
 func (k *Keeper) Run(ctx context.Context) error {
+	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
 	tick := time.NewTicker(retryInterval)
 	defer tick.Stop()
 	for {
-		if err := k.exchangeAll(ctx); err != nil && ctx.Err() == nil {
+		if err := k.exchangeWithHub(ctx); err != nil && ctx.Err() == nil {
 			k.Log.Warn("cannot send closed days to other nodes", "error", err)
 		}
 		select {
@@ -47,58 +52,60 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// exchangeAll exchanges days with each node whose next exchange is due.
-func (k *Keeper) exchangeAll(ctx context.Context) error {
-	now, hasNewDays := k.Now(), k.hasNewDays.Swap(false)
+// exchangeWithHub exchanges days with the nodes of other institutions. Only the hub's nodes accept.
+func (k *Keeper) exchangeWithHub(ctx context.Context) error {
 	nodes, err := k.Nodes()
-	if err != nil {
-		return err
-	}
 	for _, peer := range nodes {
-		if peer.Node == k.ID || ctx.Err() != nil {
+		if peer.Institution == k.Institution() || ctx.Err() != nil {
 			continue
 		}
-		exchange := k.exchanges[peer.Node]
-		if exchange == nil {
-			exchange = &exchangeState{}
-			k.exchanges[peer.Node] = exchange
-		}
-		if hasNewDays {
-			exchange.nextAt = time.Time{}
-		}
-		if now.Before(exchange.nextAt) {
-			continue
-		}
-		switch err := k.exchangeWith(ctx, peer, exchange); status.Code(err) {
-		case codes.OK:
-			exchange.nextAt = now.Add(exchangeInterval)
-		case codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // another member's node, or an older release
-			exchange.nextAt = now.Add(exchangeInterval)
-		default:
+		if err := k.exchangeIfDue(ctx, peer); err != nil {
 			k.Log.Debug("cannot exchange closed days with a node yet", "node", peer.Name, "error", err)
 		}
 	}
-	return nil
+	return err
 }
 
-// exchangeWith exchanges days with one peer. It first sends an empty request to learn whether the
-// peer stores this institution's days. Sending the days right away would tell other members when
-// this institution closes its days.
-func (k *Keeper) exchangeWith(ctx context.Context, node *risk.NodeRecord, exchange *exchangeState) error {
-	conn, err := k.Dial(node)
+// exchangeIfDue exchanges days with a node if a day was closed here since the last exchange, or if that
+// exchange was an hour ago.
+func (k *Keeper) exchangeIfDue(ctx context.Context, peer *risk.NodeRecord) error {
+	stored, _ := k.exchanges.LoadOrStore(peer.Node, &exchangeState{})
+	exchange := stored.(*exchangeState)
+	now, submissions := k.Now(), k.submissions.Load()
+	isDue := submissions != exchange.submissions.Load() || now.UnixMilli() >= exchange.nextAtMillis.Load()
+	if !isDue && peer.Institution != k.Institution() { // the copy loop needs a sibling's answer each time
+		return nil
+	}
+	conn, err := k.Dial(peer)
 	if err != nil {
 		return err
 	}
+	// An empty request shows whether the peer stores this institution's days. Sending the days right
+	// away would tell other members when this institution closes its days.
 	client := apiv1.NewFiguresClient(conn) // Figures is the API for closed days
-	if _, err := offerDays(ctx, client, nil); err != nil {
+	if _, err = offerDays(ctx, client, nil); !isDue {
 		return err
 	}
+	if err == nil {
+		err = k.exchangeWith(ctx, client, peer, exchange)
+	}
+	switch status.Code(err) {
+	case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied: // another member, or an old release
+		exchange.nextAtMillis.Store(now.Add(exchangeInterval).UnixMilli())
+		exchange.submissions.Store(submissions)
+	}
+	return err
+}
+
+func (k *Keeper) exchangeWith(
+	ctx context.Context, client apiv1.FiguresClient, node *risk.NodeRecord, exchange *exchangeState,
+) error {
 	tomorrow := k.Now().AddDate(0, 0, 1)
-	if !exchange.hasFetched {
+	if !exchange.hasFetched.Load() {
 		if err := k.fetchAll(ctx, client, node.Institution, tomorrow); err != nil {
 			return err
 		}
-		exchange.hasFetched = true
+		exchange.hasFetched.Store(true)
 	}
 	// List all days. No closed day is dated before EarlierTotalsDate.
 	files, err := k.days.latestVersions(risk.EarlierTotalsDate, tomorrow.Format(time.DateOnly), k.Institution())

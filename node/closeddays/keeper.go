@@ -20,6 +20,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -33,18 +34,18 @@ type State interface {
 type Keeper struct {
 	apiv1.UnimplementedFiguresServer
 	*env.Env
-	state      State
-	days       *dayFiles
-	submitLock sync.Mutex    // serializes submissions from users
-	wakeSignal chan struct{} // capacity 1; wakes Run
-	hasNewDays atomic.Bool   // days were closed here since the last exchange
-	exchanges  map[risk.ID]*exchangeState
+	state       State
+	days        *dayFiles
+	submitLock  sync.Mutex    // serializes submissions from users
+	wakeSignal  chan struct{} // capacity 1; wakes Run
+	submissions atomic.Uint64 // counts the requests in which users have closed days here
+	exchanges   sync.Map      // an *exchangeState by node id
+	copyStep    *owndata.CopyStep
 }
 
 // New returns a Keeper that stores days in the node's data directory.
 func New(e *env.Env, state State) *Keeper {
 	k := &Keeper{Env: e, state: state, days: &dayFiles{Env: e}, wakeSignal: make(chan struct{}, 1)}
-	k.exchanges = map[risk.ID]*exchangeState{}
 	k.register()
 	return k
 }
@@ -96,7 +97,7 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 		}
 	}
 	if caller.Institution == localInstitution && caller.Role != identity.RoleNode {
-		k.hasNewDays.Store(true)
+		k.submissions.Add(1)
 		select {
 		case k.wakeSignal <- struct{}{}:
 		default: // a signal is pending

@@ -17,6 +17,7 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -94,7 +95,7 @@ func TestDayIsReplicatedToSiblingAndHub(t *testing.T) {
 	if _, err := nodes["one"].KeepDays(callerContext(t, "member", identity.RoleMember), newDay("2026-12-03", noon)); err != nil {
 		t.Fatal(err)
 	}
-	if err := nodes["one"].exchangeAll(t.Context()); err != nil {
+	if err := nodes["one"].exchangeAll(t); err != nil {
 		t.Fatal(err)
 	}
 	for node, want := range map[string][]string{"one": {"2026-12-03"}, "two": {"2026-12-03"}, "hub": {"2026-12-03"}, "other": nil} {
@@ -147,7 +148,7 @@ func TestAllDaysAreRestoredAfterDiskLoss(t *testing.T) {
 	}
 	for _, step := range []struct{ caller, receiver string }{{"two", "two"}, {"one", "hub"}} { // "two" pulls the days; "one" pushes them to the hub
 		nodes[step.receiver].Config.Data = t.TempDir()
-		if err := nodes[step.caller].exchangeAll(t.Context()); err != nil {
+		if err := nodes[step.caller].exchangeAll(t); err != nil {
 			t.Fatal(err)
 		}
 		files, err := nodes[step.receiver].days.latestVersions("", "9999", "")
@@ -159,4 +160,10 @@ func TestAllDaysAreRestoredAfterDiskLoss(t *testing.T) {
 			t.Errorf("%s: got %v (%v), want %v", step.receiver, dates, err, want)
 		}
 	}
+}
+
+// exchangeAll does one round of the copy loop, and one of Run.
+func (k *Keeper) exchangeAll(t *testing.T) error {
+	siblings.Refresh(t.Context(), k.Env, time.Minute, k.copyStep)
+	return k.exchangeWithHub(t.Context())
 }

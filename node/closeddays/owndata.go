@@ -6,6 +6,6 @@ import (
 
 // register declares the closed days as a kind of own data.
 func (k *Keeper) register() {
-	step := &owndata.CopyStep{Name: "closed days"}
-	k.OwnData.Register(owndata.Kind{Name: "closed-days", Files: []string{"figures"}, Copy: step})
+	k.copyStep = &owndata.CopyStep{Name: "closed days", Run: k.exchangeIfDue}
+	k.OwnData.Register(owndata.Kind{Name: "closed-days", Files: []string{"figures"}, Copy: k.copyStep})
 }

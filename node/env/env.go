@@ -35,6 +35,8 @@ type Env struct {
 	TrustedTime *trustedtime.Clock
 	// OwnData is the registry in which a feature declares the data that it stores. It may be nil.
 	OwnData *owndata.Registry
+	// DownSiblings has the institution's nodes from which the last copy got no answer. It may be nil.
+	DownSiblings *owndata.NodeSet
 	// Nodes returns the records of all nodes in the network, including this one.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
@@ -33,6 +34,7 @@ type IdentityChecks struct {
 func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*IdentityChecks, error) {
 	checks := &IdentityChecks{replicatedSet: newReplicatedSet(e, checker, "identitychecks.log"), payers: payers}
 	checks.publish, checks.errorField = checker.SetIdentityChecks, "subjects"
+	checks.copyStep.Run = checks.fetch
 	deletionTime := checks.DeletionTime()
 	if _, _, err := checks.loadFile(deletionTime); err != nil {
 		checks.Log.Warn("cannot read the identity checks; payers will have to verify their identity again", "error", err)
@@ -102,8 +104,8 @@ func (checks *IdentityChecks) sendToInstitutionNodes(ctx context.Context, change
 	defer cancel()
 	var group sync.WaitGroup
 	defer group.Wait()
-	siblings, _ := checks.Siblings() // Keeper.Run reports the error
-	for _, sibling := range siblings {
+	ownNodes, _ := checks.Siblings() // an unreadable state raises an alarm elsewhere
+	for _, sibling := range ownNodes {
 		group.Go(func() {
 			for part := range encodeParts(changes, nil) {
 				if checks.exchange(ctx, sibling, &apiv1.IdentityChecksRequest{News: part}) != nil {
@@ -119,26 +121,19 @@ func (checks *IdentityChecks) exchange(ctx context.Context, peer *risk.NodeRecor
 	if err != nil {
 		return err
 	}
-	return checks.mergeAll(apiv1.NewPeersClient(conn).IdentityChecks(ctx, req))
+	stream, err := apiv1.NewPeersClient(conn).IdentityChecks(ctx, req)
+	return siblings.MergeAll(stream, err, checks.merge)
 }
 
-// Run periodically fetches missing identity checks from the institution's other nodes. Failures are
-// expected, because older releases do not support identity checks.
+// fetch pulls missing identity checks from another node.
+func (checks *IdentityChecks) fetch(ctx context.Context, peer *risk.NodeRecord) error {
+	_, sums := checks.currentWithSums()
+	return checks.exchange(ctx, peer, &apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: sums}})
+}
+
+// Run pulls missing identity checks from the institution's other nodes until ctx is done.
 func (checks *IdentityChecks) Run(ctx context.Context) error {
-	for pause := exchangeInterval; env.Pause(ctx, pause); {
-		started := time.Now()
-		siblings, _ := checks.Siblings() // Keeper.Run reports the error
-		for _, sibling := range siblings {
-			_, checksums := checks.currentWithSums()
-			callCtx, cancel := context.WithTimeout(ctx, fetchTimeout)
-			err := checks.exchange(callCtx, sibling, &apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: checksums}})
-			cancel()
-			if err != nil {
-				checks.Log.Debug("failed to fetch identity checks from another node of this institution", "node", sibling.Name, "error", err)
-			}
-		}
-		pause = max(exchangeInterval, pauseFactor*time.Since(started))
-	}
+	siblings.Run(ctx, checks.Env, checks.copyStep)
 	return nil
 }
 

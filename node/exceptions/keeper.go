@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -38,6 +39,8 @@ type Keeper struct {
 	state         State
 	peerResponses peerContact // owned by Run, except for awaitsFirstResponse
 	orphans       orphanedExceptions
+
+	fetches, answeredFetches atomic.Int64 // since the start
 }
 
 // New loads the exceptions from the node's data directory. A damaged file is an error, because
@@ -49,6 +52,7 @@ type Keeper struct {
 func New(e *env.Env, state State, checker *check.Checker, onNewScopes func()) (*Keeper, error) {
 	k := &Keeper{replicatedSet: newReplicatedSet(e, checker, "exceptions.log"), state: state}
 	k.publish, k.errorField, k.onNewScopes = checker.SetExceptions, "overrides", onNewScopes
+	k.copyStep.Run = k.fetch
 	return k, k.load()
 }
 

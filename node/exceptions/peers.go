@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"io"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -16,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
@@ -27,14 +27,8 @@ import (
 // into buckets, and a node fetches the buckets whose checksums differ. The exchange is stateless,
 // so it works no matter how long a node was down or how old its file is.
 
-const (
-	exchangeInterval = time.Second
-	// pauseFactor is the pause after an exchange, as a multiple of the exchange's duration. It
-	// keeps a node from refetching a large import every second.
-	pauseFactor = 10
-	// bucketBits is the number of leading token bits that select the bucket.
-	bucketBits = 10
-)
+// bucketBits is the number of leading token bits that select the bucket.
+const bucketBits = 10
 
 // checksumCache caches the bucket checksums of a set. Checksums omit records whose retention has
 // ended, so the cache is valid only until the next record's retention ends.
@@ -138,27 +132,12 @@ func (s *replicatedSet) sendDifferingBuckets(req *apiv1.ExceptionsRequest, build
 	return builder.part, sums, nil
 }
 
-// Run pulls exceptions from the institution's other nodes until ctx is done.
+// Run keeps the exceptions up to date, and raises the alarms about them, until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
-	lastWarning := ""
-	for pause := exchangeInterval; env.Pause(ctx, pause); {
-		siblings, err := k.Siblings()
-		started, responded := time.Now(), 0
-		for _, sibling := range siblings {
-			fetchErr := k.fetch(ctx, sibling)
-			if !isUnreachable(fetchErr) {
-				responded++
-			}
-			err = errors.Join(err, fetchErr)
-		}
-		k.peerResponses.update(k.Env, len(siblings), responded)
+	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
+	for env.Pause(ctx, siblings.Interval) {
+		k.peerResponses.update(k.Env, int(k.fetches.Load()), int(k.answeredFetches.Load()))
 		k.orphans.refresh(k) // finds exceptions whose hash key was retired
-		pause = max(exchangeInterval, pauseFactor*time.Since(started))
-		// Don't warn about an unavailable node. Its exceptions are fetched once it is back.
-		if code := status.Code(err); err != nil && code != codes.Unavailable && ctx.Err() == nil && err.Error() != lastWarning {
-			lastWarning = err.Error()
-			k.Log.Warn("failed to fetch exceptions from another node of this institution", "error", err)
-		}
 	}
 	return nil
 }
@@ -178,7 +157,7 @@ var errMayBeOutdated = errors.New("the own exceptions may be old: none of this i
 // start together time to find each other.
 const noResponseAlarmDelay = 5 * time.Second
 
-// update records the outcome of one round of fetches.
+// update records how many fetches have ended, and how many of them got an answer.
 func (c *peerContact) update(e *env.Env, contacted, responded int) {
 	now := e.Now()
 	if contacted > 0 && c.firstAttemptAt.IsZero() {
@@ -201,37 +180,19 @@ func (c *peerContact) update(e *env.Env, contacted, responded int) {
 	}
 }
 
-// isUnreachable reports whether err means that the peer did not respond. Nodes of the first release
-// respond with Unimplemented, which counts as reachable.
-func isUnreachable(err error) bool {
-	code := status.Code(err)
-	return code == codes.Unavailable || code == codes.DeadlineExceeded || code == codes.Unknown || code == codes.Canceled
-}
-
-const fetchTimeout = 30 * time.Second
-
+// fetch pulls missing exceptions from another node.
 func (k *Keeper) fetch(ctx context.Context, peer *risk.NodeRecord) error {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
 	conn, err := k.Dial(peer)
 	if err != nil {
 		return err
 	}
 	_, sums := k.currentWithSums()
-	return k.mergeAll(apiv1.NewPeersClient(conn).Exceptions(ctx, &apiv1.ExceptionsRequest{Sums: sums}))
-}
-
-// mergeAll merges all parts that another node sends.
-func (s *replicatedSet) mergeAll(stream grpc.ServerStreamingClient[apiv1.ExceptionsPart], err error) error {
-	for err == nil {
-		var part *apiv1.ExceptionsPart
-		if part, err = stream.Recv(); err == nil {
-			err = s.merge(part)
-		}
+	stream, err := apiv1.NewPeersClient(conn).Exceptions(ctx, &apiv1.ExceptionsRequest{Sums: sums})
+	err = siblings.MergeAll(stream, err, k.merge)
+	if !siblings.IsNoAnswer(err) {
+		k.answeredFetches.Add(1)
 	}
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
+	k.fetches.Add(1)
 	return err
 }
 

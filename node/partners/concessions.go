@@ -134,8 +134,9 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 // copyWithdrawals fetches any withdrawals that another node of the institution has already sent.
 // The partners' nodes have these withdrawals even if the sending node is now down.
 func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
-	if err := s.copyMessagesFromNodes(ctx, func(record *risk.NodeRecord) bool {
-		return record.Institution == s.Institution() || slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
+	s.copyMessagesFromOwnNodes(ctx)
+	if err := s.copyMessagesFromPartners(ctx, func(record *risk.NodeRecord) bool {
+		return slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
 	}); err != nil {
 		s.Log.Debug("failed to copy holds from another node, so a withdrawal may be sent twice", "error", err)
 	}

@@ -1,6 +1,7 @@
 package partners
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -12,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -101,40 +103,31 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 // copyMessagesFromOwnNodes copies new messages from the institution's other nodes. Nodes that cannot be reached
 // are read later.
 func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
-	if err := s.copyMessagesFromNodes(ctx, func(node *risk.NodeRecord) bool { return node.Institution == s.Institution() }); err != nil {
-		s.Log.Debug("failed to copy holds and warnings from another node", "error", err)
-	}
+	siblings.Refresh(ctx, s.Env, callTimeout, s.copyStep)
 }
 
-// copyFromSiblingsAndPartners copies new messages from the institution's other nodes. Normally it reads each partner's
-// nodes only once after startup. While a node of this institution is down, it reads them on every
-// call, because that node may be the only one that received some of the partners' messages.
-func (s *Service) copyFromSiblingsAndPartners(ctx context.Context) error {
-	nodes, err := s.Nodes()
+// copyFromPartners reads each partner's nodes once after startup. While a node of this institution is
+// down, it reads them on every call, because that node may be the only one that received some of the
+// partners' messages.
+func (s *Service) copyFromPartners(ctx context.Context) error {
+	ownNodes, err := s.Siblings()
 	if err != nil {
 		return err
 	}
-	isSiblingDown := slices.ContainsFunc(nodes, func(node *risk.NodeRecord) bool {
-		return node.Institution == s.Institution() && !s.failures.nextAttempt(node.Node.String()).IsZero()
-	})
-	return ignoreUnreachable(s.copyMessagesFromNodes(ctx, func(node *risk.NodeRecord) bool {
+	isSiblingDown := slices.ContainsFunc(ownNodes, s.DownSiblings.Has)
+	err = s.copyMessagesFromPartners(ctx, func(node *risk.NodeRecord) bool {
 		s.copies.mu.Lock()
 		defer s.copies.mu.Unlock()
-		return node.Institution == s.Institution() || isSiblingDown || !s.copies.readToEnd[node.Node]
-	}))
-}
-
-// ignoreUnreachable returns nil if err means that a node is down. That node is read once it recovers.
-func ignoreUnreachable(err error) error {
-	switch status.Code(err) {
-	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
+		return isSiblingDown || !s.copies.readToEnd[node.Node]
+	})
+	if siblings.IsNoAnswer(err) { // the node is read once it recovers
 		return nil
 	}
 	return err
 }
 
-// copyMessagesFromNodes copies new messages from the nodes that satisfy isWanted, in parallel.
-func (s *Service) copyMessagesFromNodes(ctx context.Context, isWanted func(*risk.NodeRecord) bool) error {
+// copyMessagesFromPartners copies new messages from the partners' nodes that satisfy isWanted, in parallel.
+func (s *Service) copyMessagesFromPartners(ctx context.Context, isWanted func(*risk.NodeRecord) bool) error {
 	nodes, err := s.Nodes()
 	if err != nil {
 		return err
@@ -145,7 +138,7 @@ func (s *Service) copyMessagesFromNodes(ctx context.Context, isWanted func(*risk
 	errs := make([]error, len(nodes))
 	for i, node := range nodes {
 		// Skip a node that recently failed to answer, so that calls do not keep waiting for it.
-		if node.Node != s.ID && isWanted(node) && s.failures.isDue(node.Node.String(), s.Now()) {
+		if node.Institution != s.Institution() && isWanted(node) && s.failures.isDue(node.Node.String(), s.Now()) {
 			calls.Go(func() {
 				if errs[i] = s.copyMessagesFromNode(ctx, node); !errors.Is(ctx.Err(), context.Canceled) {
 					s.failures.record(node.Node.String(), s.Now(), errs[i])
@@ -154,12 +147,7 @@ func (s *Service) copyMessagesFromNodes(ctx context.Context, isWanted func(*risk
 		}
 	}
 	calls.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...)
 }
 
 // copyMessagesFromNode copies the messages that a node has stored since the last call.

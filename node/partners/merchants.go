@@ -87,7 +87,7 @@ func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv
 // last call.
 func (s *Service) reachableSiblings() ([]*risk.NodeRecord, error) {
 	siblings, err := s.Siblings()
-	return slices.DeleteFunc(siblings, func(n *risk.NodeRecord) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
+	return slices.DeleteFunc(siblings, s.DownSiblings.Has), err
 }
 
 // addTokensUnderOtherKeys adds the tokens (keyed hashes) that a merchant has under other token keys. A token

@@ -6,6 +6,6 @@ import (
 
 // register declares the holds and warnings as a kind of own data.
 func (s *Service) register() {
-	step := &owndata.CopyStep{Name: "holds and warnings", Run: s.copyMessagesFromNode}
-	s.OwnData.Register(owndata.Kind{Name: "holds-and-warnings", Files: []string{"messages"}, Copy: step})
+	s.copyStep = &owndata.CopyStep{Name: "holds and warnings", Run: s.copyMessagesFromNode}
+	s.OwnData.Register(owndata.Kind{Name: "holds-and-warnings", Files: []string{"messages"}, Copy: s.copyStep})
 }

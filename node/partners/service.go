@@ -43,6 +43,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/owndata"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
@@ -105,6 +107,7 @@ type Service struct {
 	schedule     holdSchedule
 	wakeSignal   chan struct{} // signals that there are messages to deliver
 	copies       copyProgress
+	copyStep     *owndata.CopyStep
 	// partnersToRecount is the set of partners whose count of mistaken hold requests is out of
 	// date; see updateMistakenRequestEntries.
 	partnersToRecount sync.Map
@@ -136,7 +139,8 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 // Run delivers messages, copies messages from the institution's other nodes and ends expired holds.
 // It returns when ctx is done.
 func (s *Service) Run(ctx context.Context) error {
-	s.backgroundTasks.Go(func() { s.repeat(ctx, nil, func() error { return s.copyFromSiblingsAndPartners(ctx) }) })
+	defer siblings.StartIfNoNode(ctx, s.Env, s.copyStep)()
+	s.backgroundTasks.Go(func() { s.repeat(ctx, nil, func() error { return s.copyFromPartners(ctx) }) })
 	defer s.backgroundTasks.Wait()
 	if err := s.updateOpenEntries(); err != nil {
 		s.Log.Warn("open holds and warnings may be missing from the inbox", "error", err)

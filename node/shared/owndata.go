@@ -10,7 +10,7 @@ import (
 // newCopyStep returns the step that copies all sets in one call.
 func (s *Store) newCopyStep() *owndata.CopyStep {
 	return &owndata.CopyStep{Name: "shared records", Run: func(ctx context.Context, sibling *risk.NodeRecord) error {
-		return s.copyFrom(ctx, sibling, copyTimeout, s.allSets()...)
+		return s.copyFrom(ctx, sibling, s.allSets()...)
 	}}
 }
 

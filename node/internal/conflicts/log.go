@@ -22,10 +22,9 @@ import (
 // steps conflict if they differ, and neither node knew the other's step. Nodes of v0.3.0 neither
 // write nor copy these records.
 type Log struct {
-	env     *env.Env
-	inbox   Inbox
-	records *shared.Store
-	steps   *shared.Set // the id of a record is the hash of the matter, "@", and the node's id
+	env   *env.Env
+	inbox Inbox
+	steps *shared.Set // the id of a record is the hash of the matter, "@", and the node's id
 }
 
 // change is what a call asks for.
@@ -69,7 +68,7 @@ const maxSteps = 200_000
 
 // Open reads the log, and reports the conflicts that a crash has left without an entry.
 func Open(e *env.Env, records *shared.Store, box Inbox) (l *Log, err error) {
-	l = &Log{env: e, inbox: box, records: records}
+	l = &Log{env: e, inbox: box}
 	kind := shared.Kind{Name: "steps", MaxRecords: maxSteps, MaxBytes: 128 << 20}
 	kind.TombstoneRetention, kind.OnChange = inbox.DoneRetention, l.reportConflicts
 	if l.steps, err = records.Open(kind); err != nil {
@@ -139,7 +138,7 @@ func (l *Log) newSteps(changes []change) (steps []newStep) {
 		known, canConflict := map[string]int64{}, false
 		for _, sibling := range siblings {
 			node := sibling.Node.String()
-			if c.isIgnoredWhenConnected && !l.records.IsDown(sibling.Node) {
+			if c.isIgnoredWhenConnected && !l.env.DownSiblings.Has(sibling) {
 				known[node] = math.MaxInt64
 				continue
 			}

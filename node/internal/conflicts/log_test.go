@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
 )
@@ -48,6 +49,7 @@ func newTestNodes(t *testing.T) (a, b, c *testNode) {
 			Nodes:  func() ([]*risk.NodeRecord, error) { return records, nil },
 			Dial:   func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, errCutOff },
 			Caller: func(context.Context) identity.Identity { return identity.Identity{Name: "li"} }}
+		e.DownSiblings = &owndata.NodeSet{}
 		box, err := inbox.Open(filepath.Join(t.TempDir(), "inbox"), e.Now)
 		must(t, err)
 		store := shared.New(e)
