@@ -18,6 +18,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/ownwrites"
 )
 
 // maxReceiveBytes is the maximum size of a response from a node.
@@ -109,6 +110,7 @@ func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
 		grpc.WithNoProxy(), // ignore HTTPS_PROXY, which is meant for web traffic
+		ownwrites.Interceptor(func() (*grpc.ClientConn, error) { return dialNode(address, config, files, reach) }),
 	}
 	if reach != nil {
 		options = append(options, grpc.WithContextDialer(reach))

@@ -17,6 +17,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/ownwrites"
 )
 
 // Node is the subset of [client.Client] that the pages use.
@@ -45,7 +46,8 @@ type Console struct {
 	menu                 []menuEntry // menu for this role
 	hasSearch            bool        // whether this role has a search page
 
-	tasks taskSet
+	tasks  taskSet
+	writes ownwrites.Tracker // of all requests and tasks; the next page waits for their copies
 
 	// keysMu guards the profile's encryption keys.
 	keysMu sync.RWMutex
@@ -83,6 +85,7 @@ func New(node Node, address, directory string) *Console {
 	if role == roleHub || role == roleAuditor {
 		c.institutionNamesPath = filepath.Join(directory, "openings.txt")
 	}
+	c.tasks.context = c.writes.Track(c.tasks.context)
 	c.openLedgerReader = c.openLog
 	c.pages = http.StripPrefix("/"+c.guard.secret, c.routes())
 	return c

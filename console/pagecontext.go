@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/ownwrites"
 )
 
 //go:embed templates console.css old.css icon.svg live.js
@@ -55,6 +56,7 @@ type layoutData struct {
 	SearchHint   string            // placeholder of the search field; empty hides the field
 	Headline     *headline         // only on the hub's start page
 	RelatedEntry *relatedEntry     // the inbox entry about this page, or nil
+	CopyWarning  string            // set if no second node has confirmed the user's last write
 	Page         any
 
 	path  string // path of the page
@@ -70,7 +72,7 @@ func (f layoutData) LinkWith(param, value string) string {
 }
 
 func (c *Console) serve(w http.ResponseWriter, r *http.Request, handler func(*pageContext) error) {
-	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+	ctx, cancel := context.WithTimeout(c.writes.Track(r.Context()), requestTimeout)
 	defer cancel()
 	pc := &pageContext{Request: r.WithContext(ctx), console: c, w: w, locale: parseLocale(r.Header.Get("Accept-Language"))}
 	query := r.URL.Query()
@@ -132,6 +134,10 @@ func (pc *pageContext) render(status int, name, title, sharedURL string, page an
 		path: strings.TrimPrefix(pc.URL.Path, "/"), query: pc.URL.Query()}
 	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.findMenuEntry(pageFrame.path)
 	pageFrame.RelatedEntry = c.findRelatedEntry(pc, pageFrame.path)
+	// A progress page reloads itself, so a warning on it would vanish.
+	if name != "progress.html" && c.writes.Wait(pc.Context()) {
+		pageFrame.CopyWarning = pc.localize(ownwrites.Warning, ownwrites.WarningInChinese)
+	}
 	if theme := c.theme.Load(); theme != nil {
 		pageFrame.Theme = *theme
 	}

@@ -19,6 +19,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/conflicts"
+	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/registry"
 	"github.com/risknet/risknet/node/serving"
@@ -56,6 +57,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterDraftsServer(server, conflicts.DraftsServer{DraftsServer: n.features.drafts, Log: n.features.steps})
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
+	apiv1.RegisterSiblingsServer(server, siblings.Service{Env: n.features.env})
 	apiv1.RegisterHintsServer(server, n.features.paymentCounts)
 	apiv1.RegisterPeersServer(server, &peerService{replication: n.replication, checkpoints: n.checkpoints, ledger: n.ledger,
 		exceptions: n.features.exceptions, identities: n.features.identityChecks, access: n.access, ready: n.ready})

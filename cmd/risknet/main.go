@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	_ "time/tzdata" // without zone files, Go would ignore TZ and use UTC
+
+	"github.com/risknet/risknet/internal/ownwrites"
 )
 
 func main() { os.Exit(run(os.Args[1:])) }
@@ -31,7 +33,11 @@ func run(args []string) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	commandStarted := trackCommandStarted(root)
-	cmd, err := root.ExecuteContextC(ctx)
+	var writes ownwrites.Tracker
+	cmd, err := root.ExecuteContextC(writes.Track(ctx))
+	if isTerminal(os.Stdin) && isTerminal(os.Stderr) && writes.Wait(ctx) {
+		fmt.Fprintln(stderr, inLocale(ownwrites.Warning, ownwrites.WarningInChinese))
+	}
 	if err == nil {
 		return 0
 	}
