@@ -38,6 +38,8 @@ func describeTarget(params risk.Params) (about Phrase, comment string) {
 		return phrase("%s to %s", p.Reporter, p.To), p.Comment
 	case *risk.SetPurposes: // the institution, its new purposes, and its previous purposes
 		return phrase("%s for %s, before for %s", p.Reporter, p.To, p.From), p.Comment
+	case *risk.StrikeErrors:
+		return phrase("%d of %s", p.Count, p.Reporter), p.Comment
 	case *risk.AddKey:
 		return phrase("%s of %s", p.Key.ID().String(), p.Reporter), ""
 	case *risk.RetireKey:

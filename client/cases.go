@@ -226,7 +226,11 @@ const safeBatchSize = risk.MaxIndirectChanges / (risk.MaxCaseIdentifiers - 1)
 // the network may refuse part of a large command as too big. sendItems retries those items in
 // smaller batches.
 func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
-	receipt, err := sender.Do(ctx, &risk.Listings{}, items, bodies)
+	return sendItemsWith(ctx, sender, &risk.Listings{}, items, bodies)
+}
+
+func sendItemsWith(ctx context.Context, sender Sender, params *risk.Listings, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+	receipt, err := sender.Do(ctx, params, items, bodies)
 	if err != nil || len(items) <= safeBatchSize || len(receipt.Outcomes) != len(items) {
 		return receipt, err
 	}
@@ -246,7 +250,7 @@ func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []r
 		for _, i := range retries[:n] {
 			batchItems, batchBodies = append(batchItems, items[i]), append(batchBodies, bodies[i])
 		}
-		retryReceipt, err := sender.Do(ctx, &risk.Listings{}, batchItems, batchBodies)
+		retryReceipt, err := sender.Do(ctx, params, batchItems, batchBodies)
 		if err != nil || len(retryReceipt.Outcomes) != n {
 			return receipt, err
 		}

@@ -73,6 +73,10 @@ func maskParams(params risk.Params) risk.Params {
 		masked := *p
 		masked.Comment = mask.Text(p.Comment)
 		return &masked
+	case *risk.StrikeErrors:
+		masked := *p
+		masked.Comment = mask.Text(p.Comment)
+		return &masked
 	case *risk.RevokeCertificate:
 		masked := *p
 		masked.Reason = mask.Text(p.Reason)

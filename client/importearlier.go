@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The undo range of a repeated import does not include the interrupted run before it. The ledger
-// does not mark the end of an import, so an interrupted run looks like a completed import of a
-// shorter file. Only the user can tell them apart, so earlier imports are offered separately.
+// Before protocol 9, the undo range of a repeated import does not include the interrupted run before it.
+// The ledger does not mark the end of an import, so an interrupted run looks like a completed import of
+// a shorter file. Only the user can tell them apart, so earlier imports are offered separately.
 
 type itemBits [(risk.MaxItems + 63) / 64]uint64
 

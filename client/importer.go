@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"io"
 	"strings"
 	"sync"
@@ -71,6 +72,10 @@ type Importer struct {
 	// do not come from a list. It requires [SourcesProtocol] or later.
 	Source string
 
+	// KeepsUnnamed makes Sync leave the reporter's listings alone that belong to no named list. By default
+	// they count as listings of this list, because older programs named no list.
+	KeepsUnnamed bool
+
 	// Exact declares that no number was rounded by a spreadsheet. Otherwise, numbers that end in zeros may be
 	// rejected.
 	Exact bool
@@ -92,6 +97,7 @@ type Importer struct {
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
 	codeTableChoice    codeTableState
+	marksLedger        bool // the ledger marks the commands and the end of an import; see importmarks.go
 	allowsUnknownCodes bool // institution codes need not be in the directory
 	// onRecord, if set, is called in a dry run with the identifiers of each valid record, including duplicates. Such a
 	// run builds no listings.
@@ -105,66 +111,6 @@ type Reject struct {
 	Input  string // the record as written in the file
 	// InChinese is the Chinese translation of Reason, if any.
 	InChinese string
-}
-
-// ImportResult counts records. Read is the sum of the fields from Accepted to Ended.
-type ImportResult struct {
-	Read      int
-	Accepted  int // new subjects
-	Unchanged int // already listed, or repeated in the file
-	Revised   int // already listed with different content
-	Extended  int // already listed with an earlier expiry
-	Rejected  int
-	Ended     int // skipped because the source has withdrawn them
-	// Lifted counts the listings that were lifted because the source has withdrawn or dropped them.
-	Lifted int
-	// PredictedShrinkage is set in a dry run if the real import would return this error. Lifted then includes
-	// listings that the real import would keep.
-	PredictedShrinkage *ShrunkError
-	// Moved counts the listings that were replaced because the token key or the identifier's normal form has
-	// changed.
-	Moved int
-	// Kept counts listings that are absent from the file but were not lifted, because they are newer than the file.
-	Kept int
-	// Elsewhere counts listings that are absent from the file but were not lifted, because they may be in another
-	// file from the same source, such as the US Treasury's alt.csv.
-	Elsewhere int
-	// Stale counts the records from a copied list that is older than the lifetime of its listings. These records do
-	// not renew listings.
-	Stale int
-	// Unnamed counts the records with a risk code that has no name; nil if there were none.
-	Unnamed *RiskCodeCounts
-	// AmbiguousCodes counts the person records whose numeric risk type means one thing for persons and another for
-	// merchants. The merchant meaning was used.
-	AmbiguousCodes *RiskCodeCounts
-	// Unlisted counts the unknown or retired institution codes; nil if there were none.
-	Unlisted *UnlistedCodes
-	// Own counts the records for which the import created an exception. An exception that was set separately is
-	// left unchanged and is not counted.
-	Own int
-	// Masked counts the records in which a personal number was masked in a free-text field.
-	Masked int
-	// Undated counts inspection results without a date. They are treated as current, so importing an old file may
-	// overwrite newer results.
-	Undated int
-	// Zone is the time zone used to interpret dates. It is empty if the file had no plain dates.
-	Zone string
-	// Size is the smallest ledger size at which every outcome is visible.
-	Size uint64
-	// From is the ledger index at which the import starts. An undo covers the range [From, Size); see
-	// [UndoCommand].
-	From uint64
-	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
-	CanUndo bool
-	// LacksUndo is set if the network's protocol is older than [UndoProtocol].
-	LacksUndo bool
-
-	// Suspended is the number of records whose listings the hub has suspended. These listings stay suspended.
-	Suspended int
-
-	hasUnansweredCommand bool // an interrupted command may still reach the ledger
-
-	existing *listingSet // listings that the records matched; may be nil
 }
 
 const (
@@ -206,6 +152,7 @@ type importRun struct {
 	inFlight        map[listingKey]*pendingCommand
 	// ledgerSizeAfterExtend is the size of the ledger after the last [risk.Extend] command; zero if there was none.
 	ledgerSizeAfterExtend uint64
+	importID              risk.ID // see [risk.Listings.Import]; zero while the import needs no marks
 }
 
 // Run reads all records, and waits for their outcomes. The result is valid even if Run returns an error. If To
@@ -225,6 +172,9 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		im.To = positionRecorder{im.To, run}
 	}
 	run.markSource()
+	if im.Standing != nil { // lifts may follow the reports
+		run.startMarking()
+	}
 	run.Template.isDryRun = run.To == nil
 	run.isPublicList = rows.Format() == FormatIPsum && im.Template.Item.Origin.Kind == risk.OriginCopy
 	if im.To == nil && im.onRecord == nil || im.Standing != nil || rows.IgnoresDuplicates() {
@@ -258,12 +208,24 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		err = run.addedToDraftErr // the next steps need the outcomes
 	}
 	if err == nil {
-		err = run.liftMoved(ctx)
-	}
-	if err == nil {
-		err = run.liftRemoved(ctx)
+		err = run.liftAndEnd(ctx)
 	}
 	return run.finalResult(), err
+}
+
+// liftAndEnd lifts the listings that the import replaces or drops, and marks the import's end. An import
+// has also ended if a safeguard has kept the dropped listings.
+func (run *importRun) liftAndEnd(ctx context.Context) error {
+	if err := run.liftMoved(ctx); err != nil {
+		return err
+	}
+	err := run.liftRemoved(ctx)
+	_, isShrunk := errors.AsType[*ShrunkError](err)
+	_, isUnread := errors.AsType[*UnreadableLinesError](err)
+	if err != nil && !isShrunk && !isUnread {
+		return err
+	}
+	return cmp.Or(run.markEnd(ctx), err)
 }
 
 func (run *importRun) readAll(rows *RowReader) error {

@@ -39,7 +39,7 @@ func (r positionRecorder) Do(ctx context.Context, params risk.Params, items []ri
 	}
 	sendCtx, stop := extendContext(ctx, receiptGracePeriod)
 	defer stop()
-	receipt, err := r.Sender.Do(sendCtx, params, items, bodies)
+	receipt, err := r.Sender.Do(sendCtx, r.run.withMark(params), items, bodies)
 	r.run.mu.Lock()
 	defer r.run.mu.Unlock()
 	if err != nil {
@@ -64,6 +64,7 @@ func (r positionRecorder) Do(ctx context.Context, params risk.Params, items []ri
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
 	protocol := run.codeTableChoice.protocol // zero without PrepareImport
+	result.CoversInterruptedRuns = run.marksLedger
 	result.LacksUndo = protocol != 0 && protocol < UndoProtocol
 	if run.ledgerSizeAfterExtend > result.Size {
 		result.includeLedgerIndex(run.ledgerSizeAfterExtend - 1)

@@ -19,6 +19,9 @@ type pendingCommand struct {
 
 // submitNext submits the current command and starts a new one. isLast marks the end of the file.
 func (run *importRun) submitNext(isLast bool) error {
+	if !isLast {
+		run.startMarking()
+	}
 	command := run.next
 	run.next = newPendingCommand()
 	return run.submit(command, isLast)

@@ -33,7 +33,7 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 		return err
 	}
 	if author, isAuthor := im.To.(*Author); isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
-		im.Comparer = c
+		im.Comparer, im.marksLedger = c, network.Protocol >= importMarksProtocol
 	}
 	if network.Protocol < SourcesProtocol {
 		im.Source = ""

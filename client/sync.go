@@ -37,9 +37,20 @@ type ShrunkError struct {
 	// listings are newer than the missing listings. In that case nothing missing is lifted, even if
 	// [Importer.Anyway] is set.
 	Other bool
+	// Unnamed is set if some of the missing listings belong to no named list. They may be those of another
+	// list that came from a pipe. HasName is set if the imported list has a name.
+	Unnamed, HasName bool
 }
 
 func (e *ShrunkError) Error() string {
+	if e.Unnamed && !e.HasName {
+		return fmt.Sprintf("sync: the input lacks %d of your listings, which may belong to another list, because lists from a pipe have no name; they were not lifted; give each list its own name with --source NAME",
+			e.Dropped)
+	}
+	if e.Unnamed && !e.Other {
+		return fmt.Sprintf("sync: the file lacks %d of your %d current listings; they were not lifted; some have no list name, so if they came from a pipe, first import that list again with --source NAME; if they belong to this list and the file is complete, add --yes",
+			e.Dropped, e.Stood)
+	}
 	if e.Other {
 		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --yes and then importing this file again",
 			e.Dropped)
@@ -60,6 +71,7 @@ type comparison struct {
 	droppedFromCase []risk.ListingID // missing from the file, but others from the same record remain
 	replacedByCopy  []string         // see isReplacedByCopy
 
+	hasUnnamed                bool  // a missing listing belongs to no named list
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
 }
 
@@ -122,7 +134,9 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	}
 	isOtherList := isOwn && run.subjects.count > 0 && dropped >= minDroppedForOtherList && (dropped == earlier || found.isDifferentList())
 	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
-		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList}
+		protocol := run.codeTableChoice.protocol // zero without PrepareImport
+		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList,
+			Unnamed: found.hasUnnamed && protocol >= SourcesProtocol, HasName: run.Template.Item.Origin != unnamedOrigin}
 	}
 	return nil
 }
@@ -150,6 +164,12 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return nil
 		}
 		listed, known := run.subjects.find(c, key.token)
+		if !known && hasUnnamedOrigin(l) {
+			if run.KeepsUnnamed {
+				return nil
+			}
+			found.hasUnnamed = true
+		}
 		if l.CaseId != "" {
 			isNewCase, err := cases.add(l, key, listed, known)
 			if isNewCase {

@@ -33,6 +33,10 @@ type UndoRange struct {
 	// default only the source of the first change is included, so that an undo leaves concurrent
 	// imports alone.
 	AllSources bool
+	// ByHub and IsAbuse say how the undo will be sent; see [UndoRun.Undo]. The preview depends on them.
+	ByHub, IsAbuse bool
+	// SkipsPreview saves the time for the preview, which [UndoRun.Suspend] does not need.
+	SkipsPreview bool
 }
 
 // UndoPlan describes the changes that an undo will make. All counts are of reports, so a report
@@ -54,11 +58,20 @@ type UndoPlan struct {
 	//   - "changed": the reporter changed the listing again later
 	//   - "source": the listing belongs to another source
 	UnchangedByReason map[string]int
+	// Refusals holds the reports that the network would refuse to undo. The counts above exclude them.
+	Refusals []UndoRefusal
+	// IsEstimate is set if no node has previewed the undo. It may then do less than the plan says.
+	IsEstimate bool
 	UndoHints
 
 	toEnd, toRestore, toReinstate []risk.ListingID
 	endedEarlier                  []risk.ListingID // ended by an earlier undo
-	inForce, suspended            []risk.ListingID // current reports that were created or revised in the range
+	inForce                       []risk.ListingID // current reports that were created or revised in the range
+	suspended                     []risk.ListingID // reports that were suspended with this range
+	suspendedOtherwise            int
+	// changed is the part of the range from its first to its last change. It identifies the range's
+	// suspension, however the range was written. It is zero before protocol 9.
+	changed risk.LeafRange
 }
 
 // CodeCount counts listings by their risk code.
@@ -93,9 +106,26 @@ func (e *NothingChangedError) Error() string {
 // maxPlanTries limits how often PlanUndo restarts after a node fails mid-stream.
 const maxPlanTries = 10
 
-// PlanUndo fetches the reporter's changes in the range and the current state of those listings. If
+// PlanUndo fetches the reporter's changes in the range, and lets a node preview their undo. If
 // progress is not nil, it is called with the number of reports found so far.
 func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count int)) (*UndoPlan, error) {
+	collector, err := c.collectChanges(ctx, r, progress)
+	if err != nil {
+		return nil, err
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	collector.namesSuspensions = network.Protocol >= importMarksProtocol
+	plan := collector.makePlan()
+	if r.SkipsPreview || network.Protocol < UndoProtocol {
+		return plan, nil
+	}
+	return plan, c.previewUndo(ctx, collector, r)
+}
+
+func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(count int)) (*changeCollector, error) {
 	// A later import may have repeated a listing without changing it. Again asks for those repeats.
 	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
 	if !r.Since.IsZero() {
@@ -127,7 +157,7 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 		case err == nil && len(collector.reports) == 0:
 			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporterInRange}
 		case err == nil:
-			return collector.makePlan(), nil
+			return collector, nil
 		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < retryTimeout && pause(ctx, wait): // start over, possibly on another node
 		default:
 			return nil, rewordListChangesError(wrapCallError(address, err))
@@ -153,20 +183,23 @@ type changeCollector struct {
 	isRangeOpenEnded      bool                      // take plan.To from the last change
 	beginsWithFirstChange bool                      // take plan.From from the first change
 	reports               map[string]*changedReport // by listing ID, or case ID if there is one
+	changed               risk.LeafRange            // from the first to the last change
+	namesSuspensions      bool                      // the protocol records which import a suspension is for
 	importFinder
 }
 
 // changedReport is a changed listing, or a changed case. A case groups the listings that came from
 // one record. contentLeaf is the ledger index of the report's current content.
 type changedReport struct {
-	id          risk.ListingID // its oldest listing that changed in the range
-	code        uint16
-	isLifted    bool
-	state       string
-	endedBy     string
-	contentLeaf uint64
-	lastImport  *ImportSummary // the last import in the range to change the report
-	repeatedAt  time.Time      // when another import reported the same content
+	id              risk.ListingID // its oldest listing that changed in the range
+	code            uint16
+	isLifted        bool
+	state           string
+	endedBy         string
+	contentLeaf     uint64
+	suspendedImport risk.LeafRange
+	lastImport      *ImportSummary // the last import in the range to change the report
+	repeatedAt      time.Time      // when another import reported the same content
 }
 
 func newChangeCollector(r UndoRange) *changeCollector {
@@ -179,6 +212,10 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 	}
 	changes := slices.DeleteFunc(message.Changes, c.recordIfRepeat)
 	if len(changes) > 0 {
+		if len(c.reports) == 0 {
+			c.changed.From = message.Leaf
+		}
+		c.changed.To = message.Leaf + 1
 		if c.isRangeOpenEnded {
 			c.plan.To = message.Leaf + 1
 		}
@@ -209,6 +246,7 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 		}
 		// WordsLeaf is the ledger index of the listing's current content.
 		report.code, report.state, report.endedBy, report.contentLeaf = uint16(change.Code), change.State, change.EndedBy, max(report.contentLeaf, change.WordsLeaf)
+		report.suspendedImport = risk.LeafRange{From: change.SuspendedFrom, To: change.SuspendedTo}
 		report.isLifted = report.isLifted || change.Change == risk.Lifted.String()
 	}
 	return nil
@@ -221,8 +259,13 @@ func (c *changeCollector) makePlan() *UndoPlan {
 	if p.UnchangedByReason == nil {
 		p.UnchangedByReason = map[string]int{}
 	}
+	p.IsEstimate = true
+	if c.namesSuspensions {
+		p.changed = c.changed
+	}
 	for _, report := range c.reports {
 		p.addReport(report)
+		c.addIfSuspended(report)
 	}
 	c.addImports()
 	for _, ids := range [][]risk.ListingID{p.toEnd, p.toRestore, p.toReinstate, p.endedEarlier, p.inForce, p.suspended} {
@@ -271,20 +314,40 @@ func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 		p.RevisedListings[report.code]++
 		p.toRestore = append(p.toRestore, report.id)
 	}
-	if report.state == risk.Suspended.String() {
+	if report.state != risk.Suspended.String() {
+		p.inForce = append(p.inForce, report.id)
+	}
+}
+
+// addIfSuspended adds a suspended report to those that the hub can resume, if it was suspended with
+// this range. A range without an end may have grown since.
+func (c *changeCollector) addIfSuspended(report *changedReport) {
+	if report.state != risk.Suspended.String() {
+		return
+	}
+	p, leaves := &c.plan, report.suspendedImport
+	isOfRange := leaves == c.changed || c.isRangeOpenEnded && leaves.From == c.changed.From
+	if !c.namesSuspensions {
+		isOfRange = report.contentLeaf >= p.From && report.contentLeaf < p.To
+	}
+	if isOfRange {
 		p.suspended = append(p.suspended, report.id)
 	} else {
-		p.inForce = append(p.inForce, report.id)
+		p.suspendedOtherwise++
 	}
 }
 
 // Changes returns the number of reports that the undo changes.
 func (p *UndoPlan) Changes() int { return len(p.toEnd) + len(p.toRestore) + len(p.toReinstate) }
 
-// InForce and Suspended count the current reports that were created or revised in the range. The
-// hub can suspend the first group and resume the second.
+// InForce counts the reports in force that were created or revised in the range. The hub can suspend
+// them. Suspended counts the reports that were suspended in this way, and that the hub can resume.
 func (p *UndoPlan) InForce() int   { return len(p.inForce) }
 func (p *UndoPlan) Suspended() int { return len(p.suspended) }
+
+// SuspendedOtherwise counts the reports of the range that the hub has suspended one by one, or with
+// another range.
+func (p *UndoPlan) SuspendedOtherwise() int { return p.suspendedOtherwise }
 
 // EndedByEarlierUndo counts the reports that an earlier undo ended. The hub can still mark them as
 // abuse.

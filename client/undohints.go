@@ -24,6 +24,9 @@ type UndoHints struct {
 	// Precision and PrecisionAfter are the reporter's share of correct reports, in thousandths,
 	// before and after the undo. Both are zero if the share does not change.
 	Precision, PrecisionAfter int
+	// Silenced counts the reporter's other listings that stop payments now, and would stop none with
+	// PrecisionAfter.
+	Silenced int
 
 	// laterRevisionIndexes holds one ledger index for each report that was revised after the range.
 	// The index points to the latest revision.

@@ -30,6 +30,8 @@ type UndoRun struct {
 	draftErr  error // set if the commands were saved for cosigning
 	postponed []postponedUndo
 	isLastTry bool // do not postpone any more listings
+	// unchanged, if not nil, collects the listings that needed no change.
+	unchanged map[risk.ListingID]bool
 }
 
 // postponedUndo is a listing that cannot be restored yet, because a new listing of the same subject
@@ -48,11 +50,28 @@ type UndoResult struct {
 	Unchanged  int // already undone
 	// Refused counts the network's refusals by reason.
 	Refused map[risk.Refusal]int
+	// Refusals holds the refused reports, beginning with those of [UndoPlan.Refusals].
+	Refusals []UndoRefusal
 	// Unanswered counts the reports that were in flight when the undo was interrupted. They may or
 	// may not have changed.
 	Unanswered int
 	// LedgerSize is the ledger size after the last acknowledged command.
 	LedgerSize uint64
+}
+
+// UndoRefusal is a report that an undo leaves as it is.
+type UndoRefusal struct {
+	Listing risk.ListingID
+	// Reason is [risk.TooOld] if the earlier version is gone, so that it has to be reported again.
+	Reason risk.Refusal
+}
+
+func (r *UndoResult) addRefusal(refusal UndoRefusal) {
+	if r.Refused == nil {
+		r.Refused = map[risk.Refusal]int{}
+	}
+	r.Refused[refusal.Reason]++
+	r.Refusals = append(r.Refusals, refusal)
 }
 
 // Done returns the number of reports that have an outcome.
@@ -69,6 +88,9 @@ func (r *UndoResult) Done() int {
 func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResult, error) {
 	send := func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		return u.sendUndo(ctx, &risk.Undo{Reporter: p.Reporter, From: p.From, To: p.To, IsAbuse: isAbuse, Listings: ids})
+	}
+	for _, refusal := range p.Refusals {
+		u.result.addRefusal(refusal)
 	}
 	toEnd := p.toEnd
 	if isAbuse {
@@ -111,9 +133,9 @@ func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, err
 // Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It
 // requires only one hub signature.
 func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note string) (UndoResult, error) {
-	ids := p.inForce
+	ids, params := p.inForce, &risk.Listings{SuspendedImport: p.changed}
 	if op == risk.ItemResume {
-		ids = p.suspended
+		ids, params = p.suspended, &risk.Listings{}
 	}
 	err := u.sendAll(ctx, ids, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		items := make([]risk.Item, len(ids))
@@ -122,7 +144,7 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 			bodies[i] = risk.NewBody([]byte(note))
 			items[i] = risk.Item{Op: op, Target: id, Commitment: bodies[i].Commit()}
 		}
-		return sendItems(ctx, u.Sender, items, bodies)
+		return sendItemsWith(ctx, u.Sender, params, items, bodies)
 	})
 	return u.result, cmp.Or(err, u.draftErr)
 }
@@ -213,11 +235,11 @@ func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *api
 			u.postponed = append(u.postponed, postponedUndo{ids[i], counter})
 		case outcome.Status == risk.Unchanged.String(), refusal == risk.NothingToDo:
 			u.result.Unchanged++
-		case outcome.Status == risk.Refused.String():
-			if u.result.Refused == nil {
-				u.result.Refused = map[risk.Refusal]int{}
+			if u.unchanged != nil {
+				u.unchanged[ids[i]] = true
 			}
-			u.result.Refused[refusal]++
+		case outcome.Status == risk.Refused.String():
+			u.result.addRefusal(UndoRefusal{ids[i], refusal})
 		default:
 			*counter++
 		}

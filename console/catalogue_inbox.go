@@ -46,5 +46,6 @@ var inboxWordsInChinese = map[string]string{
 	"rules_changed": "规则已变更", "rules_braked": "新规则已退回上一版", "members_braked": "新规则集误拦正常交易", "rule_refuses_good_customers": "规则拦截的多为正常客户", "payments_passed": "已通过交易的收款方现被列入名单", "payments_can_go_on": "被规则拦截的交易现可继续",
 	"purposes_changed": "本机构的数据用途已变更", "auditor_key_new": "审计机构启用了新的加密密钥", "partner_suspended": "合作机构已被暂停", "partner_exited": "合作机构已退出网络", "partner_resumed": "合作机构已恢复",
 	"link_asked": "请确认商户是否属于已报送案件", "link_requested": "收单机构申请关联商户", "link_passed": "已申请关联商户", "link_entered": "商户已关联至案件", "link_refused": "商户关联申请已驳回", "link_ended": "商户关联已结束", "link": "商户关联",
+	"suspension_open": "已暂停的名单记录待处理", "member_takes_back": "机构多次撤回导入", "member_silenced": "机构的名单记录不再拦截交易",
 	"new": "新事项", "taken": "处理中", "done": "已处理", "confirmed": "属实", "wrong": "不属实",
 }

@@ -330,6 +330,8 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 		reporter = p.Reporter
 	case *risk.SetPurposes:
 		reporter = p.Reporter
+	case *risk.StrikeErrors:
+		reporter = p.Reporter
 	case *risk.Admit:
 		reporter = p.Reporter
 	}

@@ -171,6 +171,8 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 		e.explainInstitutions(&effect, p)
 	case *risk.SetPurposes:
 		e.explainPurposes(&effect, p)
+	case *risk.StrikeErrors:
+		e.explainStrike(&effect, p)
 	case *risk.OpenEpoch, *risk.CloseEpoch, *risk.RaiseProtocol, *risk.SetPolicy, *risk.SetMaxLifetimes, *risk.SetInstitutionCodes:
 		err = e.explainSettings(ctx, &effect, p)
 	case *risk.ActivateRules:
@@ -182,6 +184,7 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 	case *risk.SetProducts, *risk.Permits:
 		e.explainProducts(&effect, p)
 	case *risk.Listings, *risk.Protect:
+		explainImportMarks(&effect, p)
 		err = e.explainItems(ctx, &effect, command.Items, bodies)
 	default:
 		err = fmt.Errorf("has a %s command, which is never signed as a draft; do not sign it", effect.Kind)

@@ -28,6 +28,9 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	if texts = explainHoldEntry(e); texts != nil {
 		return texts
 	}
+	if texts = explainHubEntry(e); texts != nil {
+		return texts
+	}
 	isDone := e.State == "done"
 	// e.UndoFrom and e.UndoTo delimit the part of the ledger that created the entry's listings, such
 	// as an import. Both are zero if there is nothing to undo.

@@ -9,6 +9,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// explainImportMarks explains the fields of a command that name an import.
+func explainImportMarks(effect *Effect, params risk.Params) {
+	p, isListings := params.(*risk.Listings)
+	if !isListings {
+		return
+	}
+	if leaves := p.SuspendedImport; leaves != (risk.LeafRange{}) {
+		effect.addEffect("its suspensions end when the import %d-%d is undone", "导入 %d-%d 被撤回时，本指令的暂停随之结束", leaves.From, leaves.To)
+	}
+	if !p.Import.IsZero() {
+		effect.addEffect("is one of several commands of an import", "本指令是一次导入的多条指令之一")
+	}
+}
+
 // explainItems explains each item of a command. An item adds or changes either a listing
 // or a protection, which shields an identifier from listings. bodies[i] belongs to items[i].
 func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []risk.Item, bodies []risk.Body) error {

@@ -27,6 +27,7 @@ var bulkReads = []string{
 	"/risknet.v1.Registry/ExportListings",
 	"/risknet.v1.Registry/FindListings",
 	"/risknet.v1.Registry/ListChanges",
+	"/risknet.v1.Registry/PreviewUndo",
 	"GET /bodies/{leaf}",
 	"GET /state/records",
 }

@@ -132,6 +132,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Registry/ExportListings", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 	{"/risknet.v1.Registry/FindListings", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 	{"/risknet.v1.Registry/ListChanges", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
+	{"/risknet.v1.Registry/PreviewUndo", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 	{"/risknet.v1.Registry/CompareReports", scopeAll, scopeAll, scopeAll, scopeOwn, scopeNone},
 	{"/risknet.v1.Registry/RuleSets", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},
 	{"/risknet.v1.Registry/RuleSource", scopeAll, scopeAll, scopeAll, scopeAll, scopeNone},

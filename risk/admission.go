@@ -108,12 +108,16 @@ var stageAllows = map[Stage]func(CommandKind) bool{
 	StageShadow:      changesOwnKeys,
 	StageSigned:      changesOwnKeys,
 	StageLive:        func(CommandKind) bool { return true },
-	StageQuarantined: func(kind CommandKind) bool { return changesOwnKeys(kind) || kind == KindListings || kind == KindUndo }, // so that it can still end its listings
+	StageQuarantined: func(kind CommandKind) bool { return changesOwnKeys(kind) || canEndListings(kind) },
 	StageSuspended:   func(CommandKind) bool { return false },
 	StageExited:      func(CommandKind) bool { return false },
 }
 
 func changesOwnKeys(kind CommandKind) bool { return kind == KindAddKey || kind == KindRetireKey }
+
+func canEndListings(kind CommandKind) bool {
+	return kind == KindListings || kind == KindUndo || kind == KindEndImport
+}
 
 // joinStages joins the names of stages with "or", for an error message.
 func joinStages(stages []Stage) string {

@@ -175,7 +175,7 @@ func (l *Listing) copyShared(source *Listing) {
 	l.State, l.ChangedAt, l.EndedAt, l.Revisions = source.State, source.ChangedAt, source.EndedAt, source.Revisions
 	l.Item.Expiry, l.Item.SourceDate = source.Item.Expiry, source.Item.SourceDate
 	l.Item.Level, l.Item.Origin = source.Item.Level, source.Item.Origin
-	l.Cause, l.Dispute = source.Cause, source.Dispute
+	l.Cause, l.SuspendedImport, l.Dispute = source.Cause, source.SuspendedImport, source.Dispute
 	l.DelayFrom = cmp.Or(l.DelayFrom, source.DelayFrom)
 }
 

@@ -213,7 +213,7 @@ func (s *stateMachine) refuseRepeatedFalseReport(key ListingKey, item *Item, bod
 		if err != nil {
 			return err
 		}
-		s.authorHasFalseReports = new(r.Errors > 0)
+		s.authorHasFalseReports = new(r.Errors > 0 || r.hasPenaltyList) // errors expire earlier than marks
 	}
 	// A link extends a merchant's listing to its new number. False links are not counted in Errors,
 	// so a link always needs the lookup.

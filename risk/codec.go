@@ -134,6 +134,15 @@ func (r *reader) count(limit, least int) int {
 	return n
 }
 
+// skipMarker reads the byte that precedes an optional field, and reports whether it was there.
+func (r *reader) skipMarker(marker byte) bool {
+	if len(r.rest) == 0 || r.rest[0] != marker {
+		return false
+	}
+	r.rest = r.rest[1:]
+	return true
+}
+
 func (r *reader) id() (id ID)            { r.fill(id[:]); return id }
 func (r *reader) hash() (h Hash)         { r.fill(h[:]); return h }
 func (r *reader) listing() (l ListingID) { l.Leaf, l.Item = r.u64(), r.u16(); return l }

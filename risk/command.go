@@ -98,7 +98,7 @@ func DecodeCommand(header []byte) (*Command, error) {
 // readParams reads the fields that are specific to the kind of command.
 //
 // A reader that is passed to an interface method escapes to the heap, so Params.read gets a copy of
-// r. Most commands are of KindListings, which has no fields. They skip the call and its allocation.
+// r. Most commands are of KindListings. They avoid that allocation by a direct call.
 func readParams(r *reader, kind CommandKind) Params {
 	spec := kind.spec()
 	if spec.params == nil {
@@ -106,11 +106,13 @@ func readParams(r *reader, kind CommandKind) Params {
 		return nil
 	}
 	p := spec.params()
-	if kind != KindListings {
-		readerCopy := *r
-		p.read(&readerCopy)
-		*r = readerCopy
+	if listings, ok := p.(*Listings); ok {
+		listings.read(r)
+		return p
 	}
+	readerCopy := *r
+	p.read(&readerCopy)
+	*r = readerCopy
 	return p
 }
 

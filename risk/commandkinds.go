@@ -63,6 +63,10 @@ const (
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy for weighing reports
 	KindSetPurposes    CommandKind = 38 // change what an institution may use the data for
 	KindExtend         CommandKind = 39 // extend listings without changing their content
+
+	// From protocol 9 on:
+	KindEndImport    CommandKind = 40 // mark the end of an import
+	KindStrikeErrors CommandKind = 41 // strike out errors of a reporter
 )
 
 const commandKindCount = CommandKind(len(commands))
@@ -144,6 +148,9 @@ var commands = [...]commandSpec{
 	KindSetPurposes:    {name: "set_purposes", purpose: "change an institution's purposes", chinese: "变更机构的数据用途", params: newParams[SetPurposes], protocol: 8, authors: hubOnly, quorum: true},
 
 	KindExtend: {name: "extend", purpose: "extend listings", chinese: "延长名单记录有效期", params: newParams[Extend], protocol: 8, authors: hubAndMembers},
+
+	KindEndImport:    {name: "end_import", purpose: "mark the end of an import", chinese: "标记导入结束", params: newParams[EndImport], protocol: 9, authors: hubAndMembers},
+	KindStrikeErrors: {name: "strike_errors", purpose: "strike out an institution's errors", chinese: "核销机构的误报记录", params: newParams[StrikeErrors], protocol: 9, authors: hubOnly, quorum: true},
 }
 
 // newParams returns a pointer to a new zero T.

@@ -14,7 +14,7 @@ import "cmp"
 // replayed. So the start is also recorded in the ledger, in the item's outcome.
 
 // delayMarker is the byte that precedes [Listing.DelayFrom] in a listing's record. It differs from
-// the other bytes that can appear there: cleanMarker, and the flags of a [Case].
+// the other bytes that can appear there: cleanMarker, suspendedImportMarker, and the flags of a [Case].
 const delayMarker = 0x81
 
 // outcomeHasDelayFlag is a flag in the status byte of an encoded outcome. It means that
@@ -30,10 +30,9 @@ func appendDelayStart(dst []byte, from int64) []byte {
 
 // readDelayStart reads what appendDelayStart wrote.
 func readDelayStart(r *reader) int64 {
-	if len(r.rest) == 0 || r.rest[0] != delayMarker {
+	if !r.skipMarker(delayMarker) {
 		return 0
 	}
-	r.u8()
 	return readDelayTime(r)
 }
 

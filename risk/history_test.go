@@ -16,7 +16,7 @@ import (
 // drawNewerCommand and drawRulesChange.
 func runRandomHistory(t *rapid.T) *testNetwork {
 	network := newTestNetwork(t)
-	network.raiseProtocol(rapid.SampledFrom([]uint32{1, 2, 3, 3, 5, 6, 6, 7, 7, 8, 8, 8}).Draw(t, "protocol"))
+	network.raiseProtocol(rapid.SampledFrom([]uint32{1, 2, 3, 3, 5, 6, 6, 7, 7, 8, 8, 9, 9, 9}).Draw(t, "protocol"))
 	var sent []*Signed
 	for range rapid.IntRange(5, 25).Draw(t, "steps") {
 		switch rapid.IntRange(0, 13).Draw(t, "step") {
@@ -63,7 +63,13 @@ func drawNewerCommand(t *rapid.T, network *testNetwork) *Signed {
 		return ItemID{Leaf: rapid.Uint64Range(4, uint64(len(network.log))).Draw(t, "leaf"), Item: rapid.Uint16Range(0, 2).Draw(t, "item")}
 	}
 	complaint := func() ID { return idNamed(rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "complaint")) }
-	switch rapid.IntRange(0, 15).Draw(t, "later") {
+	switch rapid.IntRange(0, 17).Draw(t, "later") {
+	case 17:
+		return network.sign(network.command(hub, 2, &StrikeErrors{Reporter: acquirer.id, Count: rapid.Uint64Range(0, 2).Draw(t, "count")}), nil)
+	case 16:
+		item, body := newSuspensionItem(ItemSuspend, id())
+		from := id().Leaf
+		return network.sign(network.command(hub, 1, &Listings{SuspendedImport: LeafRange{from, from + 1}}, item), []Body{body})
 	case 15:
 		return network.sign(drawExtend(t, network), nil)
 	case 13, 14:

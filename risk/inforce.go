@@ -26,6 +26,11 @@ func InForceUntil(record []byte) int64 {
 	return l.Item.Expiry
 }
 
+// IsSuspendedRecord reports whether a listing's record has the state [Suspended]. It ignores the expiry.
+func IsSuspendedRecord(record []byte) bool {
+	return len(record) >= listingBytes && ListingState(record[listingStateOffset]) == Suspended
+}
+
 // ReadRevision decodes only [Listing.Rev], the ID of the current body, from a listing's record.
 func ReadRevision(record []byte) ItemID {
 	if len(record) < listingBytes {

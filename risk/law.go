@@ -340,7 +340,10 @@ func (p *RaiseProtocol) apply(s *stateMachine) error {
 	}
 	old := s.net.appendTo(nil)
 	s.net.Protocol = p.Version
-	return s.save(old, s.net)
+	if err := s.save(old, s.net); err != nil || p.Version != firstProtocolWithExpiringErrors {
+		return err
+	}
+	return s.save(nil, &olderErrorsExpiry{until: s.now + yearMillis})
 }
 
 func (p *ResetTime) apply(s *stateMachine) error {

@@ -208,7 +208,7 @@ func (s *stateMachine) continueCase(parts []reportIdentifier, base *reportIdenti
 	s.startSettlementDelay(&shared, base.id)
 	for i := range parts {
 		if previous := parts[i].current; previous != nil && previous.State == Suspended {
-			shared.State, shared.Cause = Suspended, previous.Cause // only the hub can resume a listing
+			s.mergeSuspension(&shared, previous) // only the hub can resume a listing
 		}
 		if previous := parts[i].current; previous != nil && previous.Disputed() && !shared.Disputed() {
 			expiry := shared.Item.Expiry // a report does not answer a complaint, so the dispute stays

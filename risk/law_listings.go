@@ -8,7 +8,11 @@ import (
 
 // apply handles each item separately, so a refused item does not stop the others. The items of a
 // report about several identifiers are handled together.
-func (*Listings) apply(s *stateMachine) error {
+func (p *Listings) apply(s *stateMachine) error {
+	if p.SuspendedImport.To > s.leaf {
+		return refuse(BadField, "to", "must not exceed the ledger size (%d)", s.leaf)
+	}
+	s.suspendedImport = p.SuspendedImport
 	if err := s.loadReportingState(s.cmd.Author); err != nil {
 		return err
 	}
@@ -43,6 +47,9 @@ func (*Listings) apply(s *stateMachine) error {
 		return err
 	}
 	s.recordDelayStarts()
+	if err := s.recordOpenImport(p.Import); err != nil {
+		return err
+	}
 	return s.saveCause() // the cause is the note that explains a lift, suspension or resumption
 }
 

@@ -45,13 +45,15 @@ func (s *stateMachine) isRenewal(l *Listing, item *Item, previous Body) (bool, e
 	return s.now >= l.reviewAt(body), nil
 }
 
-// suspendOrResume suspends or resumes a listing. Its expiry stays the same.
+// suspendOrResume suspends or resumes a listing. Its expiry stays the same. If the listing is
+// suspended with its import, it can be suspended again by itself, so that no undo ends the suspension.
 func (s *stateMachine) suspendOrResume(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
 	l, raw, err := s.loadTarget(item.Target)
 	suspends := item.Op == ItemSuspend
+	replacesSuspension := suspends && s.suspendedImport == (LeafRange{}) && l.SuspendedImport != (LeafRange{})
 	switch {
 	case err != nil:
 		return Outcome{}, err
@@ -59,7 +61,7 @@ func (s *stateMachine) suspendOrResume(item *Item, body Body) (Outcome, error) {
 		return Outcome{}, refuse(NotPermitted, "target", "only the hub can suspend and resume a listing; its reporter can lift it")
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, endedError(item.Target)
-	case suspends == (l.State == Suspended):
+	case suspends == (l.State == Suspended) && !replacesSuspension:
 		return Outcome{}, refuse(NothingToDo, "target", "listing %s is %s", item.Target, l.State)
 	}
 	if err := s.reserveChanges(l); err != nil {
@@ -68,7 +70,7 @@ func (s *stateMachine) suspendOrResume(item *Item, body Body) (Outcome, error) {
 	out := Outcome{Status: WasResumed, Target: l.ID}
 	l.State, l.ChangedAt = Active, s.now
 	if suspends {
-		l.State, out.Status = Suspended, WasSuspended
+		l.State, l.SuspendedImport, out.Status = Suspended, s.suspendedImport, WasSuspended
 	}
 	l.Cause = s.keepCauseUntil(l.purgeAt())
 	if err := s.saveWithSamePurgeTime(l, raw); err != nil {

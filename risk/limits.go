@@ -178,5 +178,5 @@ const (
 )
 
 // ProtocolVersion is the newest protocol version that this program supports. Protocol 8 was
-// released with v0.3.0 and must not change: a new command, field or record needs protocol 9.
-const ProtocolVersion uint32 = 8
+// released with v0.3.0 and must not change. Protocol 9 is open until the next release.
+const ProtocolVersion uint32 = 9

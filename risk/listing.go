@@ -60,6 +60,7 @@ func (s ListingState) Terminal() bool {
 //   - Taken; see [CountsByMeasure].
 //   - Clean; see [CleanCount].
 //   - DelayFrom, as u8 0x81 | i64 time.
+//   - SuspendedImport, as u8 0x82 | u64 from | u64 to.
 //   - Case, Cause, Dispute and VersionHistory; see [Case].
 type Listing struct {
 	ID       ListingID
@@ -85,6 +86,11 @@ type Listing struct {
 	// confirmation from a second source, or zero if there is none. It requires protocol 8; see
 	// delaystart.go.
 	DelayFrom int64
+
+	// SuspendedImport is set while the listing is suspended as part of an import, from protocol 9 on. It
+	// is the import's range of the ledger. An [Undo] ends such a suspension if it restores a version from
+	// before the import.
+	SuspendedImport LeafRange
 }
 
 // StateAt returns the listing's state at time t. It checks the expiry, so a listing expires without
@@ -148,10 +154,15 @@ func (l *Listing) appendTo(dst []byte) []byte {
 	dst = append(putU16(dst, l.Revisions), uint8(l.State))
 	dst = putI64(putI64(putI64(dst, l.ReportedAt), l.ChangedAt), l.EndedAt)
 	hasCase := l.Case != nil || l.Cause != (ItemID{}) || l.Dispute != (Dispute{}) || l.VersionHistory != (VersionHistory{})
-	if !hasCase && l.Clean == (CleanCount{}) && l.DelayFrom == 0 {
+	suspendedImport := LeafRange{}
+	if l.State == Suspended {
+		suspendedImport = l.SuspendedImport
+	}
+	if !hasCase && l.Clean == (CleanCount{}) && l.DelayFrom == 0 && suspendedImport == (LeafRange{}) {
 		return l.Taken.appendTo(dst)
 	}
-	if dst = appendDelayStart(l.Clean.appendTo(l.Taken.appendAll(dst)), l.DelayFrom); !hasCase {
+	dst = appendDelayStart(l.Clean.appendTo(l.Taken.appendAll(dst)), l.DelayFrom)
+	if dst = appendSuspendedImport(dst, suspendedImport); !hasCase {
 		return dst
 	}
 	return l.Case.appendTo(dst, l.Cause, &l.Dispute, l.VersionHistory)
@@ -167,6 +178,7 @@ func (l *Listing) read(r *reader) {
 	l.Taken.read(r)
 	l.Clean.read(r)
 	l.DelayFrom = readDelayStart(r)
+	l.SuspendedImport = readSuspendedImport(r)
 	l.Case, l.Cause, l.Dispute, l.VersionHistory = readCase(r)
 }
 

@@ -205,8 +205,18 @@ type NodeRecord struct {
 type RemoveNode struct{ Node ID }
 
 // Listings is the command that reports, lifts, suspends and resumes listings. Each of these
-// operations is an [Item] of the command, so the type has no fields.
-type Listings struct{}
+// operations is an [Item] of the command. The fields need protocol 9, and each is omitted if it is
+// zero. The byte layout is:
+//
+//	u8 0x82 | u64 from | u64 to    (SuspendedImport)
+//	u8 0x83 | import 16            (Import)
+type Listings struct {
+	// SuspendedImport is set if the command's suspensions are those of an import; see
+	// [Listing.SuspendedImport].
+	SuspendedImport LeafRange
+	// Import identifies the imported list, if the command is one of several; see [EndImport].
+	Import ID
+}
 
 // PublishRules is the command that publishes a rule set. The command has one item, whose body is
 // the source text of the rules. The byte layout is:
@@ -303,7 +313,6 @@ func (p *NodeRecord) appendTo(dst []byte) []byte {
 }
 
 func (p *RemoveNode) appendTo(dst []byte) []byte    { return append(dst, p.Node[:]...) }
-func (p *Listings) appendTo(dst []byte) []byte      { return dst }
 func (p *PublishRules) appendTo(dst []byte) []byte  { return append(dst, p.Hash[:]...) }
 func (p *ActivateRules) appendTo(dst []byte) []byte { return putU32(dst, p.Version) }
 func (p *RollbackRules) appendTo(dst []byte) []byte { return putU32(dst, p.From) }
@@ -332,7 +341,6 @@ func (p *NodeRecord) read(r *reader) {
 func (p *AddKey) read(r *reader)        { p.Reporter, p.Key = r.id(), r.publicKey() }
 func (p *RetireKey) read(r *reader)     { p.Reporter, p.Key, p.At = r.id(), r.id(), r.i64() }
 func (p *RemoveNode) read(r *reader)    { p.Node = r.id() }
-func (p *Listings) read(*reader)        {}
 func (p *PublishRules) read(r *reader)  { p.Hash = r.hash() }
 func (p *ActivateRules) read(r *reader) { p.Version = r.u32() }
 func (p *RollbackRules) read(r *reader) { p.From = r.u32() }

@@ -132,6 +132,11 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 		return &RollbackPolicy{From: 1}, nil, nil
 	case KindSetPurposes:
 		return &SetPurposes{Reporter: acquirer.id, From: AllPurposes, To: PurposeAML}, nil, nil
+	case KindEndImport:
+		return &EndImport{Import: ID{1}}, nil, nil
+	case KindStrikeErrors:
+		network.lift(hub, network.reportMany(acquirer, 9000, 9001)[0], LiftWrongReport)
+		return &StrikeErrors{Reporter: acquirer.id, Count: 1}, nil, nil
 	case KindErase:
 		return &Erase{Listings: []ListingID{{Leaf: 1}}}, nil, nil
 	case KindSetHolidays:
@@ -194,6 +199,9 @@ var resultsByAuthor = map[CommandKind][6]Refusal{
 	KindRollbackPolicy: {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindSetPurposes:    {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 
+	KindEndImport:    {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
+	KindStrikeErrors: {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+
 	KindSetProducts: {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindPermits:     {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindCloseDays:   {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
@@ -215,8 +223,8 @@ func TestWhoMaySendWhat(t *testing.T) {
 		for i, author := range authors {
 			t.Run(kind.String()+" by "+author.name, func(t *testing.T) {
 				network := newPreparedNetwork(t)
-				before := network.state.clone()
 				params, items, bodies := newPermittedCommand(network, kind)
+				before := network.state.clone()
 				e := network.entry(network.sign(network.command(author.actor, author.keys, params, items...), bodies))
 				res, err := Step(network.state, e, uint64(len(network.log)), nil)
 				if want[i] == Unsupported {

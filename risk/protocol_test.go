@@ -3,7 +3,6 @@ package risk
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -20,6 +19,7 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 		6: {"complain", "answer_complaints", "set_closed_days", "set_sealing_key", "erase", "findings", "item 9"},
 		7: {"set_products", "permits", "close_days"},
 		8: {"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"},
+		9: {"end_import", "strike_errors"},
 	}
 	got := map[uint32][]string{}
 	for kind := KindFoundNetwork; kind < commandKindCount; kind++ {
@@ -35,40 +35,37 @@ func TestCommandsAndItemsByProtocol(t *testing.T) {
 	}
 }
 
-// addedByProtocol8 lists what protocol 8 added. The list is complete since v0.3.0. New commands, fields
-// and tables belong in protocol 9, because deployed nodes would refuse or misread them.
-var addedByProtocol8 = struct {
-	commands, operations, refusals, outcomes, reasons []string
-	tables                                            string // sorted by byte value
-	codes                                             [2]uint16
-}{codes: [2]uint16{1001, 1099}, commands: []string{"undo", "stage_rules", "rollback_policy", "set_purposes", "extend"}, outcomes: []string{"undone", "restored"}, tables: "BTW"}
-
-func TestProtocol7DoesNotChange(t *testing.T) {
-	listNames := func(from, to int, name func(n int) string) (names []string) {
-		for n := from; n < to; n++ {
-			names = append(names, name(n))
-		}
-		return names
-	}
-	for kind, c := range map[string]struct{ got, want []string }{
-		"commands":                     {listNames(35, int(commandKindCount), func(n int) string { return CommandKind(n).String() }), addedByProtocol8.commands},
-		"operations of items":          {listNames(10, int(itemOpCount), func(n int) string { return fmt.Sprint(n) }), addedByProtocol8.operations},
-		"refusals":                     {listNames(22, int(refusalCount), func(n int) string { return Refusal(n).String() }), addedByProtocol8.refusals},
-		"outcomes":                     {listNames(15, int(statusCount), func(n int) string { return Status(n).String() }), addedByProtocol8.outcomes},
-		"reasons for ending a listing": {listNames(4, len(liftNames), func(n int) string { return liftNames[n] }), addedByProtocol8.reasons},
+// New commands, operations, refusals and outcomes belong to protocol 9, because nodes of the released
+// protocols would refuse or misread them. Add to this test what protocol 9 brings.
+func TestReleasedProtocolsDoNotChange(t *testing.T) {
+	for name, c := range map[string]struct{ got, want int }{
+		"refusals":                     {int(refusalCount), 22},
+		"outcomes":                     {int(statusCount), 17},
+		"reasons for ending a listing": {len(liftNames), 4},
 	} {
-		if ProtocolVersion == 8 && !slices.Equal(c.got, c.want) {
-			t.Errorf("the %s %v are new since protocol 7, but addedByProtocol8 has %v", kind, c.got, c.want)
+		if c.got != c.want {
+			t.Errorf("there are %d %s, but protocol 8 has %d; make sure that it never records a new one", c.got, name, c.want)
 		}
 	}
-	for kind := CommandKind(35); kind < commandKindCount; kind++ {
-		if kind.Protocol() < 8 {
+	for kind := CommandKind(40); kind < commandKindCount; kind++ {
+		if kind.Protocol() < 9 {
 			t.Errorf("command %s is accepted under protocol %d, whose nodes do not know it", kind, kind.Protocol())
 		}
 	}
 	for op := ItemOp(10); op < itemOpCount; op++ {
-		if op.Protocol() < 8 {
+		if op.Protocol() < 9 {
 			t.Errorf("operation %d is accepted under protocol %d, whose nodes do not know it", op, op.Protocol())
+		}
+	}
+}
+
+// Nodes of protocol 8 cannot decode these fields, so no node may put them into the ledger.
+func TestProtocol8RefusesMarksOfImports(t *testing.T) {
+	network := newNetworkAtProtocol8(t)
+	item, body := reportOn(KindPhone, 1, network.now).itemAndBody(t)
+	for _, params := range []*Listings{{Import: ID{1}}, {SuspendedImport: LeafRange{1, 2}}} {
+		if res := network.mustRefuse(network.command(hub, 1, params, item), []Body{body}, Malformed); res.Leaf {
+			t.Errorf("%+v is in the ledger", params)
 		}
 	}
 }
@@ -77,7 +74,7 @@ func TestProtocol7DoesNotChange(t *testing.T) {
 func TestProtocol7RefusesRiskCodesForPersons(t *testing.T) {
 	for protocol := uint32(2); protocol <= ProtocolVersion; protocol++ {
 		for code := range uint16(2000) {
-			isOld, isPersonType := code <= 999, code >= addedByProtocol8.codes[0] && code <= addedByProtocol8.codes[1]
+			isOld, isPersonType := code <= 999, code >= 1001 && code <= 1099
 			if got, want := validateCode(code, protocol) == nil, isOld || isPersonType && protocol >= 8; got != want {
 				t.Fatalf("protocol %d, code %d: got accepted = %t, want the opposite", protocol, code, got)
 			}
@@ -85,14 +82,17 @@ func TestProtocol7RefusesRiskCodesForPersons(t *testing.T) {
 	}
 }
 
-// checkProtocolOfTable returns an error if a protocol 8 table is written under an older protocol,
-// because older nodes would stop at such a record. It runs for every write in every test.
+var protocolByTable = map[byte]uint32{'B': 8, 'T': 8, 'W': 8, 'I': 9, 'U': 9}
+
+// checkProtocolOfTable returns an error if a table is written under a protocol that lacks it, because
+// older nodes would stop at such a record. It runs for every write in every test.
 func (m *memState) checkProtocolOfTable(c Change) error {
-	if strings.IndexByte(addedByProtocol8.tables, c.Key[0]) < 0 {
+	protocol, isNew := protocolByTable[c.Key[0]]
+	if !isNew {
 		return nil
 	}
-	if net, err := LoadNetwork(m); err != nil || net.Protocol < 8 {
-		return fmt.Errorf("a record of table %c, which came with protocol 8, is written under an older one: %w", c.Key[0], err)
+	if net, err := LoadNetwork(m); err != nil || net.Protocol < protocol {
+		return fmt.Errorf("a record of table %c, which came with protocol %d, is written under an older one: %w", c.Key[0], protocol, err)
 	}
 	return nil
 }

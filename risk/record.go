@@ -52,6 +52,9 @@ const (
 	tableStagedRules    = 'T'
 	tableFormerPolicy   = 'W'
 	tableLinks          = 'L'
+
+	tableOlderErrors = 'U' // this group exists from protocol 9 on
+	tableOpenImports = 'I'
 )
 
 // The same table bytes, exported for packages that store the records.

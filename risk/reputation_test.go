@@ -174,8 +174,8 @@ func (network *testNetwork) liftAsFalseReports(author actor, perCommand int, fir
 	}
 }
 
-func TestLiftedImportCountsAsOneFalseReport(t *testing.T) {
-	network := newNetworkAtNewestProtocol(t)
+func TestLiftedImportsUnderProtocol8(t *testing.T) {
+	network := newNetworkAtProtocol8(t)
 	network.confirmAll(wallet, network.reportMany(acquirer, 0, 10)...)
 	wrongIDs := network.reportMany(acquirer, 100, 100+4*MaxItems)
 	network.confirmAll(wallet, wrongIDs[0]) // somebody has confirmed one of the wrong reports
@@ -281,7 +281,8 @@ func TestUndoneDisputedImportCountsAsOneFalseReport(t *testing.T) {
 		network.undoAll(hub, 2, MaxItems, true, wrongIDs...)
 	}
 	before, _, lost := PolicyOf(ProtocolVersion).LostWeight(network.reputation(acquirer))
-	if r := network.reputation(acquirer); r.Errors != 2*MaxItems || r.WeightLoss.Reason != LostByAbuse || !lost || before != 1000 {
+	const lostComplaint = 1
+	if r := network.reputation(acquirer); r.Errors != 2*MaxItems+lostComplaint || r.WeightLoss.Reason != LostByAbuse || !lost || before != 1000 {
 		t.Errorf("after the hub flagged abuse: got earlier weight %d and reputation %+v", before, r)
 	}
 }

@@ -6,7 +6,8 @@ package risk
 // A reporter can retract reports in two ways. It can lift a single report, either as false or as
 // simply withdrawn. Or it can undo an import, which reverts all reports from one imported file.
 //
-// These constants define how good reports and errors are counted from protocol 8 on.
+// These constants define how good reports and errors are counted from protocol 8 on. For protocol 9,
+// see also penalties.go and takeback.go.
 
 const (
 	// GoodReportsPerConfirmation is how many of a reporter's reports count as good when another
@@ -15,8 +16,8 @@ const (
 	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
-	// UndoProbationDays is the probation period after an import is undone. If a second import is
-	// undone within this period, each of its reports counts as an error.
+	// UndoProbationDays is the probation period after an import is undone under protocol 8. If a
+	// second import is undone within this period, each of its reports counts as an error.
 	UndoProbationDays = 90
 
 	// RetractionGraceDays is the grace period for retracting a report. If a reporter lifts several
@@ -59,7 +60,8 @@ func (c *LostComplaints) appendTo(dst []byte) []byte {
 
 func (c *LostComplaints) read(r *reader) { c.Since, c.Count, c.Errors = r.i64(), r.u32(), r.u64() }
 
-// TakenBackImport describes the last import whose reports were retracted ("taken back").
+// TakenBackImport describes the last import whose reports were retracted ("taken back") under
+// protocol 8.
 //
 // [Reputation] has one for undone imports, and one for reports lifted as false. They are separate
 // because institutions lift single reports all year, and that must not make an undo cost more
@@ -163,7 +165,7 @@ const (
 	LostByComplaint  LossReason = 1 // the reporter lost a complaint
 	LostByError      LossReason = 2 // a report was lifted as false
 	LostByUndo       LossReason = 3 // reports were undone
-	LostBySecondUndo LossReason = 4 // a second import was undone within [UndoProbationDays]
+	LostBySecondUndo LossReason = 4 // under protocol 8; see [UndoProbationDays]
 	LostByAbuse      LossReason = 5 // the network's operator flagged an import as abuse
 	LostByWithdrawal LossReason = 6 // too many early withdrawals; see [Withdrawals]
 	lossReasonCount  LossReason = 7

@@ -57,12 +57,12 @@ func (s *stateMachine) countConcession(l *Listing, errorCount uint64, reason Lif
 }
 
 // countLostComplaint charges a lost complaint. The first two lost complaints of a year together
-// cost at least minErrorsForTwoLosses. If a new year of counting starts and the previous year had
-// only one lost complaint, the errors for that complaint are refunded.
+// cost at least minErrorsForTwoLosses. Under protocol 8, errors do not expire. There, if a new year of
+// counting starts and the previous year had only one lost complaint, its errors are refunded.
 func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 	complaints := &r.Complaints
 	if complaints.Count == 0 || now-complaints.Since >= yearMillis {
-		if complaints.Count == 1 {
+		if complaints.Count == 1 && !r.hasPenaltyList {
 			r.Errors = saturatingSub(r.Errors, complaints.Errors)
 		}
 		*complaints = LostComplaints{Since: now}
@@ -87,6 +87,10 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 			s.countReports(l.Reporter, 0, 1)
 		}
 	case reason == LiftWrongReport && conceded:
+	case reason == LiftWrongReport && l.Reporter == s.cmd.Author && s.net.Protocol >= firstProtocolWithExpiringErrors:
+		r := s.recordLoss(l.Reporter, LostByError)
+		s.cancelConfirmation(l)
+		r.chargeTakenBack(l, s.now)
 	case reason == LiftWrongReport && isEarly:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
@@ -95,13 +99,22 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 		s.recordLoss(l.Reporter, LostByError).Errors++
 		s.cancelConfirmation(l)
 	case isEarly:
-		r := s.loadReputation(l.Reporter)
-		if errorCount := r.Withdrawals.add(s.now); errorCount > 0 {
-			s.recordLoss(l.Reporter, LostByWithdrawal).Errors += errorCount
-		}
-		s.cancelConfirmation(l)
-		s.loadReputation(l.Reporter).subtractReport(l)
+		s.countEarlyWithdrawal(l)
 	}
+}
+
+func (s *stateMachine) countEarlyWithdrawal(l *Listing) {
+	r := s.loadReputation(l.Reporter)
+	if errorCount := r.Withdrawals.add(s.now); errorCount > 0 {
+		s.recordLoss(l.Reporter, LostByWithdrawal)
+		if s.net.Protocol >= firstProtocolWithExpiringErrors {
+			r.chargeWithdrawals(s.now)
+		} else {
+			r.Errors += errorCount
+		}
+	}
+	s.cancelConfirmation(l)
+	r.subtractReport(l)
 }
 
 // countUndone charges a report that an undo ends. It is called once per case, not per listing.
@@ -111,12 +124,17 @@ func (s *stateMachine) countUndone(l *Listing) {
 	}
 	r := s.recordLoss(l.Reporter, LostByUndo)
 	s.cancelConfirmation(l)
+	if s.net.Protocol >= firstProtocolWithExpiringErrors {
+		r.chargeTakenBack(l, s.now)
+		return
+	}
 	if *r = r.AfterUndo(l, s.now); r.UndoneImport.CountsEachReport {
 		r.WeightLoss.Reason = max(r.WeightLoss.Reason, LostBySecondUndo)
 	}
 }
 
-// AfterUndo returns the reputation after the report l is undone at now, in Unix milliseconds.
+// AfterUndo returns the reputation after the report l is undone at now, in Unix milliseconds,
+// under protocol 8. [UndoPreview] works under every protocol.
 //
 // To predict the effect of an undo, call AfterUndo once per case that the undo will end, and pass
 // the last result to [Policy.Precision]. Skip withdrawn reports, which were already charged. The
@@ -129,7 +147,7 @@ func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
 	return r
 }
 
-// countRetraction charges a report that is undone or lifted as an error. All retracted reports of
+// countRetraction is chargeTakenBack for protocol 8. All retracted reports of
 // one imported file normally cost a single error together. That also holds if some are undone and
 // others are lifted. Undos and lifts have separate trackers, and the report is recorded in
 // tracker.
@@ -154,6 +172,12 @@ func (r *Reputation) countRetraction(tracker, otherTracker *TakenBackImport, l *
 // already charged it.
 func (s *stateMachine) countAbuse(l *Listing) {
 	if s.net.Protocol < firstProtocolWithConfirmations {
+		return
+	}
+	if s.net.Protocol >= firstProtocolWithExpiringErrors {
+		if !l.IsMerchantLink() {
+			s.recordLoss(l.Reporter, LostByAbuse).chargeAbuse(l)
+		}
 		return
 	}
 	undone := s.loadReputation(l.Reporter).UndoneImport

@@ -6,27 +6,27 @@ import (
 )
 
 // undoScenarios lists scenarios and the number of errors (penalty points) that each
-// should cost. Every import has 30 reports.
+// should cost under protocols 8 and 9. Every import has 30 reports.
 var undoScenarios = []struct {
-	name       string
-	steps      []undoStep
-	wantErrors uint64
+	name                     string
+	steps                    []undoStep
+	wantErrors8, wantErrors9 uint64
 }{
-	{"one import", []undoStep{{0, "import", 1}, {1, "undo", 1}}, 1},
-	{"two imports made within a day, undone in their order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1},
-	{"two imports made within a day, undone in reverse order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 2}, {22, "undo", 1}}, 1},
-	{"a second import, made after the undo of the first", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}}, 1},
-	{"a second import, made after the undo of the first and undone two days later", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {50, "undo", 2}}, 1},
-	{"three imports, each undone before the next", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}, {4, "import", 3}, {5, "undo", 3}}, 1},
-	{"a wrong import on Friday, and a wrong correction on Monday", []undoStep{{0, "import", 1}, {60, "undo", 1}, {61, "import", 2}, {62, "undo", 2}}, 2},
-	{"imports made a week apart, undone together", []undoStep{{0, "import", 1}, {170, "import", 2}, {171, "undo", 1}, {172, "undo", 2}}, 2},
-	{"a second undone import within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}}, 1 + 30},
-	{"two more undone imports within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}, {242, "import", 3}, {243, "undo", 3}}, 1 + 60},
-	{"a second undone import after 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2200, "import", 2}, {2201, "undo", 2}}, 2},
-	{"one undone report before an undone import", []undoStep{{0, "import", 1}, {1, "undo one", 1}, {240, "import", 2}, {241, "undo", 2}}, 2},
-	{"one undone report between two undone imports", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo one", 2}, {480, "import", 3}, {481, "undo", 3}}, 2 + 30},
-	{"reports lifted as false before an undone import", []undoStep{{0, "import", 1}, {1, "lift two", 1}, {240, "import", 2}, {241, "undo", 2}}, 2},
-	{"an import of which some reports are lifted as false, and then all undone", []undoStep{{0, "import", 1}, {1, "lift two", 1}, {2, "undo", 1}}, 1},
+	{"one import", []undoStep{{0, "import", 1}, {1, "undo", 1}}, 1, 1},
+	{"two imports made within a day, undone in their order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 1}, {22, "undo", 2}}, 1, 1},
+	{"two imports made within a day, undone in reverse order", []undoStep{{0, "import", 1}, {20, "import", 2}, {21, "undo", 2}, {22, "undo", 1}}, 1, 1},
+	{"a second import, made after the undo of the first", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}}, 1, 1},
+	{"a second import, made after the undo of the first and undone two days later", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {50, "undo", 2}}, 1, 1},
+	{"three imports, each undone before the next", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2, "import", 2}, {3, "undo", 2}, {4, "import", 3}, {5, "undo", 3}}, 1, 1},
+	{"a wrong import on Friday, and a wrong correction on Monday", []undoStep{{0, "import", 1}, {60, "undo", 1}, {61, "import", 2}, {62, "undo", 2}}, 2, 2},
+	{"imports made a week apart, undone together", []undoStep{{0, "import", 1}, {170, "import", 2}, {171, "undo", 1}, {172, "undo", 2}}, 2, 2},
+	{"a second undone import within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}}, 1 + 30, 2},
+	{"two more undone imports within 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo", 2}, {242, "import", 3}, {243, "undo", 3}}, 1 + 60, 2},
+	{"a second undone import after 90 days", []undoStep{{0, "import", 1}, {1, "undo", 1}, {2200, "import", 2}, {2201, "undo", 2}}, 2, 1},
+	{"one undone report before an undone import", []undoStep{{0, "import", 1}, {1, "undo one", 1}, {240, "import", 2}, {241, "undo", 2}}, 2, 2},
+	{"one undone report between two undone imports", []undoStep{{0, "import", 1}, {1, "undo", 1}, {240, "import", 2}, {241, "undo one", 2}, {480, "import", 3}, {481, "undo", 3}}, 2 + 30, 3},
+	{"reports lifted as false before an undone import", []undoStep{{0, "import", 1}, {1, "lift two", 1}, {240, "import", 2}, {241, "undo", 2}}, 2, 2},
+	{"an import of which some reports are lifted as false, and then all undone", []undoStep{{0, "import", 1}, {1, "lift two", 1}, {2, "undo", 1}}, 1, 1},
 }
 
 type undoStep struct {
@@ -36,10 +36,16 @@ type undoStep struct {
 }
 
 func TestUndoPenalties(t *testing.T) {
+	t.Run("protocol 8", func(t *testing.T) { testUndoPenalties(t, 8) })
+	t.Run("protocol 9", func(t *testing.T) { testUndoPenalties(t, 9) })
+}
+
+func testUndoPenalties(t *testing.T, protocol uint32) {
 	const reportsPerImport = 30
 	for _, c := range undoScenarios {
 		t.Run(c.name, func(t *testing.T) {
-			network, firstListings := newNetworkAtNewestProtocol(t), map[int]ListingID{}
+			network, firstListings := newTestNetwork(t), map[int]ListingID{}
+			network.raiseProtocol(protocol)
 			start := network.now
 			network.confirmAll(wallet, network.reportMany(acquirer, 0, 20)...)
 			for _, s := range c.steps {
@@ -57,15 +63,16 @@ func TestUndoPenalties(t *testing.T) {
 					t.Fatalf("step %q is unknown", s.action)
 				}
 			}
-			if r := network.reputation(acquirer); r.Errors != c.wantErrors {
-				t.Errorf("got Errors = %d, want %d: %+v", r.Errors, c.wantErrors, r)
+			want := map[uint32]uint64{8: c.wantErrors8, 9: c.wantErrors9}[protocol]
+			if r := network.reputation(acquirer); r.Errors != want {
+				t.Errorf("got Errors = %d, want %d: %+v", r.Errors, want, r)
 			}
 		})
 	}
 }
 
-// undoAndVerifyPrediction undoes the first count listings of a command, and verifies that AfterUndo
-// predicted the resulting precision.
+// undoAndVerifyPrediction undoes the first count listings of a command, and verifies that the
+// resulting precision was predicted.
 func (network *testNetwork) undoAndVerifyPrediction(first ListingID, count int) {
 	network.t.Helper()
 	p, predicted := PolicyOf(ProtocolVersion), network.reputation(acquirer)
@@ -74,8 +81,12 @@ func (network *testNetwork) undoAndVerifyPrediction(first ListingID, count int) 
 		if err != nil || l == nil {
 			network.t.Fatalf("listing %d: %v, %v", n, l, err)
 		}
-		if !l.State.Terminal() {
+		switch net, _ := LoadNetwork(network.state); {
+		case l.State.Terminal():
+		case net.Protocol == 8:
 			predicted = predicted.AfterUndo(l, network.now)
+		default:
+			predicted = predicted.AfterTakingBack(l, network.now)
 		}
 	}
 	network.undoAll(acquirer, 1, count, false, first)

@@ -80,7 +80,7 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 	case KindRemoveNode:
 		return &RemoveNode{Node: drawID(t)}
 	case KindListings:
-		return &Listings{}
+		return drawListings(t)
 	case KindPublishRules:
 		return &PublishRules{Hash: drawHash(t)}
 	case KindActivateRules:
@@ -113,6 +113,10 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 		return p
 	case KindProtect:
 		return &Protect{}
+	case KindEndImport:
+		return &EndImport{Import: drawID(t)}
+	case KindStrikeErrors:
+		return &StrikeErrors{Reporter: drawID(t), Count: rapid.Uint64().Draw(t, "count"), Comment: name()}
 	case KindRollbackPolicy:
 		return &RollbackPolicy{From: u32()}
 	case KindSetPurposes:
@@ -126,6 +130,18 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 	default:
 		return drawLaterParams(t, kind)
 	}
+}
+
+func drawListings(t *rapid.T) *Listings {
+	p := &Listings{}
+	if rapid.Bool().Draw(t, "suspends an import") {
+		from := uint64(rapid.Uint32().Draw(t, "from"))
+		p.SuspendedImport = LeafRange{from, from + rapid.Uint64Range(1, 1000).Draw(t, "leaves")}
+	}
+	if rapid.Bool().Draw(t, "is part of an import") {
+		p.Import = drawID(t)
+	}
+	return p
 }
 
 // drawLaterParams draws the fields of commands that came with protocol 3 or later.

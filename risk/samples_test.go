@@ -121,6 +121,8 @@ func sampleParams() []Params {
 		&RollbackPolicy{From: 0x0102},
 		&SetPurposes{Reporter: acquirer.id, From: PurposeScreening | PurposeAML, To: PurposeOnboarding, Comment: "协议 2026/17"},
 		&Extend{Size: 0x0102, Time: foundingTime, Expiry: foundingTime + 30*day, SourceDate: foundingTime - day, Listings: []ListingID{{Leaf: 77}, {Leaf: 77, Item: 9}, {Leaf: 78, Item: 3}}},
+		&EndImport{Import: ID{0x0e, 15: 1}},
+		&StrikeErrors{Reporter: acquirer.id, Count: 0x0102, Comment: "决定 2027/3"},
 		&ReplaceHubKeys{Until: foundingTime + day, Keys: []PublicKey{spare}, Ended: []ID{{1}, {2}}, Absent: []ID{{3}}, Consent: []Consent{{Node: ID{4}, Signature: [64]byte{5, 63: 6}}}},
 	}
 }
@@ -258,5 +260,16 @@ func sampleRecords() map[string]record {
 		"revocation":        &Revocation{Fingerprint: Hash{0x0c, 31: 1}, At: foundingTime, Reason: "stolen"},
 		"institution_codes": new(sampleCodes()),
 		"remembered":        &CommandOutcome{ID: Hash{6}, Leaf: 5, NotAfter: foundingTime + hour, Outcomes: sampleLeaves()["accepted"].Outcomes},
+	}
+}
+
+func recordsOfProtocol9() map[string]record {
+	return map[string]record{
+		"reputation_9": &Reputation{Reporter: acquirer.id, Reported: 0x0102, Errors: 0x0304, hasPenaltyList: true,
+			penalties: encodePenalties([]penalty{{foundingTime + day, 0x0304, penaltyImport, foundingTime + 1, foundingTime + 2}})},
+		"older_errors": &olderErrorsExpiry{until: foundingTime + yearMillis},
+		"open_imports": &openImports{reporter: acquirer.id, list: []openImport{{ID{0x0e, 15: 1}, 0x0102, foundingTime}}},
+		"listing_suspended_import": &Listing{ID: ListingID{Leaf: 77, Item: 3}, Reporter: acquirer.id, State: Suspended,
+			Cause: ItemID{Leaf: 0x0305}, SuspendedImport: LeafRange{0x0102, 0x0304}},
 	}
 }

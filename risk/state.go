@@ -56,7 +56,8 @@ type stateMachine struct {
 	recorded []Outcome // outcomes stored in the ledger; set only in a replay, see [Step]
 	outcomes []Outcome // one for each item, or for each other part of the command
 
-	suspendedItemIndexes []uint16 // see [Result.Suspended]
+	suspendedItemIndexes []uint16  // see [Result.Suspended]
+	suspendedImport      LeafRange // see [Listings.SuspendedImport]
 
 	delayStarts []int64 // start of the settlement delay per item; nil if no report concerns prepayments
 	policy      *Policy // only set together with delayStarts

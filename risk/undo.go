@@ -122,6 +122,11 @@ func (u *listingUndo) readListing(id ListingID) (*listingWithHistory, error) {
 		return nil, err
 	}
 	for _, e := range member.earlier {
+		// Under protocol 8, an expired version stays usable until a command happens to remove it.
+		if e.Until <= u.now && u.net.Protocol >= firstProtocolWithImportMarks {
+			isComplete = false
+			break
+		}
 		if u.coversLeaf(e.Leaf) {
 			member.previous = &e.Listing
 		} else {

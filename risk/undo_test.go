@@ -144,7 +144,8 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 // After any import is undone, payment checks must see the same data as before the import.
 func TestUndoRevertsRandomImports(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		network := newNetworkAtProtocol8(rt)
+		network := newTestNetwork(rt)
+		network.raiseProtocol(rapid.Uint32Range(8, ProtocolVersion).Draw(rt, "protocol"))
 		for range rapid.IntRange(1, 5).Draw(rt, "before") {
 			network.apply(drawImport(rt, network))
 			network.now += rapid.SampledFrom([]int64{minute, 5 * day}).Draw(rt, "pause")

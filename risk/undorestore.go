@@ -23,7 +23,11 @@ func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory) 
 		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
 		next.setExpiry(member.previous.reporterExpiry())
-		u.keepSuspension(&next, current)
+		if u.net.Protocol >= firstProtocolWithImportMarks {
+			u.applyLatestSuspension(&next, olderListings)
+		} else {
+			u.keepSuspension(&next, current)
+		}
 		if err := u.restoreListing(member, &next); err != nil {
 			return err
 		}
@@ -31,9 +35,8 @@ func (u *listingUndo) restoreOlderListings(olderListings []*listingWithHistory) 
 	return nil
 }
 
-// keepSuspension copies a later suspension or resumption from current to next, the version being
-// restored. Only the hub (the network's operator) can suspend listings, so a suspension is dropped
-// if the hub itself sends the undo.
+// keepSuspension is applyLatestSuspension for protocol 8. It copies a later suspension or resumption
+// from current to next, the version being restored. A suspension is dropped if the hub sends the undo.
 func (u *listingUndo) keepSuspension(next, current *Listing) {
 	switch {
 	case current == nil:

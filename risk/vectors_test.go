@@ -33,10 +33,13 @@ func vectors() map[string]string {
 	for name, item := range itemsAddedAfterProtocol1() {
 		put("item/"+name, item.appendTo(nil))
 	}
+	put("params/listings_of_import", (&Listings{SuspendedImport: LeafRange{0x0102, 0x0304}, Import: ID{0x0e, 15: 1}}).appendTo(nil))
 	for name, l := range sampleLeaves() {
 		put("leaf/"+name, l.Encode())
 	}
-	for name, rec := range sampleRecords() {
+	records := sampleRecords()
+	maps.Copy(records, recordsOfProtocol9())
+	for name, rec := range records {
 		put("record/"+name+"/key", rec.key())
 		put("record/"+name+"/value", rec.appendTo(nil))
 	}

@@ -56,7 +56,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 			continue
 		}
 		report := s.Report()
-		precision := p.Precision(report.Reputation)
+		precision := p.precisionAt(&report.Reputation, now)
 		w.Precision = min(w.Precision, precision)
 		if p.hasCaseEnded(now, report, all) || p.isAtRest(&s.Listing) || s.Source != nil && p.isAtRest(&report.Listing) {
 			w.ReviewDue = true
@@ -114,7 +114,15 @@ func (p *Policy) weighReport(now int64, s *ListingDetail, precision uint16) int6
 	return weight * (2*fade - age) / (2 * fade)
 }
 
-// Precision returns how often a reporter is right, per mille.
+// precisionAt is Precision(r.At(now)), without copying the reputation.
+func (p *Policy) precisionAt(r *Reputation, now int64) uint16 {
+	_, expiredErrors := r.penalties.withoutExpired(now)
+	errors := saturatingSub(r.Errors, expiredErrors)
+	return p.precision(r.goodReportsWith(errors), errors)
+}
+
+// Precision returns how often a reporter is right, per mille. To leave out expired errors, pass the
+// result of [Reputation.At].
 func (p *Policy) Precision(r Reputation) uint16 { return p.precision(r.GoodReports(), r.Errors) }
 
 func (p *Policy) precision(good, errors uint64) uint16 {

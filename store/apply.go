@@ -66,6 +66,9 @@ type TransactionChanges struct {
 
 	ScopesChanged, EpochsChanged, RulesChanged, NodesChanged, RevocationsChanged, InstitutionsChanged, PolicyChanged, ProtectionsChanged bool
 	PermitsChanged                                                                                                                       bool // also set if products or institution codes changed
+
+	ReputationsChanged bool
+	SuspensionsChanged bool // a listing has changed that is or was suspended
 }
 
 // Apply applies entries in order, and returns a result for each. It skips entries that were already
@@ -279,6 +282,8 @@ func (c *stateTxn) commit() error {
 		RulesChanged: c.changed[risk.TableRulesHead] || c.changed[risk.TableRulesActivation] || c.changed[risk.TableStagedRules], NodesChanged: c.changed[risk.TableNodes],
 		RevocationsChanged: c.changed[risk.TableRevocations], InstitutionsChanged: c.changed[risk.TableInstitutions],
 		PolicyChanged:      c.changed[risk.TablePolicy] || c.changed[risk.TableNetwork], // the protocol determines the built-in policy
+		ReputationsChanged: c.changed[risk.TableReputations],
+		SuspensionsChanged: c.hasChangedSuspension,
 		ProtectionsChanged: c.changed[risk.TableProtections],
 		PermitsChanged:     c.changed[risk.TablePermits] || c.changed[risk.TableProducts] || c.changed[risk.TableInstitutionCodes],
 	})

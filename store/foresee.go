@@ -48,6 +48,16 @@ func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err err
 	return nodes, err
 }
 
+// PreviewUndo adds one command to a preview, and returns its outcomes. It does not change the state,
+// and may run concurrently with Apply.
+func (s *Store) PreviewUndo(p *risk.UndoPreview, author risk.ID, undo *risk.Undo, now int64) (outcomes []risk.Outcome, err error) {
+	err = s.preview(func(c *stateTxn, m *meta) error {
+		outcomes, err = p.Apply(c, author, undo, m.head.Size, now)
+		return err
+	})
+	return outcomes, err
+}
+
 // touchesNodes reports whether an entry can change node records. Bulky commands, such as those that
 // publish listings or rules, cannot.
 func touchesNodes(e *Entry) bool {
@@ -63,7 +73,7 @@ func touchesNodes(e *Entry) bool {
 		return true
 	}
 	switch command.Params.Kind() {
-	case risk.KindListings, risk.KindPublishRules, risk.KindFeedback, risk.KindProtect, risk.KindUndo, risk.KindExtend:
+	case risk.KindListings, risk.KindPublishRules, risk.KindFeedback, risk.KindProtect, risk.KindUndo, risk.KindExtend, risk.KindEndImport:
 		return false
 	}
 	return true

@@ -44,7 +44,7 @@ const (
 )
 
 // tables lists the first key byte of each record table, in sorted order.
-var tables = []byte("ABCDEFGKLMQRSTWcdehijklnoprstuvwy")
+var tables = []byte("ABCDEFGIKLMQRSTUWcdehijklnoprstuvwy")
 
 // isCachedTable reports whether a table is also kept in memory. Every command reads these tables, and
 // they do not grow with the number of listings.

@@ -62,22 +62,27 @@ func (m *meta) cloneForTxn() *meta {
 //   - Format 6 is format 5 with a new number, so that programs for network protocol 7 or older
 //     refuse it. A store switches to it in the transaction that raises the protocol to 8. Until
 //     then, an operator can go back to an older program.
+//   - Format 7 does the same for protocol 9, whose new tables older programs would take for damage.
 const (
 	metaFormat          = 5                                   // up to protocol 7
-	metaFormatProtocol8 = 6                                   // from protocol 8 on
+	metaFormatProtocol8 = 6                                   // protocol 8
+	metaFormatProtocol9 = 7                                   // from protocol 9 on
 	metaUint64Count     = 8                                   // number of u64 fields in an encoded meta
 	metaFixedBytes      = 1 + metaUint64Count*8 + lthash.Size // bytes before the variable-length fields
 )
 
 // formatOf returns the storage format for a version of the network protocol.
 func formatOf(protocol uint32) uint8 {
-	if protocol >= firstProtocolWithFormat6 {
+	switch {
+	case protocol >= firstProtocolWithFormat7:
+		return metaFormatProtocol9
+	case protocol >= firstProtocolWithFormat6:
 		return metaFormatProtocol8
 	}
 	return metaFormat
 }
 
-const firstProtocolWithFormat6 = 8
+const firstProtocolWithFormat6, firstProtocolWithFormat7 = 8, 9
 
 // encode returns the stored form of m. All integers are big-endian.
 //
@@ -108,8 +113,8 @@ func decodeMeta(b []byte) (*meta, error) {
 	if len(b) < metaFixedBytes {
 		return nil, errMeta
 	}
-	if b[0] != metaFormat && b[0] != metaFormatProtocol8 {
-		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d and %d; start the program that wrote it, or remove the state and raft directories from the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol8)
+	if b[0] < metaFormat || b[0] > metaFormatProtocol9 {
+		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d to %d; start the program that wrote it, or remove the state and raft directories from the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol9)
 	}
 	var numbers [metaUint64Count]uint64
 	for i := range numbers {

@@ -243,7 +243,11 @@ func (s *Store) FormerPolicy() (*risk.FormerPolicy, error) { return risk.LoadFor
 
 // Reputations returns the report and error counts of every reporter.
 func (s *Store) Reputations() ([]*risk.Reputation, error) {
-	return collect(s, risk.TableReputations, risk.ReadReputation)
+	state := s.state()
+	return collect(s, risk.TableReputations, func(key, _ []byte) (*risk.Reputation, error) {
+		r, err := risk.LoadReputation(state, risk.ID(key[1:]))
+		return &r, err
+	})
 }
 
 // Reputation returns the counts of one reporter's reports and errors.

@@ -48,6 +48,8 @@ type stateTxn struct {
 	changed               map[byte]bool   // small tables that were changed
 	pendingInForceChanges []inForceChange // listing changes, for the count of listings in force
 
+	hasChangedSuspension bool // see [TransactionChanges.SuspensionsChanged]
+
 	replaying bool // set during a replay, when bodies may be missing
 
 	earliestDueTimes [dueSlots]int64
@@ -168,6 +170,9 @@ func (c *stateTxn) Put(ch risk.Change) error {
 	case risk.TableListings:
 		adjustRecordCount(&c.meta.listings, &ch)
 		c.pendingInForceChanges = append(c.pendingInForceChanges, newInForceChange(&ch))
+		if risk.IsSuspendedRecord(ch.Old) || risk.IsSuspendedRecord(ch.New) {
+			c.hasChangedSuspension = true
+		}
 	case risk.TableActs:
 		c.trackMeasureChange(&ch)
 	}

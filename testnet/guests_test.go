@@ -92,7 +92,7 @@ func (c *caller) wantAtEachDoor(pattern string, want bool) {
 func (c *caller) wantBulkReads(refusal string) {
 	c.t.Helper()
 	results := map[string]error{"bodies": c.get("/bodies/0"), "JSON": c.post("/risknet.v1.Registry/FindListings")}
-	for _, method := range []string{"ExportListings", "FindListings", "ListChanges"} {
+	for _, method := range []string{"ExportListings", "FindListings", "ListChanges", "PreviewUndo"} {
 		path := "/risknet.v1.Registry/" + method
 		stream, err := c.conn.NewStream(c.t.Context(), &grpc.StreamDesc{ServerStreams: true}, path)
 		if err != nil {

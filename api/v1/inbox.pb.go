@@ -174,6 +174,9 @@ type InboxEntry struct {
 	// link_asked: does a merchant's number belong to a case? link_passed to the hub, link_entered, link_refused, link_ended.
 	// link_requested: at the hub, an acquirer has answered yes.
 	// steps_conflict: two nodes of the institution have acknowledged steps that cannot both count.
+	// suspension_open: at the hub, count listings of one suspension are still suspended.
+	// member_takes_back: at the hub, a member has taken back count imports in 90 days, three or more.
+	// member_silenced: at the hub, count listings of a member stop no payment any more, because it has lost weight.
 	What string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
 	// new, taken or done. What happens to a done one makes it new again.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`

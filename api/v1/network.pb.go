@@ -2275,7 +2275,10 @@ type ListingChange struct {
 	// is current.
 	EndedBy string `protobuf:"bytes,6,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
 	// Set if it is one of several identifiers of a case.
-	CaseId        string `protobuf:"bytes,7,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	CaseId string `protobuf:"bytes,7,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
+	// Set while the listing is suspended as part of an import: that import's range of the ledger.
+	SuspendedFrom uint64 `protobuf:"varint,8,opt,name=suspended_from,json=suspendedFrom,proto3" json:"suspended_from,omitempty"`
+	SuspendedTo   uint64 `protobuf:"varint,9,opt,name=suspended_to,json=suspendedTo,proto3" json:"suspended_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2359,6 +2362,178 @@ func (x *ListingChange) GetCaseId() string {
 	return ""
 }
 
+func (x *ListingChange) GetSuspendedFrom() uint64 {
+	if x != nil {
+		return x.SuspendedFrom
+	}
+	return 0
+}
+
+func (x *ListingChange) GetSuspendedTo() uint64 {
+	if x != nil {
+		return x.SuspendedTo
+	}
+	return 0
+}
+
+// PreviewUndoRequest is one undo command. All requests of a call name the same reporter.
+type PreviewUndoRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reporting id whose changes are undone.
+	Reporter string `protobuf:"bytes,1,opt,name=reporter,proto3" json:"reporter,omitempty"`
+	// The hub would send the command, and not the reporter.
+	ByHub         bool     `protobuf:"varint,2,opt,name=by_hub,json=byHub,proto3" json:"by_hub,omitempty"`
+	From          uint64   `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
+	To            uint64   `protobuf:"varint,4,opt,name=to,proto3" json:"to,omitempty"`
+	Abuse         bool     `protobuf:"varint,5,opt,name=abuse,proto3" json:"abuse,omitempty"`
+	Listings      []string `protobuf:"bytes,6,rep,name=listings,proto3" json:"listings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewUndoRequest) Reset() {
+	*x = PreviewUndoRequest{}
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewUndoRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewUndoRequest) ProtoMessage() {}
+
+func (x *PreviewUndoRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewUndoRequest.ProtoReflect.Descriptor instead.
+func (*PreviewUndoRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PreviewUndoRequest) GetReporter() string {
+	if x != nil {
+		return x.Reporter
+	}
+	return ""
+}
+
+func (x *PreviewUndoRequest) GetByHub() bool {
+	if x != nil {
+		return x.ByHub
+	}
+	return false
+}
+
+func (x *PreviewUndoRequest) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *PreviewUndoRequest) GetTo() uint64 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+func (x *PreviewUndoRequest) GetAbuse() bool {
+	if x != nil {
+		return x.Abuse
+	}
+	return false
+}
+
+func (x *PreviewUndoRequest) GetListings() []string {
+	if x != nil {
+		return x.Listings
+	}
+	return nil
+}
+
+type PreviewUndoResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each listing of the request.
+	Outcomes []*Outcome `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	// In the last message: the reporter's precision before and after the commands, in per mille.
+	Precision      uint32 `protobuf:"varint,2,opt,name=precision,proto3" json:"precision,omitempty"`
+	PrecisionAfter uint32 `protobuf:"varint,3,opt,name=precision_after,json=precisionAfter,proto3" json:"precision_after,omitempty"`
+	// In the last message: how many of the reporter's other listings would stop no payment any more.
+	Silenced      uint64 `protobuf:"varint,4,opt,name=silenced,proto3" json:"silenced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewUndoResponse) Reset() {
+	*x = PreviewUndoResponse{}
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewUndoResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewUndoResponse) ProtoMessage() {}
+
+func (x *PreviewUndoResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewUndoResponse.ProtoReflect.Descriptor instead.
+func (*PreviewUndoResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *PreviewUndoResponse) GetOutcomes() []*Outcome {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+func (x *PreviewUndoResponse) GetPrecision() uint32 {
+	if x != nil {
+		return x.Precision
+	}
+	return 0
+}
+
+func (x *PreviewUndoResponse) GetPrecisionAfter() uint32 {
+	if x != nil {
+		return x.PrecisionAfter
+	}
+	return 0
+}
+
+func (x *PreviewUndoResponse) GetSilenced() uint64 {
+	if x != nil {
+		return x.Silenced
+	}
+	return 0
+}
+
 type RuleSetsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2367,7 +2542,7 @@ type RuleSetsRequest struct {
 
 func (x *RuleSetsRequest) Reset() {
 	*x = RuleSetsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2554,7 @@ func (x *RuleSetsRequest) String() string {
 func (*RuleSetsRequest) ProtoMessage() {}
 
 func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[29]
+	mi := &file_risknet_v1_network_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2567,7 @@ func (x *RuleSetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsRequest.ProtoReflect.Descriptor instead.
 func (*RuleSetsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{29}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
 }
 
 type RuleSetsResponse struct {
@@ -2418,7 +2593,7 @@ type RuleSetsResponse struct {
 
 func (x *RuleSetsResponse) Reset() {
 	*x = RuleSetsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2430,7 +2605,7 @@ func (x *RuleSetsResponse) String() string {
 func (*RuleSetsResponse) ProtoMessage() {}
 
 func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[30]
+	mi := &file_risknet_v1_network_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2443,7 +2618,7 @@ func (x *RuleSetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSetsResponse.ProtoReflect.Descriptor instead.
 func (*RuleSetsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{30}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RuleSetsResponse) GetRuleSets() []*RuleSet {
@@ -2519,7 +2694,7 @@ type StagedRules struct {
 
 func (x *StagedRules) Reset() {
 	*x = StagedRules{}
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2706,7 @@ func (x *StagedRules) String() string {
 func (*StagedRules) ProtoMessage() {}
 
 func (x *StagedRules) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[31]
+	mi := &file_risknet_v1_network_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2719,7 @@ func (x *StagedRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedRules.ProtoReflect.Descriptor instead.
 func (*StagedRules) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{31}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StagedRules) GetVersion() uint32 {
@@ -2593,7 +2768,7 @@ type RuleOff struct {
 
 func (x *RuleOff) Reset() {
 	*x = RuleOff{}
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2780,7 @@ func (x *RuleOff) String() string {
 func (*RuleOff) ProtoMessage() {}
 
 func (x *RuleOff) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[32]
+	mi := &file_risknet_v1_network_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2793,7 @@ func (x *RuleOff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleOff.ProtoReflect.Descriptor instead.
 func (*RuleOff) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{32}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RuleOff) GetRule() string {
@@ -2648,7 +2823,7 @@ type RuleSet struct {
 
 func (x *RuleSet) Reset() {
 	*x = RuleSet{}
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2835,7 @@ func (x *RuleSet) String() string {
 func (*RuleSet) ProtoMessage() {}
 
 func (x *RuleSet) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[33]
+	mi := &file_risknet_v1_network_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2848,7 @@ func (x *RuleSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSet.ProtoReflect.Descriptor instead.
 func (*RuleSet) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{33}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RuleSet) GetVersion() uint32 {
@@ -2720,7 +2895,7 @@ type RuleSourceRequest struct {
 
 func (x *RuleSourceRequest) Reset() {
 	*x = RuleSourceRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +2907,7 @@ func (x *RuleSourceRequest) String() string {
 func (*RuleSourceRequest) ProtoMessage() {}
 
 func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[34]
+	mi := &file_risknet_v1_network_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +2920,7 @@ func (x *RuleSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceRequest.ProtoReflect.Descriptor instead.
 func (*RuleSourceRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{34}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RuleSourceRequest) GetVersion() uint32 {
@@ -2765,7 +2940,7 @@ type RuleSourceResponse struct {
 
 func (x *RuleSourceResponse) Reset() {
 	*x = RuleSourceResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2952,7 @@ func (x *RuleSourceResponse) String() string {
 func (*RuleSourceResponse) ProtoMessage() {}
 
 func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[35]
+	mi := &file_risknet_v1_network_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2965,7 @@ func (x *RuleSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleSourceResponse.ProtoReflect.Descriptor instead.
 func (*RuleSourceResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{35}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RuleSourceResponse) GetSource() []byte {
@@ -2815,7 +2990,7 @@ type InstitutionsRequest struct {
 
 func (x *InstitutionsRequest) Reset() {
 	*x = InstitutionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +3002,7 @@ func (x *InstitutionsRequest) String() string {
 func (*InstitutionsRequest) ProtoMessage() {}
 
 func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[36]
+	mi := &file_risknet_v1_network_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +3015,7 @@ func (x *InstitutionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{36}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
 }
 
 type InstitutionsResponse struct {
@@ -2852,7 +3027,7 @@ type InstitutionsResponse struct {
 
 func (x *InstitutionsResponse) Reset() {
 	*x = InstitutionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2864,7 +3039,7 @@ func (x *InstitutionsResponse) String() string {
 func (*InstitutionsResponse) ProtoMessage() {}
 
 func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[37]
+	mi := &file_risknet_v1_network_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2877,7 +3052,7 @@ func (x *InstitutionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionsResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{37}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *InstitutionsResponse) GetInstitutions() []*Institution {
@@ -2915,7 +3090,7 @@ type Institution struct {
 
 func (x *Institution) Reset() {
 	*x = Institution{}
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2927,7 +3102,7 @@ func (x *Institution) String() string {
 func (*Institution) ProtoMessage() {}
 
 func (x *Institution) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[38]
+	mi := &file_risknet_v1_network_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2940,7 +3115,7 @@ func (x *Institution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Institution.ProtoReflect.Descriptor instead.
 func (*Institution) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{38}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Institution) GetReporter() string {
@@ -3041,7 +3216,7 @@ type AuthorKey struct {
 
 func (x *AuthorKey) Reset() {
 	*x = AuthorKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3228,7 @@ func (x *AuthorKey) String() string {
 func (*AuthorKey) ProtoMessage() {}
 
 func (x *AuthorKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[39]
+	mi := &file_risknet_v1_network_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3241,7 @@ func (x *AuthorKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorKey.ProtoReflect.Descriptor instead.
 func (*AuthorKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{39}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AuthorKey) GetId() string {
@@ -3105,7 +3280,7 @@ type PolicyRequest struct {
 
 func (x *PolicyRequest) Reset() {
 	*x = PolicyRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3117,7 +3292,7 @@ func (x *PolicyRequest) String() string {
 func (*PolicyRequest) ProtoMessage() {}
 
 func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[40]
+	mi := &file_risknet_v1_network_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3130,7 +3305,7 @@ func (x *PolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyRequest.ProtoReflect.Descriptor instead.
 func (*PolicyRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{40}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
 }
 
 type PolicyResponse struct {
@@ -3147,7 +3322,7 @@ type PolicyResponse struct {
 
 func (x *PolicyResponse) Reset() {
 	*x = PolicyResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3334,7 @@ func (x *PolicyResponse) String() string {
 func (*PolicyResponse) ProtoMessage() {}
 
 func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[41]
+	mi := &file_risknet_v1_network_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3347,7 @@ func (x *PolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyResponse.ProtoReflect.Descriptor instead.
 func (*PolicyResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{41}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PolicyResponse) GetPolicy() []byte {
@@ -3204,7 +3379,7 @@ type LivesRequest struct {
 
 func (x *LivesRequest) Reset() {
 	*x = LivesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3216,7 +3391,7 @@ func (x *LivesRequest) String() string {
 func (*LivesRequest) ProtoMessage() {}
 
 func (x *LivesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[42]
+	mi := &file_risknet_v1_network_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3229,7 +3404,7 @@ func (x *LivesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesRequest.ProtoReflect.Descriptor instead.
 func (*LivesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{42}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
 }
 
 type LivesResponse struct {
@@ -3243,7 +3418,7 @@ type LivesResponse struct {
 
 func (x *LivesResponse) Reset() {
 	*x = LivesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3430,7 @@ func (x *LivesResponse) String() string {
 func (*LivesResponse) ProtoMessage() {}
 
 func (x *LivesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[43]
+	mi := &file_risknet_v1_network_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3443,7 @@ func (x *LivesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LivesResponse.ProtoReflect.Descriptor instead.
 func (*LivesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{43}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LivesResponse) GetLives() []*Life {
@@ -3296,7 +3471,7 @@ type Life struct {
 
 func (x *Life) Reset() {
 	*x = Life{}
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3308,7 +3483,7 @@ func (x *Life) String() string {
 func (*Life) ProtoMessage() {}
 
 func (x *Life) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[44]
+	mi := &file_risknet_v1_network_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3496,7 @@ func (x *Life) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Life.ProtoReflect.Descriptor instead.
 func (*Life) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{44}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Life) GetCode() uint32 {
@@ -3346,7 +3521,7 @@ type InstitutionCodesRequest struct {
 
 func (x *InstitutionCodesRequest) Reset() {
 	*x = InstitutionCodesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +3533,7 @@ func (x *InstitutionCodesRequest) String() string {
 func (*InstitutionCodesRequest) ProtoMessage() {}
 
 func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[45]
+	mi := &file_risknet_v1_network_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +3546,7 @@ func (x *InstitutionCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesRequest.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{45}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
 }
 
 type InstitutionCodesResponse struct {
@@ -3383,7 +3558,7 @@ type InstitutionCodesResponse struct {
 
 func (x *InstitutionCodesResponse) Reset() {
 	*x = InstitutionCodesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3570,7 @@ func (x *InstitutionCodesResponse) String() string {
 func (*InstitutionCodesResponse) ProtoMessage() {}
 
 func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[46]
+	mi := &file_risknet_v1_network_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3583,7 @@ func (x *InstitutionCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodesResponse.ProtoReflect.Descriptor instead.
 func (*InstitutionCodesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{46}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *InstitutionCodesResponse) GetCodes() *InstitutionCodes {
@@ -3433,7 +3608,7 @@ type InstitutionCodes struct {
 
 func (x *InstitutionCodes) Reset() {
 	*x = InstitutionCodes{}
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3620,7 @@ func (x *InstitutionCodes) String() string {
 func (*InstitutionCodes) ProtoMessage() {}
 
 func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[47]
+	mi := &file_risknet_v1_network_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3633,7 @@ func (x *InstitutionCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCodes.ProtoReflect.Descriptor instead.
 func (*InstitutionCodes) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{47}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *InstitutionCodes) GetVersion() uint32 {
@@ -3494,7 +3669,7 @@ type InstitutionCode struct {
 
 func (x *InstitutionCode) Reset() {
 	*x = InstitutionCode{}
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3506,7 +3681,7 @@ func (x *InstitutionCode) String() string {
 func (*InstitutionCode) ProtoMessage() {}
 
 func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[48]
+	mi := &file_risknet_v1_network_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3519,7 +3694,7 @@ func (x *InstitutionCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionCode.ProtoReflect.Descriptor instead.
 func (*InstitutionCode) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{48}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *InstitutionCode) GetKinds() []string {
@@ -3548,7 +3723,7 @@ type InstitutionName struct {
 
 func (x *InstitutionName) Reset() {
 	*x = InstitutionName{}
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3560,7 +3735,7 @@ func (x *InstitutionName) String() string {
 func (*InstitutionName) ProtoMessage() {}
 
 func (x *InstitutionName) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[49]
+	mi := &file_risknet_v1_network_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3573,7 +3748,7 @@ func (x *InstitutionName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstitutionName.ProtoReflect.Descriptor instead.
 func (*InstitutionName) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{49}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *InstitutionName) GetName() string {
@@ -3598,7 +3773,7 @@ type ProtectionsRequest struct {
 
 func (x *ProtectionsRequest) Reset() {
 	*x = ProtectionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3610,7 +3785,7 @@ func (x *ProtectionsRequest) String() string {
 func (*ProtectionsRequest) ProtoMessage() {}
 
 func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[50]
+	mi := &file_risknet_v1_network_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3623,7 +3798,7 @@ func (x *ProtectionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsRequest.ProtoReflect.Descriptor instead.
 func (*ProtectionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{50}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
 }
 
 type ProtectionsResponse struct {
@@ -3636,7 +3811,7 @@ type ProtectionsResponse struct {
 
 func (x *ProtectionsResponse) Reset() {
 	*x = ProtectionsResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3648,7 +3823,7 @@ func (x *ProtectionsResponse) String() string {
 func (*ProtectionsResponse) ProtoMessage() {}
 
 func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[51]
+	mi := &file_risknet_v1_network_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3661,7 +3836,7 @@ func (x *ProtectionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionsResponse.ProtoReflect.Descriptor instead.
 func (*ProtectionsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{51}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ProtectionsResponse) GetHead() *Head {
@@ -3699,7 +3874,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3711,7 +3886,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[52]
+	mi := &file_risknet_v1_network_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3724,7 +3899,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{52}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Protection) GetId() string {
@@ -3812,7 +3987,7 @@ type KeyringRequest struct {
 
 func (x *KeyringRequest) Reset() {
 	*x = KeyringRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +3999,7 @@ func (x *KeyringRequest) String() string {
 func (*KeyringRequest) ProtoMessage() {}
 
 func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[53]
+	mi := &file_risknet_v1_network_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +4012,7 @@ func (x *KeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringRequest.ProtoReflect.Descriptor instead.
 func (*KeyringRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{53}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
 }
 
 type KeyringResponse struct {
@@ -3857,7 +4032,7 @@ type KeyringResponse struct {
 
 func (x *KeyringResponse) Reset() {
 	*x = KeyringResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3869,7 +4044,7 @@ func (x *KeyringResponse) String() string {
 func (*KeyringResponse) ProtoMessage() {}
 
 func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[54]
+	mi := &file_risknet_v1_network_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3882,7 +4057,7 @@ func (x *KeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringResponse.ProtoReflect.Descriptor instead.
 func (*KeyringResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{54}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *KeyringResponse) GetKeys() []*TokenKey {
@@ -3930,7 +4105,7 @@ type TokenKey struct {
 
 func (x *TokenKey) Reset() {
 	*x = TokenKey{}
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3942,7 +4117,7 @@ func (x *TokenKey) String() string {
 func (*TokenKey) ProtoMessage() {}
 
 func (x *TokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[55]
+	mi := &file_risknet_v1_network_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3955,7 +4130,7 @@ func (x *TokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenKey.ProtoReflect.Descriptor instead.
 func (*TokenKey) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{55}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TokenKey) GetEpoch() uint32 {
@@ -3996,7 +4171,7 @@ type Override struct {
 
 func (x *Override) Reset() {
 	*x = Override{}
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4183,7 @@ func (x *Override) String() string {
 func (*Override) ProtoMessage() {}
 
 func (x *Override) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[56]
+	mi := &file_risknet_v1_network_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4196,7 @@ func (x *Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Override.ProtoReflect.Descriptor instead.
 func (*Override) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{56}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Override) GetKind() string {
@@ -4089,7 +4264,7 @@ type OverrideBatch struct {
 
 func (x *OverrideBatch) Reset() {
 	*x = OverrideBatch{}
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4101,7 +4276,7 @@ func (x *OverrideBatch) String() string {
 func (*OverrideBatch) ProtoMessage() {}
 
 func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[57]
+	mi := &file_risknet_v1_network_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4114,7 +4289,7 @@ func (x *OverrideBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatch.ProtoReflect.Descriptor instead.
 func (*OverrideBatch) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{57}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *OverrideBatch) GetOverrides() []*Override {
@@ -4134,7 +4309,7 @@ type OverrideBatchResponse struct {
 
 func (x *OverrideBatchResponse) Reset() {
 	*x = OverrideBatchResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4321,7 @@ func (x *OverrideBatchResponse) String() string {
 func (*OverrideBatchResponse) ProtoMessage() {}
 
 func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[58]
+	mi := &file_risknet_v1_network_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4334,7 @@ func (x *OverrideBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideBatchResponse.ProtoReflect.Descriptor instead.
 func (*OverrideBatchResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{58}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OverrideBatchResponse) GetChanged() uint32 {
@@ -4177,7 +4352,7 @@ type OverridesRequest struct {
 
 func (x *OverridesRequest) Reset() {
 	*x = OverridesRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4189,7 +4364,7 @@ func (x *OverridesRequest) String() string {
 func (*OverridesRequest) ProtoMessage() {}
 
 func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[59]
+	mi := &file_risknet_v1_network_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4202,7 +4377,7 @@ func (x *OverridesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesRequest.ProtoReflect.Descriptor instead.
 func (*OverridesRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{59}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
 }
 
 type OverridesResponse struct {
@@ -4214,7 +4389,7 @@ type OverridesResponse struct {
 
 func (x *OverridesResponse) Reset() {
 	*x = OverridesResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4226,7 +4401,7 @@ func (x *OverridesResponse) String() string {
 func (*OverridesResponse) ProtoMessage() {}
 
 func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[60]
+	mi := &file_risknet_v1_network_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4239,7 +4414,7 @@ func (x *OverridesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverridesResponse.ProtoReflect.Descriptor instead.
 func (*OverridesResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{60}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OverridesResponse) GetOverrides() []*Override {
@@ -4264,7 +4439,7 @@ type NodeStatusRequest struct {
 
 func (x *NodeStatusRequest) Reset() {
 	*x = NodeStatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4276,7 +4451,7 @@ func (x *NodeStatusRequest) String() string {
 func (*NodeStatusRequest) ProtoMessage() {}
 
 func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[61]
+	mi := &file_risknet_v1_network_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4289,7 +4464,7 @@ func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*NodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{61}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *NodeStatusRequest) GetNode() string {
@@ -4377,7 +4552,7 @@ type NodeStatusResponse struct {
 
 func (x *NodeStatusResponse) Reset() {
 	*x = NodeStatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4389,7 +4564,7 @@ func (x *NodeStatusResponse) String() string {
 func (*NodeStatusResponse) ProtoMessage() {}
 
 func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[62]
+	mi := &file_risknet_v1_network_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4402,7 +4577,7 @@ func (x *NodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*NodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{62}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NodeStatusResponse) GetName() string {
@@ -4623,7 +4798,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4635,7 +4810,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[63]
+	mi := &file_risknet_v1_network_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4648,7 +4823,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{63}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
 }
 
 type StatusResponse struct {
@@ -4662,7 +4837,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4674,7 +4849,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[64]
+	mi := &file_risknet_v1_network_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4687,7 +4862,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{64}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StatusResponse) GetRows() []*StatusRow {
@@ -4742,7 +4917,7 @@ type StatusRow struct {
 
 func (x *StatusRow) Reset() {
 	*x = StatusRow{}
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4754,7 +4929,7 @@ func (x *StatusRow) String() string {
 func (*StatusRow) ProtoMessage() {}
 
 func (x *StatusRow) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[65]
+	mi := &file_risknet_v1_network_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4767,7 +4942,7 @@ func (x *StatusRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRow.ProtoReflect.Descriptor instead.
 func (*StatusRow) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{65}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StatusRow) GetName() string {
@@ -4924,7 +5099,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4936,7 +5111,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[66]
+	mi := &file_risknet_v1_network_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4949,7 +5124,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{66}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReadIndexRequest) GetTimeMs() int64 {
@@ -4980,7 +5155,7 @@ type ReadIndexResponse struct {
 
 func (x *ReadIndexResponse) Reset() {
 	*x = ReadIndexResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4992,7 +5167,7 @@ func (x *ReadIndexResponse) String() string {
 func (*ReadIndexResponse) ProtoMessage() {}
 
 func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[67]
+	mi := &file_risknet_v1_network_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5005,7 +5180,7 @@ func (x *ReadIndexResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexResponse.ProtoReflect.Descriptor instead.
 func (*ReadIndexResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{67}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReadIndexResponse) GetIndex() uint64 {
@@ -5037,7 +5212,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5049,7 +5224,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[68]
+	mi := &file_risknet_v1_network_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5062,7 +5237,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{68}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
 }
 
 type BackupPart struct {
@@ -5074,7 +5249,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5086,7 +5261,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[69]
+	mi := &file_risknet_v1_network_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5099,7 +5274,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{69}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -5120,7 +5295,7 @@ type ConfirmBackupRequest struct {
 
 func (x *ConfirmBackupRequest) Reset() {
 	*x = ConfirmBackupRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5132,7 +5307,7 @@ func (x *ConfirmBackupRequest) String() string {
 func (*ConfirmBackupRequest) ProtoMessage() {}
 
 func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[70]
+	mi := &file_risknet_v1_network_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5145,7 +5320,7 @@ func (x *ConfirmBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{70}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ConfirmBackupRequest) GetSize() uint64 {
@@ -5172,7 +5347,7 @@ type ConfirmBackupResponse struct {
 
 func (x *ConfirmBackupResponse) Reset() {
 	*x = ConfirmBackupResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5184,7 +5359,7 @@ func (x *ConfirmBackupResponse) String() string {
 func (*ConfirmBackupResponse) ProtoMessage() {}
 
 func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[71]
+	mi := &file_risknet_v1_network_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5197,7 +5372,7 @@ func (x *ConfirmBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBackupResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBackupResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{71}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ConfirmBackupResponse) GetMadeAtMs() int64 {
@@ -5217,7 +5392,7 @@ type WitnessRequest struct {
 
 func (x *WitnessRequest) Reset() {
 	*x = WitnessRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5229,7 +5404,7 @@ func (x *WitnessRequest) String() string {
 func (*WitnessRequest) ProtoMessage() {}
 
 func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[72]
+	mi := &file_risknet_v1_network_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5242,7 +5417,7 @@ func (x *WitnessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessRequest.ProtoReflect.Descriptor instead.
 func (*WitnessRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{72}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *WitnessRequest) GetNode() string {
@@ -5275,7 +5450,7 @@ type WitnessResponse struct {
 
 func (x *WitnessResponse) Reset() {
 	*x = WitnessResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5287,7 +5462,7 @@ func (x *WitnessResponse) String() string {
 func (*WitnessResponse) ProtoMessage() {}
 
 func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[73]
+	mi := &file_risknet_v1_network_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5300,7 +5475,7 @@ func (x *WitnessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WitnessResponse.ProtoReflect.Descriptor instead.
 func (*WitnessResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{73}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *WitnessResponse) GetServer() string {
@@ -5369,7 +5544,7 @@ type ChunkRequest struct {
 
 func (x *ChunkRequest) Reset() {
 	*x = ChunkRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5381,7 +5556,7 @@ func (x *ChunkRequest) String() string {
 func (*ChunkRequest) ProtoMessage() {}
 
 func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[74]
+	mi := &file_risknet_v1_network_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5394,7 +5569,7 @@ func (x *ChunkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkRequest.ProtoReflect.Descriptor instead.
 func (*ChunkRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{74}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ChunkRequest) GetBefore() uint64 {
@@ -5414,7 +5589,7 @@ type ChunkResponse struct {
 
 func (x *ChunkResponse) Reset() {
 	*x = ChunkResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5426,7 +5601,7 @@ func (x *ChunkResponse) String() string {
 func (*ChunkResponse) ProtoMessage() {}
 
 func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[75]
+	mi := &file_risknet_v1_network_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5439,7 +5614,7 @@ func (x *ChunkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkResponse.ProtoReflect.Descriptor instead.
 func (*ChunkResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{75}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ChunkResponse) GetChunk() []byte {
@@ -5460,7 +5635,7 @@ type ExceptionsRequest struct {
 
 func (x *ExceptionsRequest) Reset() {
 	*x = ExceptionsRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5647,7 @@ func (x *ExceptionsRequest) String() string {
 func (*ExceptionsRequest) ProtoMessage() {}
 
 func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[76]
+	mi := &file_risknet_v1_network_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5660,7 @@ func (x *ExceptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsRequest.ProtoReflect.Descriptor instead.
 func (*ExceptionsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{76}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ExceptionsRequest) GetSums() []uint64 {
@@ -5508,7 +5683,7 @@ type IdentityChecksRequest struct {
 
 func (x *IdentityChecksRequest) Reset() {
 	*x = IdentityChecksRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5520,7 +5695,7 @@ func (x *IdentityChecksRequest) String() string {
 func (*IdentityChecksRequest) ProtoMessage() {}
 
 func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[77]
+	mi := &file_risknet_v1_network_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5533,7 +5708,7 @@ func (x *IdentityChecksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IdentityChecksRequest.ProtoReflect.Descriptor instead.
 func (*IdentityChecksRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{77}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *IdentityChecksRequest) GetKnown() *ExceptionsRequest {
@@ -5564,7 +5739,7 @@ type ExceptionsPart struct {
 
 func (x *ExceptionsPart) Reset() {
 	*x = ExceptionsPart{}
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5576,7 +5751,7 @@ func (x *ExceptionsPart) String() string {
 func (*ExceptionsPart) ProtoMessage() {}
 
 func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[78]
+	mi := &file_risknet_v1_network_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5589,7 +5764,7 @@ func (x *ExceptionsPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionsPart.ProtoReflect.Descriptor instead.
 func (*ExceptionsPart) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{78}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ExceptionsPart) GetGroups() []*ExceptionGroup {
@@ -5640,7 +5815,7 @@ type ExceptionGroup struct {
 
 func (x *ExceptionGroup) Reset() {
 	*x = ExceptionGroup{}
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5652,7 +5827,7 @@ func (x *ExceptionGroup) String() string {
 func (*ExceptionGroup) ProtoMessage() {}
 
 func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[79]
+	mi := &file_risknet_v1_network_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5665,7 +5840,7 @@ func (x *ExceptionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExceptionGroup.ProtoReflect.Descriptor instead.
 func (*ExceptionGroup) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{79}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ExceptionGroup) GetKind() string {
@@ -5762,7 +5937,7 @@ type CosignRequest struct {
 
 func (x *CosignRequest) Reset() {
 	*x = CosignRequest{}
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5949,7 @@ func (x *CosignRequest) String() string {
 func (*CosignRequest) ProtoMessage() {}
 
 func (x *CosignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[80]
+	mi := &file_risknet_v1_network_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +5962,7 @@ func (x *CosignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignRequest.ProtoReflect.Descriptor instead.
 func (*CosignRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{80}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CosignRequest) GetCheckpoint() []byte {
@@ -5811,7 +5986,7 @@ type CosignResponse struct {
 
 func (x *CosignResponse) Reset() {
 	*x = CosignResponse{}
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5823,7 +5998,7 @@ func (x *CosignResponse) String() string {
 func (*CosignResponse) ProtoMessage() {}
 
 func (x *CosignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_network_proto_msgTypes[81]
+	mi := &file_risknet_v1_network_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5836,7 +6011,7 @@ func (x *CosignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CosignResponse.ProtoReflect.Descriptor instead.
 func (*CosignResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_network_proto_rawDescGZIP(), []int{81}
+	return file_risknet_v1_network_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CosignResponse) GetLine() string {
@@ -6045,7 +6220,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x06source\x18\x05 \x01(\tR\x06source\x12%\n" +
 	"\x0eother_reporter\x18\x06 \x01(\tR\rotherReporter\x12\x1c\n" +
 	"\tprecision\x18\a \x01(\rR\tprecision\x12'\n" +
-	"\x0fprecision_after\x18\b \x01(\rR\x0eprecisionAfter\"\xbe\x01\n" +
+	"\x0fprecision_after\x18\b \x01(\rR\x0eprecisionAfter\"\x88\x02\n" +
 	"\rListingChange\x12\x18\n" +
 	"\alisting\x18\x01 \x01(\tR\alisting\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12\x12\n" +
@@ -6054,7 +6229,21 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\n" +
 	"words_leaf\x18\x05 \x01(\x04R\twordsLeaf\x12\x19\n" +
 	"\bended_by\x18\x06 \x01(\tR\aendedBy\x12\x17\n" +
-	"\acase_id\x18\a \x01(\tR\x06caseId\"\x11\n" +
+	"\acase_id\x18\a \x01(\tR\x06caseId\x12%\n" +
+	"\x0esuspended_from\x18\b \x01(\x04R\rsuspendedFrom\x12!\n" +
+	"\fsuspended_to\x18\t \x01(\x04R\vsuspendedTo\"\x9d\x01\n" +
+	"\x12PreviewUndoRequest\x12\x1a\n" +
+	"\breporter\x18\x01 \x01(\tR\breporter\x12\x15\n" +
+	"\x06by_hub\x18\x02 \x01(\bR\x05byHub\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x0e\n" +
+	"\x02to\x18\x04 \x01(\x04R\x02to\x12\x14\n" +
+	"\x05abuse\x18\x05 \x01(\bR\x05abuse\x12\x1a\n" +
+	"\blistings\x18\x06 \x03(\tR\blistings\"\xa9\x01\n" +
+	"\x13PreviewUndoResponse\x12/\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x13.risknet.v1.OutcomeR\boutcomes\x12\x1c\n" +
+	"\tprecision\x18\x02 \x01(\rR\tprecision\x12'\n" +
+	"\x0fprecision_after\x18\x03 \x01(\rR\x0eprecisionAfter\x12\x1a\n" +
+	"\bsilenced\x18\x04 \x01(\x04R\bsilenced\"\x11\n" +
 	"\x0fRuleSetsRequest\"\xae\x02\n" +
 	"\x10RuleSetsResponse\x120\n" +
 	"\trule_sets\x18\x01 \x03(\v2\x13.risknet.v1.RuleSetR\bruleSets\x12\x16\n" +
@@ -6312,13 +6501,14 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05other\x18\x02 \x01(\fR\x05other2\x85\x01\n" +
 	"\bCommands\x128\n" +
 	"\x06Submit\x12\x19.risknet.v1.SubmitRequest\x1a\x13.risknet.v1.Receipt\x12?\n" +
-	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\xc4\b\n" +
+	"\x06Absent\x12\x19.risknet.v1.AbsentRequest\x1a\x1a.risknet.v1.AbsentResponse2\x98\t\n" +
 	"\bRegistry\x12B\n" +
 	"\aNetwork\x12\x1a.risknet.v1.NetworkRequest\x1a\x1b.risknet.v1.NetworkResponse\x12E\n" +
 	"\bListings\x12\x1b.risknet.v1.ListingsRequest\x1a\x1c.risknet.v1.ListingsResponse\x12J\n" +
 	"\x0eExportListings\x12!.risknet.v1.ExportListingsRequest\x1a\x13.risknet.v1.Listing0\x01\x12Q\n" +
 	"\fFindListings\x12\x1f.risknet.v1.FindListingsRequest\x1a .risknet.v1.FindListingsResponse\x12P\n" +
-	"\vListChanges\x12\x1e.risknet.v1.ListChangesRequest\x1a\x1f.risknet.v1.ListChangesResponse0\x01\x12W\n" +
+	"\vListChanges\x12\x1e.risknet.v1.ListChangesRequest\x1a\x1f.risknet.v1.ListChangesResponse0\x01\x12R\n" +
+	"\vPreviewUndo\x12\x1e.risknet.v1.PreviewUndoRequest\x1a\x1f.risknet.v1.PreviewUndoResponse(\x010\x01\x12W\n" +
 	"\x0eCompareReports\x12!.risknet.v1.CompareReportsRequest\x1a\".risknet.v1.CompareReportsResponse\x12E\n" +
 	"\bRuleSets\x12\x1b.risknet.v1.RuleSetsRequest\x1a\x1c.risknet.v1.RuleSetsResponse\x12K\n" +
 	"\n" +
@@ -6367,7 +6557,7 @@ func file_risknet_v1_network_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_network_proto_rawDescData
 }
 
-var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_risknet_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 var file_risknet_v1_network_proto_goTypes = []any{
 	(*SubmitRequest)(nil),            // 0: risknet.v1.SubmitRequest
 	(*Receipt)(nil),                  // 1: risknet.v1.Receipt
@@ -6398,185 +6588,190 @@ var file_risknet_v1_network_proto_goTypes = []any{
 	(*ListChangesRequest)(nil),       // 26: risknet.v1.ListChangesRequest
 	(*ListChangesResponse)(nil),      // 27: risknet.v1.ListChangesResponse
 	(*ListingChange)(nil),            // 28: risknet.v1.ListingChange
-	(*RuleSetsRequest)(nil),          // 29: risknet.v1.RuleSetsRequest
-	(*RuleSetsResponse)(nil),         // 30: risknet.v1.RuleSetsResponse
-	(*StagedRules)(nil),              // 31: risknet.v1.StagedRules
-	(*RuleOff)(nil),                  // 32: risknet.v1.RuleOff
-	(*RuleSet)(nil),                  // 33: risknet.v1.RuleSet
-	(*RuleSourceRequest)(nil),        // 34: risknet.v1.RuleSourceRequest
-	(*RuleSourceResponse)(nil),       // 35: risknet.v1.RuleSourceResponse
-	(*InstitutionsRequest)(nil),      // 36: risknet.v1.InstitutionsRequest
-	(*InstitutionsResponse)(nil),     // 37: risknet.v1.InstitutionsResponse
-	(*Institution)(nil),              // 38: risknet.v1.Institution
-	(*AuthorKey)(nil),                // 39: risknet.v1.AuthorKey
-	(*PolicyRequest)(nil),            // 40: risknet.v1.PolicyRequest
-	(*PolicyResponse)(nil),           // 41: risknet.v1.PolicyResponse
-	(*LivesRequest)(nil),             // 42: risknet.v1.LivesRequest
-	(*LivesResponse)(nil),            // 43: risknet.v1.LivesResponse
-	(*Life)(nil),                     // 44: risknet.v1.Life
-	(*InstitutionCodesRequest)(nil),  // 45: risknet.v1.InstitutionCodesRequest
-	(*InstitutionCodesResponse)(nil), // 46: risknet.v1.InstitutionCodesResponse
-	(*InstitutionCodes)(nil),         // 47: risknet.v1.InstitutionCodes
-	(*InstitutionCode)(nil),          // 48: risknet.v1.InstitutionCode
-	(*InstitutionName)(nil),          // 49: risknet.v1.InstitutionName
-	(*ProtectionsRequest)(nil),       // 50: risknet.v1.ProtectionsRequest
-	(*ProtectionsResponse)(nil),      // 51: risknet.v1.ProtectionsResponse
-	(*Protection)(nil),               // 52: risknet.v1.Protection
-	(*KeyringRequest)(nil),           // 53: risknet.v1.KeyringRequest
-	(*KeyringResponse)(nil),          // 54: risknet.v1.KeyringResponse
-	(*TokenKey)(nil),                 // 55: risknet.v1.TokenKey
-	(*Override)(nil),                 // 56: risknet.v1.Override
-	(*OverrideBatch)(nil),            // 57: risknet.v1.OverrideBatch
-	(*OverrideBatchResponse)(nil),    // 58: risknet.v1.OverrideBatchResponse
-	(*OverridesRequest)(nil),         // 59: risknet.v1.OverridesRequest
-	(*OverridesResponse)(nil),        // 60: risknet.v1.OverridesResponse
-	(*NodeStatusRequest)(nil),        // 61: risknet.v1.NodeStatusRequest
-	(*NodeStatusResponse)(nil),       // 62: risknet.v1.NodeStatusResponse
-	(*StatusRequest)(nil),            // 63: risknet.v1.StatusRequest
-	(*StatusResponse)(nil),           // 64: risknet.v1.StatusResponse
-	(*StatusRow)(nil),                // 65: risknet.v1.StatusRow
-	(*ReadIndexRequest)(nil),         // 66: risknet.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),        // 67: risknet.v1.ReadIndexResponse
-	(*BackupRequest)(nil),            // 68: risknet.v1.BackupRequest
-	(*BackupPart)(nil),               // 69: risknet.v1.BackupPart
-	(*ConfirmBackupRequest)(nil),     // 70: risknet.v1.ConfirmBackupRequest
-	(*ConfirmBackupResponse)(nil),    // 71: risknet.v1.ConfirmBackupResponse
-	(*WitnessRequest)(nil),           // 72: risknet.v1.WitnessRequest
-	(*WitnessResponse)(nil),          // 73: risknet.v1.WitnessResponse
-	(*ChunkRequest)(nil),             // 74: risknet.v1.ChunkRequest
-	(*ChunkResponse)(nil),            // 75: risknet.v1.ChunkResponse
-	(*ExceptionsRequest)(nil),        // 76: risknet.v1.ExceptionsRequest
-	(*IdentityChecksRequest)(nil),    // 77: risknet.v1.IdentityChecksRequest
-	(*ExceptionsPart)(nil),           // 78: risknet.v1.ExceptionsPart
-	(*ExceptionGroup)(nil),           // 79: risknet.v1.ExceptionGroup
-	(*CosignRequest)(nil),            // 80: risknet.v1.CosignRequest
-	(*CosignResponse)(nil),           // 81: risknet.v1.CosignResponse
-	(*Head)(nil),                     // 82: risknet.v1.Head
-	(*Scope)(nil),                    // 83: risknet.v1.Scope
-	(*Exit)(nil),                     // 84: risknet.v1.Exit
-	(*Taken)(nil),                    // 85: risknet.v1.Taken
+	(*PreviewUndoRequest)(nil),       // 29: risknet.v1.PreviewUndoRequest
+	(*PreviewUndoResponse)(nil),      // 30: risknet.v1.PreviewUndoResponse
+	(*RuleSetsRequest)(nil),          // 31: risknet.v1.RuleSetsRequest
+	(*RuleSetsResponse)(nil),         // 32: risknet.v1.RuleSetsResponse
+	(*StagedRules)(nil),              // 33: risknet.v1.StagedRules
+	(*RuleOff)(nil),                  // 34: risknet.v1.RuleOff
+	(*RuleSet)(nil),                  // 35: risknet.v1.RuleSet
+	(*RuleSourceRequest)(nil),        // 36: risknet.v1.RuleSourceRequest
+	(*RuleSourceResponse)(nil),       // 37: risknet.v1.RuleSourceResponse
+	(*InstitutionsRequest)(nil),      // 38: risknet.v1.InstitutionsRequest
+	(*InstitutionsResponse)(nil),     // 39: risknet.v1.InstitutionsResponse
+	(*Institution)(nil),              // 40: risknet.v1.Institution
+	(*AuthorKey)(nil),                // 41: risknet.v1.AuthorKey
+	(*PolicyRequest)(nil),            // 42: risknet.v1.PolicyRequest
+	(*PolicyResponse)(nil),           // 43: risknet.v1.PolicyResponse
+	(*LivesRequest)(nil),             // 44: risknet.v1.LivesRequest
+	(*LivesResponse)(nil),            // 45: risknet.v1.LivesResponse
+	(*Life)(nil),                     // 46: risknet.v1.Life
+	(*InstitutionCodesRequest)(nil),  // 47: risknet.v1.InstitutionCodesRequest
+	(*InstitutionCodesResponse)(nil), // 48: risknet.v1.InstitutionCodesResponse
+	(*InstitutionCodes)(nil),         // 49: risknet.v1.InstitutionCodes
+	(*InstitutionCode)(nil),          // 50: risknet.v1.InstitutionCode
+	(*InstitutionName)(nil),          // 51: risknet.v1.InstitutionName
+	(*ProtectionsRequest)(nil),       // 52: risknet.v1.ProtectionsRequest
+	(*ProtectionsResponse)(nil),      // 53: risknet.v1.ProtectionsResponse
+	(*Protection)(nil),               // 54: risknet.v1.Protection
+	(*KeyringRequest)(nil),           // 55: risknet.v1.KeyringRequest
+	(*KeyringResponse)(nil),          // 56: risknet.v1.KeyringResponse
+	(*TokenKey)(nil),                 // 57: risknet.v1.TokenKey
+	(*Override)(nil),                 // 58: risknet.v1.Override
+	(*OverrideBatch)(nil),            // 59: risknet.v1.OverrideBatch
+	(*OverrideBatchResponse)(nil),    // 60: risknet.v1.OverrideBatchResponse
+	(*OverridesRequest)(nil),         // 61: risknet.v1.OverridesRequest
+	(*OverridesResponse)(nil),        // 62: risknet.v1.OverridesResponse
+	(*NodeStatusRequest)(nil),        // 63: risknet.v1.NodeStatusRequest
+	(*NodeStatusResponse)(nil),       // 64: risknet.v1.NodeStatusResponse
+	(*StatusRequest)(nil),            // 65: risknet.v1.StatusRequest
+	(*StatusResponse)(nil),           // 66: risknet.v1.StatusResponse
+	(*StatusRow)(nil),                // 67: risknet.v1.StatusRow
+	(*ReadIndexRequest)(nil),         // 68: risknet.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),        // 69: risknet.v1.ReadIndexResponse
+	(*BackupRequest)(nil),            // 70: risknet.v1.BackupRequest
+	(*BackupPart)(nil),               // 71: risknet.v1.BackupPart
+	(*ConfirmBackupRequest)(nil),     // 72: risknet.v1.ConfirmBackupRequest
+	(*ConfirmBackupResponse)(nil),    // 73: risknet.v1.ConfirmBackupResponse
+	(*WitnessRequest)(nil),           // 74: risknet.v1.WitnessRequest
+	(*WitnessResponse)(nil),          // 75: risknet.v1.WitnessResponse
+	(*ChunkRequest)(nil),             // 76: risknet.v1.ChunkRequest
+	(*ChunkResponse)(nil),            // 77: risknet.v1.ChunkResponse
+	(*ExceptionsRequest)(nil),        // 78: risknet.v1.ExceptionsRequest
+	(*IdentityChecksRequest)(nil),    // 79: risknet.v1.IdentityChecksRequest
+	(*ExceptionsPart)(nil),           // 80: risknet.v1.ExceptionsPart
+	(*ExceptionGroup)(nil),           // 81: risknet.v1.ExceptionGroup
+	(*CosignRequest)(nil),            // 82: risknet.v1.CosignRequest
+	(*CosignResponse)(nil),           // 83: risknet.v1.CosignResponse
+	(*Head)(nil),                     // 84: risknet.v1.Head
+	(*Scope)(nil),                    // 85: risknet.v1.Scope
+	(*Exit)(nil),                     // 86: risknet.v1.Exit
+	(*Taken)(nil),                    // 87: risknet.v1.Taken
 }
 var file_risknet_v1_network_proto_depIdxs = []int32{
 	6,  // 0: risknet.v1.Receipt.outcomes:type_name -> risknet.v1.Outcome
-	82, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
+	84, // 1: risknet.v1.Receipt.head:type_name -> risknet.v1.Head
 	1,  // 2: risknet.v1.ForwardAnswer.receipt:type_name -> risknet.v1.Receipt
 	9,  // 3: risknet.v1.NetworkResponse.nodes:type_name -> risknet.v1.Node
-	82, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
+	84, // 4: risknet.v1.NetworkResponse.head:type_name -> risknet.v1.Head
 	12, // 5: risknet.v1.RevocationsResponse.revocations:type_name -> risknet.v1.Revocation
 	14, // 6: risknet.v1.ListingsRequest.tokens:type_name -> risknet.v1.AskedListing
 	16, // 7: risknet.v1.ListingsResponse.listings:type_name -> risknet.v1.Listing
-	82, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
-	83, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
+	84, // 8: risknet.v1.ListingsResponse.head:type_name -> risknet.v1.Head
+	85, // 9: risknet.v1.Listing.scope:type_name -> risknet.v1.Scope
 	19, // 10: risknet.v1.Listing.evidence:type_name -> risknet.v1.Evidence
-	84, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
-	85, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
+	86, // 11: risknet.v1.Listing.exit:type_name -> risknet.v1.Exit
+	87, // 12: risknet.v1.Listing.taken:type_name -> risknet.v1.Taken
 	18, // 13: risknet.v1.Listing.identifiers:type_name -> risknet.v1.CaseListing
 	17, // 14: risknet.v1.Listing.findings:type_name -> risknet.v1.Finding
 	23, // 15: risknet.v1.CompareReportsResponse.matches:type_name -> risknet.v1.ReportMatch
 	16, // 16: risknet.v1.FindListingsResponse.listings:type_name -> risknet.v1.Listing
-	82, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
+	84, // 17: risknet.v1.FindListingsResponse.head:type_name -> risknet.v1.Head
 	28, // 18: risknet.v1.ListChangesResponse.changes:type_name -> risknet.v1.ListingChange
-	33, // 19: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
-	32, // 20: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
-	31, // 21: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
-	33, // 22: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
-	38, // 23: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
-	39, // 24: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
-	44, // 25: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
-	47, // 26: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
-	48, // 27: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
-	49, // 28: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
-	82, // 29: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
-	52, // 30: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
-	83, // 31: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
-	55, // 32: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
-	83, // 33: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
-	47, // 34: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
-	14, // 35: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
-	83, // 36: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
-	56, // 37: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
-	56, // 38: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
-	65, // 39: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
-	76, // 40: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
-	78, // 41: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
-	79, // 42: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
-	83, // 43: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
-	83, // 44: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
-	0,  // 45: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
-	4,  // 46: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
-	7,  // 47: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
-	13, // 48: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
-	20, // 49: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
-	24, // 50: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
-	26, // 51: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
-	21, // 52: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
-	29, // 53: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
-	34, // 54: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
-	36, // 55: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
-	40, // 56: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
-	42, // 57: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
-	50, // 58: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
-	45, // 59: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
-	10, // 60: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
-	53, // 61: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
-	56, // 62: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
-	56, // 63: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
-	59, // 64: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
-	59, // 65: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
-	76, // 66: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
-	57, // 67: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
-	57, // 68: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
-	61, // 69: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
-	63, // 70: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
-	68, // 71: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
-	70, // 72: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
-	0,  // 73: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
-	66, // 74: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
-	72, // 75: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
-	74, // 76: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
-	80, // 77: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
-	76, // 78: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
-	77, // 79: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
-	1,  // 80: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
-	5,  // 81: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
-	8,  // 82: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
-	15, // 83: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
-	16, // 84: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
-	25, // 85: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
-	27, // 86: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
-	22, // 87: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
-	30, // 88: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
-	35, // 89: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
-	37, // 90: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
-	41, // 91: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
-	43, // 92: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
-	51, // 93: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
-	46, // 94: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
-	11, // 95: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
-	54, // 96: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
-	60, // 97: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
-	60, // 98: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
-	60, // 99: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
-	60, // 100: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
-	78, // 101: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
-	58, // 102: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	58, // 103: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
-	62, // 104: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
-	64, // 105: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
-	69, // 106: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
-	71, // 107: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
-	3,  // 108: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
-	67, // 109: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
-	73, // 110: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
-	75, // 111: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
-	81, // 112: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
-	78, // 113: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
-	78, // 114: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
-	80, // [80:115] is the sub-list for method output_type
-	45, // [45:80] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	6,  // 19: risknet.v1.PreviewUndoResponse.outcomes:type_name -> risknet.v1.Outcome
+	35, // 20: risknet.v1.RuleSetsResponse.rule_sets:type_name -> risknet.v1.RuleSet
+	34, // 21: risknet.v1.RuleSetsResponse.off:type_name -> risknet.v1.RuleOff
+	33, // 22: risknet.v1.RuleSetsResponse.staged:type_name -> risknet.v1.StagedRules
+	35, // 23: risknet.v1.RuleSourceResponse.rule_set:type_name -> risknet.v1.RuleSet
+	40, // 24: risknet.v1.InstitutionsResponse.institutions:type_name -> risknet.v1.Institution
+	41, // 25: risknet.v1.Institution.author_keys:type_name -> risknet.v1.AuthorKey
+	46, // 26: risknet.v1.LivesResponse.lives:type_name -> risknet.v1.Life
+	49, // 27: risknet.v1.InstitutionCodesResponse.codes:type_name -> risknet.v1.InstitutionCodes
+	50, // 28: risknet.v1.InstitutionCodes.institutions:type_name -> risknet.v1.InstitutionCode
+	51, // 29: risknet.v1.InstitutionCode.names:type_name -> risknet.v1.InstitutionName
+	84, // 30: risknet.v1.ProtectionsResponse.head:type_name -> risknet.v1.Head
+	54, // 31: risknet.v1.ProtectionsResponse.protections:type_name -> risknet.v1.Protection
+	85, // 32: risknet.v1.Protection.scope:type_name -> risknet.v1.Scope
+	57, // 33: risknet.v1.KeyringResponse.keys:type_name -> risknet.v1.TokenKey
+	85, // 34: risknet.v1.KeyringResponse.scopes:type_name -> risknet.v1.Scope
+	49, // 35: risknet.v1.KeyringResponse.institution_codes:type_name -> risknet.v1.InstitutionCodes
+	14, // 36: risknet.v1.Override.tokens:type_name -> risknet.v1.AskedListing
+	85, // 37: risknet.v1.Override.scope:type_name -> risknet.v1.Scope
+	58, // 38: risknet.v1.OverrideBatch.overrides:type_name -> risknet.v1.Override
+	58, // 39: risknet.v1.OverridesResponse.overrides:type_name -> risknet.v1.Override
+	67, // 40: risknet.v1.StatusResponse.rows:type_name -> risknet.v1.StatusRow
+	78, // 41: risknet.v1.IdentityChecksRequest.known:type_name -> risknet.v1.ExceptionsRequest
+	80, // 42: risknet.v1.IdentityChecksRequest.news:type_name -> risknet.v1.ExceptionsPart
+	81, // 43: risknet.v1.ExceptionsPart.groups:type_name -> risknet.v1.ExceptionGroup
+	85, // 44: risknet.v1.ExceptionsPart.scopes:type_name -> risknet.v1.Scope
+	85, // 45: risknet.v1.ExceptionGroup.scope:type_name -> risknet.v1.Scope
+	0,  // 46: risknet.v1.Commands.Submit:input_type -> risknet.v1.SubmitRequest
+	4,  // 47: risknet.v1.Commands.Absent:input_type -> risknet.v1.AbsentRequest
+	7,  // 48: risknet.v1.Registry.Network:input_type -> risknet.v1.NetworkRequest
+	13, // 49: risknet.v1.Registry.Listings:input_type -> risknet.v1.ListingsRequest
+	20, // 50: risknet.v1.Registry.ExportListings:input_type -> risknet.v1.ExportListingsRequest
+	24, // 51: risknet.v1.Registry.FindListings:input_type -> risknet.v1.FindListingsRequest
+	26, // 52: risknet.v1.Registry.ListChanges:input_type -> risknet.v1.ListChangesRequest
+	29, // 53: risknet.v1.Registry.PreviewUndo:input_type -> risknet.v1.PreviewUndoRequest
+	21, // 54: risknet.v1.Registry.CompareReports:input_type -> risknet.v1.CompareReportsRequest
+	31, // 55: risknet.v1.Registry.RuleSets:input_type -> risknet.v1.RuleSetsRequest
+	36, // 56: risknet.v1.Registry.RuleSource:input_type -> risknet.v1.RuleSourceRequest
+	38, // 57: risknet.v1.Registry.Institutions:input_type -> risknet.v1.InstitutionsRequest
+	42, // 58: risknet.v1.Registry.Policy:input_type -> risknet.v1.PolicyRequest
+	44, // 59: risknet.v1.Registry.Lives:input_type -> risknet.v1.LivesRequest
+	52, // 60: risknet.v1.Registry.Protections:input_type -> risknet.v1.ProtectionsRequest
+	47, // 61: risknet.v1.Registry.InstitutionCodes:input_type -> risknet.v1.InstitutionCodesRequest
+	10, // 62: risknet.v1.Registry.Revocations:input_type -> risknet.v1.RevocationsRequest
+	55, // 63: risknet.v1.Tokens.Keyring:input_type -> risknet.v1.KeyringRequest
+	58, // 64: risknet.v1.Overrides.PutOverride:input_type -> risknet.v1.Override
+	58, // 65: risknet.v1.Overrides.RemoveOverride:input_type -> risknet.v1.Override
+	61, // 66: risknet.v1.Overrides.ListOverrides:input_type -> risknet.v1.OverridesRequest
+	61, // 67: risknet.v1.Overrides.ExportOverrides:input_type -> risknet.v1.OverridesRequest
+	78, // 68: risknet.v1.Overrides.CopyOverrides:input_type -> risknet.v1.ExceptionsRequest
+	59, // 69: risknet.v1.Overrides.PutOverrides:input_type -> risknet.v1.OverrideBatch
+	59, // 70: risknet.v1.Overrides.RemoveOverrides:input_type -> risknet.v1.OverrideBatch
+	63, // 71: risknet.v1.Cluster.NodeStatus:input_type -> risknet.v1.NodeStatusRequest
+	65, // 72: risknet.v1.Cluster.Status:input_type -> risknet.v1.StatusRequest
+	70, // 73: risknet.v1.Cluster.Backup:input_type -> risknet.v1.BackupRequest
+	72, // 74: risknet.v1.Cluster.ConfirmBackup:input_type -> risknet.v1.ConfirmBackupRequest
+	0,  // 75: risknet.v1.Peers.Forward:input_type -> risknet.v1.SubmitRequest
+	68, // 76: risknet.v1.Peers.ReadIndex:input_type -> risknet.v1.ReadIndexRequest
+	74, // 77: risknet.v1.Peers.Witness:input_type -> risknet.v1.WitnessRequest
+	76, // 78: risknet.v1.Peers.Chunk:input_type -> risknet.v1.ChunkRequest
+	82, // 79: risknet.v1.Peers.Cosign:input_type -> risknet.v1.CosignRequest
+	78, // 80: risknet.v1.Peers.Exceptions:input_type -> risknet.v1.ExceptionsRequest
+	79, // 81: risknet.v1.Peers.IdentityChecks:input_type -> risknet.v1.IdentityChecksRequest
+	1,  // 82: risknet.v1.Commands.Submit:output_type -> risknet.v1.Receipt
+	5,  // 83: risknet.v1.Commands.Absent:output_type -> risknet.v1.AbsentResponse
+	8,  // 84: risknet.v1.Registry.Network:output_type -> risknet.v1.NetworkResponse
+	15, // 85: risknet.v1.Registry.Listings:output_type -> risknet.v1.ListingsResponse
+	16, // 86: risknet.v1.Registry.ExportListings:output_type -> risknet.v1.Listing
+	25, // 87: risknet.v1.Registry.FindListings:output_type -> risknet.v1.FindListingsResponse
+	27, // 88: risknet.v1.Registry.ListChanges:output_type -> risknet.v1.ListChangesResponse
+	30, // 89: risknet.v1.Registry.PreviewUndo:output_type -> risknet.v1.PreviewUndoResponse
+	22, // 90: risknet.v1.Registry.CompareReports:output_type -> risknet.v1.CompareReportsResponse
+	32, // 91: risknet.v1.Registry.RuleSets:output_type -> risknet.v1.RuleSetsResponse
+	37, // 92: risknet.v1.Registry.RuleSource:output_type -> risknet.v1.RuleSourceResponse
+	39, // 93: risknet.v1.Registry.Institutions:output_type -> risknet.v1.InstitutionsResponse
+	43, // 94: risknet.v1.Registry.Policy:output_type -> risknet.v1.PolicyResponse
+	45, // 95: risknet.v1.Registry.Lives:output_type -> risknet.v1.LivesResponse
+	53, // 96: risknet.v1.Registry.Protections:output_type -> risknet.v1.ProtectionsResponse
+	48, // 97: risknet.v1.Registry.InstitutionCodes:output_type -> risknet.v1.InstitutionCodesResponse
+	11, // 98: risknet.v1.Registry.Revocations:output_type -> risknet.v1.RevocationsResponse
+	56, // 99: risknet.v1.Tokens.Keyring:output_type -> risknet.v1.KeyringResponse
+	62, // 100: risknet.v1.Overrides.PutOverride:output_type -> risknet.v1.OverridesResponse
+	62, // 101: risknet.v1.Overrides.RemoveOverride:output_type -> risknet.v1.OverridesResponse
+	62, // 102: risknet.v1.Overrides.ListOverrides:output_type -> risknet.v1.OverridesResponse
+	62, // 103: risknet.v1.Overrides.ExportOverrides:output_type -> risknet.v1.OverridesResponse
+	80, // 104: risknet.v1.Overrides.CopyOverrides:output_type -> risknet.v1.ExceptionsPart
+	60, // 105: risknet.v1.Overrides.PutOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	60, // 106: risknet.v1.Overrides.RemoveOverrides:output_type -> risknet.v1.OverrideBatchResponse
+	64, // 107: risknet.v1.Cluster.NodeStatus:output_type -> risknet.v1.NodeStatusResponse
+	66, // 108: risknet.v1.Cluster.Status:output_type -> risknet.v1.StatusResponse
+	71, // 109: risknet.v1.Cluster.Backup:output_type -> risknet.v1.BackupPart
+	73, // 110: risknet.v1.Cluster.ConfirmBackup:output_type -> risknet.v1.ConfirmBackupResponse
+	3,  // 111: risknet.v1.Peers.Forward:output_type -> risknet.v1.ForwardAnswer
+	69, // 112: risknet.v1.Peers.ReadIndex:output_type -> risknet.v1.ReadIndexResponse
+	75, // 113: risknet.v1.Peers.Witness:output_type -> risknet.v1.WitnessResponse
+	77, // 114: risknet.v1.Peers.Chunk:output_type -> risknet.v1.ChunkResponse
+	83, // 115: risknet.v1.Peers.Cosign:output_type -> risknet.v1.CosignResponse
+	80, // 116: risknet.v1.Peers.Exceptions:output_type -> risknet.v1.ExceptionsPart
+	80, // 117: risknet.v1.Peers.IdentityChecks:output_type -> risknet.v1.ExceptionsPart
+	82, // [82:118] is the sub-list for method output_type
+	46, // [46:82] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_network_proto_init() }
@@ -6587,15 +6782,15 @@ func file_risknet_v1_network_proto_init() {
 	file_risknet_v1_common_proto_init()
 	file_risknet_v1_network_proto_msgTypes[5].OneofWrappers = []any{}
 	file_risknet_v1_network_proto_msgTypes[24].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[62].OneofWrappers = []any{}
-	file_risknet_v1_network_proto_msgTypes[65].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[64].OneofWrappers = []any{}
+	file_risknet_v1_network_proto_msgTypes[67].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_network_proto_rawDesc), len(file_risknet_v1_network_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   82,
+			NumMessages:   84,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -178,6 +178,7 @@ const (
 	Registry_ExportListings_FullMethodName   = "/risknet.v1.Registry/ExportListings"
 	Registry_FindListings_FullMethodName     = "/risknet.v1.Registry/FindListings"
 	Registry_ListChanges_FullMethodName      = "/risknet.v1.Registry/ListChanges"
+	Registry_PreviewUndo_FullMethodName      = "/risknet.v1.Registry/PreviewUndo"
 	Registry_CompareReports_FullMethodName   = "/risknet.v1.Registry/CompareReports"
 	Registry_RuleSets_FullMethodName         = "/risknet.v1.Registry/RuleSets"
 	Registry_RuleSource_FullMethodName       = "/risknet.v1.Registry/RuleSource"
@@ -204,6 +205,9 @@ type RegistryClient interface {
 	// ListChanges gives the listings that one reporter has made, revised, renewed or lifted in a
 	// part of the ledger, in the order of its commands. A listing comes once for each change.
 	ListChanges(ctx context.Context, in *ListChangesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListChangesResponse], error)
+	// PreviewUndo applies undo commands to a copy of the state, and answers each with its outcomes. A
+	// command sees the changes of those before it. After the last request, one more response has the totals.
+	PreviewUndo(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PreviewUndoRequest, PreviewUndoResponse], error)
 	// CompareReports finds the listings that already have the content of some reports. It changes
 	// nothing. An import then extends these listings, and does not send the reports.
 	CompareReports(ctx context.Context, in *CompareReportsRequest, opts ...grpc.CallOption) (*CompareReportsResponse, error)
@@ -298,6 +302,19 @@ func (c *registryClient) ListChanges(ctx context.Context, in *ListChangesRequest
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Registry_ListChangesClient = grpc.ServerStreamingClient[ListChangesResponse]
+
+func (c *registryClient) PreviewUndo(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PreviewUndoRequest, PreviewUndoResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Registry_ServiceDesc.Streams[2], Registry_PreviewUndo_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[PreviewUndoRequest, PreviewUndoResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Registry_PreviewUndoClient = grpc.BidiStreamingClient[PreviewUndoRequest, PreviewUndoResponse]
 
 func (c *registryClient) CompareReports(ctx context.Context, in *CompareReportsRequest, opts ...grpc.CallOption) (*CompareReportsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -404,6 +421,9 @@ type RegistryServer interface {
 	// ListChanges gives the listings that one reporter has made, revised, renewed or lifted in a
 	// part of the ledger, in the order of its commands. A listing comes once for each change.
 	ListChanges(*ListChangesRequest, grpc.ServerStreamingServer[ListChangesResponse]) error
+	// PreviewUndo applies undo commands to a copy of the state, and answers each with its outcomes. A
+	// command sees the changes of those before it. After the last request, one more response has the totals.
+	PreviewUndo(grpc.BidiStreamingServer[PreviewUndoRequest, PreviewUndoResponse]) error
 	// CompareReports finds the listings that already have the content of some reports. It changes
 	// nothing. An import then extends these listings, and does not send the reports.
 	CompareReports(context.Context, *CompareReportsRequest) (*CompareReportsResponse, error)
@@ -445,6 +465,9 @@ func (UnimplementedRegistryServer) FindListings(context.Context, *FindListingsRe
 }
 func (UnimplementedRegistryServer) ListChanges(*ListChangesRequest, grpc.ServerStreamingServer[ListChangesResponse]) error {
 	return status.Error(codes.Unimplemented, "method ListChanges not implemented")
+}
+func (UnimplementedRegistryServer) PreviewUndo(grpc.BidiStreamingServer[PreviewUndoRequest, PreviewUndoResponse]) error {
+	return status.Error(codes.Unimplemented, "method PreviewUndo not implemented")
 }
 func (UnimplementedRegistryServer) CompareReports(context.Context, *CompareReportsRequest) (*CompareReportsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CompareReports not implemented")
@@ -569,6 +592,13 @@ func _Registry_ListChanges_Handler(srv interface{}, stream grpc.ServerStream) er
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Registry_ListChangesServer = grpc.ServerStreamingServer[ListChangesResponse]
+
+func _Registry_PreviewUndo_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(RegistryServer).PreviewUndo(&grpc.GenericServerStream[PreviewUndoRequest, PreviewUndoResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Registry_PreviewUndoServer = grpc.BidiStreamingServer[PreviewUndoRequest, PreviewUndoResponse]
 
 func _Registry_CompareReports_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CompareReportsRequest)
@@ -798,6 +828,12 @@ var Registry_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "ListChanges",
 			Handler:       _Registry_ListChanges_Handler,
 			ServerStreams: true,
+		},
+		{
+			StreamName:    "PreviewUndo",
+			Handler:       _Registry_PreviewUndo_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "risknet/v1/network.proto",

@@ -86,7 +86,7 @@ func commandMap() []commandGroup {
 			{newPermitCommand, map[string]string{member: "ask", hub: "grant refuse revoke product", allRoles: "list check"}},
 		}},
 		{networkTitle, []commandEntry{
-			{newInstitutionCommand, map[string]string{hub: "apply admit advance suspend purposes", hub + " " + node.RoleAuditor: "names", allRoles: "list code conformance"}},
+			{newInstitutionCommand, map[string]string{hub: "apply admit advance suspend purposes strike", hub + " " + node.RoleAuditor: "names", allRoles: "list code conformance"}},
 			{newRulesCommand, map[string]string{allRoles: "lint test diff facts history", ownNodeRoles: "try hits brake", reportingRoles: "asked", hub: "add publish activate stage rollback off"}},
 			{newSignCommand, nil},
 			{newDraftCommand, map[string]string{hub: "list remove", allRoles: "show send"}},

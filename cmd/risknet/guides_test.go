@@ -31,7 +31,7 @@ func TestUpgradingGuide(t *testing.T) {
 }
 
 // lastRelease is the commit to upgrade from.
-const lastRelease = "e40fe86b"
+const lastRelease = "5d24b7dd"
 
 // releasedBinary returns the path of the last release's binary. It uses $RISKNET_RELEASED if set,
 // and otherwise builds the binary from git history.

@@ -65,8 +65,8 @@ lines are imported. One line can have several identifiers, such as a merchant an
 number. Such identifiers form a case: they count as one report, and their listings end together.
 
 You can safely run an interrupted import again, because listings with the same data stay
-unchanged. Each run prints its own undo command. A later import renews the listings that are still
-in the file.
+unchanged. The undo command that it then prints also covers the interrupted run, if that was less
+than 20 hours ago. A later import renews the listings that are still in the file.
 
 Dates without a time zone are read in this machine's zone. A listing that expires on a date
 stays in force until the end of that day.
@@ -293,6 +293,7 @@ func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.
 		return nil, err
 	}
 	im.Source = o.sourceOf(path)
+	im.KeepsUnnamed = path == "-" && o.source != "" // the unnamed listings may be those of other pipes
 	if !o.dryRun {
 		im.To = signer
 	}

@@ -19,8 +19,8 @@ const (
 	maxEarlierRuns    = 5
 )
 
-// noteEarlierRuns warns that the undo of an import does not end the listings that existed before it.
-// It prints the undo commands of the recent imports that reported those listings.
+// noteEarlierRuns is for networks before protocol 9, where the undo of an import does not cover an
+// interrupted run before it. It prints the undo commands of the recent imports that reported those listings.
 func noteEarlierRuns(cmd *cobra.Command, c *client.Client, reporter risk.ID, result client.ImportResult) {
 	if !noteListedBefore(cmd, result) {
 		return
@@ -46,7 +46,7 @@ func noteEarlierRuns(cmd *cobra.Command, c *client.Client, reporter risk.ID, res
 // whether there are any.
 func noteListedBefore(cmd *cobra.Command, result client.ImportResult) bool {
 	n := result.ListedBefore()
-	if n == 0 || result.UndoCommand() == "" {
+	if n == 0 || result.UndoCommand() == "" || result.CoversInterruptedRuns {
 		return false
 	}
 	note(cmd, inLocale("an undo of this run does not end %s of this file that existed before", "本文件有 %s 条名单记录在本次导入前已存在，撤回本次导入不会终止这些记录"), inLocale(countText(n, "listing"), formatCount(n)))

@@ -11,6 +11,9 @@ import (
 func notePredictedShrinkage(cmd *cobra.Command, shrunk *client.ShrunkError) {
 	switch {
 	case shrunk == nil:
+	case shrunk.Unnamed:
+		note(cmd, inLocale("sync: the import would fail and keep the %s listings that are missing, because they may belong to a list without a name; give each list from a pipe its own name with --source",
+			"正式导入将保留缺少的 %s 条名单记录并报错：它们可能属于另一份未命名的名单；请用 --source 为每份管道输入的名单单独命名"), formatCount(shrunk.Dropped))
 	case shrunk.Other:
 		note(cmd, inLocale("sync: the import would fail and keep the %s listings that are missing from the file, because the file seems to be another list with the same name; give each list its own name with --source",
 			"正式导入将保留文件中没有的 %s 条名单记录并报错：该文件似乎是同名的另一份名单；请用 --source 为每份名单单独命名"), formatCount(shrunk.Dropped))

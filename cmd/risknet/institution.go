@@ -14,6 +14,7 @@ import (
 func newInstitutionCommand() *cobra.Command {
 	return newCommandGroup("institution", "See the institutions of the network, and admit new ones",
 		newInstitutionListCommand(), newInstitutionApplyCommand(), withDraftFlag(newInstitutionAdvanceCommand()), withDraftFlag(newInstitutionSuspendCommand()), withDraftFlag(newInstitutionPurposesCommand()),
+		withDraftFlag(newInstitutionStrikeCommand()),
 		newInstitutionConformanceCommand(), withDraftFlag(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -33,11 +34,12 @@ in the last 7 days. If you extended an expiry date, the extension is not undone.
 was ended by a complaint, by the hub or by an erasure stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
-again.
+again. If it cannot undo everything, it does the rest, lists what you have to report again, and fails.
 
 The hub can undo another institution's changes with --reporter. The command must be signed with the
 required number of hub keys (usually two). In an emergency, the hub can add --suspend, which needs
-only one key and suspends the listings at once. To end that suspension, use --resume.`,
+only one key and suspends the listings at once. The suspension ends with --resume and the same range,
+or when the import is undone.`,
 		Example: "  risknet list undo 51-57\n" +
 			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
 			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
@@ -48,7 +50,7 @@ only one key and suspends the listings at once. To end that suspension, use --re
 	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporting id or a name")
 	f.BoolVar(&o.isAbuse, "abuse", false, "hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
-	f.BoolVar(&o.resume, "resume", false, "hub only: bring the suspended listings back into force")
+	f.BoolVar(&o.resume, "resume", false, "hub only: bring the listings back into force that --suspend of this range has suspended")
 	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
@@ -75,7 +77,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	case o.since != "" && o.allSources:
 		return r, usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
 	}
-	r.AllSources = o.allSources
+	r.AllSources, r.IsAbuse, r.SkipsPreview = o.allSources, o.isAbuse, o.suspend || o.resume
 	if o.since != "" {
 		now := wallclock.Now()
 		millis, _, err := parsePastTime(o.since, now)
@@ -119,22 +121,18 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		if err != nil {
 			return translateUndoError(err)
 		}
-		out := newUndoJSON(plan)
-		changeCount := o.countChanges(plan)
-		printNothing := func(w io.Writer) { fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理")) }
+		if plan.IsEstimate && !undoRange.SkipsPreview && protocol >= client.UndoProtocol {
+			note(cmd, "%s", inLocale("the node could not try the undo, so the following is an estimate", "节点无法试算本次撤回，以下为估计值"))
+		}
+		out, changeCount := newUndoJSON(plan), o.countChanges(plan)
 		if o.dryRun {
-			if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
-				note(cmd, inLocale("without --dry-run, this command would be refused: %v", "不加 --dry-run 时，本命令将被拒绝：%v"), err)
-			}
-			return emit(cmd, out, func(w io.Writer) {
-				if o.printPlan(w, plan); changeCount == 0 {
-					printNothing(w)
-				}
-			})
+			return o.printDryRun(cmd, protocol, plan, out)
 		}
 		o.printPlan(cmd.ErrOrStderr(), plan)
 		if changeCount == 0 {
-			return emit(cmd, out.withoutChanges(), printNothing)
+			out.applyResult(client.UndoResult{Refusals: plan.Refusals})
+			err := emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan) })
+			return cmp.Or(err, incompleteUndoError(plan.Refusals, plan.Refusals))
 		}
 		if err := o.validateProtocol(protocol, plan); err != nil {
 			return err
@@ -149,6 +147,31 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		}
 		return o.send(cmd, signer, plan, changeCount, out)
 	})
+}
+
+func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *client.UndoPlan, out *undoJSON) error {
+	changeCount := o.countChanges(plan)
+	if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
+		note(cmd, inLocale("without --dry-run, this command would be refused: %v", "不加 --dry-run 时，本命令将被拒绝：%v"), err)
+	}
+	if o.suspend || o.resume {
+		out.applyResult(client.UndoResult{Ended: changeCount})
+	} else if o.isAbuse {
+		out.Ended += plan.EndedByEarlierUndo()
+	}
+	out.addRefusals(plan.Refusals)
+	return emit(cmd, out, func(w io.Writer) {
+		if o.printPlan(w, plan); changeCount == 0 {
+			printNothingToUndo(w, plan)
+		}
+	})
+}
+
+func printNothingToUndo(w io.Writer, plan *client.UndoPlan) {
+	if incompleteUndoError(plan.Refusals, plan.Refusals) == nil {
+		fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理"))
+	}
+	printListingsToReportAgain(w, plan.Refusals)
 }
 
 // setReporter determines whose changes to undo, and verifies that the caller may undo them. It
@@ -177,6 +200,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	case o.isAbuse && !isOtherReporter:
 		return 0, usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
 	}
+	undoRange.ByHub = isHub
 	return network.Protocol, nil
 }
 
@@ -234,7 +258,11 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 		return err
 	}
 	out.applyResult(result)
-	return emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
+	err = emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
+	if o.shouldEndAsErrors { // its plan includes listings that have ended already
+		return err
+	}
+	return cmp.Or(err, incompleteUndoError(plan.Refusals, result.Refusals))
 }
 
 // continueCommand returns the command line that resumes an interrupted undo.

@@ -18,12 +18,13 @@ import (
 type undoJSON struct {
 	Reporter         string         `json:"reporter"`
 	Range            string         `json:"range"`
-	Ended            int            `json:"ended"`     // new listings ended, or listings suspended or resumed
-	ContentsRestored int            `json:"restored"`  // listings reverted to their earlier contents
-	Reinstated       int            `json:"returned"`  // lifted listings that the undo puts back in force
-	Unchanged        int            `json:"unchanged"` // already handled by an earlier undo
-	SkippedByReason  map[string]int `json:"left"`      // listings that cannot be undone, by reason
-	Codes            map[string]int `json:"codes"`     // changed listings, by code
+	Ended            int            `json:"ended"`                  // new listings ended, or listings suspended or resumed
+	ContentsRestored int            `json:"restored"`               // listings reverted to their earlier contents
+	Reinstated       int            `json:"returned"`               // lifted listings that the undo puts back in force
+	Unchanged        int            `json:"unchanged"`              // already handled by an earlier undo
+	SkippedByReason  map[string]int `json:"left"`                   // listings that cannot be undone, by reason
+	Codes            map[string]int `json:"codes"`                  // changed listings, by code
+	ReportAgain      []string       `json:"report_again,omitempty"` // listings whose earlier versions are gone
 	undoHintsJSON
 	Size uint64 `json:"size"`
 }
@@ -40,18 +41,17 @@ func newUndoJSON(plan *client.UndoPlan) *undoJSON {
 	return out
 }
 
-// withoutChanges zeroes the counts, for a plan with nothing to do.
-func (out *undoJSON) withoutChanges() *undoJSON {
-	out.Ended, out.ContentsRestored, out.Reinstated = 0, 0, 0
-	return out
-}
-
 // applyResult replaces the predicted counts with the actual result.
 func (out *undoJSON) applyResult(result client.UndoResult) {
 	out.Ended, out.ContentsRestored, out.Reinstated, out.Size = result.Ended, result.Restored, result.Reinstated, result.LedgerSize
 	out.Unchanged += result.Unchanged
-	for refusal, n := range result.Refused {
-		out.SkippedByReason[refusal.String()] += n
+	out.addRefusals(result.Refusals)
+}
+
+func (out *undoJSON) addRefusals(refusals []client.UndoRefusal) {
+	out.ReportAgain = listingsToReportAgain(refusals)
+	for _, refusal := range refusals {
+		out.SkippedByReason[refusal.Reason.String()]++
 	}
 }
 
@@ -79,6 +79,7 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 		printLine(plan.InForce(), "listing", "suspends %s", "暂停 %s 条名单记录", nil)
 	case o.resume:
 		printLine(plan.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
+		printLine(plan.SuspendedOtherwise(), "listing", "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)", "保留 %s 条：并非随本范围暂停（见 risknet inbox tail 和 risknet list resume）", nil)
 	default:
 		printLine(plan.NewListings.Total(), "new listing", "ends %s", "终止 %s 条新增名单记录", plan.NewListings)
 		if o.shouldEndAsErrors {
@@ -94,6 +95,7 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 	for _, row := range unchangedReasons {
 		printLine(plan.UnchangedByReason[row.reason], "listing", "skips %s that "+row.english, "保留 %s 条："+row.chinese, nil)
 	}
+	printRefusals(w, inLocale("cannot undo %s: %s\n", "%s 条无法撤回：%s\n"), plan.Refusals)
 	if !o.suspend && !o.resume {
 		o.printHints(w, plan)
 	}
@@ -133,24 +135,8 @@ func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 		fmt.Fprintf(w, inLocale("%s ended, %s restored, %s in force again", "已终止 %s 条，恢复原内容 %s 条，重新生效 %s 条"), formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Reinstated))
 	}
 	fmt.Fprintf(w, inLocale(" (ledger size %d)\n", "（账本大小 %d）\n"), result.LedgerSize)
-	for _, refusal := range slices.Sorted(maps.Keys(result.Refused)) {
-		texts, ok := undoRefusals[refusal]
-		if !ok {
-			texts = [2]string{refusal.String(), refusal.String()}
-		}
-		fmt.Fprintf(w, inLocale("%s skipped: %s\n", "%s 条未处理：%s\n"), formatCount(result.Refused[refusal]), inLocale(texts[0], texts[1]))
-	}
-}
-
-// undoRefusals explains, in English and Chinese, why the network refused to undo the change to a
-// listing.
-var undoRefusals = map[risk.Refusal][2]string{
-	risk.Ended:         {"they were ended by a complaint, the hub or an erasure", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
-	risk.NotFound:      {"their records expired and were deleted", "记录已过期删除"},
-	risk.TooOld:        {"earlier contents are kept for only 7 days; report these listings again", "原内容只保留 7 天；请重新报送"},
-	risk.AlreadyExists: {"the reporter later reported or changed these listings again; undo the later change first", "报送机构此后又报送或变更过；请先撤回后来的变更"},
-	risk.NotPermitted:  {"a complaint about them is open, or their reporter is quarantined", "有未办结的异议申诉，或报送机构处于隔离状态"},
-	risk.TooMany:       {"their cases have too many identifiers for one command; run the same command again", "案件涉及的标识过多；请再次运行同一命令"},
+	printRefusals(w, inLocale("%s skipped: %s\n", "%s 条未处理：%s\n"), result.Refusals)
+	printListingsToReportAgain(w, result.Refusals)
 }
 
 // translateUndoError adds a Chinese translation to a NothingChangedError. Other errors are returned
@@ -200,7 +186,7 @@ func printUndoCommand(w io.Writer, result client.ImportResult) {
 // interrupted import.
 func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
 	noteListedBefore(cmd, result)
-	if result.UndoCommand() != "" {
+	if result.UndoCommand() != "" && !result.CoversInterruptedRuns {
 		note(cmd, "%s", inLocale("keep the following command, because the undo command of the next run will not cover this run", "请保存下面的命令：再次运行时给出的撤回命令不包含本次导入"))
 	}
 	printUndoCommand(cmd.ErrOrStderr(), result)

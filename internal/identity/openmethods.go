@@ -30,6 +30,7 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Registry/ExportListings":   institutionRoles,
 	"/risknet.v1.Registry/FindListings":     institutionRoles,
 	"/risknet.v1.Registry/ListChanges":      institutionRoles,
+	"/risknet.v1.Registry/PreviewUndo":      institutionRoles,
 	"/risknet.v1.Registry/CompareReports":   institutionRoles,
 	"/risknet.v1.Registry/Protections":      institutionRoles,
 	"/risknet.v1.Registry/RuleSets":         institutionAndOperatorRoles,

@@ -1,6 +1,6 @@
 // Package importrun detects bulk imports in the ledger. An import is a series of commands with
-// which one institution, the reporter, creates or revises listings. The ledger does not
-// mark the end of an import, so the end is inferred from the gaps between commands.
+// which one institution, the reporter, creates or revises listings. Older programs
+// do not mark the end of an import, so the end is inferred from the gaps between commands.
 package importrun
 
 import (

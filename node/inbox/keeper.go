@@ -57,6 +57,7 @@ type Keeper struct {
 	// membershipChanged notifies watchDepartures that institutions or nodes have changed. It has
 	// capacity 1.
 	membershipChanged chan struct{}
+	hubWatch          hubWatch
 
 	watchedSet         *shared.Set // the watched subjects, replicated across the institution's nodes
 	mu                 sync.Mutex
@@ -90,7 +91,7 @@ func OpenKeeper(e *env.Env, records *shared.Store, state State, checker *check.C
 }
 
 func newKeeper(e *env.Env) *Keeper {
-	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1),
+	return &Keeper{Env: e, wakeSignal: make(chan struct{}, 1), membershipChanged: make(chan struct{}, 1), hubWatch: hubWatch{changed: make(chan struct{}, 1)},
 		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
@@ -113,6 +114,7 @@ func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 	}
 	k.mu.Unlock()
 	k.wakeUp()
+	k.hubWatch.handleTransaction(transaction)
 	if transaction.InstitutionsChanged || transaction.NodesChanged {
 		select {
 		case k.membershipChanged <- struct{}{}:
@@ -133,9 +135,10 @@ const (
 // Run keeps the inbox up to date until ctx is canceled. After an error, it retries from the same
 // position.
 func (k *Keeper) Run(ctx context.Context) error {
-	var departures sync.WaitGroup
-	departures.Go(func() { k.watchDepartures(ctx) }) // runs separately because it waits for other nodes
-	defer departures.Wait()
+	var watchers sync.WaitGroup
+	watchers.Go(func() { k.watchDepartures(ctx) }) // runs separately because it waits for other nodes
+	watchers.Go(func() { k.watchAsHub(ctx) })      // runs separately because it scans all listings
+	defer watchers.Wait()
 	ticker := time.NewTicker(updateInterval)
 	defer ticker.Stop()
 	for {

@@ -238,7 +238,7 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, ca
 	entries, _ := k.After(0, MaxEntries, nil)
 	for _, entry := range entries {
 		hasPayments := entry.What == "payments_passed"
-		suggestsUndo := (entry.State != StateDone || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && !isImportSubjectsEntry(entry)
+		suggestsUndo := (entry.State != StateDone || hasPayments) && entry.UndoFrom < entry.UndoTo && params.From <= entry.UndoFrom && entry.UndoTo <= params.To && entry.What != "reports_undone" && entry.What != suspensionOpen && !isImportSubjectsEntry(entry)
 		if reporter := entry.Reporter; !suggestsUndo || reporter != params.Reporter.String() && (reporter != "" || params.Reporter != k.reporterID()) {
 			continue
 		}

@@ -25,7 +25,7 @@ func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 	if err != nil {
 		return nil, err
 	}
-	weightBefore, weightNow, hasLost := policy.LostWeight(reputation)
+	weightBefore, weightNow, hasLost := policy.LostWeight(reputation.At(max(k.Now().UnixMilli(), view.Time)))
 	if !hasLost || view.Time-reputation.WeightLoss.At > weightDropNoticePeriod.Milliseconds() {
 		return nil, nil
 	}

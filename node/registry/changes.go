@@ -32,7 +32,7 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 	if err != nil {
 		return wire.Refuse(codes.InvalidArgument, err)
 	}
-	reader := &changeReader{Service: s, req: req, reporter: reporter, authorByLeaf: map[uint64]risk.ID{}, undoPreview: undoPreview{olderListings: map[risk.ListingID]bool{}}}
+	reader := &changeReader{Service: s, req: req, reporter: reporter, authorByLeaf: map[uint64]risk.ID{}, undoHints: undoHints{olderListings: map[risk.ListingID]bool{}}}
 	from, to, err := reader.findRange(stream)
 	if err != nil {
 		return err
@@ -41,6 +41,7 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 	if reader.reputation, err = s.store.Reputation(reporter); err != nil {
 		return env.InternalError(err)
 	}
+	reader.reputation = reader.reputation.At(s.networkTime())
 	reader.reputationAfterUndo = reader.reputation
 	// If req.Again is set, the caller also wants to know which of these listings were reported again
 	// later. That requires reading to the end of the ledger.
@@ -75,10 +76,12 @@ type changeReader struct {
 	req          *apiv1.ListChangesRequest
 	reporter     risk.ID
 	hub          risk.ID
-	sources      []risk.Origin      // where the listings in the reporter's first command came from
+	sources      []risk.Origin // where the listings in the reporter's first command came from
+	openImport   risk.ID       // the import of the first command, until the ledger marks its end
+	protocol     uint32
 	skippedCount uint64             // changes skipped because of req.OneSource
 	authorByLeaf map[uint64]risk.ID // cache for endCause
-	undoPreview
+	undoHints
 }
 
 // findRange returns the range of leaves to read. If the node is behind, it waits for them.
@@ -90,7 +93,7 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 	if network == nil {
 		return 0, 0, status.Error(codes.Unavailable, "this node has not founded or joined a network yet")
 	}
-	reader.hub = network.Hub
+	reader.hub, reader.protocol = network.Hub, network.Protocol
 	if err := reader.awaitSize(stream.Context(), reader.req.To); err != nil {
 		return 0, 0, status.Errorf(codes.OutOfRange, "to: this node's ledger has only %d entries, but the range ends at %d; use the range printed by the import", reader.store.Head().Size, reader.req.To)
 	}
@@ -139,6 +142,9 @@ func (reader *changeReader) readCommand(index uint64) (*apiv1.ListChangesRespons
 	}
 	if extend, isExtend := command.Params.(*risk.Extend); isExtend && command.Author == reader.reporter && reader.req.Again {
 		return reader.readExtension(index, leaf, extend)
+	}
+	if end, isEnd := command.Params.(*risk.EndImport); isEnd && command.Author == reader.reporter && end.Import == reader.openImport {
+		reader.openImport = risk.ID{}
 	}
 	if command.Params.Kind() != risk.KindListings {
 		return nil, nil
@@ -194,7 +200,10 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 // which can appear because the hub may lift anyone's listings. If req.OneSource is set, it also
 // skips listings from other sources.
 func (reader *changeReader) describeListings(command *risk.Command, ids []risk.ListingID, statuses []risk.Status, listings []*risk.Listing) (changes []*apiv1.ListingChange, err error) {
-	isFirstCommand := reader.sources == nil
+	isFirstCommand, importID := reader.sources == nil, command.Params.(*risk.Listings).Import
+	if isFirstCommand {
+		reader.openImport = importID
+	}
 	for i, listing := range listings {
 		if listing != nil && listing.Reporter != reader.reporter {
 			continue
@@ -203,7 +212,7 @@ func (reader *changeReader) describeListings(command *risk.Command, ids []risk.L
 		if isFirstCommand && !slices.Contains(reader.sources, source) {
 			reader.sources = append(reader.sources, source)
 		}
-		if reader.req.OneSource && !slices.Contains(reader.sources, source) {
+		if reader.req.OneSource && !reader.isOfFirstList(importID, source) {
 			reader.skippedCount++
 			continue
 		}
@@ -212,11 +221,20 @@ func (reader *changeReader) describeListings(command *risk.Command, ids []risk.L
 			if err := reader.describeState(change, listing); err != nil {
 				return nil, err
 			}
-			reader.addToUndoPreview(change, listing)
+			reader.addToUndoHints(change, listing)
 		}
 		changes = append(changes, change)
 	}
 	return changes, nil
+}
+
+// isOfFirstList reports whether a change belongs to the same list as the first change in the range. Hours
+// can pass between the runs of an interrupted import, so only that import's own commands count until it ends.
+func (reader *changeReader) isOfFirstList(importID risk.ID, source risk.Origin) bool {
+	if !reader.openImport.IsZero() {
+		return importID == reader.openImport
+	}
+	return slices.Contains(reader.sources, source)
 }
 
 // sourceAndCode returns the source and the risk code of a listing. If the listing's record has been
@@ -238,12 +256,12 @@ func sourceAndCode(command *risk.Command, id risk.ListingID, change risk.Status,
 // describeState fills in a listing's current state, its case and WordsLeaf. A case is a group of
 // listings created by one report. WordsLeaf is the leaf that holds the listing's current content.
 func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *risk.Listing) error {
-	now := max(reader.Now().UnixMilli(), reader.checker.Load().Time)
-	state, contentItem := listing.StateAt(now), listing.Rev
+	state, contentItem := listing.StateAt(reader.networkTime()), listing.Rev
 	if item := listing.ContentItem(); item != (risk.ItemID{}) {
 		contentItem = item
 	}
 	change.State, change.WordsLeaf = state.String(), contentItem.Leaf
+	change.SuspendedFrom, change.SuspendedTo = listing.SuspendedImport.From, listing.SuspendedImport.To
 	if listing.Case != nil && len(listing.Case.Members) > 0 {
 		change.CaseId = listing.Case.ID().String()
 	}

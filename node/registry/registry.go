@@ -52,6 +52,9 @@ func (s *Service) awaitSize(ctx context.Context, size uint64) error {
 	return serving.AwaitSize(ctx, s.checker, size, s.Config.Limits.SizeWait)
 }
 
+// networkTime returns the time at which checks read listings, in Unix milliseconds.
+func (s *Service) networkTime() int64 { return max(s.Now().UnixMilli(), s.checker.Load().Time) }
+
 // Network describes the network and its nodes.
 func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.NetworkResponse, error) {
 	st := s.store
@@ -314,7 +317,7 @@ func (s *Service) Institutions(context.Context, *apiv1.InstitutionsRequest) (*ap
 	}
 	reputationByReporter := map[risk.ID]risk.Reputation{}
 	for _, r := range reputations {
-		reputationByReporter[r.Reporter] = *r
+		reputationByReporter[r.Reporter] = r.At(s.networkTime())
 	}
 	policy := s.checker.Load().Policy()
 	response := &apiv1.InstitutionsResponse{}

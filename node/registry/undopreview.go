@@ -1,94 +1,100 @@
 package registry
 
 import (
-	"encoding/hex"
+	"errors"
+	"io"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/silenced"
+	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 
-// undoPreview is the part of a [changeReader] that collects what a user should know before undoing
-// a range of the ledger. The reporter is the institution whose blacklist changes would be undone.
-type undoPreview struct {
-	from, to      uint64
-	otherReporter risk.ID                 // another reporter with changes in the range, if any
-	olderListings map[risk.ListingID]bool // created before the range but changed within it
-
-	reputation, reputationAfterUndo risk.Reputation // the reporter's track record
-}
-
-// repeatedListings returns the listings that a command re-reported unchanged. It includes only
-// listings that were created or changed in the range.
-func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes []*apiv1.ListingChange) {
-	for _, outcome := range outcomes {
-		if outcome.Status != risk.Unchanged && outcome.Status != risk.Extended {
-			continue
+// PreviewUndo answers each undo command with the outcomes that it would have, and then sends the
+// effect on the reporter's other listings. It changes nothing.
+func (s *Service) PreviewUndo(stream grpc.BidiStreamingServer[apiv1.PreviewUndoRequest, apiv1.PreviewUndoResponse]) error {
+	if err := s.authorizeExport(stream.Context()); err != nil {
+		return err
+	}
+	preview := &risk.UndoPreview{}
+	for {
+		req, err := stream.Recv()
+		if errors.Is(err, io.EOF) {
+			return s.sendUndoTotals(stream, preview)
 		}
-		if outcome.Target.Leaf >= reader.from && outcome.Target.Leaf < reader.to || reader.olderListings[outcome.Target] {
-			changes = append(changes, &apiv1.ListingChange{Listing: outcome.Target.String(), Change: risk.Unchanged.String()})
+		if err != nil {
+			return err
+		}
+		if err := s.awaitSize(stream.Context(), req.To); err != nil {
+			return err
+		}
+		outcomes, err := s.previewCommand(preview, req)
+		if err != nil {
+			return err
+		}
+		if err := stream.Send(&apiv1.PreviewUndoResponse{Outcomes: wire.Outcomes(outcomes, 0)}); err != nil {
+			return err
 		}
 	}
-	return changes
 }
 
-// readExtension is like repeatedListings for a command that extends listings. It returns nil if
-// none of those listings were created or changed in the range. The command does not record its
-// source list, so the first listing's source is used.
-func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend *risk.Extend) (*apiv1.ListChangesResponse, error) {
-	msg := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(extend, leaf.Outcomes))}
-	if len(msg.Changes) == 0 {
-		return nil, nil
-	}
-	listings, err := reader.store.ListingRecords(extend.Listings[:1])
+func (s *Service) previewCommand(preview *risk.UndoPreview, req *apiv1.PreviewUndoRequest) ([]risk.Outcome, error) {
+	undo, err := parseUndo(req)
 	if err != nil {
+		return nil, wire.Refuse(codes.InvalidArgument, err)
+	}
+	network, err := s.store.Network()
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	author := undo.Reporter
+	if req.ByHub && network != nil {
+		author = network.Hub
+	}
+	outcomes, err := s.store.PreviewUndo(preview, author, undo, s.networkTime())
+	if refusal, isRefusal := errors.AsType[*risk.Error](err); isRefusal {
+		return nil, status.Error(codes.FailedPrecondition, refusal.Error())
+	}
+	if err != nil {
+		return nil, env.InternalError(err)
+	}
+	return outcomes, nil
+}
+
+func parseUndo(req *apiv1.PreviewUndoRequest) (undo *risk.Undo, err error) {
+	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, err
 	}
-	if listing := listings[0]; listing != nil {
-		msg.Source = originLabel(listing.Item.Origin)
+	if len(req.Listings) > risk.MaxItems {
+		return nil, errors.New("listings: there are more than one command can have; send them in several requests")
 	}
-	return msg, nil
-}
-
-// addToUndoPreview accounts for one changed listing. A listing that predates the range goes into
-// olderListings. Undoing a newer listing may affect the reporter's reputation.
-func (reader *changeReader) addToUndoPreview(change *apiv1.ListingChange, listing *risk.Listing) {
-	switch isFirstOfCase := listing.Case == nil || len(listing.Case.Members) == 0 || listing.Case.ID() == listing.ID; {
-	case listing.ID.Leaf < reader.from:
-		reader.olderListings[listing.ID] = true
-	// WordsLeaf is the ledger index of the command that last set the listing's content.
-	case isFirstOfCase && change.EndedBy == "" && change.WordsLeaf < reader.to:
-		reader.reputationAfterUndo = reader.reputationAfterUndo.AfterUndo(listing, reader.Now().UnixMilli())
-	}
-}
-
-// summary returns the last message of the stream.
-func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
-	policy, err := reader.store.Policy()
-	if err != nil {
+	undo = &risk.Undo{From: req.From, To: req.To, IsAbuse: req.Abuse, Listings: make([]risk.ListingID, len(req.Listings))}
+	if undo.Reporter, err = env.ParseReporter(req.Reporter); err != nil {
 		return nil, err
 	}
-	resp := &apiv1.ListChangesResponse{LeftOut: reader.skippedCount}
-	if !reader.otherReporter.IsZero() {
-		resp.OtherReporter = reader.otherReporter.String()
-	}
-	// A reporter's precision is the number of correct reports per thousand.
-	if precision, precisionAfterUndo := policy.Precision(reader.reputation), policy.Precision(reader.reputationAfterUndo); precision != precisionAfterUndo {
-		resp.Precision, resp.PrecisionAfter = uint32(precision), uint32(precisionAfterUndo)
-	}
-	return resp, nil
-}
-
-// sourceLabel returns an opaque label for the source list that a command was imported from. The
-// list's real name is not in the ledger.
-func sourceLabel(command *risk.Command) string {
-	for _, item := range command.Items {
-		if item.Op == risk.ItemPublish {
-			return originLabel(item.Origin)
+	for i, id := range req.Listings {
+		if undo.Listings[i], err = risk.ParseItemID(id); err != nil {
+			return nil, err
 		}
 	}
-	return ""
+	return undo, nil
 }
 
-func originLabel(origin risk.Origin) string {
-	return origin.Kind.String() + " " + hex.EncodeToString(origin.Ref[:])
+func (s *Service) sendUndoTotals(stream grpc.BidiStreamingServer[apiv1.PreviewUndoRequest, apiv1.PreviewUndoResponse], preview *risk.UndoPreview) error {
+	view, loss := s.checker.Load(), silenced.Loss{Ends: preview.Ends}
+	loss.Before, loss.After = preview.Reputations()
+	count, err := loss.Count(stream.Context(), s.store.Reader(), view, s.networkTime())
+	if err != nil {
+		return env.InternalError(err)
+	}
+	return stream.Send(&apiv1.PreviewUndoResponse{
+		Precision:      uint32(view.Policy().Precision(loss.Before)),
+		PrecisionAfter: uint32(view.Policy().Precision(loss.After)),
+		Silenced:       count,
+	})
 }

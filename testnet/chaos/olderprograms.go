@@ -13,11 +13,12 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
 )
 
 // protocolByRelease maps the commit of each earlier release to the newest protocol version that it
 // supports.
-var protocolByRelease = map[string]uint32{"13a3970": 2, "e40fe86b": 7}
+var protocolByRelease = map[string]uint32{"13a3970": 2, "e40fe86b": 7, "5d24b7dd": 8}
 
 // checkReleasesAvailable returns an error if neither the binaries nor the sources of the releases are
 // available.
@@ -86,8 +87,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	return r.startNodes(ctx, name)
 }
 
-// raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
-// the new version. A network's version cannot be lowered. So once version 8 is reached,
+// raiseProtocol raises the network's protocol version to 7, or sometimes by one more, and returns
+// the new version. A network's version cannot be lowered. So once the newest version is reached,
 // raiseProtocol sometimes requests a fresh network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	hub := r.clientsByNode["n1"]
@@ -97,7 +98,7 @@ func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	}
 	protocol, target := network.Protocol, uint32(7)
 	if protocol >= target && r.random.IntN(2) == 0 {
-		target = 8
+		target = min(protocol+1, risk.ProtocolVersion)
 	}
 	author, err := client.NewAuthor(ctx, hub)
 	for ; err == nil && protocol < target; protocol++ {
@@ -106,6 +107,6 @@ func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	if err != nil {
 		return 0, fmt.Errorf("raise the protocol version to %d: %w", protocol, err)
 	}
-	r.replaceNetwork = protocol == 8 && r.random.IntN(3) == 0
+	r.replaceNetwork = protocol == risk.ProtocolVersion && r.random.IntN(3) == 0
 	return protocol, nil
 }

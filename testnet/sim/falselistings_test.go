@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
@@ -47,9 +48,9 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 		end            endListingsFunc
 		effectiveWeeks int // number of weeks in which the listings stop payments
 	}{
-		{"member-1", endByUndo, 2},
-		{"member-2", endByLift(risk.LiftWithdrawn), 6}, // withdrawals can be legitimate
-		{"member-3", endByLift(risk.LiftWrongReport), 2},
+		{"member-1", endByUndo, 6},
+		{"member-2", endByLift(risk.LiftWithdrawn), 6},
+		{"member-3", endByLift(risk.LiftWrongReport), 6},
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w, end := newLongRunNetwork(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")
@@ -71,8 +72,35 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 				}
 				w.endListings(attacker.name, attacker.end, shops)
 			}
+			wantTold := 0
+			if week >= 2 {
+				wantTold = 2 // withdrawals can be legitimate
+			}
+			if got := w.countHubEntries("member_takes_back"); got != wantTold {
+				t.Errorf("Friday %d: the hub was told of %d members, want %d", week+1, got, wantTold)
+			}
 		}
 	})
+}
+
+func (w *longRunNetwork) countHubEntries(what string) (n int) {
+	w.Helper()
+	time.Sleep(time.Second) // lets the hub's node apply the last command
+	c, err := w.dial("officer", "hub", w.machines[0])
+	if err != nil {
+		w.Fatal(err)
+	}
+	defer c.Close()
+	err = c.Inbox(w.Context(), 0, nil, func(e *apiv1.InboxEntry) error {
+		if e.What == what {
+			n++
+		}
+		return nil
+	})
+	if err != nil {
+		w.Fatal(err)
+	}
+	return n
 }
 
 func (w *longRunNetwork) endListings(institution string, end endListingsFunc, shops []string) {

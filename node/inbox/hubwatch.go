@@ -1,0 +1,72 @@
+package inbox
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/store"
+)
+
+// The hub's entries about suspensions and about the weight of members follow from the state, and not from
+// single commands. So they are also right after a snapshot, and after listings have expired.
+
+const (
+	// hubScanInterval is the longest time between two scans for suspended listings. No command announces
+	// an expiry or a snapshot.
+	hubScanInterval = time.Hour
+	// hubPauseFactor makes an update wait this many times as long as the last one took. That bounds the
+	// load of the scans while a large import is suspended or undone.
+	hubPauseFactor = 4
+)
+
+// hubWatch is the state of [Keeper.watchAsHub].
+type hubWatch struct {
+	changed            chan struct{} // has capacity 1
+	suspensionsChanged atomic.Bool
+	scannedAt          time.Time                   // the last scan for suspended listings
+	reputations        map[risk.ID]risk.Reputation // as of the last update
+}
+
+func (w *hubWatch) handleTransaction(transaction *store.TransactionChanges) {
+	if transaction.SuspensionsChanged {
+		w.suspensionsChanged.Store(true)
+	} else if !transaction.ReputationsChanged {
+		return
+	}
+	select {
+	case w.changed <- struct{}{}:
+	default: // a signal is pending
+	}
+}
+
+func (k *Keeper) watchAsHub(ctx context.Context) {
+	for {
+		start := time.Now()
+		if err := k.updateHubEntries(ctx); err != nil && ctx.Err() == nil {
+			k.Log.Warn("failed to update the hub's entries about suspensions and members; will retry", "error", err)
+		}
+		select {
+		case <-time.After(hubPauseFactor * time.Since(start)):
+		case <-ctx.Done():
+			return
+		}
+		select {
+		case <-k.hubWatch.changed:
+		case <-time.After(updateInterval):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// updateHubEntries does nothing at the nodes of other institutions.
+func (k *Keeper) updateHubEntries(ctx context.Context) error {
+	network, err := k.state.Network()
+	if err != nil || network == nil || network.Hub != k.reporterID() {
+		return err
+	}
+	return errors.Join(k.updateSuspensionEntries(ctx), k.updateMemberEntries(ctx))
+}

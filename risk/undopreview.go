@@ -1,0 +1,143 @@
+package risk
+
+import "slices"
+
+// UndoPreview predicts the result of a series of [Undo] commands, with the code that applies them.
+//
+// A large undo does not fit into one transaction. So each command runs on a state whose changes are
+// discarded, and the preview keeps only what later commands depend on: the reporter's reputation, and
+// the state of each changed listing.
+type UndoPreview struct {
+	reporter      ID
+	before, after *Reputation // nil until the first command
+	changed       map[ListingID]ListingState
+}
+
+// Apply returns the outcomes that author's undo would have at now, after the undos of earlier calls.
+// It writes to scratch, which the caller must discard. ledgerSize is the size of scratch's ledger. Apply
+// assumes that enough keys sign. An error of type [*Error] means that the network would refuse the command.
+func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uint64, now int64) ([]Outcome, error) {
+	if p.changed == nil {
+		p.reporter, p.changed = undo.Reporter, map[ListingID]ListingState{}
+	}
+	if undo.Reporter != p.reporter {
+		return nil, refuse(BadField, "reporter", "must be the same in all commands of a preview")
+	}
+	s := &stateMachine{State: &previewState{scratch, p}, leaf: ledgerSize}
+	if err := s.loadTime(now); err != nil {
+		return nil, err
+	}
+	if s.net == nil {
+		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
+	}
+	s.cmd = &Command{Author: author, Params: undo, Signers: slices.Repeat([]Signer{{Reporter: author}}, int(s.net.Threshold))}
+	if err := s.validateProtocol(); err != nil {
+		return nil, err
+	}
+	if err := s.authorize(); err != nil {
+		return nil, err
+	}
+	reputation := s.loadReputation(p.reporter)
+	if p.before == nil {
+		p.before = new(*reputation)
+	} else {
+		*reputation = *p.after
+	}
+	outcomes, err := p.applyUndo(s, *undo)
+	if err != nil {
+		return nil, err
+	}
+	p.after = reputation
+	return outcomes, s.saveReputations()
+}
+
+// applyUndo leaves out the listings that an earlier command has restored with their case. Their records
+// in the scratch state still have the versions that the undo consumes.
+func (p *UndoPreview) applyUndo(s *stateMachine, undo Undo) ([]Outcome, error) {
+	if err := undo.validate(s); err != nil {
+		return nil, err
+	}
+	ids := undo.Listings
+	outcomes := make([]Outcome, len(ids))
+	undo.Listings = nil
+	for i, id := range ids {
+		if state, isChanged := p.changed[id]; isChanged && !state.Terminal() {
+			outcomes[i] = Outcome{Status: Unchanged, Target: id}
+		} else {
+			undo.Listings = append(undo.Listings, id)
+		}
+	}
+	if len(undo.Listings) == 0 {
+		return outcomes, nil
+	}
+	if err := undo.apply(s); err != nil {
+		return nil, err
+	}
+	for i := range outcomes {
+		if outcomes[i].Status == 0 {
+			outcomes[i], s.outcomes = s.outcomes[0], s.outcomes[1:]
+		}
+		if err := s.refineEnded(&outcomes[i], ids[i]); err != nil {
+			return nil, err
+		}
+	}
+	return outcomes, nil
+}
+
+// refineEnded replaces the refusal Ended by TooOld if the listing was merely withdrawn, and no earlier
+// version is kept. The ledger has Ended for both, but a withdrawn listing may be reported again.
+func (s *stateMachine) refineEnded(outcome *Outcome, id ListingID) error {
+	if outcome.Refusal != Ended {
+		return nil
+	}
+	l, err := LoadListing(s, id)
+	if err == nil && l != nil && l.State == Withdrawn && !l.endsByComplaint() && l.erasurePhase() == 0 {
+		outcome.Refusal = TooOld
+	}
+	return err
+}
+
+// Reputations returns the reporter's reputation before and after the undos. Both are zero before the
+// first call of Apply.
+func (p *UndoPreview) Reputations() (before, after Reputation) {
+	if p.after == nil {
+		return before, after
+	}
+	return *p.before, *p.after
+}
+
+// Ends reports whether the undos end a listing.
+func (p *UndoPreview) Ends(id ListingID) bool { return p.changed[id].Terminal() }
+
+// previewState adds the changes of a preview's earlier commands to a state.
+type previewState struct {
+	State
+	preview *UndoPreview
+}
+
+func (st *previewState) Put(change Change) error {
+	if change.Key[0] == tableListing && change.New != nil {
+		st.preview.changed[ParseListingRecordKey(change.Key)] = ListingState(change.New[listingStateOffset])
+	}
+	return st.State.Put(change)
+}
+
+func (st *previewState) Record(key []byte) ([]byte, error) {
+	raw, err := st.State.Record(key)
+	if err != nil || raw == nil || key[0] != tableListing {
+		return raw, err
+	}
+	if state, isChanged := st.preview.changed[ParseListingRecordKey(key)]; isChanged {
+		raw = slices.Clone(raw)
+		raw[listingStateOffset] = byte(state)
+	}
+	return raw, nil
+}
+
+// Beside implements parallelFinder.
+func (st *previewState) Beside(key ListingKey) ([]ListingID, error) {
+	if index, ok := st.State.(parallelFinder); ok {
+		return index.Beside(key)
+	}
+	return nil, nil
+}
