@@ -202,6 +202,10 @@ type changedReport struct {
 	repeatedAt      time.Time      // when another import reported the same content
 }
 
+func (r *changedReport) isWithdrawn() bool {
+	return r.state == risk.Withdrawn.String() && r.endedBy == "reporter"
+}
+
 func newChangeCollector(r UndoRange) *changeCollector {
 	return &changeCollector{plan: UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To}, isRangeOpenEnded: r.To == 0, beginsWithFirstChange: !r.Since.IsZero(), reports: map[string]*changedReport{}}
 }
@@ -278,7 +282,7 @@ func (c *changeCollector) makePlan() *UndoPlan {
 
 func (p *UndoPlan) addReport(report *changedReport) {
 	isNew := report.id.Leaf >= p.From
-	isWithdrawn := report.state == risk.Withdrawn.String() && report.endedBy == "reporter"
+	isWithdrawn := report.isWithdrawn()
 	switch {
 	case report.state == "": // the listing's record has been purged
 		p.UnchangedByReason["time"]++

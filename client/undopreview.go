@@ -94,8 +94,12 @@ func (c *changeCollector) applyPreview(preview *finishedPreview) {
 	}
 	codeOfSkipped := map[risk.ListingID]uint16{}
 	for _, report := range c.reports {
-		if isRefused[report.id] || isUnchanged[report.id] {
-			codeOfSkipped[report.id] = report.code
+		if !isRefused[report.id] && !isUnchanged[report.id] {
+			continue
+		}
+		codeOfSkipped[report.id] = report.code
+		if report.id.Leaf >= p.From && report.isWithdrawn() {
+			p.AlreadyWithdrawn--
 		}
 	}
 	withoutSkipped := func(ids []risk.ListingID, counts CodeCount) []risk.ListingID {

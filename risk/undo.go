@@ -252,6 +252,8 @@ func (u *listingUndo) validateUndo(restore bool) error {
 			return endedError(member.ID)
 		case member.isPreviousRemoved, !member.isNew && member.previous == nil:
 			return member.versionRemovedError()
+		case u.wouldReturnExpired(member):
+			return refuse(TooOld, "listings", "listing %s would have expired by now; report the subject again", member.ID)
 		case restore && u.quarantined:
 			return refuse(NotPermitted, "author", "a quarantined institution can end listings, but cannot restore any")
 		case restore && member.Disputed() && len(u.caseListings) > 1 && !u.hadSameCase():
@@ -267,6 +269,13 @@ func (u *listingUndo) validateUndo(restore bool) error {
 		return refuse(TooMany, "listings", "a case has %d new listings; at most %d are possible", newCount, MaxCaseIdentifiers)
 	}
 	return nil
+}
+
+// wouldReturnExpired reports whether a withdrawn listing cannot come back into force, because its expiry
+// has passed. Under protocol 8 the undo restores it all the same.
+func (u *listingUndo) wouldReturnExpired(member *listingWithHistory) bool {
+	isWithdrawn := !member.isNew && member.State == Withdrawn
+	return u.net.Protocol >= firstProtocolWithImportMarks && isWithdrawn && member.previous.reporterExpiry() <= u.now
 }
 
 // hadSameCase reports whether the case had the same listings before the changes.

@@ -23,10 +23,12 @@ func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uin
 	if undo.Reporter != p.reporter {
 		return nil, refuse(BadField, "reporter", "must be the same in all commands of a preview")
 	}
-	s := &stateMachine{State: &previewState{scratch, p}, leaf: ledgerSize}
+	state := &previewState{State: scratch, preview: p}
+	s := &stateMachine{State: state, leaf: ledgerSize}
 	if err := s.loadTime(now); err != nil {
 		return nil, err
 	}
+	state.now = s.now
 	if s.net == nil {
 		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
 	}
@@ -44,6 +46,9 @@ func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uin
 		*reputation = *p.after
 	}
 	outcomes, err := p.applyUndo(s, *undo)
+	if err == nil && p.after == nil { // the first command also charges the complaints that have lapsed
+		err = s.sweepComplaints(s.now)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -109,10 +114,12 @@ func (p *UndoPreview) Reputations() (before, after Reputation) {
 // Ends reports whether the undos end a listing.
 func (p *UndoPreview) Ends(id ListingID) bool { return p.changed[id].Terminal() }
 
-// previewState adds the changes of a preview's earlier commands to a state.
+// previewState adds the changes of a preview's earlier commands to a state. It hides the earlier
+// versions that have expired at now, because any command removes them, also one of the undo itself.
 type previewState struct {
 	State
 	preview *UndoPreview
+	now     int64
 }
 
 func (st *previewState) Put(change Change) error {
@@ -124,12 +131,23 @@ func (st *previewState) Put(change Change) error {
 
 func (st *previewState) Record(key []byte) ([]byte, error) {
 	raw, err := st.State.Record(key)
+	if err == nil && raw != nil && key[0] == tableEarlierVersion {
+		return st.hideIfExpired(key, raw)
+	}
 	if err != nil || raw == nil || key[0] != tableListing {
 		return raw, err
 	}
 	if state, isChanged := st.preview.changed[ParseListingRecordKey(key)]; isChanged {
 		raw = slices.Clone(raw)
 		raw[listingStateOffset] = byte(state)
+	}
+	return raw, nil
+}
+
+func (st *previewState) hideIfExpired(key, raw []byte) ([]byte, error) {
+	version, err := ReadEarlierVersion(key, raw)
+	if err != nil || version.Until <= st.now {
+		return nil, err
 	}
 	return raw, nil
 }

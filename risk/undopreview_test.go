@@ -40,10 +40,10 @@ func TestUndoPreviewEqualsTheResult(t *testing.T) {
 		now := network.now
 		for i, id := range ids {
 			network.now = now
-			got := network.mustAccept(network.command(acquirer, 1, undoOf(id)), nil).Outcomes[0]
-			if got.Refusal == Ended && predicted[i].Refusal == TooOld { // see refineEnded
+			if predicted[i].Refusal == TooOld { // clients do not send these
 				continue
 			}
+			got := network.mustAccept(network.command(acquirer, 1, undoOf(id)), nil).Outcomes[0]
 			if got.Status != predicted[i].Status || got.Refusal != predicted[i].Refusal {
 				rt.Fatalf("listing %s: got %s %s, but the preview had %s %s", id, got.Status, got.Refusal, predicted[i].Status, predicted[i].Refusal)
 			}
@@ -52,4 +52,53 @@ func TestUndoPreviewEqualsTheResult(t *testing.T) {
 			rt.Fatalf("got %d errors, but the preview had %d", network.errorsNow(acquirer), after.Errors)
 		}
 	})
+}
+
+// previewUndo previews the undo of the acquirer's changes from a ledger index on.
+func (network *testNetwork) previewUndo(t *testing.T, from int) (*UndoPreview, []Outcome) {
+	t.Helper()
+	preview, undo := &UndoPreview{}, network.undoCommand(from).Params.(*Undo)
+	outcomes, err := preview.Apply(network.state.clone(), acquirer.id, undo, undo.To, network.now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return preview, outcomes
+}
+
+// The next command removes an expired version, and it may be an earlier command of the same undo.
+func TestUndoPreviewDoesNotPromiseAnExpiredVersion(t *testing.T) {
+	network := newNetworkAtNewestProtocol(t)
+	id := network.reportMany(acquirer, 0, 1)[0]
+	from := len(network.log)
+	network.lift(acquirer, id, LiftWithdrawn)
+	network.now += EarlierVersionMillis + minute
+	if _, outcomes := network.previewUndo(t, from); outcomes[0].Refusal != TooOld {
+		t.Errorf("got %s %s, want the refusal %s", outcomes[0].Status, outcomes[0].Refusal, TooOld)
+	}
+}
+
+// A lapsed complaint is charged by the next command, which may be the undo.
+func TestUndoPreviewIncludesALapsedComplaint(t *testing.T) {
+	network := newNetworkAtNewestProtocol(t)
+	network.fileComplaint(hub, network.reportMany(acquirer, 0, 1)[0], "unanswered", WrongFacts)
+	from := len(network.log)
+	network.reportMany(acquirer, 1, 2)
+	network.now += (AnswerDays + LateDays + 1) * day
+	preview, _ := network.previewUndo(t, from)
+	network.sendUndo(network.undoCommand(from))
+	if _, after := preview.Reputations(); after.Errors != network.errorsNow(acquirer) {
+		t.Errorf("got %d errors, but the preview had %d", network.errorsNow(acquirer), after.Errors)
+	}
+}
+
+func TestUndoDoesNotClaimToReinstateAnExpiredListing(t *testing.T) {
+	network := newNetworkAtNewestProtocol(t)
+	id := network.reportMany(acquirer, 0, 1)[0]
+	network.now = network.listing(id).Item.Expiry - day
+	from := len(network.log)
+	network.lift(acquirer, id, LiftWithdrawn)
+	network.now += 2 * day
+	if got := network.mustAccept(network.undoCommand(from), nil).Outcomes[0]; got.Refusal != TooOld {
+		t.Errorf("got %s %s, want the refusal %s", got.Status, got.Refusal, TooOld)
+	}
 }

@@ -16,7 +16,7 @@ import (
 var undoRefusals = map[risk.Refusal][2]string{
 	risk.Ended:         {"they were ended by a complaint, the hub or an erasure", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
 	risk.NotFound:      {"their records expired and were deleted", "记录已过期删除"},
-	risk.TooOld:        {"their earlier versions are not stored; versions are kept for 7 days, and only of changes made since protocol 8", "原内容未保存：原内容只保留 7 天，且仅限协议 8 启用后的变更"},
+	risk.TooOld:        {"their earlier versions are not stored or have expired; versions are kept for 7 days, and only of changes made since protocol 8", "原内容未保存或已到期：原内容只保留 7 天，且仅限协议 8 启用后的变更"},
 	risk.AlreadyExists: {"the reporter later reported or changed these listings again; undo the later change first", "报送机构此后又报送或变更过；请先撤回后来的变更"},
 	risk.NotPermitted:  {"a complaint about them is open, or their reporter is quarantined", "有未办结的异议申诉，或报送机构处于隔离状态"},
 	risk.TooMany:       {"their cases have too many identifiers for one command; run the same command again", "案件涉及的标识过多；请再次运行同一命令"},
