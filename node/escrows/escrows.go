@@ -57,7 +57,8 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 				"merchant: the limit of %d stored escrows has been reached; ended escrows are deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
 		// Code is the risk type of the most severe listing that justifies the escrow.
-		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.WorstRiskCode(), size
+		event.What, event.Words, event.Code, event.LedgerSize = escrow.Start, clause, listings.WorstRiskCode(), size
+		event.Escrow = s.newID(event.Tokens, existing, listings)
 		return []*escrow.Event{event}, nil
 	})
 	if err != nil {
@@ -68,7 +69,14 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 
 // newID returns the id of a merchant's next escrow. The id is deterministic, so if two colleagues
 // start the escrow on different nodes concurrently, only one escrow is created.
-func (s *Service) newID(tokens []*apiv1.AskedToken, existing []*storedEscrow) string {
+//
+// The id changes with the listings. Otherwise a node that has missed an escrow from its start to its
+// end would use the same id again, and that end would make the new orders due.
+func (s *Service) newID(tokens []*apiv1.AskedToken, existing []*storedEscrow, listings *escrow.Listings) string {
+	changedAt := int64(0)
+	for _, detail := range listings.All {
+		changedAt = max(changedAt, detail.Listing.ChangedAt)
+	}
 	_, epoch := s.Merchants.Position()
 	token := tokens[max(0, slices.IndexFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch }))]
 	id := ""
@@ -76,7 +84,7 @@ func (s *Service) newID(tokens []*apiv1.AskedToken, existing []*storedEscrow) st
 		id = existing[0].state.Start.Escrow
 	}
 	for {
-		hash := sha256.Sum256(fmt.Appendf(nil, "escrow %q %x %s", s.Institution(), token.Token, id))
+		hash := sha256.Sum256(fmt.Appendf(nil, "escrow %q %x %s %d", s.Institution(), token.Token, id, changedAt))
 		if id = hex.EncodeToString(hash[:16]); s.book.escrows[id] == nil || s.book.escrows[id].state == nil {
 			return id
 		}

@@ -97,6 +97,12 @@ func testKey(node byte) ed25519.PrivateKey {
 // newTestNode returns a node whose merchant has an escrow with two purchase orders, T-1 and T-2,
 // paid by customers of the institution "wallet".
 func newTestNode(t *testing.T) *testNode {
+	n := newNodeWithoutEscrow(t)
+	n.startEscrow("T-1", "T-2")
+	return n
+}
+
+func newNodeWithoutEscrow(t *testing.T) *testNode {
 	n := &testNode{t: t, clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), ledgerSize: 10, epoch: 1, states: []risk.ListingState{risk.Active, risk.Active}}
 	n.changes = map[int]func(*risk.ListingDetail){}
 	var nodes []*risk.NodeRecord
@@ -112,11 +118,14 @@ func newTestNode(t *testing.T) *testNode {
 	n.must(err)
 	n.open(e)
 	t.Cleanup(func() { n.must(n.records.Close()); n.must(n.box.Close()) })
-	v, err := n.StartEscrow(t.Context(), &apiv1.StartEscrowRequest{Clause: "9.2"})
+	return n
+}
+
+func (n *testNode) startEscrow(orders ...string) {
+	v, err := n.StartEscrow(n.t.Context(), &apiv1.StartEscrowRequest{Clause: "9.2"})
 	n.must(err)
 	n.id = v.Id
-	n.must(n.addOrders("T-1", "T-2"))
-	return n
+	n.must(n.addOrders(orders...))
 }
 
 func (n *testNode) open(e *env.Env) {

@@ -1,6 +1,7 @@
 package escrows
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -231,4 +232,19 @@ func TestEarlyDecisionLeavesTheEntryOfAnOlderNodeAlone(t *testing.T) {
 	_, err := n.ChangeEscrow(t.Context(), &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Pay, Words: "delivered"})
 	n.must(err)
 	n.advanceAndExpect(0, "running 2000 escrow_due")
+}
+
+// A node that is cut off from the others may miss an escrow from its start to its end.
+func TestEscrowThatANodeHasMissedDoesNotEndTheNextOne(t *testing.T) {
+	first := newTestNode(t)
+	first.changeListing(0, endAs(risk.Undone))
+	first.advanceAndExpectState(0, escrow.Suspended)
+	first.advanceAndExpectState(4*day, escrow.Ended)
+
+	second := newNodeWithoutEscrow(t)
+	second.clock = first.clock.Add(day)
+	second.changeListing(0, func(*risk.ListingDetail, int64) {}) // the merchant is reported again
+	second.startEscrow("T-3", "T-4")
+	second.must(second.events.Put(slices.Collect(first.events.All())...))
+	second.advanceAndExpectState(0, escrow.Running)
 }
