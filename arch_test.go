@@ -131,6 +131,8 @@ var rooms = map[string][]string{
 
 	"internal/trustedtime": {"internal/durable"},
 
+	"testnet/internal/mistakes": {},
+
 	// What later versions are held to. The tests there import every room.
 	"released":        {},
 	"released/freeze": {"internal/frozensums"},

@@ -1,0 +1,47 @@
+//go:build guides
+
+package mistakes
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/risknet/risknet/risk"
+)
+
+const merchantA, merchantB merchantSet = 1, 2
+
+func wait(pause time.Duration) step {
+	return step{action: "pass time", variant: slices.Index(pauses, pause)}
+}
+
+// Each of these sequences once broke an invariant.
+var foundSequences = map[string][]step{
+	"the preview promised a version that the undo's first command removed": {
+		{action: "import", merchants: merchantA},
+		{action: "sync", merchants: merchantB},
+		wait(8 * day),
+		{action: "undo"},
+	},
+	"the preview counted an erased listing as withdrawn": {
+		{action: "import", merchants: merchantA},
+		{action: "withdraw", merchants: merchantA},
+		{action: "erase", merchants: merchantA},
+		{action: "undo", age: 1},
+	},
+}
+
+func TestFoundSequences(t *testing.T) {
+	for name, steps := range foundSequences {
+		t.Run(name, func(t *testing.T) {
+			result := play(t, sequence{risk.ProtocolVersion, steps}, tally{})
+			if result.failure != nil {
+				t.Fatal(&result)
+			}
+			if len(result.played.steps) != len(steps) {
+				t.Errorf("some steps did nothing: %q", result.story)
+			}
+		})
+	}
+}
