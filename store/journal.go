@@ -16,13 +16,14 @@ import (
 
 // Journal records the payments and subjects that one node has checked, and the alerts that the node
 // has sent to its institution since then. The record of one check is called a note. The journal is
-// local: it is not part of the replicated state, an image or a backup. It has its own badger
+// local: it is not part of the replicated state or of an image. It has its own badger
 // directory, with these keys:
 //
 //	n | u64 note              -> the note
 //	t | kind | token 16 | u64 note -> empty; indexes the note by token
 //	p | payment 16            -> u64 note | u64 time of the first check; see payments.go
 //	a | u64 alert             -> the alert
+//	r | u64 alert             -> an alert from a backup; see journalbackup.go
 //	z                         -> journalCounts
 //
 // Writes are not synced individually, so a machine crash loses the most recent notes. A process
@@ -66,6 +67,11 @@ type journalCounts struct {
 
 	Newest    int64     `json:",omitempty"` // latest date of a note or alert; see LimitDates
 	DateLimit dateLimit `json:",omitzero"`
+
+	RestoredAt          int64  `json:",omitempty"` // when RestoreJournal wrote this journal
+	RestoredAlerts      uint64 `json:",omitempty"` // how many are left
+	FirstRestoredAlert  uint64 `json:",omitempty"` // none has a lower number
+	OldestRestoredAlert int64  `json:",omitempty"` // none is older
 }
 
 const (
@@ -73,6 +79,8 @@ const (
 	prefixToken   = 't'
 	prefixPayment = 'p'
 	prefixAlert   = 'a'
+
+	prefixRestoredAlert = 'r'
 )
 
 // OpenJournal opens the journal in a directory, or creates an empty one. If the journal is damaged,
@@ -159,8 +167,8 @@ func (j *Journal) Stats() JournalStats {
 	c := j.counts.Load()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return JournalStats{Notes: c.NextNote - c.FirstNote - c.MergedNotes, Alerts: c.NextAlert - c.FirstAlert, Bytes: c.Bytes,
-		Oldest: j.oldest, Cursor: c.Cursor}
+	return JournalStats{Notes: c.NextNote - c.FirstNote - c.MergedNotes, Bytes: c.Bytes,
+		Alerts: c.NextAlert - c.FirstAlert + c.RestoredAlerts, Oldest: j.oldest, Cursor: c.Cursor}
 }
 
 // Cursor returns the ledger size up to which changes have been matched against the notes.
@@ -207,6 +215,9 @@ func (j *Journal) needsExpiry(now int64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	c := j.counts.Load()
+	if c.RestoredAlerts > 0 && c.OldestRestoredAlert < now-j.opts.Keep {
+		return true
+	}
 	return c.Bytes > j.opts.Bytes || c.FirstNote < c.NextNote && j.oldest < now-j.opts.Keep
 }
 
@@ -312,7 +323,7 @@ func (t *journalTxn) expire(now int64) error {
 	if t.counts.FirstNote == t.counts.NextNote {
 		t.counts.Bytes, t.counts.MergedNotes, t.oldest = 0, 0, 0
 	}
-	return t.expireAlerts(now - o.Keep)
+	return errors.Join(t.expireRestoredAlerts(now-o.Keep), t.expireAlerts(now-o.Keep))
 }
 
 // removeNote removes a note and its tokens. n is nil if the note is already gone or cannot be read.

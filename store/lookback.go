@@ -262,6 +262,9 @@ func (j *Journal) Changed() <-chan struct{} {
 // were skipped because they had been removed or could not be read.
 func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, err error) {
 	c, end := j.counts.Load(), j.visibleAlertsEnd.Load()
+	if list, err = j.restoredAlerts(after, limit); err != nil || len(list) == limit {
+		return list, 0, err
+	}
 	from := max(after+1, c.InitialAlert)
 	if from < c.FirstAlert {
 		lost, from = c.FirstAlert-from, c.FirstAlert
