@@ -77,6 +77,14 @@ const (
 
 var entryKinds = []entryKind{
 	{"payments_stopped", paymentTopic, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, viewButton, oneMinute, true},
+	{"data_lost", otherTopic,
+		phrase{"A node has lost your own data", "节点丢失了本机构自有数据"},
+		phrase{"Your nodes have lost own data %d times", "节点 %d 次丢失本机构自有数据"},
+		viewButton, oneMinute, true},
+	{"data_restored", otherTopic,
+		phrase{"A node was restored from a backup", "节点已从备份恢复"},
+		phrase{"Your nodes were restored from backups %d times", "节点 %d 次从备份恢复"},
+		viewButton, oneMinute, true},
 	{"steps_conflict", otherTopic,
 		phrase{"Two of your nodes have accepted conflicting steps", "本机构的两个节点受理了相互冲突的操作"},
 		phrase{"Your nodes have accepted conflicting steps %d times", "本机构的节点 %d 次受理了相互冲突的操作"},

@@ -161,7 +161,7 @@ func (l locale) entryTitle(e *apiv1.InboxEntry) string {
 	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" || explain.IsAboutComplaintHolds(e) {
 		return l.describeEntry(e)
 	}
-	if len(e.Steps) > 0 {
+	if len(e.Steps) > 0 || e.Loss != nil {
 		return l.describeEntry(e)
 	}
 	if l.chinese || slices.ContainsFunc(partnerEntryTitles, func(f field) bool { return f.Name == e.What }) {

@@ -37,6 +37,8 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	switch {
 	case strings.HasPrefix(e.What, "escrow_"):
 		return explainEscrow(e)
+	case e.Loss != nil:
+		return explainDataLoss(e)
 	case e.What == "steps_conflict":
 		return explainConflict(e)
 	case e.MerchantLink != nil:

@@ -86,7 +86,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No node of the hub has ever made a backup. If a majority of the nodes is lost, the blacklist may be lost too."
-          description: Run risknet node backup once a day, for one node.
+          description: Set backup.dir, or run risknet node backup once a day.
           runbook: docs/operations.md#back-up-and-verify
       - alert: RisknetDamage
         expr: risknet_damage_total > 0
@@ -263,6 +263,21 @@ groups:
           summary: "The state of {{ $labels.instance }} differs from the majority's, so it has stopped signing checkpoints."
           log: "it has diverged, signs nothing more"
           runbook: docs/operations.md#alarms
+      - alert: RisknetOwnDataLost
+        expr: risknet_alarm{alarm="own_data_lost"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost own data, or was restored from a backup. Read its inbox entry."
+          log: "this node has lost own data; the restore is not complete"
+          runbook: docs/backups.md#after-a-loss
+      - alert: RisknetBackupFailed
+        expr: risknet_alarm{alarm="backup_failed"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot make its automatic backup. Look at the disk of backup.dir."
+          log: "the automatic backup has failed"
+          runbook: docs/backups.md
       - alert: RisknetExceptionsOld
         expr: risknet_alarm{alarm="exceptions_old"} == 1
         for: 1m

@@ -183,6 +183,8 @@ tests:
       - {series: 'risknet_alarm{instance="n1", alarm="leader_unconfirmed"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="forked"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="diverged"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="own_data_lost"}', values: 0x9 1x90}
+      - {series: 'risknet_alarm{instance="n1", alarm="backup_failed"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="exceptions_old"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="exceptions_ended"}', values: 0x9 1x90}
       - {series: 'risknet_alarm{instance="n1", alarm="payments_forgotten"}', values: 0x9 1x90}
@@ -226,6 +228,8 @@ tests:
           - {labels: '{alertname="RisknetLeaderUnconfirmed", alarm="leader_unconfirmed"}', value: 1}
           - {labels: '{alertname="RisknetForked", alarm="forked"}', value: 1}
           - {labels: '{alertname="RisknetDiverged", alarm="diverged"}', value: 1}
+          - {labels: '{alertname="RisknetOwnDataLost", alarm="own_data_lost"}', value: 1}
+          - {labels: '{alertname="RisknetBackupFailed", alarm="backup_failed"}', value: 1}
           - {labels: '{alertname="RisknetExceptionsOld", alarm="exceptions_old"}', value: 1}
           - {labels: '{alertname="RisknetExceptionsEnded", alarm="exceptions_ended"}', value: 1}
           - {labels: '{alertname="RisknetPaymentsForgotten", alarm="payments_forgotten"}', value: 1}

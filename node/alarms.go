@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/renewal"
 	"github.com/risknet/risknet/risk"
 )
@@ -19,6 +18,7 @@ func (n *Node) alarms() (messages []string) {
 		loadError(&n.creds.RefusalError),
 		n.features.exceptions.KeyRotationAlarm(), // a new hashing key disabled some local overrides
 		n.rules.brake.Alarm(),                    // a new rule stopped too many legitimate payments and was reverted
+		n.features.backups.Alarm(),
 		loadError(&n.rules.memory.tooSmallAlarm),
 		loadError(&n.replication.clocks.skewAlarm),
 		n.institution.membershipError(),
@@ -33,7 +33,7 @@ func (n *Node) alarms() (messages []string) {
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {
 		messages = append(messages, problem.Error())
 	}
-	return slices.Concat(messages, n.rules.off.alarms(), n.replication.alarms())
+	return slices.Concat(messages, n.features.losses.Alarms(), n.rules.off.alarms(), n.replication.alarms())
 }
 
 // loadError returns the stored error, or nil if none is stored.
@@ -69,8 +69,4 @@ func (n *Node) allAlarms() []string {
 		messages = append(messages, n.features.cluster.Warnings(context.Background())...)
 	}
 	return messages
-}
-
-func (n *Node) alarmMetrics() *alarms.Metric {
-	return alarms.NewMetric(n.log, n.allAlarms)
 }

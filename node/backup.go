@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/risknet/risknet/internal/durable"
+	backupformat "github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -22,10 +22,22 @@ type BackupInfo = store.ArchiveInfo
 // verifyPrefix is the name prefix of the temporary directories that VerifyBackup creates.
 const verifyPrefix = "risknet-verify-"
 
-// VerifyBackup checks a backup by unpacking it into a temporary directory under scratch.
+// VerifyBackup checks a backup. It unpacks the state into a temporary directory under scratch.
 func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupInfo, error) {
 	removeOldVerifications(scratch)
-	if err := requireSpaceToUnpack(backup, scratch); err != nil {
+	b, err := backupformat.Open(backup)
+	if err != nil {
+		return BackupInfo{}, err
+	}
+	if err := b.VerifyOwnData(ctx); err != nil {
+		return BackupInfo{}, err
+	}
+	archive, size, err := b.OpenState()
+	if err != nil {
+		return BackupInfo{}, err
+	}
+	defer archive.Close()
+	if err := requireSpaceToUnpack(size, scratch); err != nil {
 		return BackupInfo{}, fmt.Errorf("scratch: %w, or use another directory", err)
 	}
 	dir, err := os.MkdirTemp(scratch, verifyPrefix+"*")
@@ -38,14 +50,14 @@ func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupI
 		return BackupInfo{}, err
 	}
 	defer lock.Close()
-	info, err := store.ReadArchive(filepath.Join(dir, "state"), contextReader{ctx, backup}, store.Options{Logger: slog.New(slog.DiscardHandler)})
-	return info, explainArchiveError(backup, err)
+	info, err := store.ReadArchive(filepath.Join(dir, "state"), contextReader{ctx, archive}, store.Options{Logger: slog.New(slog.DiscardHandler)})
+	return info, explainArchiveError(b.Path, err)
 }
 
 // explainArchiveError adds the file name to err if the file is damaged or is not a backup.
-func explainArchiveError(backup *os.File, err error) error {
+func explainArchiveError(path string, err error) error {
 	if errors.Is(err, store.ErrArchive) || errors.Is(err, store.ErrDamagedImage) || errors.Is(err, store.ErrChunk) {
-		return fmt.Errorf("BACKUP: %s is not a complete backup of this network (%w); use another copy, or an older backup", backup.Name(), err)
+		return fmt.Errorf("BACKUP: %s is not a complete backup of this network (%w); use another copy, or an older backup", path, err)
 	}
 	return err
 }
@@ -67,16 +79,12 @@ func removeOldVerifications(scratch string) {
 // requireSpaceToUnpack returns an error if unpacking a backup could fill the disk. Badger, the
 // storage engine, writes to memory-mapped files, so a full disk would crash the process. Unpacking
 // temporarily needs about twice the size of the backup.
-func requireSpaceToUnpack(backup *os.File, dir string) error {
-	info, err := backup.Stat()
-	if err != nil {
-		return err
-	}
+func requireSpaceToUnpack(stateBytes int64, dir string) error {
 	free, err := system.FreeBytes(dir)
 	if err != nil {
 		return err
 	}
-	if need := 2*uint64(info.Size()) + 128<<20; free < need {
+	if need := 2*uint64(stateBytes) + 128<<20; free < need {
 		return fmt.Errorf("%s: %d bytes are free, but %d may be needed to unpack the backup; free some space", dir, free, need)
 	}
 	return nil
@@ -93,57 +101,6 @@ func (s contextReader) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	return s.source.Read(p)
-}
-
-// restoreDir is the directory in which a backup is unpacked.
-const restoreDir = "restoring"
-
-// removeIncomplete removes incomplete files left by an earlier process. The caller must hold the data
-// directory's lock.
-func removeIncomplete(cfg *Config) error {
-	return errors.Join(store.Sweep(filepath.Join(cfg.Data, "state")), os.RemoveAll(filepath.Join(cfg.Data, restoreDir)))
-}
-
-// Restore unpacks a backup into the empty data directory of a stopped node. The backup may be
-// outdated, so the node begins a new incarnation (a new identity in raft). It cannot vote until it
-// has caught up and the network has made it a voter again.
-func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, error) {
-	lock, err := lockData(cfg.Data)
-	if err != nil {
-		return BackupInfo{}, err
-	}
-	defer lock.Close()
-	self, err := nextIncarnation(&cfg)
-	if err != nil {
-		return BackupInfo{}, err
-	}
-	hasData, err := dirHasData(cfg.Data)
-	if err != nil {
-		return BackupInfo{}, err
-	}
-	if hasData {
-		return BackupInfo{}, fmt.Errorf("data: %s already has a state; stop the node, move the subdirectories state and raft elsewhere, and try again", cfg.Data)
-	}
-	if err := errors.Join(removeIncomplete(&cfg), requireSpaceToUnpack(backup, cfg.Data)); err != nil {
-		return BackupInfo{}, fmt.Errorf("data: %w", err)
-	}
-	state := filepath.Join(cfg.Data, "state")
-	if err := os.Remove(state); err != nil && !errors.Is(err, os.ErrNotExist) { // the directory is empty
-		return BackupInfo{}, fmt.Errorf("data: %w; the restored state replaces this directory, so it cannot be a mount point", err)
-	}
-	temp := filepath.Join(cfg.Data, restoreDir)
-	info, err := store.ReadArchive(temp, contextReader{ctx, backup}, store.Options{Network: self.Network, Logger: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		return info, errors.Join(explainArchiveError(backup, err), os.RemoveAll(temp))
-	}
-	if err := newIncarnation(&cfg, self); err != nil {
-		return info, err
-	}
-	// If we crash here, the node has no data, and the restore can be repeated.
-	if err := os.Rename(temp, state); err != nil {
-		return info, err
-	}
-	return info, durable.SyncDir(cfg.Data)
 }
 
 // nextIncarnation returns an incarnation numbered higher than those in the anchor and data

@@ -31,7 +31,11 @@ func Clean(ctx context.Context, cfg Config) (info BackupInfo, err error) {
 		return info, fmt.Errorf("data: %w", err)
 	}
 	defer backup.Close()
-	if err := requireSpaceToUnpack(backup, cfg.Data); err != nil {
+	stat, err := backup.Stat()
+	if err != nil {
+		return info, fmt.Errorf("data: %w", err)
+	}
+	if err := requireSpaceToUnpack(stat.Size(), cfg.Data); err != nil {
 		return info, fmt.Errorf("data: %w", err)
 	}
 	// If the process crashes after this point, the next call resumes from the complete backup.

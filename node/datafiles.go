@@ -1,6 +1,9 @@
 package node
 
-import "github.com/risknet/risknet/node/internal/owndata"
+import (
+	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/owndata"
+)
 
 // nodeFiles lists the files of the data directory that are not own data, as patterns of path.Match.
 // No backup has them, and their loss raises no alarm. Every other file must belong to a kind that is
@@ -10,11 +13,10 @@ var nodeFiles = []string{
 	"state", "raft", "cosigned", peersFile, reporterFile,
 	// These describe this directory or this process, and would be wrong in another.
 	"lock", incarnationFile, "doubt", "ahead", rejoinFile, "clock.json", "backup.json",
-	// The inbox's read positions in the ledger and in the alerts. Without them it reads both again.
-	"inbox",
 	// Commands that wait for a leader. They expire long before a restore.
 	"owed",
 	// Temporary files, and old data that is kept for inspection.
+	losses.UnpackingDir, losses.StagingDir,
 	restoreDir, cleanBackupFile + "*", asidePrefix + "*", keptPrefix + "*", "unreported-*.ndjson",
 }
 

@@ -78,8 +78,8 @@ func dataPathsInSource(t *testing.T) (names []string) {
 		if value := constant.FindStringSubmatch(source.String()); name == "" && value != nil {
 			name = value[1]
 		}
-		// "shared" has one file for each kind. Only older releases wrote the other three.
-		if !slices.Contains([]string{"", "shared", "complaints", "drafts", "watched"}, name) {
+		// Several kinds share the first two directories. Only older releases wrote the other three.
+		if !slices.Contains([]string{"", "shared", "decisions", "complaints", "drafts", "watched"}, name) {
 			names = append(names, name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/brake"
+	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -86,12 +87,16 @@ func (node *testNode) openState() {
 	node.checkpoints = newCheckpoints(&node.base, node.recovery, node.store, node.checker, nil)
 	node.replication = newReplication(&node.base, node.recovery, node.disk, node.store, node.checker, node.checkpoints, node.keys.Secrets(), func() error { return nil })
 	node.features.env, node.features.checkService = node.newEnv(), sync.OnceValue(node.newChecks)
+	must(prepareOwnData(&node.cfg, node.now()))
+	node.features.losses, err = losses.Open(node.features.env)
+	must(err)
 	must(node.openFeatures())
 	node.rules.off = &rulesOff{base: &node.base, checker: node.checker}
 	node.rules.memory = &paymentMemory{base: &node.base, checker: node.checker}
 	node.rules.brake, err = brake.New(node.features.env, node.features.shared, node.checker, node.store, node.features.inbox)
 	must(err)
 	must(node.reloadState())
+	must(node.startOwnData())
 	node.checker.MarkViewComplete(node.at)
 	node.metrics = node.newMetrics()
 }

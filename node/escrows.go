@@ -12,7 +12,8 @@ func (f *features) openEscrows(merchantFinder *escrows.Network, ready func() err
 	holds := f.partners
 	// holds.MembershipError returns an error if the institution has left the network.
 	f.escrows, err = escrows.Open(holds.Env, f.shared, escrows.Dependencies{Merchants: merchantFinder, Inbox: f.inbox.Box, Holds: holds, Signer: holds.Signer, Ready: ready,
-		IsLive: func() bool { return holds.IsLive() && holds.MembershipError() == nil },
+		IsPaused: f.losses.PausesEscrows,
+		IsLive:   func() bool { return holds.IsLive() && holds.MembershipError() == nil },
 		LedgerName: func() (string, error) {
 			net, err := merchantFinder.Store.Network()
 			if err != nil || net == nil {

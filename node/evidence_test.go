@@ -29,6 +29,8 @@ import (
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/internal/backups"
+	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/permits"
 	"github.com/risknet/risknet/node/registry"
 	"github.com/risknet/risknet/node/shared"
@@ -130,6 +132,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, paymentCounts: &usual.Keeper{},
 		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodeIDPrefixOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
 		exceptions: &exceptions.Keeper{}, identityChecks: &exceptions.IdentityChecks{}}
+	n.features.backups, n.features.losses = &backups.Service{}, &losses.Keeper{}
 	n.rules.brake = &brake.Keeper{}
 	n.features.checkService = sync.OnceValue(n.newChecks)
 	return n

@@ -21,7 +21,9 @@ import (
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/imports"
 	"github.com/risknet/risknet/node/inbox"
+	"github.com/risknet/risknet/node/internal/backups"
 	"github.com/risknet/risknet/node/internal/conflicts"
+	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/links"
@@ -61,6 +63,8 @@ type features struct {
 	partners        *partners.Service
 	escrows         *escrows.Service
 	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
+	losses          *losses.Keeper
+	backups         *backups.Service
 }
 
 // newEnv returns the environment shared by the features. The node's certificate must be loaded. The
@@ -205,6 +209,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.closedDays.Run(ctx) })
 	group.Go(func() error { return reopenIfDamaged(f.lookback.Run(ctx)) })
 	group.Go(func() error { return f.stoppedPayments.Run(ctx) })
+	group.Go(func() error { return f.losses.Run(ctx) })
 	group.Go(func() error { return f.inbox.Run(ctx) })
 	group.Go(func() error { return f.links.Run(ctx) })
 	group.Go(func() error { return f.answers.Run(ctx) })

@@ -127,6 +127,11 @@ const misdirectedGracePeriod = 2 * time.Second
 // onMisdirected is called when an incoming connection is addressed to a different server id. Anyone
 // with a node certificate can trigger it, but the worst outcome is that an empty node restarts.
 func (r *recovery) onMisdirected(server string) {
+	if node, number, err := parseServerID(server); err == nil && r.onEarlierServer != nil {
+		if node == r.self.Node && number < r.self.Number {
+			r.onEarlierServer(server)
+		}
+	}
 	later, ok := laterIncarnation(server, r.self, r.now())
 	if !ok || r.store.Head().Size > 0 || !r.anchor.isEmpty() {
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
@@ -30,7 +31,8 @@ func (n *Node) newMetrics() *metrics {
 		Name: "risknet_commands_total", Help: "Commands submitted to this node, by result: accepted, the rejection reason, or failed (no receipt).",
 	}, []string{"result"})
 	m.registry.MustRegister(m.submits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }}, n.alarmMetrics())
+		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }},
+		alarms.NewMetric(n.log, n.allAlarms))
 	m.registerProgram(&n.base, n.ready)
 	m.registerView(n.checker, n.institution)
 	m.registerRaft(n.replication, &n.features)
@@ -120,7 +122,7 @@ func (m *metrics) registerRaft(r *replication, f *features) {
 	m.gauge("risknet_hub", "1 if this node belongs to the hub, which is responsible for backups.",
 		func() float64 { return boolValue(f.closedDays.IsHubNode()) })
 	m.gauge("risknet_backup_timestamp_seconds", "When this node made its last verified backup, in seconds since 1970; 0 if it never made one. Other nodes of the institution may have newer ones.",
-		func() float64 { return f.cluster.BackupVerifiedAt() })
+		func() float64 { return max(f.cluster.BackupVerifiedAt(), f.backups.StateMadeAt()) })
 	m.gauge("risknet_certificate_expires_timestamp_seconds", "When this node's certificate expires, in seconds since 1970.",
 		func() float64 { return float64(r.creds.Expires().Unix()) })
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/brake"
 	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/ledgerhttp"
 	"github.com/risknet/risknet/node/renewal"
 	"github.com/risknet/risknet/node/serving"
@@ -117,18 +118,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if n.data, err = openDataDir(n.cfg.Data); err != nil {
-		return err
-	}
-	n.trustedTime = trustedtime.Open(n.cfg.Data, n.now, n.log)
-	n.features.env.TrustedTime = n.trustedTime
-	if err := removeIncomplete(&n.cfg); err != nil { // frees space before openDisk measures it
-		return err
-	}
-	if n.disk, err = openDisk(&n.cfg, n.env.Free); err != nil {
-		return err
-	}
-	if err := n.disk.descriptors.start(n.env.descriptors); err != nil {
+	if err := n.openDataDir(); err != nil {
 		return err
 	}
 	n.recovery = newRecovery(&n.base, n.disk, foundingCommands)
@@ -154,17 +144,39 @@ func (n *Node) open(ctx context.Context) (err error) {
 	return n.recovery.untrustedIfDamaged(n.replication.startRaft(n.listeners.raft))
 }
 
+// openDataDir locks the data directory, and opens what all other parts of the node need of it.
+func (n *Node) openDataDir() (err error) {
+	if n.data, err = openDataDir(n.cfg.Data); err != nil {
+		return err
+	}
+	n.trustedTime = trustedtime.Open(n.cfg.Data, n.now, n.log)
+	n.features.env.TrustedTime = n.trustedTime
+	if err := removeIncomplete(&n.cfg); err != nil { // frees space before openDisk measures it
+		return err
+	}
+	if n.disk, err = openDisk(&n.cfg, n.env.Free); err != nil {
+		return err
+	}
+	if err := n.disk.descriptors.start(n.env.descriptors); err != nil {
+		return err
+	}
+	return prepareOwnData(&n.cfg, n.now())
+}
+
 func (n *Node) openState() error {
 	n.institution = newOwnInstitution(&n.base)
 	staleAdvice, err := risk.ParseAdvice(n.cfg.Stale.Advice)
 	if err != nil {
 		return err
 	}
+	if n.features.losses, err = losses.Open(n.features.env); err != nil {
+		return err
+	}
 	paymentCounters := n.openVelocity()
 	// The checker calls back to detect placeholder identifiers such as "unknown", to test for free
 	// memory, and to count payment fields with unrecognized values.
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
-		Dynamics: paymentCounters, Members: n.listedTokenCacheSize(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
+		Dynamics: paymentCounters, Members: listedTokenCacheSize(&n.cfg), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Institution:       n.creds.Identity.Institution,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(payment *check.FirstDayPayment) { n.rules.brake.CountPayment(payment) },
@@ -187,7 +199,10 @@ func (n *Node) openState() error {
 		return err
 	}
 	n.access = newAccess(&n.base, n.store)
-	return n.reloadState()
+	if err := n.reloadState(); err != nil {
+		return err
+	}
+	return n.startOwnData()
 }
 
 func (n *Node) listen() error {
@@ -244,6 +259,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return n.replication.runResubmits(ctx) })
 	group.Go(func() error { return n.ledger.Backfill(ctx) })
 	n.features.run(ctx, group)
+	group.Go(func() error { return n.features.backups.Run(ctx, func() bool { return n.Head().Size > 0 }) })
 	group.Go(func() error { return n.rules.off.watch(ctx) })
 	group.Go(func() error { return n.rules.velocity.Run(ctx) })
 	group.Go(func() error { return n.rules.memory.run(ctx) })

@@ -264,6 +264,10 @@ var permissions = []Permission{
 	// already have the same replicated data.
 	{"/risknet.v1.Cluster/Backup", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeRecorded},
 	{"/risknet.v1.Cluster/ConfirmBackup", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
+	// Own data reach no node, not even one of the same institution.
+	{"/risknet.v1.OwnData/BackupOwnData", scopeOwn, scopeOwn, scopeOwn, scopeOwn, scopeNone},
+	{"/risknet.v1.OwnDataNodes/MeetSibling", scopeNone, scopeNone, scopeNone, scopeNone, scopeOwn},
+	{"/risknet.v1.OwnDataNodes/GetFirstServer", scopeNone, scopeNone, scopeNone, scopeNone, scopeRecorded},
 
 	{"/grpc.health.v1.Health/Check", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},
 	{"/grpc.health.v1.Health/List", scopeAll, scopeAll, scopeAll, scopeAll, scopeAll},

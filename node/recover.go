@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/statemachine"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -182,6 +183,9 @@ func (a *PeerSurvey) checkRecoveryAllowed() error {
 }
 
 func recoverAsOnlyVoter(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
+	if err := losses.MarkRecovered(cfg.Data); err != nil {
+		return err
+	}
 	// Write the new incarnation number to the data directory now, and to the anchor directory last.
 	// After a crash in between, the numbers differ, so the node cannot start until recovery is rerun.
 	if err := self.write(cfg.Data); err != nil {

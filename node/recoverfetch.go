@@ -122,7 +122,7 @@ func extendsLocalLedger(ctx context.Context, peerLedger *peerledger.SignedLedger
 	return relation == peerledger.Longer, err
 }
 
-const manualRecoveryAdvice = "ask that node's institution for a backup (risknet node backup). Then move the state and raft directories out of the local data directory, restore the backup (risknet node restore), and run the recovery again"
+const manualRecoveryAdvice = "ask that node's institution for a backup (risknet node backup --shared-only). Then move the state and raft directories out of the local data directory, restore the backup (risknet node restore), and run the recovery again"
 
 // copyState downloads a peer's backup to file, and unpacks it into the directory newState. It
 // returns an error if the result does not match the signed size and root hash in peerLedger.
@@ -135,10 +135,14 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 	if err := downloadState(ctx, peerLedger.Node, creds, &spaceCheckedFile{archive, uint64(cfg.Disk.Reserve)}); err != nil {
 		return err
 	}
+	stat, err := archive.Stat()
+	if err != nil {
+		return err
+	}
 	if _, err := archive.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	if err := requireSpaceToUnpack(archive, filepath.Dir(file)); err != nil {
+	if err := requireSpaceToUnpack(stat.Size(), filepath.Dir(file)); err != nil {
 		return err
 	}
 	network, err := risk.ParseHash(cfg.Network)

@@ -28,6 +28,9 @@ type recovery struct {
 	peerDirectory *knownPeers
 	founding      founding
 
+	// onEarlierServer is called if a peer addresses this node as an earlier incarnation. It may be nil.
+	onEarlierServer func(server string)
+
 	damage              chan struct{} // signaled when a payment check suspects corruption
 	initialSyncState    initialSync
 	misdirectedConns    misdirectedConns      // connections that were meant for another server id

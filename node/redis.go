@@ -52,8 +52,8 @@ func (n *Node) redisCaller(conn net.Conn) Identity {
 
 // listedTokenCacheSize returns how many listed tokens the checker should cache. Only the Redis
 // port needs that cache.
-func (n *Node) listedTokenCacheSize() int {
-	if n.cfg.Listen.Redis == "" {
+func listedTokenCacheSize(cfg *Config) int {
+	if cfg.Listen.Redis == "" {
 		return 0
 	}
 	return serving.ListedTokenCacheSize

@@ -58,6 +58,8 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
 	apiv1.RegisterSiblingsServer(server, siblings.Service{Env: n.features.env})
+	apiv1.RegisterOwnDataServer(server, n.features.backups)
+	apiv1.RegisterOwnDataNodesServer(server, n.features.losses)
 	apiv1.RegisterHintsServer(server, n.features.paymentCounts)
 	apiv1.RegisterPeersServer(server, &peerService{replication: n.replication, checkpoints: n.checkpoints, ledger: n.ledger,
 		exceptions: n.features.exceptions, identities: n.features.identityChecks, access: n.access, ready: n.ready})

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/velocity"
 )
 
@@ -40,7 +39,6 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	if !c.Persist {
 		return counters
 	}
-	n.features.env.OwnData.Register(owndata.Kind{Name: "habits", Files: []string{"velocity"}})
 	origin := sha256.Sum256(append(n.network[:], n.id[:]...))
 	var err error
 	// The option Hold suspends writing while it returns an error.
@@ -48,7 +46,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 		Logger: n.log, Origin: binary.LittleEndian.Uint64(origin[:]), Hold: n.disk.readOnlyReason, Now: n.now,
 		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesPerSubject + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,
 
-		TrustedTime: n.trustedTime,
+		TrustedTime: n.trustedTime, OwnData: n.features.env.OwnData,
 	})
 	if err != nil {
 		n.log.Error("alarm", "error", fmt.Errorf("failed to open the saved velocity counters; counting starts from zero, and the counts will be lost on restart: %w", err))

@@ -177,6 +177,8 @@ type InboxEntry struct {
 	// suspension_open: at the hub, count listings of one suspension are still suspended.
 	// member_takes_back: at the hub, a member has taken back count imports in 90 days, three or more.
 	// member_silenced: at the hub, count listings of a member stop no payment any more, because it has lost weight.
+	// data_lost: a node has started without its own data. data_restored: it has restored them from a backup of since_ms.
+	// To close one of these two entries is to acknowledge the loss.
 	What string `protobuf:"bytes,3,opt,name=what,proto3" json:"what,omitempty"`
 	// new, taken or done. What happens to a done one makes it new again.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
@@ -278,7 +280,9 @@ type InboxEntry struct {
 	// would then have the acquirer's reporting id beside the merchant's number.
 	IsLink bool `protobuf:"varint,81,opt,name=is_link,json=isLink,proto3" json:"is_link,omitempty"`
 	// Of steps_conflict: both steps, the earlier one first.
-	Steps         []*ConflictingStep `protobuf:"bytes,90,rep,name=steps,proto3" json:"steps,omitempty"`
+	Steps []*ConflictingStep `protobuf:"bytes,90,rep,name=steps,proto3" json:"steps,omitempty"`
+	// Of data_lost and data_restored.
+	Loss          *DataLoss `protobuf:"bytes,95,opt,name=loss,proto3" json:"loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -705,6 +709,87 @@ func (x *InboxEntry) GetSteps() []*ConflictingStep {
 	return nil
 }
 
+func (x *InboxEntry) GetLoss() *DataLoss {
+	if x != nil {
+		return x.Loss
+	}
+	return nil
+}
+
+// DataLoss says which of an institution's own data a node lacks.
+type DataLoss struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the node.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The kinds of own data that no other node of the institution gave back. After a restore, they lack only the changes
+	// since the backup.
+	Kinds []string `protobuf:"bytes,2,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	// If it is not zero, another node gave back the other kinds, but may lack their changes after this time.
+	CopiedUntilMs int64 `protobuf:"varint,3,opt,name=copied_until_ms,json=copiedUntilMs,proto3" json:"copied_until_ms,omitempty"`
+	// Orders in escrow have no to_do until the entry is done.
+	PausesEscrows bool `protobuf:"varint,4,opt,name=pauses_escrows,json=pausesEscrows,proto3" json:"pauses_escrows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataLoss) Reset() {
+	*x = DataLoss{}
+	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataLoss) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataLoss) ProtoMessage() {}
+
+func (x *DataLoss) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataLoss.ProtoReflect.Descriptor instead.
+func (*DataLoss) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *DataLoss) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *DataLoss) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *DataLoss) GetCopiedUntilMs() int64 {
+	if x != nil {
+		return x.CopiedUntilMs
+	}
+	return 0
+}
+
+func (x *DataLoss) GetPausesEscrows() bool {
+	if x != nil {
+		return x.PausesEscrows
+	}
+	return false
+}
+
 // ConflictingStep was acknowledged by a node that did not know another node's step about the same matter.
 type ConflictingStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -720,7 +805,7 @@ type ConflictingStep struct {
 
 func (x *ConflictingStep) Reset() {
 	*x = ConflictingStep{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +817,7 @@ func (x *ConflictingStep) String() string {
 func (*ConflictingStep) ProtoMessage() {}
 
 func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[3]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +830,7 @@ func (x *ConflictingStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConflictingStep.ProtoReflect.Descriptor instead.
 func (*ConflictingStep) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{3}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConflictingStep) GetWhat() string {
@@ -794,7 +879,7 @@ type HandleEntryRequest struct {
 
 func (x *HandleEntryRequest) Reset() {
 	*x = HandleEntryRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -806,7 +891,7 @@ func (x *HandleEntryRequest) String() string {
 func (*HandleEntryRequest) ProtoMessage() {}
 
 func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[4]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -819,7 +904,7 @@ func (x *HandleEntryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandleEntryRequest.ProtoReflect.Descriptor instead.
 func (*HandleEntryRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{4}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *HandleEntryRequest) GetId() string {
@@ -879,7 +964,7 @@ type WatchSubjectsRequest struct {
 
 func (x *WatchSubjectsRequest) Reset() {
 	*x = WatchSubjectsRequest{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +976,7 @@ func (x *WatchSubjectsRequest) String() string {
 func (*WatchSubjectsRequest) ProtoMessage() {}
 
 func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[5]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +989,7 @@ func (x *WatchSubjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsRequest.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsRequest) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{5}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WatchSubjectsRequest) GetAnew() bool {
@@ -945,7 +1030,7 @@ type WatchSubjectsResponse struct {
 
 func (x *WatchSubjectsResponse) Reset() {
 	*x = WatchSubjectsResponse{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1042,7 @@ func (x *WatchSubjectsResponse) String() string {
 func (*WatchSubjectsResponse) ProtoMessage() {}
 
 func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[6]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1055,7 @@ func (x *WatchSubjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSubjectsResponse.ProtoReflect.Descriptor instead.
 func (*WatchSubjectsResponse) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{6}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchSubjectsResponse) GetWatched() uint64 {
@@ -997,7 +1082,7 @@ type InboxRecord struct {
 
 func (x *InboxRecord) Reset() {
 	*x = InboxRecord{}
-	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1094,7 @@ func (x *InboxRecord) String() string {
 func (*InboxRecord) ProtoMessage() {}
 
 func (x *InboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_risknet_v1_inbox_proto_msgTypes[7]
+	mi := &file_risknet_v1_inbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1107,7 @@ func (x *InboxRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxRecord.ProtoReflect.Descriptor instead.
 func (*InboxRecord) Descriptor() ([]byte, []int) {
-	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{7}
+	return file_risknet_v1_inbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InboxRecord) GetEntry() *InboxEntry {
@@ -1072,7 +1157,7 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"\x06states\x18\x03 \x03(\tR\x06states\"Y\n" +
 	"\x11ListInboxResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.risknet.v1.InboxEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xb8\f\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xe2\f\n" +
 	"\n" +
 	"InboxEntry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -1136,7 +1221,13 @@ const file_risknet_v1_inbox_proto_rawDesc = "" +
 	"group_size\x18G \x01(\rR\tgroupSize\x12=\n" +
 	"\rmerchant_link\x18P \x01(\v2\x18.risknet.v1.MerchantLinkR\fmerchantLink\x12\x17\n" +
 	"\ais_link\x18Q \x01(\bR\x06isLink\x121\n" +
-	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\"^\n" +
+	"\x05steps\x18Z \x03(\v2\x1b.risknet.v1.ConflictingStepR\x05steps\x12(\n" +
+	"\x04loss\x18_ \x01(\v2\x14.risknet.v1.DataLossR\x04loss\"\x83\x01\n" +
+	"\bDataLoss\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
+	"\x05kinds\x18\x02 \x03(\tR\x05kinds\x12&\n" +
+	"\x0fcopied_until_ms\x18\x03 \x01(\x03R\rcopiedUntilMs\x12%\n" +
+	"\x0epauses_escrows\x18\x04 \x01(\bR\rpausesEscrows\"^\n" +
 	"\x0fConflictingStep\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
@@ -1181,41 +1272,43 @@ func file_risknet_v1_inbox_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_inbox_proto_rawDescData
 }
 
-var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_risknet_v1_inbox_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_risknet_v1_inbox_proto_goTypes = []any{
 	(*ListInboxRequest)(nil),      // 0: risknet.v1.ListInboxRequest
 	(*ListInboxResponse)(nil),     // 1: risknet.v1.ListInboxResponse
 	(*InboxEntry)(nil),            // 2: risknet.v1.InboxEntry
-	(*ConflictingStep)(nil),       // 3: risknet.v1.ConflictingStep
-	(*HandleEntryRequest)(nil),    // 4: risknet.v1.HandleEntryRequest
-	(*WatchSubjectsRequest)(nil),  // 5: risknet.v1.WatchSubjectsRequest
-	(*WatchSubjectsResponse)(nil), // 6: risknet.v1.WatchSubjectsResponse
-	(*InboxRecord)(nil),           // 7: risknet.v1.InboxRecord
-	(*AskedToken)(nil),            // 8: risknet.v1.AskedToken
-	(*Refusals)(nil),              // 9: risknet.v1.Refusals
-	(*MerchantLink)(nil),          // 10: risknet.v1.MerchantLink
+	(*DataLoss)(nil),              // 3: risknet.v1.DataLoss
+	(*ConflictingStep)(nil),       // 4: risknet.v1.ConflictingStep
+	(*HandleEntryRequest)(nil),    // 5: risknet.v1.HandleEntryRequest
+	(*WatchSubjectsRequest)(nil),  // 6: risknet.v1.WatchSubjectsRequest
+	(*WatchSubjectsResponse)(nil), // 7: risknet.v1.WatchSubjectsResponse
+	(*InboxRecord)(nil),           // 8: risknet.v1.InboxRecord
+	(*AskedToken)(nil),            // 9: risknet.v1.AskedToken
+	(*Refusals)(nil),              // 10: risknet.v1.Refusals
+	(*MerchantLink)(nil),          // 11: risknet.v1.MerchantLink
 }
 var file_risknet_v1_inbox_proto_depIdxs = []int32{
 	2,  // 0: risknet.v1.ListInboxResponse.entries:type_name -> risknet.v1.InboxEntry
-	8,  // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
-	9,  // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
-	10, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
-	3,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
-	8,  // 5: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
-	2,  // 6: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
-	0,  // 7: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
-	0,  // 8: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
-	4,  // 9: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
-	5,  // 10: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
-	1,  // 11: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
-	2,  // 12: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
-	2,  // 13: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
-	6,  // 14: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
-	11, // [11:15] is the sub-list for method output_type
-	7,  // [7:11] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	9,  // 1: risknet.v1.InboxEntry.token:type_name -> risknet.v1.AskedToken
+	10, // 2: risknet.v1.InboxEntry.refusals:type_name -> risknet.v1.Refusals
+	11, // 3: risknet.v1.InboxEntry.merchant_link:type_name -> risknet.v1.MerchantLink
+	4,  // 4: risknet.v1.InboxEntry.steps:type_name -> risknet.v1.ConflictingStep
+	3,  // 5: risknet.v1.InboxEntry.loss:type_name -> risknet.v1.DataLoss
+	9,  // 6: risknet.v1.WatchSubjectsRequest.tokens:type_name -> risknet.v1.AskedToken
+	2,  // 7: risknet.v1.InboxRecord.entry:type_name -> risknet.v1.InboxEntry
+	0,  // 8: risknet.v1.Inbox.ListInbox:input_type -> risknet.v1.ListInboxRequest
+	0,  // 9: risknet.v1.Inbox.WatchInbox:input_type -> risknet.v1.ListInboxRequest
+	5,  // 10: risknet.v1.Inbox.HandleEntry:input_type -> risknet.v1.HandleEntryRequest
+	6,  // 11: risknet.v1.Inbox.WatchSubjects:input_type -> risknet.v1.WatchSubjectsRequest
+	1,  // 12: risknet.v1.Inbox.ListInbox:output_type -> risknet.v1.ListInboxResponse
+	2,  // 13: risknet.v1.Inbox.WatchInbox:output_type -> risknet.v1.InboxEntry
+	2,  // 14: risknet.v1.Inbox.HandleEntry:output_type -> risknet.v1.InboxEntry
+	7,  // 15: risknet.v1.Inbox.WatchSubjects:output_type -> risknet.v1.WatchSubjectsResponse
+	12, // [12:16] is the sub-list for method output_type
+	8,  // [8:12] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_risknet_v1_inbox_proto_init() }
@@ -1232,7 +1325,7 @@ func file_risknet_v1_inbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_inbox_proto_rawDesc), len(file_risknet_v1_inbox_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

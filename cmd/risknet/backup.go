@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,93 +10,139 @@ import (
 
 	"github.com/spf13/cobra"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/node"
 )
 
-// backupJSON is the output of "node backup", "node restore" and "node clean".
-type backupJSON struct {
-	File       string `json:"file"`
-	Network    string `json:"network"`
-	Size       uint64 `json:"size"`        // number of ledger entries (leaves)
-	Root       string `json:"root"`        // hash of the ledger
-	Index      uint64 `json:"index"`       // position in the Raft log
-	LedgerFrom uint64 `json:"ledger_from"` // first ledger entry in the backup
-	Listings   uint64 `json:"listings"`
-	Bytes      int64  `json:"bytes"`
-}
-
-// emitBackup prints the summary of a backup. verb is the start of the line, such as "saved".
-func emitBackup(cmd *cobra.Command, verb, file string, info *node.BackupInfo) error {
-	out := backupJSON{File: file, Network: info.Network.String(), Size: info.Size, Root: info.Root.String(), Index: info.Index,
-		LedgerFrom: info.LedgerFrom, Listings: info.Listings, Bytes: info.Bytes}
-	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s %s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
-			verb, file, formatCount(out.Listings), out.Size, out.Root[:16], out.LedgerFrom, formatCount(uint64(out.Bytes)))
-	})
-}
-
 func newNodeBackupCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up a running node, and verify the backup",
-		Long: `Back up the node specified in your profile, without stopping it. The command saves the node's
-ledger and its copy of the network's data to FILE. It then reads FILE back, and verifies every record
-and every ledger entry. An existing file is never overwritten.
+		Long: `Back up the node specified in your profile, without stopping it. The backup has the network's shared
+state and your institution's own data, such as exceptions, escrows, the inbox and stored answers. The
+command reads what it has written back, and verifies it. An existing file is never overwritten.
 
-Like the node, the backup contains identifiers only in hashed form. Even so, protect the backup as
-carefully as the node's disk.`,
-		Example: "  risknet node backup --profile hub.yaml /backup/n1-2026-11-23.risknet",
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if args[0] == "-" {
-				return usagef("FILE: a backup cannot go to standard output, because it must be read back for verification; specify a file")
+If FILE is a folder, or ends with a slash, the command adds a backup to that folder. It then stores
+only the own data that are new since the folder's last backup.
+
+Keys are not in a backup. Protect it as carefully as the node's disk, and give another institution
+only a backup that was made with --shared-only.`,
+		Example: `  risknet node backup --profile hub.yaml /backup/n1/
+  risknet node backup --profile hub.yaml --shared-only for-member-1.risknet`,
+		Args: cobra.ExactArgs(1),
+	}
+	sharedOnly := cmd.Flags().Bool("shared-only", false, "leave out your own data, for a backup that others may have")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		path := args[0]
+		info, statErr := os.Stat(path)
+		isFolder := statErr == nil && info.IsDir() || path != "" && os.IsPathSeparator(path[len(path)-1])
+		switch {
+		case path == "-" || path == "":
+			return usagef("FILE: a backup cannot go to standard output, because it must be read back for verification; specify a file")
+		case isFolder && *sharedOnly:
+			return usagef("shared-only: such a backup is one file, but %s is a folder; specify a file", path)
+		case !isFolder && statErr == nil:
+			return fmt.Errorf("FILE: %s already exists; choose another file name", path)
+		}
+		c, err := dial(cmd)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		var out backupJSON
+		if isFolder {
+			out, err = backUpToFolder(cmd, c, path)
+		} else {
+			out, err = backUpToFile(cmd, c, path, *sharedOnly)
+		}
+		if err != nil {
+			return err
+		}
+		if err := c.ConfirmBackup(cmd.Context(), out.Size, out.root[:]); err != nil {
+			note(cmd, "the backup is valid, but the node failed to record the backup time for monitoring: %v", err)
+		}
+		out.LockAway = filesToLockAway
+		return out.emit(cmd, "saved")
+	}
+	return cmd
+}
+
+func backupSource(ctx context.Context, c *client.Client) backup.Source {
+	return backup.Source{
+		State: func(w io.Writer) error {
+			_, err := c.Backup(ctx, w)
+			return err
+		},
+		OwnData: func(req *apiv1.BackupOwnDataRequest, receive func(*apiv1.OwnDataPart) error) error {
+			err := c.BackupOwnData(ctx, req, receive)
+			if err == errors.ErrUnsupported { //nolint:errorlint // a file system may wrap the same error
+				return errOlderNode
 			}
-			if _, err := os.Stat(args[0]); err == nil {
-				return fmt.Errorf("FILE: %s already exists; choose another file name", args[0])
-			}
-			info, err := backUp(cmd, args[0])
-			if err != nil {
-				return err
-			}
-			return emitBackup(cmd, "saved", args[0], &info)
+			return err
 		},
 	}
 }
 
-// backUp downloads a backup into a temporary file, verifies it, and then renames it to file. It
+var errOlderNode = errors.New("FILE: the node runs v0.3.0 or before, and cannot send its own data; " +
+	"upgrade the node, or back it up to a file instead of a folder")
+
+func backUpToFolder(cmd *cobra.Command, c *client.Client, dir string) (out backupJSON, err error) {
+	folder, err := backup.LockFolder(dir)
+	if err != nil {
+		return out, fmt.Errorf("FILE: %w", err)
+	}
+	defer folder.Close()
+	verifyState := func(path string) (err error) {
+		out, err = verifyBackup(cmd, path, dir)
+		return err
+	}
+	added, err := folder.Add(cmd.Context(), backupSource(cmd.Context(), c), backup.AddOptions{VerifyState: verifyState})
+	if err != nil {
+		return out, err
+	}
+	out.File = added.Path
+	out.setOwnData(added.Manifest)
+	out.OwnData.Added = &addedJSON{Bytes: added.OwnBytes, Seconds: added.OwnDuration.Seconds()}
+	return out, nil
+}
+
+// backUpToFile downloads a backup into a temporary file, verifies it, and then renames it to file. It
 // does not replace an existing file.
-func backUp(cmd *cobra.Command, file string) (info node.BackupInfo, err error) {
+func backUpToFile(cmd *cobra.Command, c *client.Client, file string, sharedOnly bool) (out backupJSON, err error) {
 	f, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".part-*")
 	if err != nil {
-		return info, fmt.Errorf("FILE: %w; choose a writable directory", err)
+		return out, fmt.Errorf("FILE: %w; choose a writable directory", err)
 	}
 	defer func() {
 		if err = errors.Join(err, f.Close()); err != nil {
 			_ = os.Remove(f.Name()) // the file may have been renamed already
 		}
 	}()
-	c, err := dial(cmd)
-	if err != nil {
-		return info, err
+	source := backupSource(cmd.Context(), c)
+	if !sharedOnly {
+		err = backup.WriteFile(f, source)
 	}
-	defer c.Close()
-	if _, err := c.Backup(cmd.Context(), f); err != nil {
-		return info, err
+	if errors.Is(err, errOlderNode) { // nothing is written yet
+		note(cmd, "the node runs v0.3.0 or before, and cannot send its own data; back it up again after its upgrade")
+		sharedOnly = true
+	}
+	if sharedOnly {
+		err = source.State(f)
+	}
+	if err != nil {
+		return out, err
 	}
 	if err := f.Sync(); err != nil {
-		return info, err
+		return out, err
 	}
-	if info, err = verifyBackup(cmd, f.Name(), filepath.Dir(file)); err != nil {
-		return info, fmt.Errorf("verify the backup: %w", err)
+	if out, err = verifyBackup(cmd, f.Name(), filepath.Dir(file)); err != nil {
+		return out, fmt.Errorf("verify the backup: %w", err)
 	}
-	if err := renameBackup(os.Link, f.Name(), file); err != nil {
-		return info, err
-	}
-	if err := c.ConfirmBackup(cmd.Context(), info.Size, info.Root[:]); err != nil {
-		note(cmd, "the backup is valid, but the node failed to record the backup time for monitoring: %v", err)
-	}
-	return info, nil
+	out.File = file
+	return out, renameBackup(os.Link, f.Name(), file)
 }
 
 // renameBackup renames temp to file, and syncs the directory. It uses a hard link, because linking
@@ -119,16 +166,6 @@ func renameBackup(link func(from, to string) error, temp, file string) error {
 	return durable.SyncDir(filepath.Dir(file))
 }
 
-// verifyBackup verifies a backup file by unpacking it into a temporary directory inside scratchDir.
-func verifyBackup(cmd *cobra.Command, file, scratchDir string) (node.BackupInfo, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return node.BackupInfo{}, fmt.Errorf("BACKUP: %w; specify a file created by `risknet node backup`", err)
-	}
-	defer f.Close()
-	return node.VerifyBackup(cmd.Context(), f, scratchDir)
-}
-
 func newNodeCleanCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "clean --config FILE", Short: "Remove all traces of erased data from the files of a stopped node", Args: cobra.NoArgs,
 		Long: `After "risknet complaint erase", traces of the erased data can remain in a node's files. This command
@@ -150,57 +187,7 @@ run it again.`,
 		if err != nil {
 			return err
 		}
-		return emitBackup(cmd, "rewrote", cfg.Data, &info)
+		return newBackupJSON(cfg.Data, &info).emit(cmd, "rewrote")
 	}
-	return cmd
-}
-
-func newNodeRestoreCommand() *cobra.Command {
-	var configFile, scratchDir string
-	var verifyOnly bool
-	cmd := &cobra.Command{
-		Use:   "restore --config FILE BACKUP",
-		Short: "Restore a backup into the empty data directory of a stopped node",
-		Long: `Verify a backup, and restore it into the empty data directory of a stopped node.
-
-The backup may be out of date, so the restored node cannot vote at first. If the network is still
-running, start the node, and it catches up with the other nodes. If the majority of the voting nodes
-is lost for good, run "risknet cluster recover" next.
-
-With --verify, the command verifies the backup without restoring it. It unpacks the backup in the
---scratch directory, and removes the unpacked files afterwards. This needs about as much free disk
-space as the size of the backup.`,
-		Example: "  risknet node restore --config /etc/risknet/node.yaml /backup/n1-2026-11-23.risknet",
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if verifyOnly {
-				info, err := verifyBackup(cmd, args[0], scratchDir)
-				if err != nil {
-					return err
-				}
-				return emitBackup(cmd, "verified", args[0], &info)
-			}
-			if configFile == "" {
-				return usagef("config: is missing; name the configuration file of the node to restore")
-			}
-			cfg, err := node.LoadConfig(configFile)
-			if err != nil {
-				return err
-			}
-			f, err := os.Open(args[0])
-			if err != nil {
-				return fmt.Errorf("BACKUP: %w; specify a file created by `risknet node backup`", err)
-			}
-			defer f.Close()
-			info, err := node.Restore(cmd.Context(), cfg, f)
-			if err != nil {
-				return err
-			}
-			return emitBackup(cmd, "restored", args[0], &info)
-		},
-	}
-	cmd.Flags().StringVar(&configFile, "config", "", "the node's configuration file (required without --verify)")
-	cmd.Flags().BoolVar(&verifyOnly, "verify", false, "verify the backup without restoring it")
-	cmd.Flags().StringVar(&scratchDir, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
 	return cmd
 }

@@ -24,6 +24,9 @@ import (
 // fail and recover.
 func TestOperationsGuide(t *testing.T) { runWholeGuide(t, "../../docs/operations.md", 15) }
 
+// TestBackupsGuide runs the commands in docs/backups.md.
+func TestBackupsGuide(t *testing.T) { runWholeGuide(t, "../../docs/backups.md", 2) }
+
 // TestUpgradingGuide runs the commands in docs/upgrading.md against a network of the last release.
 func TestUpgradingGuide(t *testing.T) {
 	program := releasedBinary(t)

@@ -76,6 +76,7 @@ type inboxJSON struct {
 	Link     *linkJSON     `json:"link,omitempty"`     // possible match between a merchant and a case
 
 	Steps []stepJSON `json:"steps,omitempty"` // steps that cannot both count
+	Loss  *lossJSON  `json:"loss,omitempty"`  // own data that a node lacks
 
 	texts []explain.Text
 }
@@ -103,7 +104,7 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), CurrentShare: e.Share, UsualShare: e.UsualShare, ReasonTenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
-		Steps:  newStepsJSON(e.Steps),
+		Steps: newStepsJSON(e.Steps), Loss: newLossJSON(e.Loss),
 		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: newLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 

@@ -38,6 +38,9 @@ var kinds = []kind{
 	{"last_words", []string{"does not answer, and said last"}, condition},
 	{"", []string{"not ready: "}, event},       // covered by the metric risknet_ready
 	{"", []string{"damage: a listed "}, event}, // covered by the metric risknet_damage_total
+	// These two quote other errors, such as that of a full disk.
+	{"own_data_lost", []string{"this node has lost own data", "the restore is not complete"}, condition},
+	{"backup_failed", []string{"the automatic backup has failed"}, condition},
 	{"ahead", []string{"this node holds more than the network"}, condition},
 	{"two_networks", []string{"two networks run under one name"}, condition},
 	{"leader_unconfirmed", []string{"too few of the voters that this node knows confirm it"}, condition},

@@ -71,7 +71,7 @@ func TestReopenedNodeKeepsTheLoggedAlarms(t *testing.T) {
 // without updating kinds.
 func TestAlarmPhrasesAppearInSource(t *testing.T) {
 	var source strings.Builder
-	for _, dir := range []string{"..", "../*", "../../store", "../../consensus", "../../internal/identity", "../../check"} {
+	for _, dir := range []string{"..", "../*", "../internal/*", "../../store", "../../consensus", "../../internal/identity", "../../check"} {
 		files, err := filepath.Glob(dir + "/*.go")
 		if err != nil {
 			t.Fatal(err)

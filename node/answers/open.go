@@ -41,6 +41,7 @@ type Service struct {
 func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service, error) {
 	s, c := &Service{Env: e, keys: keys}, &e.Config.Decisions
 	if c.Keep != 0 && c.Bytes != 0 {
+		s.register()
 		// The option Hold suspends writing while checkWritable returns an error.
 		logs, err := decisions.Open(filepath.Join(e.Config.Data, "decisions"),
 			decisions.Options{Logger: e.Log, Keep: c.Keep, KeepAllowed: c.KeepAllowed, Bytes: c.Bytes,
@@ -49,7 +50,6 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 			return nil, err
 		}
 		s.logs = logs
-		s.register()
 		s.Archive = decisions.NewArchive(logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.

@@ -1,11 +1,111 @@
 package answers
 
 import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/risknet/risknet/internal/recordlog"
+	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
 
-// register declares the stored answers as a kind of own data. They are not copied, because a search
-// asks all nodes of the institution.
+// register declares the logs as kinds of own data, before they are opened. They are not copied, because
+// a search asks all nodes of the institution.
 func (s *Service) register() {
-	s.OwnData.Register(owndata.Kind{Name: "answers", Files: []string{"decisions"}})
+	for _, kind := range []struct {
+		name string
+		logs []string
+	}{
+		{"answers", []string{"advised", "allowed"}},
+		{"outcomes", []string{"outcomes"}},
+		{"questions", []string{"questions"}},
+	} {
+		var files []string
+		for _, log := range kind.logs {
+			files = append(files, "decisions/"+log, "decisions/"+log+".*")
+		}
+		s.OwnData.Register(owndata.Kind{
+			Name: kind.name, Files: files,
+			Save:    func() (owndata.Snapshot, error) { return s.snapshot(kind.logs) },
+			Restore: func(from *owndata.Restored) (bool, error) { return true, s.restore(from, kind.logs) },
+		})
+	}
+	s.OwnData.Register(owndata.Kind{
+		Name: "noise-secret", Files: []string{"decisions/" + secretFile}, IsAuxiliary: true,
+		Save: s.snapshotSecret, Restore: s.restoreSecret,
+	})
+}
+
+func (s *Service) path(name string) string { return filepath.Join(s.Config.Data, "decisions", name) }
+
+// snapshot has one stream for each segment file.
+func (s *Service) snapshot(names []string) (snapshot owndata.Snapshot, err error) {
+	logs := map[string]*recordlog.Log{
+		"advised": s.logs.Advised, "allowed": s.logs.Allowed, "outcomes": s.logs.Outcomes, "questions": s.logs.Questions,
+	}
+	for _, name := range names {
+		segments, err := logs[name].SegmentFiles()
+		if err != nil {
+			return snapshot, err
+		}
+		for _, segment := range segments {
+			open := func() (io.ReaderAt, func(), error) {
+				file, err := os.Open(segment.Path)
+				return file, func() { _ = file.Close() }, err
+			}
+			streamName := path.Join(name, filepath.Base(segment.Path))
+			snapshot.Streams = append(snapshot.Streams, owndata.GrowingFile(streamName, segment.Bytes, open))
+			snapshot.Count += segment.Records
+		}
+	}
+	return snapshot, nil
+}
+
+func (s *Service) restore(from *owndata.Restored, names []string) error {
+	settings := &s.Config.Decisions
+	for _, name := range names {
+		options := recordlog.Options{
+			Logger: s.Log, Now: s.Now, TrustedTime: s.TrustedTime, Retention: settings.Keep, MaxBytes: settings.Bytes / 8,
+		}
+		if name == "allowed" && settings.KeepAllowed != 0 {
+			options.Retention = settings.KeepAllowed
+		}
+		if err := recordlog.Restore(filepath.Join(from.Dir, name), s.path(name), options); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// secretFile holds the seed of the noise in the answers to the hub; see package trials. With a new seed, the
+// hub could ask about the restored payments again, and average the noise away.
+const secretFile = "secret"
+
+func (s *Service) snapshotSecret() (owndata.Snapshot, error) {
+	write := func(w io.Writer, _ uint64) error {
+		secret, err := os.ReadFile(s.path(secretFile))
+		if err == nil {
+			_, err = w.Write(secret)
+		}
+		return err
+	}
+	return owndata.Snapshot{Count: owndata.Uncounted, Streams: []owndata.Stream{{Name: secretFile, Write: write}}}, nil
+}
+
+func (s *Service) restoreSecret(from *owndata.Restored) (isComplete bool, err error) {
+	secret, err := os.ReadFile(filepath.Join(from.Dir, secretFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return true, nil // the directory was being removed
+	}
+	if err == nil {
+		err = os.MkdirAll(s.path(""), 0o700)
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, env.WriteFile(s.path(secretFile), secret)
 }

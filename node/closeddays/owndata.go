@@ -7,5 +7,8 @@ import (
 // register declares the closed days as a kind of own data.
 func (k *Keeper) register() {
 	k.copyStep = &owndata.CopyStep{Name: "closed days", Run: k.exchangeIfDue}
-	k.OwnData.Register(owndata.Kind{Name: "closed-days", Files: []string{"figures"}, Copy: k.copyStep})
+	k.OwnData.Register(owndata.Kind{
+		Name: "closed-days", Files: []string{"figures"}, Copy: k.copyStep,
+		Save: k.days.snapshot, Restore: k.restore,
+	})
 }

@@ -64,6 +64,7 @@ type Config struct {
 	TLS     TLS     `yaml:"tls"`
 	Stale   Stale   `yaml:"stale"`
 	Disk    Disk    `yaml:"disk"`
+	Backup  Backup  `yaml:"backup"`
 	Journal Journal `yaml:"journal"`
 	Imports Imports `yaml:"imports"`
 	Raft    Raft    `yaml:"raft"`
@@ -151,6 +152,13 @@ type Stale struct {
 	// The mildest advice that a stale node returns: observe, step_up, limit, delay_settlement,
 	// hold_funds or deny.
 	Advice string `yaml:"advice"`
+}
+
+// Backup: backups that the node makes by itself.
+type Backup struct {
+	// Folder for the backups of this node, best on another disk. The node saves its own data every hour
+	// and the shared state once a day, and keeps them for seven days. If empty, it makes no backups.
+	Dir string `yaml:"dir"`
 }
 
 // Disk: the disk that holds the `data` directory.

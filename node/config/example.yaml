@@ -106,6 +106,13 @@ disk:
   # needs it.
   #verify_every: 1h
 
+# Backups that the node makes by itself.
+backup:
+  # Folder for the backups of this node, best on another disk. The node saves its own data
+  # every hour and the shared state once a day, and keeps them for seven days. If empty,
+  # it makes no backups.
+  #dir: 
+
 # A record of the institution's past checks. If a listing changes later, the institution
 # gets an alert about the affected payments. Setting either value to 0 turns the journal
 # off.

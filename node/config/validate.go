@@ -26,7 +26,7 @@ const maxPayments = 1 << 30
 const maxHabits = 1 << 27
 
 func (c *Config) resolvePaths(dir string) {
-	for _, path := range []*string{&c.Data, &c.Anchor, &c.TokenKeys, &c.LogKey, &c.FaultControl, &c.Founding, &c.TLS.CA, &c.TLS.Certificate, &c.TLS.Key, &c.TLS.Programs} {
+	for _, path := range []*string{&c.Data, &c.Anchor, &c.Backup.Dir, &c.TokenKeys, &c.LogKey, &c.FaultControl, &c.Founding, &c.TLS.CA, &c.TLS.Certificate, &c.TLS.Key, &c.TLS.Programs} {
 		if *path != "" && !filepath.IsAbs(*path) {
 			*path = filepath.Join(dir, *path)
 		}
@@ -221,6 +221,10 @@ func (c *Config) validateOtherSettings() error {
 	}
 	if c.Journal.Bytes != 0 && c.Journal.Bytes < minJournalBytes {
 		return fmt.Errorf("journal.bytes: %d is too small; use %d or more, or 0 to disable the journal", c.Journal.Bytes, minJournalBytes)
+	}
+	if relative, err := filepath.Rel(c.Data, c.Backup.Dir); err == nil && c.Backup.Dir != "" && filepath.IsLocal(relative) {
+		return fmt.Errorf("backup.dir: %s is inside the data directory, and would be lost with it; "+
+			"choose a separate folder, best on another disk", c.Backup.Dir)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Anchor); err == nil && filepath.IsLocal(relative) {
 		return fmt.Errorf("anchor: %s is inside the data directory; choose a separate directory, so that the node can detect when its data is replaced by an old copy", c.Anchor)

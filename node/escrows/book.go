@@ -22,7 +22,8 @@ import (
 // states and views that the book returns are immutable, so a caller can keep using them after
 // releasing the lock.
 type escrowBook struct {
-	holds Holds
+	holds     Holds
+	mustPause func() bool // see Dependencies.IsPaused
 	// Each change to an order gets a sequence number, called a cursor. The sequence starts at
 	// firstCursor, which is random so that the book can detect cursors from another node or from
 	// before a restart.
@@ -36,6 +37,7 @@ type escrowBook struct {
 	ordersWithUnsavedRefunds map[string]bool          // by order number; see saveRefundEvents
 	uncheckedOrders          map[string]bool          // by order number; see reportConflicts
 	lastHoldChange           uint64                   // most recently processed hold change
+	isPaused                 bool                     // the orders were computed without to_do
 	cursor                   uint64
 	changed                  chan struct{} // closed when an order next changes
 }
@@ -92,6 +94,12 @@ func (b *escrowBook) applyRecords(records []shared.Record) {
 	b.wakeReaders()
 }
 
+func (b *escrowBook) countEscrows() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.escrows)
+}
+
 func (b *escrowBook) wakeReaders() {
 	close(b.changed)
 	b.changed = make(chan struct{})
@@ -136,6 +144,12 @@ func (b *escrowBook) lock() {
 	b.mu.Lock()
 	if len(b.orders) == 0 {
 		return
+	}
+	if isPaused := b.mustPause != nil && b.mustPause(); isPaused != b.isPaused {
+		b.isPaused = isPaused
+		for number := range b.orders {
+			b.staleOrders[number] = true
+		}
 	}
 	var numbers []string
 	numbers, b.lastHoldChange = b.holds.OrdersWithChangedHolds(b.lastHoldChange)
@@ -185,6 +199,9 @@ func (b *escrowBook) computeOrder(number string) {
 		endEvent = stored.state.End
 	}
 	o := escrow.OrderOf(order.events, endEvent, b.holds.ReceivedHolds(number))
+	if b.isPaused {
+		o.ToDo = ""
+	}
 	if oldState != nil {
 		o.Cursor = oldState.Cursor
 	}

@@ -88,6 +88,9 @@ type Dependencies struct {
 	IsLive func() bool
 	// Ready returns an error if the node's data or its clock may be wrong.
 	Ready func() error
+	// IsPaused reports whether orders must have no to_do, because they were restored from a backup and may
+	// have been paid since. It may be nil.
+	IsPaused func() bool
 }
 
 // Service stores escrows and serves their API.
@@ -114,9 +117,11 @@ type Service struct {
 // Open reads the escrows and confirmations in the node's data directory.
 func Open(e *env.Env, records *shared.Store, deps Dependencies) (s *Service, err error) {
 	s = &Service{Env: e, Dependencies: deps, book: newBook(deps.Holds), escrowCandidates: map[string]*candidate{}}
+	s.book.mustPause = deps.IsPaused
 	// These limits are deliberately too high to reach, because recording a payment must never fail for lack of space.
 	// maxOrders and the limits in package escrow bound the real size.
-	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, TombstoneRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
+	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, TombstoneRetention: escrow.Retention,
+		OnChange: s.book.applyRecords, Count: s.book.countEscrows}); err != nil {
 		return nil, err
 	}
 	s.book.applyRecords(slices.Collect(s.events.All()))

@@ -15,5 +15,6 @@ func (s *replicatedSet) register(fileName string) {
 	kind := kindsByFile[fileName]
 	s.copyStep = &owndata.CopyStep{Name: kind.Name}
 	kind.Copy = s.copyStep
+	kind.Save, kind.Restore = s.snapshot, s.restore
 	s.OwnData.Register(kind)
 }

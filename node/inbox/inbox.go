@@ -16,6 +16,7 @@
 // - listedsubjects.go: one entry for all customers that an import has blacklisted
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers
 // - settlement.go: adds settlement advice to the entries of listed subjects
+// - owndata.go: puts the read positions into backups
 // - service.go: the API with which people and programs read and close entries
 //
 // An entry tracks a single matter, such as a complaint, and is updated as the matter develops. Each
@@ -103,7 +104,8 @@ func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 		entries: map[string]*storedEntry{}, paymentsByNode: map[string]map[string]uint32{},
 		changed: make(chan struct{})}
 	var err error
-	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * MaxEntries, MaxBytes: 1 << 30, TombstoneRetention: 48 * time.Hour, OnChange: b.applyRecords})
+	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * MaxEntries, MaxBytes: 1 << 30, TombstoneRetention: 48 * time.Hour,
+		OnChange: b.applyRecords, Count: b.countEntries})
 	if err != nil {
 		return nil, err
 	}
@@ -124,6 +126,7 @@ func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 	if err != nil {
 		return nil, fmt.Errorf("inbox: %w", err)
 	}
+	b.registerPosition(e.OwnData)
 	return b, nil
 }
 

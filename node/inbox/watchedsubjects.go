@@ -72,6 +72,7 @@ func parseRecordID(text string) (parsed watchRecordID, err error) {
 func (k *Keeper) openWatched(records *shared.Store) error {
 	var err error
 	if k.watchedSet, err = records.Open(shared.Kind{Name: "watched", MaxRecords: maxWatched / minRecordSubjects * 2, MaxBytes: 2 * maxWatched * subjectBytes, TombstoneRetention: 30 * 24 * time.Hour,
+		Count: k.countWatchedTokens,
 		OnChange: func(records []shared.Record) {
 			k.mu.Lock()
 			defer k.mu.Unlock()

@@ -73,13 +73,17 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 	}
 	// A new journal numbers its alerts starting at First. Using the current time keeps the numbers
 	// increasing even if the previous journal was lost.
-	journal, err := store.OpenJournal(filepath.Join(e.Config.Data, "journal"), store.JournalOptions{
-		Logger: e.Log, Keep: settings.Keep.Milliseconds(), Bytes: settings.Bytes, Alerts: maxAlerts, First: uint64(e.Now().UnixMicro())})
-	if err != nil {
+	dir, options := filepath.Join(e.Config.Data, "journal"), store.JournalOptions{
+		Logger: e.Log, Keep: settings.Keep.Milliseconds(), Bytes: settings.Bytes,
+		Alerts: maxAlerts, First: uint64(e.Now().UnixMicro()),
+	}
+	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError}
+	k.register(dir, options)
+	var err error
+	if k.journal, err = store.OpenJournal(dir, options); err != nil {
 		return nil, err
 	}
-	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, journal: journal, queue: make(chan *store.PaymentNote, maxQueuedNotes)}
-	k.register()
+	k.queue = make(chan *store.PaymentNote, maxQueuedNotes)
 	k.backlog.wake = make(chan struct{}, 1)
 	k.notePool.New = func() any { return &store.PaymentNote{} }
 	return k, nil

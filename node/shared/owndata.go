@@ -17,5 +17,7 @@ func (s *Store) newCopyStep() *owndata.CopyStep {
 // register declares the set as a kind of own data.
 func (s *Set) register() {
 	name := s.kind.Name
-	s.store.OwnData.Register(owndata.Kind{Name: name, Files: []string{"shared/" + name}, Copy: s.store.copyStep})
+	s.store.OwnData.Register(owndata.Kind{
+		Name: name, Files: []string{"shared/" + name}, Copy: s.store.copyStep, Save: s.snapshot, Restore: s.restore,
+	})
 }

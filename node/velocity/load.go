@@ -43,7 +43,9 @@ func (l *Log) Load(ctx context.Context) {
 		}
 	}
 	restorer.Done()
+	l.mu.Lock()
 	l.restorer, l.savedAt = nil, l.opts.Now().Round(0)
+	l.mu.Unlock()
 	l.logResult(restorer, skipped, totalBytes, time.Since(start))
 }
 

@@ -10,12 +10,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/trustedtime"
+	"github.com/risknet/risknet/node/internal/owndata"
 )
 
 // Options configure a [Log].
@@ -31,6 +33,8 @@ type Options struct {
 	Now  func() time.Time
 	// TrustedTime, if not nil, keeps the older files while Now may be wrong.
 	TrustedTime *trustedtime.Clock
+	// OwnData, if not nil, is the registry through which the counters get into backups.
+	OwnData *owndata.Registry
 }
 
 const (
@@ -71,6 +75,8 @@ type Log struct {
 	counters *check.VelocityCounters
 	opts     Options
 
+	// mu lets a backup save and list the files while Run is running. It guards the following fields.
+	mu       sync.Mutex
 	restorer *check.Restorer // nil once loading is complete
 
 	olderFiles   []uint32 // file numbers, oldest first
@@ -94,17 +100,11 @@ func Open(dir string, counters *check.VelocityCounters, opts Options) (*Log, err
 		return nil, err
 	}
 	l := &Log{dir: dir, counters: counters, opts: opts, savedAt: opts.Now().Round(0), buffer: make([]byte, 0, headerSize+check.MaxPortion+pageSize)}
-	entries, err := os.ReadDir(dir)
-	if err != nil {
+	l.register()
+	var err error
+	if l.olderFiles, err = listFiles(dir); err != nil {
 		return nil, err
 	}
-	for _, entry := range entries {
-		name, hasSuffix := strings.CutSuffix(entry.Name(), fileSuffix)
-		if number, err := strconv.ParseUint(name, 10, 32); hasSuffix && err == nil && number > 0 {
-			l.olderFiles = append(l.olderFiles, uint32(number))
-		}
-	}
-	slices.Sort(l.olderFiles)
 	l.fileNumber = 1
 	if n := len(l.olderFiles); n > 0 {
 		l.fileNumber = l.olderFiles[n-1] + 1
@@ -114,9 +114,24 @@ func Open(dir string, counters *check.VelocityCounters, opts Options) (*Log, err
 	return l, nil
 }
 
-func (l *Log) path(number uint32) string {
-	return filepath.Join(l.dir, fmt.Sprintf("%010d%s", number, fileSuffix))
+// listFiles returns the numbers of the files in a directory, oldest first.
+func listFiles(dir string) (numbers []uint32, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		name, hasSuffix := strings.CutSuffix(entry.Name(), fileSuffix)
+		if number, err := strconv.ParseUint(name, 10, 32); hasSuffix && err == nil && number > 0 {
+			numbers = append(numbers, uint32(number))
+		}
+	}
+	slices.Sort(numbers)
+	return numbers, err
 }
+
+func filePath(dir string, number uint32) string {
+	return filepath.Join(dir, fmt.Sprintf("%010d%s", number, fileSuffix))
+}
+
+func (l *Log) path(number uint32) string { return filePath(l.dir, number) }
 
 // Run loads the saved counters and then saves changes until the context ends.
 func (l *Log) Run(ctx context.Context) error {
@@ -159,6 +174,8 @@ func (l *Log) Close() error {
 
 // save writes the changes. If continuePass is set, it also advances the current pass.
 func (l *Log) save(continuePass bool) int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	// Until loading is complete, the records in memory may be partial. Saving them would supersede
 	// the complete records on disk.
 	if l.restorer != nil || l.opts.Hold != nil && l.opts.Hold() != nil {

@@ -20,11 +20,22 @@ import (
 type Kind struct {
 	// Name identifies the kind in backups, so it must never change.
 	Name string
-	// Files lists the kind's files and directories, relative to the data directory.
+	// Files lists the kind's files and directories, relative to the data directory. If the first one
+	// disappears, the node reports a loss.
 	Files []string
 	// Copy is the step that copies the kind from a sibling, which is another node of the institution.
 	// It is nil if the kind is not copied. Kinds that travel in one call share one step.
 	Copy *CopyStep
+	// IsAuxiliary marks bookkeeping that a backup needs, but that is not shown to people.
+	IsAuxiliary bool
+	// Save describes the kind's present records for a backup.
+	Save func() (Snapshot, error)
+	// Restore merges the streams of a backup into the kind. It must not replace newer records, and it
+	// must be harmless to repeat. If it returns false, it is called again when more is known.
+	//
+	// A kind that is not copied is restored during Register, so that it can register first and then open
+	// its files. A copied kind is restored once all features are open.
+	Restore func(*Restored) (isComplete bool, err error)
 }
 
 // IsCopied reports whether the institution's other nodes have the kind too.
@@ -42,24 +53,34 @@ type CopyStep struct {
 // Registry holds the kinds of one node. It is safe for concurrent use. A nil Registry ignores all
 // kinds, so that a feature can be tested without one.
 type Registry struct {
+	// OnRegister, if not nil, is called with each new kind. Set it before the first call of Register.
+	OnRegister func(*Kind)
+
 	mu    sync.Mutex
 	kinds []*Kind
 }
 
-// Register adds a kind. It panics if the kind has no name or no file, or if its name is taken.
+// Register adds a kind. It panics if the kind is incomplete, or if its name is taken.
 func (r *Registry) Register(kind Kind) {
 	if r == nil {
 		return
 	}
-	if kind.Name == "" || len(kind.Files) == 0 {
-		panic(fmt.Sprintf("own data: the kind %q needs a name and at least one file", kind.Name))
+	if kind.Name == "" || len(kind.Files) == 0 || kind.Save == nil || kind.Restore == nil {
+		panic(fmt.Sprintf("own data: the kind %q needs a name, a file, Save and Restore", kind.Name))
 	}
+	r.add(&kind)
+	if r.OnRegister != nil {
+		r.OnRegister(&kind)
+	}
+}
+
+func (r *Registry) add(kind *Kind) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if slices.ContainsFunc(r.kinds, func(k *Kind) bool { return k.Name == kind.Name }) {
 		panic(fmt.Sprintf("own data: the kind %q is registered twice", kind.Name))
 	}
-	r.kinds = append(r.kinds, &kind)
+	r.kinds = append(r.kinds, kind)
 }
 
 // Kinds returns all kinds, in the order of their registration.

@@ -1,0 +1,82 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/internal/durable"
+)
+
+// pruneMarker is an empty file that exists while old backups may be removed. A job that mirrors the
+// folder tests it, so that a new, empty folder never deletes the remote copy.
+const pruneMarker = "may-prune"
+
+// Prune removes the backups made before a time, and the parts that no other backup needs. It always
+// keeps the newest backup.
+func (f *Folder) Prune(before time.Time) error {
+	names, err := listManifests(f.dir)
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	var oldNames []string
+	isNeeded := map[string]bool{}
+	for i, name := range names {
+		madeAt, err := time.Parse(nameTimeLayout, manifestName.FindStringSubmatch(name)[2])
+		if err == nil && madeAt.Before(before) && i < len(names)-1 {
+			oldNames = append(oldNames, name)
+			continue
+		}
+		path := filepath.Join(f.dir, name)
+		manifest, err := readManifest(path)
+		if err != nil {
+			return fmt.Errorf("%s: %w, so no old backup was removed; check the disk, and delete that file", path, err)
+		}
+		for _, part := range append(manifest.ownParts(), manifest.State) {
+			isNeeded[part.SHA256] = true
+		}
+	}
+	for _, name := range oldNames {
+		if err := os.Remove(filepath.Join(f.dir, name)); err != nil {
+			return err
+		}
+	}
+	// The manifests must be gone before their parts are.
+	if err := durable.SyncDir(f.dir); err != nil {
+		return err
+	}
+	if err := f.removeUnneeded(isNeeded); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(f.dir, pruneMarker), nil, 0o600)
+}
+
+// removeUnneeded removes all other parts, and the unfinished manifests of killed backups.
+func (f *Folder) removeUnneeded(isNeeded map[string]bool) error {
+	parts, err := os.ReadDir(filepath.Join(f.dir, partsDir))
+	for _, part := range parts {
+		if hexSHA256.MatchString(part.Name()) && !isNeeded[part.Name()] {
+			err = errors.Join(err, os.Remove(filepath.Join(f.dir, partsDir, part.Name())))
+		}
+	}
+	files, listErr := os.ReadDir(f.dir)
+	for _, file := range files {
+		name, isTemporary := strings.CutSuffix(file.Name(), ".new")
+		if isTemporary && manifestName.MatchString(name) {
+			err = errors.Join(err, os.Remove(filepath.Join(f.dir, file.Name())))
+		}
+	}
+	return errors.Join(err, listErr)
+}
+
+// ForbidPruning removes the marker that [Folder.Prune] has written to dir.
+func ForbidPruning(dir string) error {
+	if err := os.Remove(filepath.Join(dir, pruneMarker)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

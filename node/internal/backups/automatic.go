@@ -1,0 +1,149 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/node/env"
+)
+
+const (
+	ownDataInterval = time.Hour
+	stateInterval   = 24 * time.Hour
+	retention       = 7 * 24 * time.Hour
+	retryInterval   = time.Minute
+	tickInterval    = time.Second
+	// reserveMargin is left free beyond disk.reserve, so that a backup does not bring the node to the
+	// point at which its next write makes it read-only.
+	reserveMargin = 16 << 20
+)
+
+// schedule holds the time between two attempts, during which nothing is due.
+type schedule struct{ from, until time.Time }
+
+// isDue also returns true if the clock was set back.
+func (s schedule) isDue(now time.Time) bool { return now.Before(s.from) || !now.Before(s.until) }
+
+func after(from time.Time, wait time.Duration) schedule {
+	from = from.Round(0) // the wall clock counts, also while the machine sleeps
+	return schedule{from, from.Add(wait)}
+}
+
+// Run makes the automatic backups until ctx is done. hasState reports whether the node has joined a network.
+func (s *Service) Run(ctx context.Context, hasState func() bool) error {
+	if s.Config.Backup.Dir == "" {
+		return nil
+	}
+	for ; ctx.Err() == nil; env.Pause(ctx, tickInterval) {
+		s.tick(ctx, hasState())
+	}
+	return nil
+}
+
+func (s *Service) tick(ctx context.Context, hasState bool) {
+	if !s.mayPrune() {
+		_ = backup.ForbidPruning(s.Config.Backup.Dir) // a folder that cannot be changed fails the backup too
+	}
+	now := s.Now()
+	if !hasState || s.deps.Losses.IsUndecided() || !s.schedule.isDue(now) {
+		return
+	}
+	err := s.backUp(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	if err == nil {
+		s.failure.Store(nil)
+		return
+	}
+	err = fmt.Errorf("the automatic backup has failed: %w. The node tries again every minute", err)
+	s.schedule = after(now, retryInterval)
+	if s.failure.Swap(&err) == nil {
+		s.Log.Error("alarm", "error", err)
+	}
+}
+
+// mayPrune is false while the older backups may be all that is left of some data.
+func (s *Service) mayPrune() bool {
+	return !s.deps.Losses.IsUndecided() && len(s.deps.Losses.Alarms()) == 0
+}
+
+// backUp makes a backup unless the folder has a recent one, and removes the old ones.
+func (s *Service) backUp(ctx context.Context) error {
+	folder, err := backup.LockFolder(s.Config.Backup.Dir)
+	if err != nil {
+		return fmt.Errorf("backup.dir: %w", err)
+	}
+	defer folder.Close()
+	newest, err := folder.Newest()
+	if err != nil {
+		return fmt.Errorf("backup.dir: %w", err)
+	}
+	now, origin := s.Now(), s.deps.Losses.Origin()
+	if newest != nil {
+		if err := folder.ValidateOwner(newest, origin); err != nil {
+			return fmt.Errorf("backup.dir: %w", err)
+		}
+	}
+	isRecent := func(madeAtMs int64, interval time.Duration) bool {
+		return !after(time.UnixMilli(madeAtMs), interval).isDue(now)
+	}
+	if newest == nil || !isRecent(newest.MadeAtMs, ownDataInterval) {
+		_ = s.prune(folder) // frees space; the second call reports a failure
+		keepsState := newest != nil && isRecent(newest.StateMadeAtMs, stateInterval)
+		options := backup.AddOptions{KeepsState: keepsState, VerifiesOldParts: !keepsState, RequireSpace: s.requireSpace}
+		added, err := folder.Add(ctx, s.source(ctx), options)
+		if err != nil {
+			return err
+		}
+		s.Log.Info("made a backup", "file", added.Path, "new_own_bytes", added.OwnBytes, "with_new_state", !keepsState)
+		newest = added.Manifest
+	}
+	s.stateMadeAtMs.Store(newest.StateMadeAtMs)
+	s.schedule = after(time.UnixMilli(newest.MadeAtMs), ownDataInterval)
+	return s.prune(folder)
+}
+
+func (s *Service) prune(folder *backup.Folder) error {
+	if !s.mayPrune() {
+		return nil
+	}
+	return folder.Prune(time.UnixMilli(s.DeletionTime()).Add(-retention))
+}
+
+func (s *Service) source(ctx context.Context) backup.Source {
+	return backup.Source{
+		State: func(w io.Writer) error { return s.deps.WriteState(ctx, w) },
+		OwnData: func(req *apiv1.BackupOwnDataRequest, receive func(*apiv1.OwnDataPart) error) error {
+			return s.sendOwnData(ctx, req, receive)
+		},
+	}
+}
+
+func (s *Service) requireSpace(bytes uint64) error {
+	dir, reserve := s.Config.Backup.Dir, uint64(s.Config.Disk.Reserve)
+	free, err := s.deps.FreeBytes(dir)
+	if err != nil {
+		return fmt.Errorf("backup.dir: %w", err)
+	}
+	if free < reserve+reserveMargin+bytes {
+		return fmt.Errorf("backup.dir: the backup does not fit on the disk of %s beside disk.reserve (%d bytes); "+
+			"free some space", dir, reserve)
+	}
+	return nil
+}
+
+// Alarm returns an error if the last automatic backup has failed.
+func (s *Service) Alarm() error {
+	if err := s.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// StateMadeAt returns when the state of the newest automatic backup was saved, in Unix seconds, or zero.
+func (s *Service) StateMadeAt() float64 { return float64(s.stateMadeAtMs.Load()) / 1000 }

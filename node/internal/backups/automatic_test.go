@@ -1,0 +1,109 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/node/config"
+	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/node/internal/owndata"
+)
+
+// fakeNode is a node with a clock that the test moves.
+type fakeNode struct {
+	*Service
+	t      *testing.T
+	now    time.Time
+	free   uint64
+	states int
+	alarms []string
+}
+
+func (n *fakeNode) Origin() *apiv1.OwnDataOrigin {
+	return &apiv1.OwnDataOrigin{MadeAtMs: n.now.UnixMilli()}
+}
+func (n *fakeNode) MeetSiblings(context.Context) {}
+func (n *fakeNode) IsUndecided() bool            { return false }
+func (n *fakeNode) Alarms() []string             { return n.alarms }
+
+func newFakeNode(t *testing.T) *fakeNode {
+	n := &fakeNode{t: t, now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), free: 1 << 40}
+	cfg := &config.Config{Backup: config.Backup{Dir: t.TempDir()}, Disk: config.Disk{Reserve: 1 << 30}}
+	e := &env.Env{Config: cfg, Log: slog.New(slog.DiscardHandler), OwnData: &owndata.Registry{}}
+	e.Now = func() time.Time { return n.now }
+	n.Service = New(e, Dependencies{
+		Losses: n, FreeBytes: func(string) (uint64, error) { return n.free, nil },
+		WriteState: func(_ context.Context, w io.Writer) error {
+			n.states++
+			_, err := fmt.Fprint(w, n.now)
+			return err
+		},
+	})
+	return n
+}
+
+// run ticks so many times, and moves the clock after each tick.
+func (n *fakeNode) run(ticks int, step time.Duration) {
+	for range ticks {
+		n.tick(n.t.Context(), true)
+		n.now = n.now.Add(step)
+	}
+}
+
+func (n *fakeNode) count(pattern string) int {
+	files, _ := filepath.Glob(filepath.Join(n.Config.Backup.Dir, pattern)) // the pattern is well-formed
+	return len(files)
+}
+
+func TestOwnDataAreSavedHourlyAndTheStateDaily(t *testing.T) {
+	n := newFakeNode(t)
+	n.run(50, 30*time.Minute)
+	if n.count("*.json") != 25 || n.states != 2 {
+		t.Errorf("got %d backups and %d states in 25 hours", n.count("*.json"), n.states)
+	}
+	n.now = n.now.Add(-time.Minute)
+	n.Service = New(n.Env, n.deps)
+	n.run(1, 0)
+	if n.count("*.json") != 25 || n.StateMadeAt() == 0 {
+		t.Error("a restart made an extra backup, or forgot the last one")
+	}
+}
+
+func TestOldBackupsAreRemovedUnlessDataWereLost(t *testing.T) {
+	n := newFakeNode(t)
+	n.run(10, 24*time.Hour)
+	expect := func(backups, markers int) {
+		t.Helper()
+		if n.count("*.json") != backups || n.count("parts/*") != backups || n.count("may-prune") != markers {
+			t.Errorf("got %d backups, %d parts and %d markers", n.count("*.json"), n.count("parts/*"), n.count("may-prune"))
+		}
+	}
+	expect(8, 1)
+	n.alarms = []string{"this node has lost own data"}
+	n.run(10, 24*time.Hour)
+	expect(18, 0)
+	n.alarms = nil
+	n.run(1, 0)
+	expect(8, 1)
+}
+
+func TestBackupLeavesTheReserveAndRaisesAnAlarm(t *testing.T) {
+	n := newFakeNode(t)
+	n.free = 1<<30 + 1
+	n.run(1, time.Minute)
+	if err := n.Alarm(); err == nil || !strings.Contains(err.Error(), "disk.reserve") || n.count("*.*") != 0 {
+		t.Errorf("got the alarm %v, and %d files", err, n.count("*.*"))
+	}
+	n.free = 2 << 30
+	n.run(1, 0)
+	if n.Alarm() != nil || n.count("*.json") != 1 {
+		t.Errorf("with enough space: got the alarm %v, and %d backups", n.Alarm(), n.count("*.json"))
+	}
+}

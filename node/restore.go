@@ -1,0 +1,200 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/system"
+	"github.com/risknet/risknet/store"
+)
+
+// restoreDir is the directory in which a backup's state is unpacked.
+const restoreDir = "restoring"
+
+// removeIncomplete removes incomplete files left by an earlier process. The caller must hold the data
+// directory's lock.
+func removeIncomplete(cfg *Config) error {
+	return errors.Join(store.Sweep(filepath.Join(cfg.Data, "state")), removeUnpacked(cfg))
+}
+
+func removeUnpacked(cfg *Config) error {
+	return errors.Join(
+		os.RemoveAll(filepath.Join(cfg.Data, restoreDir)),
+		os.RemoveAll(filepath.Join(cfg.Data, losses.UnpackingDir)))
+}
+
+// Restore unpacks a backup into the empty data directory of a stopped node. The backup may be
+// outdated, so the node begins a new incarnation (a new identity in raft). It cannot vote until it
+// has caught up and the network has made it a voter again.
+//
+// If the backup has own data of the node's institution, the node merges them when it starts.
+func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, error) {
+	result, err := restoreFile(ctx, &cfg, backup, RestoreOptions{})
+	return result.State, err
+}
+
+// RestoreOptions are the options of [RestoreFrom].
+type RestoreOptions struct {
+	// OwnOnly restores only the institution's own data. The node may already have a state.
+	OwnOnly bool
+}
+
+// RestoreResult says what [RestoreFrom] has restored.
+type RestoreResult struct {
+	Path  string     // of the backup; in a folder, of its manifest
+	State BackupInfo // zero with OwnOnly
+	// Kinds names the kinds of own data that the node merges when it starts. It lacks all kinds if the
+	// backup is of another institution. It lacks those that nodes do not copy if it is of another node.
+	Kinds []string
+}
+
+// RestoreFrom is like [Restore], but path may also be a folder of backups. It then takes the newest backup
+// that the node made before it lost its data.
+func RestoreFrom(ctx context.Context, cfg Config, path string, o RestoreOptions) (RestoreResult, error) {
+	file, err := backup.OpenChosen(path, losses.LostAt(cfg.Data))
+	if err != nil {
+		return RestoreResult{}, err
+	}
+	defer file.Close()
+	return restoreFile(ctx, &cfg, file, o)
+}
+
+func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptions) (result RestoreResult, err error) {
+	b, err := backup.Open(file)
+	if err != nil {
+		return result, err
+	}
+	kinds, err := kindsToRestore(cfg, b, o)
+	if err != nil {
+		return result, err
+	}
+	result.Path = b.Path
+	for _, kind := range kinds {
+		result.Kinds = append(result.Kinds, kind.Name)
+	}
+	lock, err := lockData(cfg.Data)
+	if err != nil {
+		return result, err
+	}
+	defer lock.Close()
+	if err := removeIncomplete(cfg); err != nil {
+		return result, fmt.Errorf("data: %w", err)
+	}
+	// Everything is unpacked and verified before anything takes effect.
+	if !o.OwnOnly {
+		result.State, err = unpackState(ctx, cfg, b)
+	}
+	if err == nil && kinds != nil {
+		err = unpackOwnData(ctx, cfg, b, kinds)
+	}
+	if err == nil {
+		err = prepareOwnData(cfg, time.Now())
+	}
+	if err == nil && kinds != nil {
+		err = losses.Publish(cfg.Data, b.Manifest)
+	}
+	// If we crash here, the node has no state, and the restore can be repeated.
+	if err == nil && !o.OwnOnly {
+		err = installState(cfg)
+	}
+	return result, errors.Join(err, removeUnpacked(cfg))
+}
+
+// kindsToRestore returns the kinds of own data that the node may take from a backup, or nil.
+func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.Kind, error) {
+	m := b.Manifest
+	if m == nil && o.OwnOnly {
+		return nil, fmt.Errorf("BACKUP: %s has no own data, because it was made with --shared-only or by v0.3.0 "+
+			"or before; use another backup", b.Path)
+	}
+	if m == nil {
+		return nil, nil
+	}
+	creds, err := loadCredentials(cfg.TLS)
+	if err != nil {
+		return nil, err
+	}
+	switch institution := creds.Identity.Institution; {
+	case m.Network != cfg.Network:
+		return nil, fmt.Errorf("BACKUP: %s is of the network %.16s, but this node belongs to %.16s; use a backup "+
+			"of this network", b.Path, m.Network, cfg.Network)
+	case m.Institution != institution && o.OwnOnly:
+		return nil, fmt.Errorf("BACKUP: %s has the own data of %s, but this node belongs to %s; use a backup of "+
+			"your own institution", b.Path, m.Institution, institution)
+	case m.Institution != institution:
+		return nil, nil
+	}
+	// Two nodes with the same stored answers would count each payment twice.
+	isOfOtherNode := func(kind backup.Kind) bool { return !kind.IsCopied && m.Node != cfg.Name }
+	return slices.DeleteFunc(slices.Clone(m.Kinds), isOfOtherNode), nil
+}
+
+func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info BackupInfo, err error) {
+	self, err := incarnationFromConfig(cfg)
+	if err != nil {
+		return info, err
+	}
+	hasData, err := dirHasData(cfg.Data)
+	if err != nil {
+		return info, err
+	}
+	if hasData {
+		return info, fmt.Errorf("data: %s already has a state; add --own-only to restore only your own data, "+
+			"or move the subdirectories state and raft elsewhere, and try again", cfg.Data)
+	}
+	archive, size, err := b.OpenState()
+	if err != nil {
+		return info, err
+	}
+	defer archive.Close()
+	if err := requireSpaceToUnpack(size, cfg.Data); err != nil {
+		return info, fmt.Errorf("data: %w", err)
+	}
+	// The directory is empty, if it exists.
+	if err := os.Remove(filepath.Join(cfg.Data, "state")); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return info, fmt.Errorf("data: %w; the restored state replaces this directory, so it cannot be a mount point", err)
+	}
+	options := store.Options{Network: self.Network, Logger: slog.New(slog.DiscardHandler)}
+	info, err = store.ReadArchive(filepath.Join(cfg.Data, restoreDir), contextReader{ctx, archive}, options)
+	return info, explainArchiveError(b.Path, err)
+}
+
+func installState(cfg *Config) error {
+	self, err := nextIncarnation(cfg)
+	if err != nil {
+		return err
+	}
+	if err := newIncarnation(cfg, self); err != nil {
+		return err
+	}
+	// If we crash here, the node has no state, and the restore can be repeated.
+	if err := os.Rename(filepath.Join(cfg.Data, restoreDir), filepath.Join(cfg.Data, "state")); err != nil {
+		return err
+	}
+	return durable.SyncDir(cfg.Data)
+}
+
+func unpackOwnData(ctx context.Context, cfg *Config, b *backup.Backup, kinds []backup.Kind) error {
+	var needed uint64
+	for _, kind := range kinds {
+		needed += uint64(kind.Bytes())
+	}
+	free, err := system.FreeBytes(cfg.Data)
+	if err != nil {
+		return fmt.Errorf("data: %w", err)
+	}
+	if needed *= 2; free < needed { // merging writes most kinds a second time
+		return fmt.Errorf("data: %s: %d bytes are free, but %d may be needed to restore the own data; "+
+			"free some space", cfg.Data, free, needed)
+	}
+	return losses.Unpack(ctx, cfg.Data, b, kinds)
+}
