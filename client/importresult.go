@@ -19,6 +19,8 @@ type ImportResult struct {
 	Moved int
 	// Kept counts listings that are absent from the file but were not lifted, because they are newer than the file.
 	Kept int
+	// KeptUnnamed counts listings that are absent from the file but were not lifted; see [Importer.KeepsUnnamed].
+	KeptUnnamed int
 	// Elsewhere counts listings that are absent from the file but were not lifted, because they may be in another
 	// file from the same source, such as the US Treasury's alt.csv.
 	Elsewhere int

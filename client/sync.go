@@ -165,7 +165,8 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		}
 		listed, known := run.subjects.find(c, key.token)
 		if !known && hasUnnamedOrigin(l) {
-			if run.KeepsUnnamed {
+			if run.KeepsUnnamed && run.Sync {
+				run.result.KeptUnnamed++
 				return nil
 			}
 			found.hasUnnamed = true

@@ -119,10 +119,24 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 	}
 	collector.namesSuspensions = network.Protocol >= importMarksProtocol
 	plan := collector.makePlan()
-	if r.SkipsPreview || network.Protocol < UndoProtocol {
-		return plan, nil
+	switch {
+	case r.SkipsPreview:
+	case network.Protocol < UndoProtocol:
+		plan.refuseRestoring()
+	default:
+		err = c.previewUndo(ctx, collector, r)
 	}
-	return plan, c.previewUndo(ctx, collector, r)
+	return plan, err
+}
+
+// refuseRestoring is for protocols that keep no earlier versions. Raising the protocol brings none back.
+func (p *UndoPlan) refuseRestoring() {
+	for _, id := range slices.Concat(p.toRestore, p.toReinstate) {
+		p.Refusals = append(p.Refusals, UndoRefusal{id, risk.TooOld})
+	}
+	p.toRestore, p.toReinstate = nil, nil
+	clear(p.RevisedListings)
+	clear(p.LiftedListings)
 }
 
 func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(count int)) (*changeCollector, error) {

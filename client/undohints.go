@@ -24,8 +24,8 @@ type UndoHints struct {
 	// Precision and PrecisionAfter are the reporter's share of correct reports, in thousandths,
 	// before and after the undo. Both are zero if the share does not change.
 	Precision, PrecisionAfter int
-	// Silenced counts the reporter's other listings that stop payments now, and would stop none with
-	// PrecisionAfter.
+	// Silenced counts the reporter's listings that are in force after the undo, and would stop payments
+	// with Precision but none with PrecisionAfter. For a long list it is estimated from a sample.
 	Silenced int
 
 	// laterRevisionIndexes holds one ledger index for each report that was revised after the range.

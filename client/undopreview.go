@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
@@ -46,20 +44,19 @@ type finishedPreview struct {
 	totals *apiv1.PreviewUndoResponse
 }
 
-// previewUndo corrects the collector's plan by a preview. The plan stays an estimate if the node is
-// too old, or if the network would refuse the whole undo. In that case the undo itself says why.
+// previewUndo corrects the collector's plan by a preview. If the preview fails, for example at an
+// older node, the plan stays an estimate, because nothing may keep a wrong list in force.
 func (c *Client) previewUndo(ctx context.Context, collector *changeCollector, r UndoRange) error {
-	preview, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*finishedPreview, error) {
-		preview, err := runPreview(ctx, conn, &collector.plan, r)
-		if code := status.Code(err); code == codes.Unimplemented || code == codes.FailedPrecondition {
-			return nil, nil
-		}
-		return preview, err
+	var preview *finishedPreview
+	// The call has no deadline, because a preview takes about as long as its undo.
+	_, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+		preview, err = runPreview(ctx, conn, &collector.plan, r)
+		return err
 	})
-	if preview != nil && err == nil {
+	if err == nil {
 		collector.applyPreview(preview)
 	}
-	return err
+	return ctx.Err()
 }
 
 func runPreview(ctx context.Context, conn grpc.ClientConnInterface, plan *UndoPlan, r UndoRange) (*finishedPreview, error) {

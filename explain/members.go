@@ -23,10 +23,12 @@ func explainHubEntry(e *apiv1.InboxEntry) []Text {
 	case e.What == "member_takes_back":
 		return []Text{Textf("%[1]s has taken back %[2]d imports in %[3]d days; ask it why; if it lists subjects to harm them, undo its imports with --abuse",
 			"机构 %[1]s 在 %[3]d 天内撤回了 %[2]d 次导入；请向其了解原因；如属恶意报送，请用 --abuse 撤回其导入", e.Reporter, e.Count, risk.TakenBackImportDays)}
+	case e.What == "member_silenced" && e.Count == 0:
+		return []Text{Textf("the errors of %[1]s no longer keep any listing from stopping payments", "机构 %[1]s 的误报已不再使其名单记录失效", e.Reporter)}
 	case e.What == "member_silenced":
-		return []Text{Textf("the weight of the reports of %[1]s is now %[2]s, down from %[3]s, so no payment is stopped any more by %[4]s; if its errors should not count, see risknet institution strike",
-			"机构 %[1]s 报送的权重由 %[3]s 降至 %[2]s，其 %[4]s不再拦截任何交易；如不应计入其误报，请用 risknet institution strike 核销",
-			e.Reporter, formatShare(e.Share), formatShare(e.UsualShare), listings)}
+		return []Text{Textf("errors have lowered the weight of %[1]s to %[2]s, so no payment is stopped any more by %[3]s; if the errors should not count, see risknet institution strike",
+			"机构 %[1]s 报送的权重因误报降至 %[2]s，其 %[3]s不再拦截任何交易；如不应计入这些误报，请用 risknet institution strike 核销",
+			e.Reporter, formatShare(e.Share), listings)}
 	}
 	return nil
 }

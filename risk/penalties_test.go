@@ -126,6 +126,18 @@ func TestWrongSyncAndItsUndoAreOneError(t *testing.T) {
 	}
 }
 
+func TestAbuseDoesNotReplaceTheErrorOfWithdrawals(t *testing.T) {
+	network := newNetworkAtNewestProtocol(t)
+	first := network.reportMany(acquirer, 0, 30)[0]
+	for n := range uint16(30) {
+		network.lift(acquirer, ListingID{Leaf: first.Leaf, Item: n}, LiftWithdrawn)
+	}
+	network.undoAll(hub, 2, 10, true, network.reportMany(acquirer, 100, 110)...)
+	if got := network.errorsNow(acquirer); got != 11 {
+		t.Errorf("got %d errors, want 11", got)
+	}
+}
+
 // The lookup of a false report's mark is skipped for reporters without errors.
 func TestFalseReportStaysRefusedAfterItsErrorHasExpired(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)

@@ -118,18 +118,21 @@ func (s *stateMachine) countEarlyWithdrawal(l *Listing) {
 }
 
 // countUndone charges a report that an undo ends. It is called once per case, not per listing.
-func (s *stateMachine) countUndone(l *Listing) {
+func (s *stateMachine) countUndone(l *Listing, isAbuse bool) {
 	if s.net.Protocol < firstProtocolWithConfirmations || l.IsMerchantLink() {
 		return
 	}
 	r := s.recordLoss(l.Reporter, LostByUndo)
 	s.cancelConfirmation(l)
-	if s.net.Protocol >= firstProtocolWithExpiringErrors {
+	switch {
+	case s.net.Protocol < firstProtocolWithExpiringErrors:
+		if *r = r.AfterUndo(l, s.now); r.UndoneImport.CountsEachReport {
+			r.WeightLoss.Reason = max(r.WeightLoss.Reason, LostBySecondUndo)
+		}
+	case isAbuse: // countAbuse charges it
+		r.subtractReport(l)
+	default:
 		r.chargeTakenBack(l, s.now)
-		return
-	}
-	if *r = r.AfterUndo(l, s.now); r.UndoneImport.CountsEachReport {
-		r.WeightLoss.Reason = max(r.WeightLoss.Reason, LostBySecondUndo)
 	}
 }
 

@@ -365,7 +365,7 @@ func (u *listingUndo) chargeReportAndConcede(target *listingWithHistory) error {
 		}
 	}
 	if countedListing.State != Withdrawn { // a withdrawn report was already charged
-		u.countUndone(&countedListing)
+		u.countUndone(&countedListing, u.IsAbuse)
 	}
 	return nil
 }

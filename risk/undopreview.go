@@ -9,6 +9,7 @@ import "slices"
 // the state of each changed listing.
 type UndoPreview struct {
 	reporter      ID
+	from          uint64      // see [Undo.From]
 	before, after *Reputation // nil until the first command
 	changed       map[ListingID]ListingState
 }
@@ -18,10 +19,10 @@ type UndoPreview struct {
 // assumes that enough keys sign. An error of type [*Error] means that the network would refuse the command.
 func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uint64, now int64) ([]Outcome, error) {
 	if p.changed == nil {
-		p.reporter, p.changed = undo.Reporter, map[ListingID]ListingState{}
+		p.reporter, p.from, p.changed = undo.Reporter, undo.From, map[ListingID]ListingState{}
 	}
-	if undo.Reporter != p.reporter {
-		return nil, refuse(BadField, "reporter", "must be the same in all commands of a preview")
+	if undo.Reporter != p.reporter || undo.From != p.from {
+		return nil, refuse(BadField, "reporter", "all commands of a preview must have the same reporter and range")
 	}
 	state := &previewState{State: scratch, preview: p}
 	s := &stateMachine{State: state, leaf: ledgerSize}
@@ -111,8 +112,30 @@ func (p *UndoPreview) Reputations() (before, after Reputation) {
 	return *p.before, *p.after
 }
 
-// Ends reports whether the undos end a listing.
-func (p *UndoPreview) Ends(id ListingID) bool { return p.changed[id].Terminal() }
+// Update gives a listing the state and the content that it would have after the undos. st is the state
+// from which the listing was read.
+func (p *UndoPreview) Update(st State, detail *ListingDetail) error {
+	state, isChanged := p.changed[detail.Listing.ID]
+	if !isChanged {
+		return nil
+	}
+	if detail.Listing.State = state; state.Terminal() {
+		return nil
+	}
+	s := &stateMachine{State: st}
+	versions, _, err := s.loadEarlierVersions(&detail.Listing, p.from)
+	if err != nil || len(versions) == 0 {
+		return err
+	}
+	restored := versions[len(versions)-1].Listing
+	body, err := s.effectiveBody(&restored)
+	if err != nil || body.Erased() {
+		return err
+	}
+	restored.State, restored.Dispute = state, detail.Listing.Dispute
+	detail.Listing = restored
+	return detail.Body.decode(body.Data)
+}
 
 // previewState adds the changes of a preview's earlier commands to a state. It hides the earlier
 // versions that have expired at now, because any command removes them, also one of the undo itself.

@@ -114,6 +114,11 @@ func (c *ListingCursor) SubjectListings(detail *risk.ListingDetail, now int64) (
 	return list, addReputations(&c.state, list)
 }
 
+// AfterUndo gives a listing of the current subject the state and content that it would have after an undo.
+func (c *ListingCursor) AfterUndo(undo *risk.UndoPreview, detail *risk.ListingDetail) error {
+	return undo.Update(&c.state, detail)
+}
+
 // cachedState reads one version of the state and caches the records.
 type cachedState struct {
 	uncachedReader

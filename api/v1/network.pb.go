@@ -2470,7 +2470,8 @@ type PreviewUndoResponse struct {
 	// In the last message: the reporter's precision before and after the commands, in per mille.
 	Precision      uint32 `protobuf:"varint,2,opt,name=precision,proto3" json:"precision,omitempty"`
 	PrecisionAfter uint32 `protobuf:"varint,3,opt,name=precision_after,json=precisionAfter,proto3" json:"precision_after,omitempty"`
-	// In the last message: how many of the reporter's other listings would stop no payment any more.
+	// In the last message: how many of the reporter's listings would stop no payment any more, although
+	// they are in force after the commands. Above 10,000 listings of one kind, this is estimated from a sample.
 	Silenced      uint64 `protobuf:"varint,4,opt,name=silenced,proto3" json:"silenced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

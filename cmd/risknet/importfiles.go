@@ -101,6 +101,11 @@ func noteSkippedRecordsAndAliases(cmd *cobra.Command, rows *client.RowReader, re
 	if missingFile := rows.MissingFile(); missingFile != "" {
 		note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
 	}
+	if result.KeptUnnamed > 0 {
+		note(cmd, inLocale("kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
+			"已保留本机构 %s 条未命名名单中的记录；请用 --source 为每份名单命名并重新导入，其余记录可用 risknet list lift 撤销"),
+			inLocale(countText(result.KeptUnnamed, "listing"), formatCount(result.KeptUnnamed)))
+	}
 	if result.Elsewhere > 0 { // listings kept because the missing file may have them
 		note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", countText(result.Elsewhere, "listing"), rows.MissingFile())
 	}

@@ -15,7 +15,7 @@ type undoHintsJSON struct {
 	Imports            []undoneImportJSON `json:"imports"`
 	ImportsToUndoFirst []string           `json:"first"`              // ledger ranges to undo first, newest first
 	RepeatedReports    int                `json:"named_again"`        // listings that another import reported again without changes
-	Silenced           int                `json:"silenced,omitempty"` // other listings that would stop no payment any more
+	Silenced           int                `json:"silenced,omitempty"` // listings that would stop no payment any more
 }
 
 type undoneImportJSON struct {
@@ -69,6 +69,9 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 		}
 		fmt.Fprintf(w, inLocale("%s of these listings "+verb+" reported again by another import, at %s; if that import was correct, repeat it after the undo\n", "其中 %s 条在 %s 又被另一次导入报送；如果那份名单无误，请在撤回后重新导入\n"), formatCount(plan.RepeatedReports), timeWithZone(plan.LastRepeatedAt))
 	}
+	if o.shouldEndAsErrors || o.isAbuse {
+		fmt.Fprintln(w, inLocale("counts each of the new listings as an error of its reporter", "每条新增名单记录均计为报送机构的一次误报"))
+	}
 	if o.shouldEndAsErrors || o.isAbuse && plan.IsEstimate { // an estimate knows only the cost of a plain undo
 		return
 	}
@@ -76,7 +79,7 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 		fmt.Fprintf(w, inLocale("lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", "报送机构的准确率将从千分之 %d 降至千分之 %d，其报送的权重随之降低\n"), plan.Precision, plan.PrecisionAfter)
 	}
 	if plan.PrecisionAfter < plan.Precision && !plan.IsEstimate {
-		fmt.Fprintf(w, inLocale("%s of its other listings would stop no payment any more\n", "其余名单记录中，将有 %s 条不再拦截任何交易\n"), formatCount(plan.Silenced))
+		fmt.Fprintf(w, inLocale("%s of the reporter's listings would then stop no payment any more\n", "届时该机构有 %s 条名单记录不再拦截任何交易\n"), formatCount(plan.Silenced))
 	}
 }
 

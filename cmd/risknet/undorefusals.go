@@ -76,5 +76,5 @@ func incompleteUndoError(predicted, all []client.UndoRefusal) error {
 	if n <= 0 {
 		return nil
 	}
-	return bilingual.Errorf("有 %s 条名单记录未能处理，原因和处理办法见输出", "range: not done for %s of its listings; the output says why, and what to do", formatCount(n))
+	return bilingual.Errorf("有 %s 条名单记录未能处理，原因和处理办法见输出", "range: %s of its listings stay as they are; the output says why, and what to do", formatCount(n))
 }

@@ -54,17 +54,23 @@ type CommandSummary struct {
 	ReportedListings []risk.ListingID // created, revised, renewed or resumed
 
 	liftedListings   []risk.ListingID
-	citesWrongReport bool // a listing was removed because it was wrong
+	citesWrongReport bool    // a listing was removed because it was wrong
+	importID         risk.ID // see [risk.Listings.Import]
+	endsImport       bool    // the command is the end mark of that import
 }
 
 // SummarizeCommand summarizes the command at a leaf. The result is empty if the command was refused or
 // does not change listings.
 func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *CommandSummary {
 	summary := &CommandSummary{At: leaf.At}
-	if _, isListings := command.Params.(*risk.Listings); !isListings || leaf.Refusal != risk.Accepted {
+	if end, isEnd := command.Params.(*risk.EndImport); isEnd && leaf.Refusal == risk.Accepted {
+		summary.Author, summary.importID, summary.endsImport = command.Author, end.Import, true
+	}
+	listings, isListings := command.Params.(*risk.Listings)
+	if !isListings || leaf.Refusal != risk.Accepted {
 		return summary
 	}
-	summary.Author = command.Author
+	summary.Author, summary.importID = command.Author, listings.Import
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
 		case risk.Created, risk.CreatedAdditional: // CreatedAdditional: the reporter already had a listing
@@ -85,11 +91,14 @@ type Import struct {
 	From, To uint64 // the leaves [From, To)
 	At, End  int64  // start and end time in Unix ms, taken from the first and last command
 	Listings int    // number of listings reported
+
+	openID risk.ID // the mark of the last command, until the import's end is marked
 }
 
 // NewImport returns an import that starts with the command at index.
 func NewImport(index uint64, summary *CommandSummary) Import {
-	return Import{Reporter: summary.Author, From: index, To: index + 1, At: summary.At, End: summary.At, Listings: len(summary.ReportedListings)}
+	return Import{Reporter: summary.Author, From: index, To: index + 1, At: summary.At, End: summary.At, Listings: len(summary.ReportedListings),
+		openID: summary.importID}
 }
 
 // Add extends the import with the reporter's next command if the command belongs to it, and reports
@@ -97,9 +106,11 @@ func NewImport(index uint64, summary *CommandSummary) Import {
 //
 // A command that only lifts listings can also belong to the import, unless it looks like a manual
 // correction. A correction either cites a wrong report as its reason, or lifts a listing created
-// since the import began.
+// since the import began. A command with the import's mark always belongs to it, so the range is the one
+// that the import has printed.
 func (imp *Import) Add(index uint64, summary *CommandSummary) bool {
 	switch {
+	case !imp.openID.IsZero() && summary.importID == imp.openID:
 	case len(summary.ReportedListings) > 0:
 		if summary.At-imp.End > MaxPause {
 			return false
@@ -109,5 +120,8 @@ func (imp *Import) Add(index uint64, summary *CommandSummary) bool {
 		return false
 	}
 	imp.To, imp.End, imp.Listings = index+1, summary.At, imp.Listings+len(summary.ReportedListings)
+	if imp.openID = summary.importID; summary.endsImport {
+		imp.openID = risk.ID{}
+	}
 	return true
 }

@@ -27,6 +27,21 @@ func TestImportAdd(t *testing.T) {
 	}
 }
 
+func TestImportIncludesItsMarkedCommandsAndItsEnd(t *testing.T) {
+	list, reports := risk.ID{1}, []risk.ListingID{{Leaf: 20}}
+	run := NewImport(20, &CommandSummary{ReportedListings: reports, importID: list})
+	if run.Add(21, &CommandSummary{importID: risk.ID{2}, endsImport: true}) {
+		t.Error("the end of another import was added")
+	}
+	if !run.Add(22, &CommandSummary{At: 30_000, ReportedListings: reports, importID: list}) ||
+		!run.Add(23, &CommandSummary{At: 30_001, importID: list, endsImport: true}) || run.To != 24 {
+		t.Errorf("after a slow command and the end: got %+v", run)
+	}
+	if run.Add(24, &CommandSummary{At: 40_000, ReportedListings: reports, importID: list}) {
+		t.Error("the next import of the list was added")
+	}
+}
+
 func TestSummarizeCommand(t *testing.T) {
 	author, target := risk.ID{7}, risk.ListingID{Leaf: 3}
 	command := &risk.Command{Author: author, Params: &risk.Listings{}, Items: []risk.Item{

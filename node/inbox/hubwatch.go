@@ -26,8 +26,8 @@ const (
 type hubWatch struct {
 	changed            chan struct{} // has capacity 1
 	suspensionsChanged atomic.Bool
-	scannedAt          time.Time                   // the last scan for suspended listings
-	reputations        map[risk.ID]risk.Reputation // as of the last update
+	scannedAt          time.Time          // the last scan for suspended listings
+	errors             map[risk.ID]uint64 // of each member, as of the last update
 }
 
 func (w *hubWatch) handleTransaction(transaction *store.TransactionChanges) {

@@ -27,8 +27,8 @@ func (k *Keeper) updateMemberEntries(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if k.hubWatch.reputations == nil {
-		k.hubWatch.reputations = map[risk.ID]risk.Reputation{}
+	if k.hubWatch.errors == nil {
+		k.hubWatch.errors = map[risk.ID]uint64{}
 	}
 	for _, institution := range institutions {
 		if institution.Role != risk.RoleMember {
@@ -48,7 +48,7 @@ func (k *Keeper) updateMemberEntries(ctx context.Context) error {
 		if err := k.putEvents(append(events, k.takeBackEvents(view, reputation, now)...)...); err != nil {
 			return err
 		}
-		k.hubWatch.reputations[institution.Reporter] = reputation
+		k.hubWatch.errors[institution.Reporter] = reputation.Errors
 	}
 	return nil
 }
@@ -68,31 +68,34 @@ func (k *Keeper) takeBackEvents(view *check.View, reputation risk.Reputation, no
 	})}
 }
 
-// silenceEvents returns an event if a member's new errors have silenced some of its listings.
+// silenceEvents returns an event if a member's errors have changed. The entry counts the listings that would
+// stop payments without these errors. If a person has closed it, it is opened again when that number doubles.
 func (k *Keeper) silenceEvents(ctx context.Context, view *check.View, reputation risk.Reputation, now int64) ([]event, error) {
-	last := reputation.WeightLoss
-	previous, isKnown := k.hubWatch.reputations[reputation.Reporter]
-	previous = previous.At(now)
-	hasNewErrors := !isKnown || reputation.Errors > previous.Errors
-	if last.Reason == 0 || !hasNewErrors || now-last.At > silenceNoticePeriod.Milliseconds() {
+	id := "silenced-" + reputation.Reporter.String()
+	previous, isKnown := k.hubWatch.errors[reputation.Reporter]
+	isNews := reputation.Errors != previous
+	if !isKnown {
+		isNews = now-reputation.WeightLoss.At < silenceNoticePeriod.Milliseconds() || k.Get(id).GetCount() > 0
+	}
+	if !isNews {
 		return nil, nil
 	}
-	loss := silenced.Loss{After: reputation}
-	loss.Before = risk.Reputation{Reporter: reputation.Reporter, Reported: last.GoodReports + last.Errors, Errors: last.Errors}
-	if isKnown && previous.Errors < last.Errors { // there were several losses since the last update
-		loss.Before = previous
-	}
-	count, err := loss.Count(ctx, k.state.Reader(), view, now)
-	if err != nil || count == 0 {
+	loss := silenced.Loss{Before: risk.Reputation{Reporter: reputation.Reporter}, After: reputation}
+	n, err := loss.Count(ctx, k.state.Reader(), view, now)
+	if err != nil {
 		return nil, err
 	}
-	id, policy := "silenced-"+reputation.Reporter.String(), view.Policy()
+	count := uint32(min(n, math.MaxInt32))
 	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent(id, func(e *apiv1.InboxEntry) bool {
-		isNews := e.SinceMs != last.At || e.State == StateDone && count > uint64(e.Count)
-		e.What, e.Reporter = "member_silenced", reputation.Reporter.String()
-		e.Count, e.SinceMs, e.Reason = uint32(min(count, math.MaxUint32)), last.At, last.Reason.String()
-		e.Share = toHundredthsOfPercent(policy.Precision(loss.After))
-		e.UsualShare = toHundredthsOfPercent(policy.Precision(loss.Before))
-		return isNews
+		mustOpen := count > 0 && count >= 2*e.Count
+		if e.State == StateDone && count > 0 && !mustOpen {
+			return false
+		}
+		e.What, e.Reporter, e.Count = "member_silenced", reputation.Reporter.String(), count
+		e.Share = toHundredthsOfPercent(view.Policy().Precision(reputation))
+		if count == 0 {
+			e.State = StateDone
+		}
+		return mustOpen
 	})}, nil
 }

@@ -145,7 +145,7 @@ func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.
 			events = append(events, k.payeeEvent(p, listingEntryID, payees))
 			continue
 		}
-		events = append(events, p.newEvent(importEntryID, 1, true))
+		events = append(events, p.newEvent(importEntryID, k.countIfNew(p, []string{p.Listing.String()}), true))
 		for _, e := range payeeEntriesByImport[importEntryID] {
 			if !isHandled(e) && removePayeeEntry(payees, e.Id) {
 				events, mergedIDs = append(events, p.newEvent(importEntryID, e.Payments, true)), append(mergedIDs, e.Id)
@@ -167,14 +167,19 @@ func (k *Keeper) payeeEvent(p passedPayment, newID string, payees map[store.Key]
 		entry = &payeeEntry{id: newID}
 		payees[p.payee()] = entry
 	}
-	payments := uint32(1)
-	if k.seenAlerts.hasEarlierAlert(p.Alert, entry.listings) {
-		payments = 0
-	}
+	payments := k.countIfNew(p, entry.listings)
 	if !slices.Contains(entry.listings, p.Listing.String()) {
 		entry.listings = append(entry.listings, p.Listing.String())
 	}
 	return p.newEvent(entry.id, payments, false)
+}
+
+// countIfNew returns 0 if one of the listings has raised an alert for the payment before, and otherwise 1.
+func (k *Keeper) countIfNew(p passedPayment, listings []string) uint32 {
+	if k.seenAlerts.hasEarlierAlert(p.Alert, listings) {
+		return 0
+	}
+	return 1
 }
 
 // removePayeeEntry removes an entry from payees so that it can be merged into a shared entry. If

@@ -116,9 +116,11 @@ const maxIndexedAlerts = 200_000
 
 // alertIndex detects repeated alerts for the same payment.
 type alertIndex struct {
-	seed        maphash.Seed
-	firstCursor map[uint64]uint64 // keyed by hash of payment and listing; nil until loaded
+	seed  maphash.Seed
+	first map[uint64]firstAlert // keyed by hash of payment and listing; nil until loaded
 }
+
+type firstAlert struct{ cursor, ledgerSize uint64 }
 
 func (index *alertIndex) hash(a *store.Alert, listing string) uint64 {
 	return maphash.Comparable(index.seed, struct {
@@ -131,7 +133,7 @@ func (index *alertIndex) add(alerts []store.Alert) {
 	for i := range alerts {
 		if a := &alerts[i]; isAboutPassedPayment(a) {
 			hash := index.hash(a, a.Listing.String())
-			index.firstCursor[hash] = cmp.Or(index.firstCursor[hash], a.Cursor)
+			index.first[hash] = cmp.Or(index.first[hash], firstAlert{a.Cursor, a.Size})
 		}
 	}
 }
@@ -140,20 +142,20 @@ func (index *alertIndex) add(alerts []store.Alert) {
 func (index *alertIndex) hasEarlierAlert(a *store.Alert, listings []string) bool {
 	return slices.ContainsFunc(listings, func(listing string) bool {
 		// One listing can raise a second alert for a payment. That happens when the listing becomes
-		// stricter (Escalated).
-		if listing == a.Listing.String() && a.What != store.Escalated && a.Transaction == "" {
+		// stricter (Escalated), or comes back into force with a later command.
+		first := index.first[index.hash(a, listing)]
+		if listing == a.Listing.String() && a.What != store.Escalated && a.Transaction == "" && a.Size == first.ledgerSize {
 			return false // without an id, this could be a different payment
 		}
-		earliestCursor := index.firstCursor[index.hash(a, listing)]
-		return earliestCursor != 0 && earliestCursor < a.Cursor
+		return first.cursor != 0 && first.cursor < a.Cursor
 	})
 }
 
 // indexAlerts adds alerts to k.seenAlerts. On the first call, or if the index is too large, it
 // first rebuilds the index from this node's stored alerts.
 func (k *Keeper) indexAlerts(alerts []store.Alert) error {
-	if cursors := k.seenAlerts.firstCursor; cursors == nil || len(cursors) > maxIndexedAlerts {
-		index := alertIndex{maphash.MakeSeed(), map[uint64]uint64{}}
+	if first := k.seenAlerts.first; first == nil || len(first) > maxIndexedAlerts {
+		index := alertIndex{maphash.MakeSeed(), map[uint64]firstAlert{}}
 		for after := uint64(0); after < alerts[0].Cursor; {
 			earlierAlerts, _, err := k.alerts.Alerts(after, alertsPerRead)
 			if err != nil {

@@ -15,7 +15,7 @@ import (
 func (inbox *testInbox) addPaymentAlerts(change store.Change, listing risk.ListingID, advice risk.Advice, payments ...string) {
 	inbox.t.Helper()
 	for _, payment := range payments {
-		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: change, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment})
+		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(len(inbox.alerts) + 1), What: change, Kind: risk.KindPhone, Listing: listing, Now: advice, Transaction: payment, Size: inbox.Store.Head().Size})
 	}
 	requireNoError(inbox.t, inbox.updateEntries(inbox.t.Context()))
 }
@@ -86,6 +86,16 @@ func TestPayeeEntryIsClearedWithLastListing(t *testing.T) {
 			inbox.wantPaymentsEntry(wantAfterSecondUndo + ", 1 payments, 4.0 of [4.0]")
 		})
 	}
+}
+
+func TestPaymentsWithoutIDAreCountedOnceAfterALiftAndItsUndo(t *testing.T) {
+	inbox := newTestInbox(t, acquirerID)
+	id := inbox.Report(inbox.Members[0], 2, phoneToken(0))
+	inbox.addPaymentAlerts(store.Listed, id, risk.Deny, "", "", "")
+	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftWithdrawn, id)
+	inbox.undo(inbox.Members[0], id.Leaf+1, id.Leaf+2, false, id)
+	inbox.addPaymentAlerts(store.Listed, id, risk.Deny, "", "", "")
+	inbox.wantPaymentsEntry("payments_passed new, 3 payments, 3.0 of [3.0]")
 }
 
 func TestRelistedPayeeGetsNewEntry(t *testing.T) {

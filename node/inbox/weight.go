@@ -26,11 +26,17 @@ func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 		return nil, err
 	}
 	weightBefore, weightNow, hasLost := policy.LostWeight(reputation.At(max(k.Now().UnixMilli(), view.Time)))
+	cause := ledgerRange{view.Head.Size, view.Head.Size}                    // empty, because the event is not tied to a command
+	if e := k.Get("weight"); !hasLost && e != nil && e.State != StateDone { // errors have expired, or were struck out
+		return []event{cause.newEvent("weight", func(e *apiv1.InboxEntry) bool {
+			e.State = StateDone
+			return false
+		})}, nil
+	}
 	if !hasLost || view.Time-reputation.WeightLoss.At > weightDropNoticePeriod.Milliseconds() {
 		return nil, nil
 	}
-	// The ledger range is empty, because the event is not tied to a command.
-	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent("weight", func(e *apiv1.InboxEntry) bool {
+	return []event{cause.newEvent("weight", func(e *apiv1.InboxEntry) bool {
 		isSameLoss := e.SinceMs == reputation.WeightLoss.At && e.Reason == reputation.WeightLoss.Reason.String()
 		// "word_lost_weight" means that the institution's reports have lost credibility.
 		e.What, e.SinceMs, e.Reason = "word_lost_weight", reputation.WeightLoss.At, reputation.WeightLoss.Reason.String()

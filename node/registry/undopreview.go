@@ -86,7 +86,7 @@ func parseUndo(req *apiv1.PreviewUndoRequest) (undo *risk.Undo, err error) {
 }
 
 func (s *Service) sendUndoTotals(stream grpc.BidiStreamingServer[apiv1.PreviewUndoRequest, apiv1.PreviewUndoResponse], preview *risk.UndoPreview) error {
-	view, loss := s.checker.Load(), silenced.Loss{Ends: preview.Ends}
+	view, loss := s.checker.Load(), silenced.Loss{Undo: preview}
 	loss.Before, loss.After = preview.Reputations()
 	count, err := loss.Count(stream.Context(), s.store.Reader(), view, s.networkTime())
 	if err != nil {

@@ -46,7 +46,7 @@ func readChanges(ledger importrun.Leaves, from, to uint64, importByListing map[r
 		switch command.Params.(type) {
 		case *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.SetRulesStage, *risk.SetPolicy, *risk.RollbackPolicy:
 			changes.hasNewRules = true
-		case *risk.Listings:
+		case *risk.Listings, *risk.EndImport:
 			changes.add(index, importrun.SummarizeCommand(index, leaf, command))
 		}
 	}
