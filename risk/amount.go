@@ -29,6 +29,8 @@ func Decimals(currency string) (n int, known bool) {
 }
 
 // ParseAmount converts an amount in the main unit of the currency, such as 12.50, to minor units.
+// Zeros after the last decimal of the currency are ignored, as in 1200.00 JPY. But 12.500 is
+// accepted only for a currency with three decimals or more, because it may mean 12,500.
 func ParseAmount(text, currency string) (int64, error) {
 	decimals, known := Decimals(currency)
 	if !known {
@@ -40,6 +42,8 @@ func ParseAmount(text, currency string) (int64, error) {
 	case !isDigits(whole) || hasPoint && !isDigits(fraction):
 		return 0, bilingual.Errorf("%.40q 不是有效金额，请填写数字，小数点用“.”，如 12.50",
 			"%.40q is not an amount; use digits and an optional decimal point, as in 12.50", text)
+	case hasSurplusZeros(whole, fraction, decimals):
+		fraction = fraction[:decimals]
 	case len(fraction) > decimals:
 		return 0, bilingual.Errorf("金额 %.40q 有 %d 位小数，而 %s 只有 %d 位，请按实际支付金额填写",
 			"%.40q has %d decimals, but %s has %d; specify the amount actually paid", text, len(fraction), currency, decimals)
@@ -79,4 +83,11 @@ func appendDigits(n int64, digits string) (int64, error) {
 		n = 10*n + digit
 	}
 	return n, nil
+}
+
+// hasSurplusZeros reports whether a fraction has more digits than decimals, but only zeros beyond
+// them. It returns false if the point may separate thousands.
+func hasSurplusZeros(whole, fraction string, decimals int) bool {
+	mayBeThousands := len(fraction) == 3 && len(whole) <= 3 && whole != "0"
+	return len(fraction) > decimals && strings.Trim(fraction[decimals:], "0") == "" && !mayBeThousands
 }
