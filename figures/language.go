@@ -37,6 +37,9 @@ var translations = map[string]string{
 	"Since launch": "上线以来累计", "Payments since launch": "上线以来累计笔数", "Amount since launch": "上线以来累计金额",
 	"Daily amount by rail and channel, CNY": "各清算渠道、支付方式日均金额（人民币元）", "Daily amount of the largest foreign wallets, CNY": "主要境外钱包日均金额（人民币元）",
 	"Payments this month": "业务开展情况", "Rails": "各清算渠道业务情况", "Foreign wallets": "境外钱包业务情况", "Day by day": "每日交易情况", "Further tables": "分类统计",
+	"Peak day": "日交易峰值", "Change on the year before": "同比",
+	"Payments a year before": "上年同月笔数", "Amount a year before": "上年同月金额",
+	"Daily payments, year on year": "日均笔数同比", "Daily amount, year on year": "日均金额同比",
 	"How the figures are calculated": "统计口径", "Date": "日期",
 	methodNote: "金额单位为该行币种的元（或该币种的基本单位）。日均按已报送天数计算，各机构按其自身已报送天数计算。环比为本月日均与上月日均之比较，“–”表示上月无数据，或两个月的报送机构不同。",
 }

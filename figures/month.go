@@ -29,6 +29,8 @@ type Month struct {
 	Scenes       []Line          `json:"scenes"`  // by payment scenario, such as offline or app
 	Wallets      []Line          `json:"wallets"` // cross-border payments, by country
 	Daily        []DaySum        `json:"daily"`
+	PeakDay      *DaySum         `json:"peak_day"`     // the day with the most payments; null without payments
+	YearChanges  []YearChange    `json:"year_on_year"` // a line for each currency
 
 	// The following tables form the first chapter of the report. Their lines include totals since
 	// the launch of the service.
@@ -95,7 +97,7 @@ func parseMonth(month string) (time.Time, error) {
 }
 
 // Span returns the range of days needed to build a month's report: the year to date and the
-// previous month. Only the totals since launch need earlier days.
+// previous month. Only the totals since launch and the change on the year before need earlier days.
 func Span(month string) (from, to string, err error) {
 	start, err := parseMonth(month)
 	if err != nil {
@@ -173,6 +175,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreada
 	}
 	m.Closed, counter.closedDays = len(daily), dayCounts{len(daily), len(prevDays)}
 	counter.fillTables(m)
+	m.PeakDay, m.YearChanges = findPeakDay(m.Daily), m.compareWithYearBefore(days)
 	return m, nil
 }
 

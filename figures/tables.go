@@ -82,7 +82,7 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 		}
 		tables = append(tables, table)
 	}
-	return tables
+	return append(tables, nonNilTables(m.peakTable(l), m.yearTable(l))...)
 }
 
 // formatDailyCount formats the average daily payment count. Values below 100 are shown with one

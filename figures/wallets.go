@@ -38,7 +38,8 @@ var wallets = map[string]wallet{
 	"kakaopay": foreignWallet("Kakao Pay", "KR"), "naverpay": foreignWallet("Naver Pay", "KR"), "tosspay": foreignWallet("Toss Pay", "KR"),
 	"momo": foreignWallet("MoMo", "VN"), "zalopay": foreignWallet("ZaloPay", "VN"),
 	"nayapay": foreignWallet("NayaPay", "PK"), "easypaisa": foreignWallet("Easypaisa", "PK"), "jazzcash": foreignWallet("JazzCash", "PK"),
-	"hipay": foreignWallet("Hipay", "MN"),
+	"hipay": foreignWallet("Hipay", "MN"), "liquidpay": foreignWallet("LiquidPay", "SG"),
+	"boost": foreignWallet("Boost", "MY"), "tapgo": foreignWallet("Tap & Go", "HK"),
 }
 
 // walletName returns the display name of a wallet.
