@@ -43,7 +43,10 @@ var errNoUnit = bilingual.Errorf("可能以元为单位，也可能以分为单�
 func (a AmountUnit) parseMinor(text string) (int64, error) {
 	normalised := strings.TrimSpace(norm.NFKC.String(text))
 	number := strings.TrimSpace(strings.TrimRight(strings.TrimLeft(normalised, "¥$€£ "), "元 "))
-	whole, decimals, ok := splitAmount(number)
+	if number != "" && !isNumber(number) {
+		number = yuanCode.ReplaceAllString(number, "")
+	}
+	whole, decimals, ok := splitAmount(trimSurplusZeros(number))
 	switch {
 	case !ok:
 		return 0, bilingual.Errorf("%q %v", "%q %w", text, a.explainInvalid(number))
@@ -61,6 +64,17 @@ func (a AmountUnit) parseMinor(text string) (int64, error) {
 		return 0, bilingual.Errorf("%q 超出金额上限", "%q is too large for an amount", text)
 	}
 	return n, nil
+}
+
+// yuanCode matches the code of the yuan before or after an amount.
+var yuanCode = regexp.MustCompile(`(?i)^(?:CNY|RMB)[ ¥]*| *(?:CNY|RMB)$`)
+
+// trimSurplusZeros turns 12.5000 into 12.50.
+func trimSurplusZeros(number string) string {
+	if _, decimals, _ := strings.Cut(number, "."); len(decimals) <= 2 {
+		return number
+	}
+	return simplifyAmount(number, "CNY")
 }
 
 // splitAmount splits an amount such as 1,250,000 or 12,500.00 into its whole part and its decimals.
@@ -113,6 +127,18 @@ func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
 	if decimals, ok := risk.Decimals(p.Currency); ok && decimals != 2 { // the node refuses an unknown currency
 		return bilingual.Errorf("金额：%s 有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写",
 			"amount: %s has %d decimals, but yuan amounts have 2; %s", p.Currency, decimals, useAmountDecimal)
+	}
+	return nil
+}
+
+// refuseYuanInOtherCurrency rejects a row with an amount such as CNY 8.80 and another currency.
+func refuseYuanInOtherCurrency(columns []Column, row *Row, currency string) error {
+	if currency == "" || currency == "CNY" {
+		return nil
+	}
+	if amount := cellByField(columns, row, "amount"); yuanCode.MatchString(amount) {
+		code, _ := risk.Currencies.Canonical(currency)
+		return validateCurrencySymbol(amount, code)
 	}
 	return nil
 }

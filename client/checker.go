@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime"
@@ -18,6 +19,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -44,6 +46,9 @@ type Checker struct {
 	Answer func(Answer) error
 	// Progress, if set, is called after each batch with the number of records answered so far.
 	Progress func(answered int)
+	// Warn, if set, is called at the end for each column with values that the node did not know, such
+	// as a misspelt channel. The warning names the most frequent values, with count and sum.
+	Warn func(warning string)
 	// Patience is how long the run continues while no node answers. Zero means a minute.
 	Patience time.Duration
 }
@@ -93,6 +98,7 @@ type checkRun struct {
 	window             int      // current limit on unanswered batches
 	unanswered         []*batch // left over from a broken stream; to be sent again
 	answered           int
+	unknownWords       tally.Values
 	lastAnswerAt       time.Time // when the last answer arrived
 }
 
@@ -136,6 +142,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 	if readErr := group.Wait(); err == nil {
 		err = readErr
 	}
+	run.warnAboutUnknownWords()
 	return run.answered, err
 }
 
@@ -228,7 +235,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 			return q, err
 		}
 	}
-	return q, q.Validate()
+	return q, cmp.Or(refuseYuanInOtherCurrency(run.columns, row, q.Payment.GetCurrency()), q.Validate())
 }
 
 // columnsSharingField returns the pairs of columns that the caller has mapped to the same field of the
@@ -397,6 +404,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 			return err
 		}
 	}
+	run.recordUnknownWords(b)
 	run.answered += len(b.answers)
 	run.lastAnswerAt = time.Now()
 	if run.Progress != nil {

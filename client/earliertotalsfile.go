@@ -120,7 +120,12 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 	if figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency; figure.Count == 0 && figure.Amount > 0 {
 		return figure, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: the count is 0, but the amount is not; correct one of them")
 	}
-	return figure, figure.Fill(q.Payment.PayerCountry, q.Payment.Country)
+	isSceneStated := figure.Scene != "" || q.Payment.PayerCountry != ""
+	if err := figure.Fill(q.Payment.PayerCountry, q.Payment.Country); err != nil {
+		return figure, err
+	}
+	s.defaults.recordWallet(columns, row, &figure, isSceneStated)
+	return figure, nil
 }
 
 // parseCount reads a number of payments, such as 1,250,000.

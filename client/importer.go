@@ -357,14 +357,17 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	if report.Value == "" && len(rows.Kinds(0)) > 0 {
 		return report, token.Subject{}, errNoIdentifier
 	}
+	if err := run.refuseDamagedCells(rows, &report); err != nil {
+		return report, token.Subject{}, err
+	}
 	if len(report.extraIdentifiers) > 0 {
 		return report, token.Subject{}, nil // see addCase
 	}
 	subject, err := report.subject()
-	if err == nil {
-		if err = run.refuseSpreadsheetRounding(subject); err != nil {
-			subject = token.Subject{} // a rounded number identifies the wrong subject
-		}
+	if err != nil {
+		err = suggestNameColumn(rows, &report, err)
+	} else if err = run.refuseSpreadsheetRounding(subject); err != nil {
+		subject = token.Subject{} // a rounded number identifies the wrong subject
 	}
 	if err == nil && report.inspections != nil {
 		if err = report.inspections.addResult(&report, subject, row.Line); err != nil {

@@ -31,7 +31,10 @@ type SettlementReader struct {
 	// Reject is called for each row that cannot be used.
 	Reject func(line int, err error)
 
-	zone *time.Location // time zone of the dates in the file
+	zone     *time.Location // time zone of the dates in the file
+	defaults settlementDefaults
+	// zonedPayments counts the payments whose times have their own zone, by Unix minute.
+	zonedPayments map[int64]int
 }
 
 var railField = listfile.Field{Name: "rail", Titles: "清算渠道 清算机构 clearing"}
@@ -126,11 +129,9 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 	// Question already knows how to parse a payment's fields. It is never sent to a node.
 	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
-	for i, c := range columns {
-		if strings.HasSuffix(c.Field, "_type") && isRefund(row.Cells[i]) || c.Field == "result" && refundResults[row.Cells[i]] {
-			s.Refunds++
-			return nil
-		}
+	if isRefundRow(columns, row) {
+		s.Refunds++
+		return nil
 	}
 	for i, c := range columns {
 		text := row.Cells[i]
@@ -159,7 +160,7 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 			err = q.Set(c.Field, text)
 		}
 		if err != nil {
-			return err
+			return suggestLeavingOut(c, err)
 		}
 	}
 	payment := q.Payment
@@ -182,10 +183,37 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 		return err
 	}
 	dimensions.Currency = payment.Currency
+	return s.count(columns, row, payment, dimensions)
+}
+
+// count completes the dimensions of a payment and adds it to the book.
+func (s *SettlementReader) count(columns []Column, row *Row, payment *apiv1.Payment, dimensions figures.Dimensions) error {
+	isSceneStated := dimensions.Scene != "" || payment.PayerCountry != ""
+	duplicates := s.Book.Twice
 	if err := dimensions.Fill(payment.PayerCountry, payment.Country); err != nil {
 		return err
 	}
-	return s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, time.UnixMilli(payment.TimeMs).In(s.zone), dimensions, payment.Amount)
+	paidAt := time.UnixMilli(payment.TimeMs).In(s.zone)
+	err := s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, paidAt, dimensions, payment.Amount)
+	if err != nil || s.Book.Twice > duplicates {
+		return err
+	}
+	figure := figures.Figure{Words: dimensions, Count: 1, Amount: payment.Amount}
+	s.defaults.recordTypes(columns, row, &figure)
+	s.defaults.recordWallet(columns, row, &figure, isSceneStated)
+	if row.HasOwnZone() {
+		s.recordZonedTime(paidAt)
+	}
+	return nil
+}
+
+// suggestLeavingOut adds the flag that leaves a column out to an error in an optional column.
+func suggestLeavingOut(c Column, err error) error {
+	if !slices.Contains([]string{"rail", "channel", "scene", "result", "country", "payer_country"}, c.Field) {
+		return err
+	}
+	return bilingual.Errorf("%[1]v；如列 %[2]q 另有含义，请加 --column '%[2]s=-'",
+		"%[1]w; if the column %[2]q means something else, leave it out with --column '%[2]s=-'", err, c.Name)
 }
 
 // setCategory parses text into the named field of dimensions. The rail is the clearing network, and

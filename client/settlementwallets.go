@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -28,26 +31,99 @@ func cellByField(columns []Column, row *Row, field string) string {
 	return ""
 }
 
-// walletBrand returns the normalised brand of the payer's wallet, or "". It comes from the
-// wallet_name column, or from a prefix as in kplus:0812345678.
-func walletBrand(columns []Column, row *Row) string {
-	if name, _ := token.WalletOperator(cellByField(columns, row, walletNameField.Name)); name != "" {
-		return name
-	}
-	for _, field := range []string{"payer.wallet", "wallet"} {
-		text := cellByField(columns, row, field)
-		if text == "" {
+// walletText returns the brand of the payer's wallet as it is written, and the title of its column.
+// The brand comes from the wallet_name column, or from a prefix as in kplus:0812345678.
+func walletText(columns []Column, row *Row) (title, brand string) {
+	for _, field := range []string{walletNameField.Name, "payer.wallet", "wallet"} {
+		col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == field })
+		if col < 0 || row.Cells[col] == "" {
 			continue
 		}
-		if wallet := subjectFields[field].parse(text); wallet.invalidReason == "" {
-			text = wallet.subject.Value
+		text := row.Cells[col]
+		if field != walletNameField.Name {
+			text = brandOfWalletNumber(text)
 		}
-		brand, _, hasColon := strings.Cut(text, ":") // the number may be masked
-		if name, isKnown := token.WalletOperator(brand); isKnown || hasColon {
-			return name
+		if name, _ := token.WalletOperator(text); name != "" {
+			return columns[col].Name, text
+		}
+		if brand == "" {
+			title, brand = columns[col].Name, text
 		}
 	}
+	return title, brand
+}
+
+// brandOfWalletNumber returns the brand before the number of a wallet, or "".
+func brandOfWalletNumber(text string) string {
+	if wallet := subjectFields["wallet"].parse(text); wallet.invalidReason == "" {
+		text = wallet.subject.Value
+	}
+	brand, _, hasColon := strings.Cut(text, ":") // the number may be masked
+	if _, isKnown := reportedWallet(brand); isKnown || hasColon {
+		return brand
+	}
 	return ""
+}
+
+// walletBrand returns the normalised brand of the payer's wallet, or "".
+func walletBrand(columns []Column, row *Row) string {
+	_, text := walletText(columns, row)
+	if text == "" {
+		return ""
+	}
+	name, _ := reportedWallet(text)
+	return name
+}
+
+// reportOnlyWallets are the names of wallets that reports know, but package token does not. They
+// cannot move there: that would change the tokens of wallets that are listed under these names.
+var reportOnlyWallets = []struct {
+	name     string
+	spelling *regexp.Regexp
+}{
+	{"wechatpayhk", walletSpelling(`(?:wechat|weixin|微信)(?:pay|支付)?(?:港币|港幣|港元|香港|hkd?|hongkong)`)},
+	{"alipayhk", walletSpelling(`(?:alipay|支付宝|支付寶)(?:港币|港幣|港元|香港|hkd?|hongkong)`)},
+	{"payme", walletSpelling(`payme(?:by|from)?hsbc|(?:hsbc|汇丰|滙豐|匯豐)payme`)},
+	{"liquidpay", walletSpelling(`liquidpay`)},
+	{"boost", walletSpelling(`boost`)},
+	{"tapgo", walletSpelling(`tap(?:and|n)?go(?:拍住[赏賞])?|拍住[赏賞]`)},
+}
+
+func walletSpelling(pattern string) *regexp.Regexp {
+	return regexp.MustCompile(`^(?:` + pattern + `)(?:e?wallet|电子钱包|钱包|錢包)?$`)
+}
+
+// reportedWallet returns the name of a wallet in reports, or "" if text cannot be such a name.
+// isKnown reports whether the wallet is built in.
+func reportedWallet(text string) (name string, isKnown bool) {
+	name, isKnown = token.WalletOperator(text)
+	brand, _, hasNote := strings.Cut(text, "(") // as in 微信(港币钱包) or Boost (Malaysia)
+	if isKnown && !hasNote {
+		return name, true
+	}
+	whole, brand := foldWalletName(text), foldWalletName(brand)
+	for _, wallet := range reportOnlyWallets {
+		if wallet.spelling.MatchString(whole) || wallet.spelling.MatchString(brand) {
+			return wallet.name, true
+		}
+	}
+	return name, isKnown
+}
+
+func foldWalletName(text string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.IsLetter(c) || unicode.IsDigit(c) {
+			return unicode.ToLower(c)
+		}
+		return -1
+	}, text)
+}
+
+// isDomesticWallet reports whether a wallet that counted as domestic is known to be so. A note after
+// a known name may say otherwise, as in Alipay (Macau).
+func isDomesticWallet(text string) bool {
+	_, isKnown := token.WalletOperator(text)
+	return isKnown && !strings.Contains(text, "(")
 }
 
 // WalletNamer maps wallet names to their canonical form for reports. Only built-in names and names
@@ -121,8 +197,11 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 		if canonical := n.directory[name]; canonical != "" {
 			return canonical
 		}
+		if reported, isKnown := reportedWallet(name); isKnown {
+			return reported
+		}
 		if name != figures.OtherWallet && name != "其他" {
-			n.unknown[name] = true
+			n.unknown[mask.Text(name)] = true
 		}
 		return figures.OtherWallet
 	})

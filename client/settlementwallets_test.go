@@ -49,7 +49,7 @@ func TestWalletNamer(t *testing.T) {
 		{"the name is before the number", "payer.wallet,payer_country", "kplus:0812345678,TH|K PLUS 0812345678,TH|kplus:081***5678,TH|0812345678,TH", "inbound/TH/ 1, inbound/TH/kplus 3", "", 8},
 		{"name and number distinguish payers", "订单号,钱包名称,钱包编号", "T-1,K PLUS,0812345678|T-1,K PLUS,0812345679|T-1,K PLUS,0812345679", "inbound/TH/kplus 2", "", 8},
 		{"a wallet from the directory", "钱包名称,钱包国家", "New Pay,LA|48060002,LA", "inbound/LA/NEW PAY 2", "", 8},
-		{"values that are not wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13800138000, acme, 张三; correct", 8},
+		{"values that are not wallets", "钱包名称,钱包国家", "张三,TH|13800138000,TH|acme,TH|其他,TH", "inbound/TH/other 4", "other wallets: 13*******00, acme, 张三; correct", 8},
 		{"an older protocol", "钱包名称,钱包国家", "K PLUS,TH|TrueMoney,TH", "inbound/TH/ 2", "they need protocol 8 and the network uses protocol 7", 7},
 	} {
 		const payment = "\n2026-12-03 10:00:00,100,"

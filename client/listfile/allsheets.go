@@ -45,7 +45,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 			return bilingual.Errorf("各工作表的列不同（%q：%s；%q：%s），请用 --sheet 逐个读取",
 				"sheet: %q has the columns %s, but %q has %s; read each sheet separately with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
 		}
-		rows.skipCounts = r.skipCounts
+		rows.skipCounts, rows.unknownStatuses = r.skipCounts, r.unknownStatuses
 		r.laterSheets = append(r.laterSheets, sheet)
 		r.OtherSheets = slices.DeleteFunc(r.OtherSheets, func(other string) bool { return other == name })
 	}

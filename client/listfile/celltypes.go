@@ -116,10 +116,25 @@ func (r *RowReader) clearMissingIdentifiers(cells []string) {
 	}
 }
 
-// normalise returns the canonical form of a cell.
+// maxNormalisePasses limits the passes over a cell. Ordinary cells need one or two.
+const maxNormalisePasses = 16
+
+// normalise returns the canonical form of a cell. One step can uncover work for another, such as an
+// invisible character inside quotation marks, so the steps are repeated until nothing changes.
 func (t cellType) normalise(cell string) string {
+	for range maxNormalisePasses {
+		next := t.normaliseOnce(cell)
+		if next == cell {
+			break
+		}
+		cell = next
+	}
+	return cell
+}
+
+func (t cellType) normaliseOnce(cell string) string {
 	if t == textCell {
-		if cell = stripQuotes(strings.TrimFunc(cell, isInvisible)); token.IsMissing(cell) {
+		if cell = stripQuotes(cell); token.IsMissing(cell) {
 			return ""
 		}
 		return cell
@@ -172,14 +187,20 @@ func normaliseCell(cell string) string {
 // stripQuotes strips the quoting around a value, as in ="0042". A cell of nothing but quotes
 // becomes empty.
 func stripQuotes(cell string) string {
-	if cell = token.TrimQuotationMarks(cell); strings.Trim(cell, "'\"`=") == "" {
+	for previous := ""; cell != previous; {
+		previous = cell
+		cell = token.TrimQuotationMarks(strings.TrimFunc(cell, isInvisible))
+	}
+	if strings.Trim(cell, "'\"`=") == "" {
 		return ""
 	}
 	return cell
 }
 
 // isInvisible reports whether c is white space or a zero-width character.
-func isInvisible(c rune) bool { return unicode.IsSpace(c) || dropInvisible(c) < 0 }
+func isInvisible(c rune) bool {
+	return unicode.IsSpace(c) || c >= utf8.RuneSelf && dropInvisible(c) < 0
+}
 
 // dropInvisible returns -1 for format characters and variation selectors, so that strings.Map
 // removes them.

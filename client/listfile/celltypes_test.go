@@ -111,7 +111,8 @@ func TestAssumedZone(t *testing.T) {
 
 // FuzzNormalisedCell checks that normalisation is idempotent.
 func FuzzNormalisedCell(f *testing.F) {
-	for _, seed := range []string{"`12.50", `="a"`, "'‘x", "4.3499999999999996", "高", "永久", "2026/1/2 3:04", "\u200b", "''", `"""`, "NA"} {
+	for _, seed := range []string{"`12.50", `="a"`, "'‘x", "4.3499999999999996", "高", "永久", "2026/1/2 3:04", "\u200b", "''", `"""`, "NA",
+		"'. \u2000", "'''''x", "'\u200b'x"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

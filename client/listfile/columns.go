@@ -34,7 +34,7 @@ func sameTitle(a, b string) bool { return a == b || FieldOf(a) == FieldOf(b) }
 // mapColumns maps column titles to fields. It applies the user's explicit mappings first and infers
 // the rest.
 func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
-	r.Columns = nil
+	r.Columns, titles = nil, o.withoutLeftOut(titles)
 	var helperColumns []auxiliaryColumn
 	for _, c := range o.Columns {
 		col := slices.Index(titles, c.Name)
@@ -42,7 +42,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 			col = slices.IndexFunc(titles, func(title string) bool { return sameTitle(c.Name, title) })
 		}
 		if col < 0 {
-			return bilingual.Errorf("表头中没有列 %q；现有的列：%s", "column: %q is not in the header; the columns are %s", c.Name, strings.Join(titles, ", "))
+			return noSuchColumnError(c.Name, titles)
 		}
 		if slices.Contains(o.Fields, c.Field) {
 			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[col])), append(r.columnIndexes, col)
@@ -51,6 +51,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		}
 	}
 	r.mappedCount = len(r.Columns)
+	r.findNameColumns(o)
 	if err := r.findFields(titles, helperColumns, o); err != nil {
 		return err
 	}

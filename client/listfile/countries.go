@@ -56,7 +56,7 @@ var chineseCountries = sync.OnceValue(func() map[string]string {
 // normaliseCountry converts a country name or code, such as 泰国, THA or 764, to a two-letter code.
 // It returns any other text unchanged.
 func normaliseCountry(text string) string {
-	if len(text) == 2 {
+	if len(text) <= 2 {
 		return text
 	}
 	if region, err := language.ParseRegion(text); err == nil && len(text) == 3 && region.IsCountry() {

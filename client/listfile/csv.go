@@ -1,11 +1,8 @@
 package listfile
 
 import (
-	"encoding/csv"
 	"errors"
 	"strings"
-
-	"github.com/risknet/risknet/internal/bilingual"
 )
 
 // maxRecordLines limits the lines of one record. A record can span lines, because a quoted field
@@ -26,11 +23,10 @@ type record struct {
 	amountStyles []amountStyle
 }
 
-// nextRecord reads the next record, and skips blank lines. It accepts the same dialect of RFC 4180
-// as encoding/csv.
+// nextRecord reads the next record, and skips blank lines. See splitCSVFields for the dialect.
 func nextRecord(r *lineReader) (record, error) {
 	first, err := r.next()
-	for err == nil && first.err == nil && len(first.cells) < 2 && strings.TrimSpace(first.text) == "" {
+	for err == nil && first.isBlank() {
 		first, err = r.next()
 	}
 	if err != nil || first.err != nil {
@@ -48,9 +44,6 @@ func nextRecord(r *lineReader) (record, error) {
 	if err != nil {
 		return rec, err
 	}
-	if rec.err == nil {
-		rec.parse(r.separator)
-	}
 	if rec.err != nil && len(extraLines) > 0 {
 		r.putBack(extraLines)
 		rec.text = first.text
@@ -58,13 +51,11 @@ func nextRecord(r *lineReader) (record, error) {
 	return rec, nil
 }
 
-// completeRecord appends further lines to rec until its quoted field is closed. It returns the
-// lines that it has read, so that the caller can put them back if the record is invalid.
+// completeRecord parses rec, and appends further lines until its quoted field is closed. It returns
+// the lines that it has read, so that the caller can put them back if the record is invalid.
 func completeRecord(r *lineReader, rec *record) (extraLines []line, err error) {
-	open := endsInsideQuotes(rec.text, r.separator, false)
-	var text strings.Builder
-	text.WriteString(rec.text)
-	for open {
+	texts := []string{rec.text}
+	for rec.parse(r.separator); errors.Is(rec.err, errOpenQuote); {
 		next, err := r.next()
 		if err != nil && !isEOF(err) {
 			return extraLines, err
@@ -73,64 +64,30 @@ func completeRecord(r *lineReader, rec *record) (extraLines []line, err error) {
 			extraLines = append(extraLines, next)
 		}
 		if err != nil || next.err != nil || len(extraLines) >= maxRecordLines {
-			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; add the closing quote, or double each quote that is part of the value")
 			return extraLines, nil
 		}
-		text.WriteString("\n")
-		text.WriteString(next.text)
-		open = endsInsideQuotes(next.text, r.separator, true)
+		texts = append(texts, next.text)
+		if strings.Contains(next.text, `"`) {
+			rec.text = strings.Join(texts, "\n")
+			rec.parse(r.separator)
+		}
 	}
-	rec.text = text.String()
+	if len(texts) > 1 && r.areWholeRows(texts) {
+		rec.fields, rec.err = nil, errOpenQuote
+	}
 	return extraLines, nil
 }
 
-// endsInsideQuotes reports whether text ends inside a quoted field. Pass inside as true if text
-// begins in such a field. A quote opens a quoted field only if it is the field's first character.
-func endsInsideQuotes(text string, separator byte, inside bool) bool {
-	atFieldStart := !inside
-	for i := 0; i < len(text); i++ {
-		switch {
-		case inside && text[i] == '"':
-			if i+1 < len(text) && text[i+1] == '"' {
-				i++
-			} else {
-				inside = false
-			}
-		case inside:
-		case atFieldStart && text[i] == '"':
-			inside, atFieldStart = true, false
-		default:
-			atFieldStart = text[i] == separator
-		}
-	}
-	return inside
+// areWholeRows reports whether each line has as many fields as the header. Such lines are rows that
+// two stray quotes have joined. In a table of two columns, a text of several lines looks the same.
+func (r *lineReader) areWholeRows(texts []string) bool {
+	return r.width > 2 && allCells(texts, func(text string) bool {
+		return strings.TrimSpace(text) == "" || strings.Count(text, string(r.separator)) == r.width-1
+	})
 }
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
 func (rec *record) parse(separator byte) {
-	fields, err := splitCSVFields(rec.text, separator)
-	if err != nil { // exports write ="4200…" to prevent rounding; retry without the =
-		quotedStart := string(separator) + `"`
-		if text := strings.ReplaceAll(string(separator)+rec.text, string(separator)+`="`, quotedStart)[1:]; text != rec.text {
-			if retried, retryErr := splitCSVFields(text, separator); retryErr == nil {
-				fields, err = retried, nil
-			}
-		}
-	}
-	if err != nil {
-		rec.err = bilingual.Errorf("不是有效的 CSV：%s", "not CSV: %s", oneLine(err))
-		if parseErr, ok := errors.AsType[*csv.ParseError](err); ok {
-			rec.err = bilingual.Errorf("不是有效的 CSV：第 %[2]d 个字符处有误（%[1]s），请用引号括起该字段，其中的引号写两次",
-				"not CSV: %s at column %d; put the field in quotes and double each quote inside it", oneLine(parseErr.Err), parseErr.Column)
-		}
-		return
-	}
-	rec.fields = fields
-}
-
-func splitCSVFields(text string, separator byte) ([]string, error) {
-	reader := csv.NewReader(strings.NewReader(text))
-	reader.Comma, reader.FieldsPerRecord = rune(separator), -1
-	return reader.Read()
+	rec.fields, rec.err = splitCSVFields(rec.text, separator)
 }

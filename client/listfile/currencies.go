@@ -142,5 +142,8 @@ func (r *RowReader) RefuseOtherCurrency(code string) error {
 		return bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种",
 			"currency: the value is %s, but %s says %s; specify the right currency", code, currency.source, strings.Join(currency.codes, ", "))
 	}
+	if len(r.unreadCurrencies) > 0 && code != "CNY" {
+		return unreadCurrencyError(r.unreadCurrencies[0].title)
+	}
 	return nil
 }

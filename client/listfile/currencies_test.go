@@ -48,3 +48,11 @@ func TestTableCurrencyAppliesToRows(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesOfCurrenciesAreToldFromOtherWords(t *testing.T) {
+	for cell, want := range map[string]bool{"PHP": true, "usd": true, "RMB": true, "美元": true, "Bob": false, "CUP": false} {
+		if got := isCurrencyName(cell); got != want {
+			t.Errorf("%s: got %t, want %t", cell, got, want)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package listfile
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -69,12 +68,8 @@ func (r *RowReader) normaliseRowAndTimes(row *Row) {
 	if r.dateOrder != "" {
 		r.rewriteDates(row)
 	}
-	r.fillMissingDate(row.Cells)
-	for i, cell := range row.Cells {
-		if t := r.cells.types[i]; (t == timeCell || t == expiryCell) && mayBeTime(cell) {
-			row.Cells[i] = r.cells.addZone(r.Columns[i].Field, cell, cmp.Or(row.zone, r.tableZone.zone))
-		}
-	}
+	r.fillMissingDate(row)
+	r.addZones(row)
 }
 
 // rewriteDates rewrites the dates of a row as 2026-01-31, using r.dateOrder.

@@ -106,6 +106,10 @@ func joinTimestamp(day, clock string) (string, error) {
 	return day + " " + clockText, nil
 }
 
+// meridiemInitials are the first characters of the Chinese words in meridiemReplacer. These words
+// may follow a date without a space.
+const meridiemInitials = "上凌下晚"
+
 var (
 	// meridiemReplacer converts words for morning and afternoon to AM and PM.
 	meridiemReplacer = strings.NewReplacer("上午", "AM ", "凌晨", "AM ", "下午", "PM ", "晚上", "PM ", "A.M.", "AM", "P.M.", "PM")

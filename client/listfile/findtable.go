@@ -69,7 +69,7 @@ func firstWideRow(rows [][]string, start int) (row, cellCount int) {
 // isData reports whether rows[index] is a data row even though it contains known titles. An earlier
 // row must be wide enough to be the header, and one of these conditions must hold:
 //
-//   - The row has a cell that contains digits and is not a known title.
+//   - The row has a cell that is not a known title, and contains digits or looks like a value.
 //   - Another row that looks like data has a known title in the same column. This suggests that
 //     the column's values happen to be titles, such as "phone" in a column of identifier kinds.
 //
@@ -87,7 +87,7 @@ func isData(rows [][]string, index int, hasNonTitleCells []bool, isKnownTitle fu
 			continue
 		}
 		if !isKnownTitle(cell) {
-			if strings.ContainsAny(cell, "0123456789") {
+			if strings.ContainsAny(cell, "0123456789") || looksLikeValue(cell) {
 				return true
 			}
 			continue

@@ -34,7 +34,7 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	if r.lines == nil {
 		return nil
 	}
-	r.layout.isKnownTitle = r.titleMatcher(o)
+	r.layout.isKnownTitle = r.strictTitleMatcher(o)
 	r.layout.isIdentifierTitle = func(title string) bool {
 		field := o.field(title)
 		return r.hasField(field) && (isSubject(field) || field == "transaction_id")
@@ -51,7 +51,7 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	switch {
 	case strings.HasPrefix(firstLine, "<!doctype html") || strings.HasPrefix(firstLine, "<html"):
 		return bilingual.Errorf("文件：是网页而不是名单，请重新获取", "file: the file is a web page, not a list; download the list again or save it as text")
-	case (firstLine == "[" || strings.HasPrefix(firstLine, "[{")) && (o.Guess || r.format == FormatNDJSON):
+	case jsonArrayStart.MatchString(firstLine) && (o.Guess || r.format != FormatCSV):
 		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: the file is one JSON array; convert it to one object per line, for example with jq -c '.[]'")
 	case !o.Guess:
 	case ipsumLine.MatchString(lines[firstIndex]):
@@ -59,10 +59,10 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 			"file: each identifier is followed by a count, as in the IPsum list; say --format ipsum")
 	case firstLine[0] == '{':
 		r.format = FormatNDJSON
-	case len(o.Columns) > 0 || isTable(lines[firstIndex:], r.layout.isKnownTitle):
+	case len(o.Columns) > 0 || len(o.leftOut) > 0 || r.beginsWithHeader(lines[firstIndex:], o):
 		r.format = FormatCSV
 	}
-	return nil
+	return r.refuseOtherFormat(lines[firstIndex:])
 }
 
 // ipsumLine matches a line of the IPsum feed: an IP address, a tab and a count.
@@ -118,7 +118,10 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	for len(titles) > 1 && strings.TrimSpace(titles[len(titles)-1]) == "" {
 		titles = titles[:len(titles)-1]
 	}
-	r.width, r.headerLine = len(titles), rec.line
+	r.width, r.headerLine, r.lines.width = len(titles), rec.line, len(titles)
+	if err := o.requireLeftOutColumns(titles); err != nil {
+		return err
+	}
 	if err := r.mapColumns(titles, o); err != nil {
 		return err
 	}
@@ -127,10 +130,13 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	if err := r.refuseWhiteList(0, append(r.captionsIn(lines), r.lines.sheet)...); err != nil {
 		return err
 	}
-	if err := r.findUnit(lines, table.Header, titles); err != nil {
+	if err := r.findUnit(lines, table.Header, o.withoutLeftOut(titles)); err != nil {
 		return err
 	}
 	if err := r.findCurrency(o, lines[:table.Header]); err != nil {
+		return err
+	}
+	if err := r.watchCurrencyColumns(o, titles, lines[min(table.Header+1, len(lines)):]); err != nil {
 		return err
 	}
 	if r.lines.rows != nil {

@@ -31,6 +31,7 @@ const (
 	helperDelisted   = "ended"    // a yes-or-no column, where yes means not blacklisted
 	helperYesNo      = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
 	helperVictimRole = "victims"  // marks the identifiers as belonging to victims
+	helperName       = "names"    // marks the cells of a column as names
 	helperDay        = "day"      // the date for a column that has only the time of day
 	helperClock      = "clock"    // the time of day for a column that has only the date
 )
@@ -174,6 +175,8 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		switch {
 		case helper.Field == helperYesNo:
 			row.Cells[helper.targets[0]] = yesNoToResult(helper.Name, row.Cells[helper.targets[0]])
+		case helper.Field == helperName:
+			row.Cells[helper.targets[0]] = addNamePrefix(row.Cells[helper.targets[0]])
 		case helper.Field == helperVictimRole:
 			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.CaseRoleVictim.String())
 		case helper.Field == helperDay || helper.Field == helperClock:
@@ -201,6 +204,9 @@ func (r *RowReader) lastUsedIndex() int {
 	last := slices.Max(r.columnIndexes)
 	for _, helper := range r.helperColumns {
 		last = max(last, helper.index)
+	}
+	for _, column := range r.unreadCurrencies {
+		last = max(last, column.index)
 	}
 	return last
 }

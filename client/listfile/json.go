@@ -1,6 +1,7 @@
 package listfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -42,14 +43,20 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 		}
 	}
 	r.options, r.keyIndexes, r.lateKeyFields = o, map[string]int{}, map[string]string{}
+	r.extraKeys = map[string]extraKey{}
 	for col, title := range titles {
 		r.keyIndexes[title] = col
 	}
 	if err := r.mapColumns(titles, o); err != nil {
 		return err
 	}
+	for _, key := range keysInFile {
+		if !slices.Contains(titles, key) && !o.isLeftOut(key) && !o.isCloseToField(key) {
+			r.Unused = append(r.Unused, key)
+		}
+	}
 	if r.detectMissingUnit(); r.unit.isMissing {
-		r.unit.unitName = r.findUnitColumn(titles, func(col int) string { return r.firstValue(lines, titles[col]) })
+		r.unit.unitName = r.findUnitColumn(o.withoutLeftOut(titles), func(col int) string { return r.firstValue(lines, titles[col]) })
 		if err := r.addUnitToTitles(); err != nil {
 			return err
 		}
@@ -97,7 +104,8 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		row.setError(err)
 		return true
 	}
-	fields, unknownKey := make([]string, len(r.keyIndexes)), ""
+	fields := make([]string, len(r.keyIndexes))
+	var otherKeys []string
 	for key, value := range object {
 		col, ok := r.keyIndexes[key]
 		switch text, isScalar := scalarText(value); {
@@ -106,13 +114,19 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 			return true
 		case ok:
 			fields[col] = text
-		case (r.isUnmappedJSON || r.lateKeyField(key) != "" || r.options.isUnitOrZone(key)) && (unknownKey == "" || key < unknownKey):
-			unknownKey = key
+		default:
+			otherKeys = append(otherKeys, key)
 		}
+	}
+	unknownKey := ""
+	otherKeys = slices.DeleteFunc(otherKeys, func(key string) bool { return r.mayIgnoreKey(key, fields) })
+	if len(otherKeys) > 0 {
+		unknownKey = slices.Min(otherKeys)
 	}
 	switch {
 	case unknownKey == "":
-		if row.setError(r.refuseDifferentRowUnit(fields)); row.err != nil {
+		err := cmp.Or(r.refuseDifferentRowUnit(fields), r.refuseUnreadCurrencyKey(object, fields))
+		if row.setError(err); row.err != nil {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
@@ -122,7 +136,9 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 	case r.options.isUnitOrZone(unknownKey):
 		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: this key is missing from the first lines of the file; include it in every line", unknownKey))
 	case r.isUnmappedJSON:
-		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: this key is not a known field; select the keys to read with --column NAME=FIELD", unknownKey))
+		row.setError(bilingual.Errorf("无法识别 %[1]q，但与某个字段相近；请更正，或用 --column 列名=字段 指定，不使用则加 --column '%[1]s=-'",
+			"%[1]q: this key is not a known field, but is close to one; correct it, map it with --column NAME=FIELD, "+
+				"or leave it out with --column '%[1]s=-'", unknownKey))
 	default:
 		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
 			"%q: this key looks like the field %s, but is missing from the first lines of the file; use --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/risknet/risknet/internal/bilingual"
@@ -15,6 +16,9 @@ import (
 // maxLineBytes is the maximum length of a line. A longer line is rejected, and the reader continues
 // with the next line.
 const maxLineBytes = 64 << 10
+
+var errLineTooLong = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录",
+	"the line is longer than %d bytes; write one record per line", maxLineBytes)
 
 // line is one physical line, without the line terminator.
 type line struct {
@@ -29,6 +33,11 @@ type line struct {
 	amountStyles []amountStyle
 }
 
+// isBlank reports whether a line has neither text nor cells.
+func (l *line) isBlank() bool {
+	return l.err == nil && len(l.cells) < 2 && len(l.uncalculated) == 0 && strings.TrimSpace(l.text) == ""
+}
+
 // lineReader splits a file into lines. Lines can be put back, so that they are read again.
 type lineReader struct {
 	in     *bufio.Reader
@@ -41,6 +50,7 @@ type lineReader struct {
 	laterSheets  []string // the other sheets that are read after this one
 	unreadTables []string // the other sheets that have a table but are skipped
 	separator    byte
+	width        int    // number of fields in the header; 0 until the header is read
 	pushedBack   []line // a stack of lines to be read again
 }
 
@@ -84,7 +94,7 @@ func (r *lineReader) next() (line, error) {
 	raw = bytes.TrimSuffix(bytes.TrimSuffix(raw, []byte("\n")), []byte("\r"))
 	l := line{number: r.number}
 	if len(raw) > maxLineBytes {
-		l.err = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; write one record per line", maxLineBytes)
+		l.err = errLineTooLong
 		raw = raw[:128]
 	}
 	l.text = string(raw)
@@ -102,6 +112,11 @@ func (r *lineReader) next() (line, error) {
 		err = nil // the last line has no line feed; the next call returns io.EOF
 	}
 	return l, err
+}
+
+// hasOverlongLine reports whether a line that was put back exceeds maxLineBytes.
+func (r *lineReader) hasOverlongLine() bool {
+	return slices.ContainsFunc(r.pushedBack, func(l line) bool { return errors.Is(l.err, errLineTooLong) })
 }
 
 // skipLine reads to the end of a line that is too long.

@@ -68,15 +68,16 @@ func (r *xmlReader) skipRows() (hidden []int, err error) {
 	var rows hiddenRows
 	for {
 		tag, err := r.in.ReadSlice('>')
+		tag = tag[max(0, bytes.LastIndexByte(tag, '<')):] // text may contain > without a <
 		switch {
 		case isEOF(err):
 			return rows.numbers, nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
-		case bytes.HasSuffix(tag, []byte("sheetData>")) && bytes.HasPrefix(tag[bytes.LastIndexByte(tag, '<'):], []byte("</")):
+		case bytes.HasSuffix(tag, []byte("sheetData>")) && bytes.HasPrefix(tag, []byte("</")):
 			return rows.numbers, nil
 		}
-		rows.scanTag(tag[max(0, bytes.LastIndexByte(tag, '<')):])
+		rows.scanTag(tag)
 	}
 }
 

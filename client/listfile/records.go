@@ -42,6 +42,9 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 		}
 		return r.formatAsShown(&rec, col, trimFloatSuffixFromID(strings.TrimSpace(Value(rec.fields[col]))))
 	}
+	if row.setError(r.refuseUnreadCurrency(cellAt)); row.err != nil {
+		return row, true, nil
+	}
 	keep = r.fillRow(&row, cellAt)
 	r.setRowZone(&row, cellAt)
 	if r.lines.rows != nil && r.lines.rows.book.countsFrom1904 {
@@ -67,11 +70,14 @@ func (r *RowReader) convert1904Dates(cells []string) {
 // sheetError returns an error if a workbook row has an uncalculated formula or an ambiguous merged
 // cell.
 func (r *RowReader) sheetError(rec *record) error {
-	for i, col := range r.columnIndexes {
-		if slices.Contains(rec.uncalculated, col) {
+	for _, col := range rec.uncalculated {
+		if name := r.usedColumnName(col); name != "" {
 			return bilingual.Errorf("%s：单元格 %s%d 的公式尚无计算结果，请用表格软件打开并重新保存",
-				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet program and save it again", FieldName(r.Columns[i].Field), columnName(col), rec.line)
+				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet program and save it again",
+				name, columnName(col), rec.line)
 		}
+	}
+	for i, col := range r.columnIndexes {
 		for _, merged := range rec.merged {
 			switch {
 			case col < merged.left || col > merged.right:
@@ -85,6 +91,17 @@ func (r *RowReader) sheetError(rec *record) error {
 		}
 	}
 	return nil
+}
+
+// usedColumnName returns the name of a column for an error, or "" if the column is not used.
+func (r *RowReader) usedColumnName(col int) FieldName {
+	if i := slices.Index(r.columnIndexes, col); i >= 0 {
+		return FieldName(r.Columns[i].Field)
+	}
+	if r.isUsedColumn(col) || col == r.tableZone.column {
+		return FieldName(r.layout.titles[col])
+	}
+	return ""
 }
 
 // nextKeptRecord returns the next record that is not skipped for being empty. A payment file

@@ -51,6 +51,12 @@ func (r *RowReader) nextRow() (record, error) {
 		if err != nil || rec.err != nil {
 			return rec, err
 		}
+		if len(rec.uncalculated) > 0 && countFilled(rec.fields) == 0 {
+			if !slices.ContainsFunc(rec.uncalculated, r.isUsedColumn) {
+				continue
+			}
+			rec.fields = nil // so that the row is rejected, and not skipped as empty
+		}
 		if r.isBlacklist && mayBeWhiteList(rec.text) && countFilled(rec.fields) == 1 && isRemarkOnly(rec.fields) {
 			if err := r.refuseWhiteList(rec.line, rec.text); err != nil {
 				return rec, err
@@ -138,12 +144,15 @@ func (f *tableLayout) repeatsTitles(cells []string, filledCount int) bool {
 }
 
 // beginsOtherTable reports whether a row is the header of another table: most of its cells are
-// known titles, and the rest have no digits.
+// known titles, and the rest neither have digits nor look like values.
 func (f *tableLayout) beginsOtherTable(filledCells []string) bool {
 	if len(filledCells) == 1 && len(f.titles) > 1 {
 		return false
 	}
-	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
+	mayBeTitle := func(cell string) bool {
+		return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") && !looksLikeValue(cell)
+	}
+	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, mayBeTitle)
 }
 
 // isClearlyData is the fast path of classify. It reports whether the first non-empty cell is a

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,8 +81,9 @@ type Row struct {
 	// [Row.Err] returns the error itself.
 	Fault string
 
-	err  error          // the record's error, in English and Chinese
-	zone *time.Location // time zone declared by the table, if any
+	err        error          // the record's error, in English and Chinese
+	zone       *time.Location // time zone declared by the table, if any
+	hasOwnZone bool
 }
 
 // RowReader reads the records of a file in order. It is not safe for concurrent use.
@@ -100,25 +102,29 @@ type RowReader struct {
 
 	format           Format
 	lines            *lineReader
-	columnIndexes    []int             // CSV: index of each column in a record
-	width            int               // CSV: number of fields in the header
-	mappedCount      int               // Columns[:mappedCount] were mapped by the user
-	helperColumns    []auxiliaryColumn // read but not returned, e.g. bank code or row status
-	keyIndexes       map[string]int    // NDJSON: index of each key among the titles
-	options          *RowOptions       // NDJSON only
-	lateKeyFields    map[string]string // NDJSON: cache for lateKeyField
-	isBlacklist      bool              // the rows are being imported as a blacklist
-	headerLine       int               // CSV: line of the header
-	isFormatDetected bool              // the format was detected, not specified
-	peekedRows       []rowOrError      // rows that Peek has read
-	dateOrder        string            // dayFirst or monthFirst; empty if not known
+	columnIndexes    []int               // CSV: index of each column in a record
+	width            int                 // CSV: number of fields in the header
+	mappedCount      int                 // Columns[:mappedCount] were mapped by the user
+	helperColumns    []auxiliaryColumn   // read but not returned, e.g. bank code or row status
+	keyIndexes       map[string]int      // NDJSON: index of each key among the titles
+	options          *RowOptions         // NDJSON only
+	lateKeyFields    map[string]string   // NDJSON: cache for lateKeyField
+	extraKeys        map[string]extraKey // NDJSON: cache for classifyExtraKey
+	isBlacklist      bool                // the rows are being imported as a blacklist
+	headerLine       int                 // CSV: line of the header
+	isFormatDetected bool                // the format was detected, not specified
+	peekedRows       []rowOrError        // rows that Peek has read
+	dateOrder        string              // dayFirst or monthFirst; empty if not known
 	cells            cellReader
 	unit             amountUnit // see tableunit.go
 	hasMajorUnits    bool       // amounts are in yuan, dollars etc., not in cents
 	isPayments       bool       // the rows are payments
 	currency         tableCurrency
 	tableZone        tableZone
-	amounts          struct { // statistics for RowsWithoutAmount
+	unreadCurrencies []currencyColumn
+	unknownStatuses  *tally.Values // shared by all sheets
+	ignoredLateKeys  []string      // NDJSON: ignored keys that the first lines lack
+	amounts          struct {      // statistics for RowsWithoutAmount
 		hasAny  bool
 		missing int
 	}
@@ -127,7 +133,7 @@ type RowReader struct {
 	sheetIndex        int            // the sheet being read; 0 is the first sheet
 	emptyLines        []int          // line numbers of empty records yet to be returned
 	recordAfterEmpty  *record        // the record after the empty records
-	isUnmappedJSON    bool           // NDJSON without column mappings; unknown keys are errors
+	isUnmappedJSON    bool           // NDJSON without column mappings
 	ignoresDuplicates bool           // see IgnoresDuplicates
 	kind              risk.Kind      // identifier kind for a plain list; may be 0
 	sanctionsList     partyReader    // for a sanctions list; used instead of lines
@@ -141,7 +147,8 @@ type RowReader struct {
 type RowOptions struct {
 	Format Format
 	// Columns maps CSV columns or NDJSON keys to fields explicitly. Other columns are mapped by
-	// their titles.
+	// their titles. The field "-" leaves a column out. The fields person_name, company_name and
+	// agent_name declare a column of names.
 	Columns []Column
 	// Fields are the names of the fields to which a column can be mapped.
 	Fields []string
@@ -174,15 +181,19 @@ type RowOptions struct {
 	// first sheet with a table is read.
 	Sheet string
 
-	book *workbook // an already open workbook to read instead of the input; may be nil
+	leftOut    []string  // titles of the columns that are not read; see noField
+	nameTitles []string  // titles of the columns that the user declared to have names
+	book       *workbook // an already open workbook to read instead of the input; may be nil
 }
 
 // NewRowReader returns a reader for a file. It reads the beginning of the file, including the
 // header of a table.
 func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
+	o.separateLeftOut()
+	o.separateNameColumns()
 	identifierField, isPayments := o.Identity, o.Repeat
 	r := &RowReader{format: o.Format, Columns: o.Columns, kind: o.Kind, onlyKind: o.Only, isPayments: isPayments, isBlacklist: slices.Contains(o.Fields, "delisted")}
-	r.cells.zone = o.Zone
+	r.cells.zone, r.unknownStatuses = o.Zone, &tally.Values{}
 	if kind, err := risk.ParseKind(identifierField); err == nil {
 		r.kind = kind
 	}

@@ -19,6 +19,9 @@ func Cells(line string, separator byte) []string {
 	if strings.IndexByte(line, '"') < 0 {
 		return strings.Split(line, string(separator))
 	}
+	if cells, err := splitCSVFields(line, separator); err == nil {
+		return cells
+	}
 	reader := csv.NewReader(strings.NewReader(line))
 	reader.Comma, reader.FieldsPerRecord, reader.LazyQuotes = rune(separator), -1, true
 	if cells, err := reader.Read(); err == nil {

@@ -107,7 +107,7 @@ func (s *sheetRows) nextNonEmpty() (line, error) {
 		if err := s.readCells(&l); err != nil {
 			return line{}, workbookError(err)
 		}
-		if s.copyMerged(&l); len(l.cells) > 0 || l.err != nil {
+		if s.copyMerged(&l); len(l.cells) > 0 || len(l.uncalculated) > 0 || l.err != nil {
 			s.maxCells = max(s.maxCells, len(l.cells))
 			l.text = formatCSVLine(l.cells, ',')
 			return l, nil
@@ -215,7 +215,7 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 			switch {
 			case !isWanted:
 				return "", nil
-			case text == "" && hasFormula && kind != "str":
+			case hasFormula && s.book.lacksResult(text, kind):
 				return "", errUncalculatedFormula
 			}
 			return s.book.cellText(text, kind, style)
@@ -226,7 +226,20 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 // errUncalculatedFormula is returned for a formula that has not been calculated yet.
 var errUncalculatedFormula = bilingual.Errorf("公式尚无计算结果", "the formula has no result")
 
+// lacksResult reports whether the stored value of a formula is not its result. Writers that cannot
+// calculate store nothing, or store 0 and ask for a calculation on opening, as XlsxWriter does.
+func (b *workbook) lacksResult(text, kind string) bool {
+	if text == "" {
+		return kind != "str"
+	}
+	number, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	return b.needsCalculation && kind != "s" && err == nil && number == 0
+}
+
 func (b *workbook) cellText(text, kind, style string) (string, error) {
+	if strings.TrimSpace(text) == "" {
+		return "", nil
+	}
 	switch kind {
 	case "s":
 		return b.text(strings.TrimSpace(text))

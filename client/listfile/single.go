@@ -14,6 +14,9 @@ import (
 // separators of empty columns. Several non-empty columns are an error, because without a header we
 // cannot tell which is the identifier.
 func parseOneColumnLine(text string, kind risk.Kind) (value string, err error) {
+	if isAdBlockRule(text, kind) {
+		return "", errAdBlockRule
+	}
 	if !strings.ContainsAny(text, "\""+separators) {
 		return text, nil
 	}

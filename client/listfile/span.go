@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/risknet/risknet/internal/bilingual"
@@ -58,11 +59,11 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 			return spanWithoutZone(t), nil
 		}
 	}
-	for i := range text {
-		if text[i] != ' ' {
+	for i, c := range text {
+		if c != ' ' && !strings.ContainsRune(meridiemInitials, c) {
 			continue
 		}
-		if clock, isClock, err := parseClock(text[i+1:]); isClock && err == nil {
+		if clock, isClock, err := parseClock(text[i:]); isClock && err == nil {
 			day, err := ParseSpan(text[:i], zone)
 			if err != nil || !day.IsDay {
 				return Span{}, cmp.Or(err, invalidTimeError(text))

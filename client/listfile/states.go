@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -55,7 +56,7 @@ func (r *RowReader) isListedStatus(statusColumn *auxiliaryColumn, cell string) b
 		r.skipCounts[fmt.Sprintf("%s: %s", statusColumn.Name, word)]++
 		return false
 	case word != "" && !listedStatuses[word] && !noWords[word]:
-		r.recordUnknownStatus(statusColumn.Name, word)
+		r.recordUnknownStatus(statusColumn.Name, strings.ToLower(normaliseCell(cell)))
 	}
 	return true
 }
@@ -71,8 +72,12 @@ func (r *RowReader) isPastDate(cell string) bool {
 const maxUnknownStatuses = 5
 
 func (r *RowReader) recordUnknownStatus(title, word string) {
-	entry := fmt.Sprintf("%s: %s", title, word)
-	if len(r.UnknownStatusValues) < maxUnknownStatuses && !slices.Contains(r.UnknownStatusValues, entry) {
+	r.unknownStatuses.Add(title, word, 1, "", 0)
+	if len(r.UnknownStatusValues) == maxUnknownStatuses {
+		return
+	}
+	entry := fmt.Sprintf("%s: %s", title, mask.Text(word))
+	if !slices.Contains(r.UnknownStatusValues, entry) {
 		r.UnknownStatusValues = append(r.UnknownStatusValues, entry)
 	}
 }

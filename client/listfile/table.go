@@ -60,6 +60,7 @@ var fieldsByTitle = func() map[string]string {
 		"merchant":       "merchant_id merchant_no merchant_number merchant_code 商户 商户号 商户号码 商户编号 商户代码 特约商户编号",
 		"company":        "credit_code uscc unified_social_credit_code 企业 公司 信用代码 社会信用代码 统一社会信用代码 营业执照号 营业执照号码",
 		"person":         "法人证件号 法人证件号码 法人身份证 法人身份证号码 身份证件号码 id_card id_card_no id_number 身份证 身份证号 身份证号码 证件号 证件号码 法人身份证号",
+		"agent":          "外包服务机构 外包机构 外包服务商 收单外包机构 收单外包服务机构 外包服务机构信用代码 外包服务机构统一社会信用代码",
 		"card":           "card_no card_number bank_card pan 卡号 银行卡 银行卡号",
 		"account":        "account_no account_number bank_account iban 账号 账户 帐号 银行账号 收款账号 结算账号",
 		"email":          "e_mail mail email_address 邮箱 电子邮箱 邮件 邮箱地址",

@@ -50,11 +50,12 @@ var (
 
 // workbook is an .xlsx file: a ZIP archive of XML parts (ECMA-376).
 type workbook struct {
-	parts          map[string]*zip.File // by lower-case name
-	sheets         []*sheet
-	countsFrom1904 bool // days are counted from 1904-01-01 and not from 1900
-	styles         []numberStyle
-	texts          sharedStringTable
+	parts            map[string]*zip.File // by lower-case name
+	sheets           []*sheet
+	countsFrom1904   bool // days are counted from 1904-01-01 and not from 1900
+	needsCalculation bool // the writer asks for all formulas to be calculated on opening
+	styles           []numberStyle
+	texts            sharedStringTable
 }
 
 type sheet struct {
@@ -161,6 +162,9 @@ func (b *workbook) readSheets(part string, links []link) error {
 		case "workbookPr":
 			date1904 := e.attribute("date1904")
 			b.countsFrom1904 = date1904 == "1" || date1904 == "true"
+		case "calcPr":
+			fullCalc := e.attribute("fullCalcOnLoad")
+			b.needsCalculation = fullCalc == "1" || fullCalc == "true"
 		case "sheet":
 			if part := parts[e.attribute("id")]; b.parts[part] != nil {
 				b.sheets = append(b.sheets, &sheet{name: e.attribute("name"), part: part, isHidden: cmp.Or(e.attribute("state"), "visible") != "visible"})

@@ -21,6 +21,7 @@ type sheetXML struct {
 	rows           string // inside sheetData
 	afterRows      string // after sheetData, such as mergeCells
 	bookAttributes string // attributes of workbookPr
+	afterSheets    string // inside workbook, such as calcPr
 	styles         string // inside styleSheet
 	texts          string // inside sst
 }
@@ -39,7 +40,8 @@ func (s sheetXML) pack(t testingT) []byte {
 	archive := zip.NewWriter(&packed)
 	for _, part := range [][]string{
 		{"_rels/.rels", `<Relationships><Relationship Id="r1" Type="http://x/officeDocument" Target="xl/workbook.xml"/></Relationships>`},
-		{"xl/workbook.xml", `<workbook ` + mainNamespace + ` xmlns:r="r"><workbookPr ` + s.bookAttributes + `/><sheets><sheet name="名单" sheetId="1" r:id="r1"/></sheets></workbook>`},
+		{"xl/workbook.xml", `<workbook ` + mainNamespace + ` xmlns:r="r"><workbookPr ` + s.bookAttributes + `/><sheets><sheet name="名单" sheetId="1" r:id="r1"/></sheets>` +
+			s.afterSheets + `</workbook>`},
 		{"xl/_rels/workbook.xml.rels", `<Relationships><Relationship Id="r1" Type="http://x/worksheet" Target="/xl/worksheets/sheet1.xml"/>` +
 			`<Relationship Id="r2" Type="http://x/sharedStrings" Target="sharedStrings.xml"/><Relationship Id="r3" Type="http://x/styles" Target="styles.xml"/></Relationships>`},
 		{"xl/styles.xml", `<styleSheet ` + mainNamespace + `>` + s.styles + `</styleSheet>`},

@@ -59,8 +59,11 @@ func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	}
 	out := &answerWriter{rows: newRowWriter(cmd)}
 	checker := &client.Checker{Client: c, Template: o.question, Progress: m.update, Answer: out.writeAnswer}
+	var warnings []string
+	checker.Warn = func(warning string) { warnings = append(warnings, warning) }
 	answered, err := checker.Run(cmd.Context(), lines)
 	m.finish()
+	noteTableWarnings(cmd, warnings)
 	noteSkippedRows(cmd, lines)
 	if n := lines.RowsWithoutAmount(); n > 0 {
 		note(cmd, "%s", inLocale("warning: "+countText(n, "row")+" without an amount, so rules about amounts did not apply; add the amounts and check again",

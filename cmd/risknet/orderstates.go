@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/tally"
 )
 
 // orderStateColumns are the optional columns that show whether a purchase order was paid or
@@ -31,7 +32,7 @@ var (
 type orderStateFilter struct {
 	refundHint error        // holdRefundHint or escrowRefundHint
 	leftOut    map[int]bool // by line number
-	unknown    []string     // the first few unrecognised states, quoted
+	unknown    tally.Values // the unrecognised states
 }
 
 // classifyRow records whether a row is left out. It returns an error if the order may be partly refunded,
@@ -58,8 +59,9 @@ func (s *orderStateFilter) classifyRow(columns []client.Column, row *client.Row,
 		s.leftOut[row.Line] = true
 	case mentionsRefund(state):
 		return bilingual.Errorf("状态 %.40q 未说明退款金额；如已全额退款，请删除该行，否则%v", "result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.refundHint)
-	case result == "" && state != "" && len(s.unknown) < maxShownErrors && !slices.Contains(s.unknown, strconv.Quote(state)):
-		s.unknown = append(s.unknown, strconv.Quote(state))
+	case result == "" && state != "":
+		column := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "result" })
+		s.unknown.Add(columns[column].Name, state, 1, currency, amount)
 	}
 	return nil
 }
@@ -75,9 +77,7 @@ func mentionsRefund(state string) bool {
 // reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
 func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, remaining int) error {
-	if len(s.unknown) > 0 {
-		note(cmd, "orders with these unrecognised states are treated as paid: %s", strings.Join(s.unknown, ", "))
-	}
+	noteTableWarnings(cmd, s.unknown.Describe("orders with these unrecognised states are treated as paid"))
 	if len(s.leftOut) == 0 {
 		return nil
 	}

@@ -20,7 +20,7 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 		{header + "T-2,100,部分退款,\n", "", "does not say how much was refunded"},
 		{header + "T-2,100,成功,some\n", "", "refunded_amount: "},
 		{header + "T-1,100,已退款,100\n", "", "line 2 has the same order number"},
-		{header + "T-2,100,待发货,\n", "T-1T-2", `treated as paid: "待发货"`},
+		{header + "T-2,100,待发货,\n", "T-1T-2", `treated as paid: 交易状态: "待发货" (1, 100.00 CNY)`},
 		{"订单号,金额,订单状态\nT-1,100,已关闭\n", "", "all orders in"},
 		{"order,amount,trade_state\nT-1,100,SUCCESS\nT-2,100,REFUND\n", "T-1", "1 order left out"},
 	} {

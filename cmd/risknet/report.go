@@ -74,8 +74,8 @@ transaction_type. The scene is domestic, inbound or outbound. The rail is the cl
 
   ` + strings.Join(figures.Rails, ", ") + `
 
-Rows are not counted if their result is declined, or if their transaction_type is a refund or a
-reversal. Days begin at midnight in this machine's time zone (TZ).`,
+Rows are not counted if their result is declined, or if their transaction_type or result marks them
+as a refund or a reversal. Days begin at midnight in this machine's time zone (TZ), or in --zone.`,
 		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
@@ -112,15 +112,17 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 		_ = emit(cmd, out, out.print)
 		return fmt.Errorf("file: %s cannot be read, so no day was closed; correct the file", countText(len(out.Faults), "row"))
 	}
+	noteTableWarnings(cmd, settlement.Warnings())
 	days, err := o.addEmptyDays(settlement.Book.Days())
 	if err != nil {
 		return err
 	}
 	if o.dryRun {
-		out.Days = o.compareWithClosed(cmd, days)
+		out.Days = o.compareWithClosed(cmd, settlement, days)
 		return emit(cmd, out, out.print)
 	}
 	return withNode(cmd, func(c *client.Client) error {
+		noteDayZone(cmd, c, settlement, o.table)
 		signer, err := o.newSigner(cmd, c) // fail before any day is closed
 		if err != nil {
 			return err
@@ -174,8 +176,9 @@ func noteWalletWarning(cmd *cobra.Command, namer *client.WalletNamer) {
 
 // compareWithClosed returns what closing each day would change. If no node answers, it returns only
 // the totals from the files.
-func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, days []figures.Day) []client.CloseDayResult {
+func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, settlement *client.SettlementReader, days []figures.Day) []client.CloseDayResult {
 	c, err := dial(cmd)
+	noteDayZone(cmd, c, settlement, o.table)
 	if err == nil {
 		defer c.Close()
 		err = canonicalizeWalletNames(cmd, c, days)
@@ -325,8 +328,8 @@ payments of all members.
 
 The first tables show the payments by clearing network (rail) and payment method (channel), and for
 each foreign wallet. They include daily averages, the change from the previous month, and totals
-since launch. Further tables show totals since January, and the month's checks, listings and
-complaints.
+since launch. Further tables show totals since January, the day with the most payments, the change
+on the year before, and the month's checks, listings and complaints.
 
 Use --out to save the report as a printable page (.html), an Excel workbook (.xlsx) or a plain table
 (.csv). Pages and workbooks include charts. Choose their language with --lang or the environment

@@ -86,6 +86,7 @@ func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, e
 	}
 	o.totals.Figures, err = settlement.ReadTotals(rows)
 	noteSkippedRows(cmd, rows)
+	noteTableWarnings(cmd, settlement.Warnings())
 	return rowErrs, err
 }
 

@@ -27,7 +27,7 @@ type tableFlags struct {
 }
 
 const (
-	columnHelp        = "map a column to a field, written as `name=field`, where name is the column's title; may be repeated"
+	columnHelp        = "map a column to a field, written as `name=field`, where name is the column's title; name=- leaves the column out; may be repeated"
 	tableFormatsHelp  = "format of the file: csv or ndjson (default: detected from the content)"
 	listFormatsHelp   = "format of the file: csv, ndjson, values (one identifier per line) or ipsum (the IPsum list of IP addresses) (default: detected from the content)"
 	importFormatsHelp = "format of the file: values (one identifier per line), csv, ndjson, ipsum (the IPsum list of IP addresses), un-xml or ofac-sdn (default: detected from the content)"
@@ -151,8 +151,12 @@ func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
 		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)
 	}
-	if len(rows.UnknownStatusValues) > 0 {
-		note(cmd, "rows with these unknown status values were kept: %s", strings.Join(rows.UnknownStatusValues, ", "))
+	noteTableWarnings(cmd, rows.Warnings())
+}
+
+func noteTableWarnings(cmd *cobra.Command, warnings []string) {
+	for _, warning := range warnings {
+		note(cmd, "warning: %s", warning)
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,6 +27,28 @@ func noteZone(cmd *cobra.Command, c *client.Client, zone *time.Location) {
 	}
 	offsetText := time.Now().In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
 	note(cmd, "warning: times without a zone are assumed to be in %s, but the active rules use UTC%s; if your times use the same offset as the rules, add --zone %s", client.ZoneName(zone), offsetText, offsetText)
+}
+
+// noteDayZone names the zone in which the days of payments begin, if any time has its own zone. It
+// warns if payments would be on another day in the zone of the active rules. c may be nil.
+func noteDayZone(cmd *cobra.Command, c *client.Client, settlement *client.SettlementReader, flags *tableFlags) {
+	options, _ := flags.options() // the flags were validated when the files were opened
+	zone := cmp.Or(options.Zone, time.Local)
+	if total, _ := settlement.CountZonedPayments(zone); total == 0 {
+		return
+	}
+	text := "days begin at midnight in " + client.ZoneName(zone)
+	offset, ok := activeUTCOffset(cmd, c)
+	rulesZone := time.FixedZone("", int(offset.Seconds()))
+	_, moved := settlement.CountZonedPayments(rulesZone)
+	if !ok || moved == 0 {
+		note(cmd, "%s", text)
+		return
+	}
+	offsetText := time.Now().In(rulesZone).Format("-07:00")
+	note(cmd, "warning: %s, but the active rules use UTC%s, where %s would be on another day; "+
+		"to close the days in that zone, add --zone %s, or set TZ if the file names its zone",
+		text, offsetText, countText(moved, "payment"), offsetText)
 }
 
 // activeUTCOffset returns the utc_offset of the active rule set. It returns false if the set cannot

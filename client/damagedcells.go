@@ -1,0 +1,165 @@
+package client
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// Some cells are well-formed identifiers that no payment will ever have: a link that was copied from
+// HTML, or two identifiers in one cell. An import rejects them. It does not repair them, because a
+// wrong guess would list somebody else.
+
+var (
+	errEscapedLink = bilingual.Errorf("含有 &amp; 等 HTML 转义字符，请将 &amp; 改为 &；如网址确实如此，请使用 --exact",
+		"has an HTML escape such as &amp;, so a browser sends another link; replace &amp; with &, "+
+			"or say --exact if the link is correct")
+	errSeveralInCell = bilingual.Errorf("单元格中有多个标识，请每行填写一个；如确为一个标识，请使用 --exact",
+		"has several identifiers in one cell; write each in a row of its own, or say --exact if it is one identifier")
+)
+
+var (
+	htmlEscape = regexp.MustCompile(`(?i)&(?:amp|quot|apos|lt|gt|#[0-9]+|#x[0-9a-f]+);`)
+	// twoLinks matches a link directly after a host, or after a comma or the like. A link further
+	// down in a path or query is usual, as in an archive or a redirection.
+	twoLinks = regexp.MustCompile(`(?i)^[a-z]+://(?:[^/?#]+/+|[^?#]+[,;|、])[a-z]+://`)
+	// knownDeviceID matches a UUID, a MAC address, an IMEI, a hexadecimal ID or a mini program's ID.
+	knownDeviceID = regexp.MustCompile(`(?i)^(?:\{?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\}?` +
+		`|[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}|(?:wx)?[0-9a-f]{14,}|gh_[0-9a-f]{12})$`)
+)
+
+// refuseDamagedCells returns an error if an identifier of a report would match nothing.
+func (run *importRun) refuseDamagedCells(rows *RowReader, report *Report) error {
+	if run.Exact || rows.IsPublishedList() {
+		return nil
+	}
+	err := refuseDamagedCell(report.Kind, report.Value)
+	for _, extra := range report.extraIdentifiers {
+		if err == nil {
+			err = refuseDamagedCell(extra.kind, extra.value)
+		}
+	}
+	return err
+}
+
+func refuseDamagedCell(kind risk.Kind, cell string) error {
+	switch {
+	case kind == risk.KindURL && strings.Contains(cell, ";") && htmlEscape.MatchString(cell):
+		return listfile.AddFieldName(kind.String(), errEscapedLink)
+	case hasSeveralIdentifiers(kind, cell):
+		return listfile.AddFieldName(kind.String(), errSeveralInCell)
+	}
+	return nil
+}
+
+func isListSeparator(c rune) bool { return strings.ContainsRune(" /,;|、", c) }
+
+func splitAtListSeparators(text string) []string { return strings.FieldsFunc(text, isListSeparator) }
+
+// hasSeveralIdentifiers reports whether a cell consists of parts that are each an identifier.
+func hasSeveralIdentifiers(kind risk.Kind, cell string) bool {
+	switch kind {
+	case risk.KindIP, risk.KindDomain, risk.KindEmail, risk.KindPhone, risk.KindCard:
+		return false // two of these are never well-formed
+	}
+	if cell = listfile.NormaliseNumberOrID(cell); !strings.ContainsFunc(cell, isListSeparator) {
+		return false
+	}
+	switch kind {
+	case risk.KindURL:
+		return strings.Count(cell, "://") > 1 && twoLinks.MatchString(cell)
+	case risk.KindDevice, risk.KindMiniProgram:
+		return areFreeFormIDs(cell)
+	case risk.KindMerchant, risk.KindTerminal, risk.KindStore:
+		return hasSeveralNumbers(cell, minMerchantNumber)
+	case risk.KindAccount:
+		mayBeIBANs := !isNumber(cell[:1])
+		return hasSeveralNumbers(cell, minAccountNumber) || mayBeIBANs && areIdentifiers(kind, cell)
+	}
+	return !token.Weak(kind, cell) && hasSeveralNumbers(cell, minDocumentNumber) || areIdentifiers(kind, cell)
+}
+
+// The least lengths at which a part counts as a number by itself, and not as a group of digits.
+const (
+	minFreeFormID     = 6
+	minMerchantNumber = 8
+	minDocumentNumber = 8
+	minAccountNumber  = 10
+	// minUnprefixedNumber exceeds the length of any code of an institution.
+	minUnprefixedNumber = 15
+)
+
+// areNumbers reports whether there are several parts, each with a digit and minLength characters.
+func areNumbers(parts []string, minLength int) bool {
+	return len(parts) > 1 && !slices.ContainsFunc(parts, func(part string) bool {
+		return len(part) < minLength || !strings.ContainsAny(part, "0123456789")
+	})
+}
+
+// hasSeveralNumbers reports whether several numbers follow one prefix, as in 0102/NUMBER NUMBER, or
+// whether the prefix is too long for a code and is a number too.
+func hasSeveralNumbers(cell string, minLength int) bool {
+	prefixEnd := strings.LastIndexAny(cell, "/:")
+	numbers := cell[prefixEnd+1:]
+	if strings.ContainsFunc(numbers, isListSeparator) && areNumbers(splitAtListSeparators(numbers), minLength) {
+		return true
+	}
+	return prefixEnd >= minUnprefixedNumber && areNumbers(splitAtListSeparators(cell), minUnprefixedNumber)
+}
+
+// areFreeFormIDs reports whether a cell has several IDs of a kind that accepts any text. Base64 has
+// slashes, so parts between slashes must have a known form or look alike.
+func areFreeFormIDs(cell string) bool {
+	parts := splitAtListSeparators(cell)
+	if len(parts) > 1 && !slices.ContainsFunc(parts, func(part string) bool { return !knownDeviceID.MatchString(part) }) {
+		return true
+	}
+	if !areNumbers(parts, minFreeFormID) {
+		return false
+	}
+	differs := func(part string) bool { return part[:3] != parts[0][:3] }
+	return strings.Contains(cell, " ") || !slices.ContainsFunc(parts, differs)
+}
+
+// areIdentifiers reports whether a cell can be cut at separators into several valid identifiers.
+func areIdentifiers(kind risk.Kind, cell string) bool {
+	if len(cell) > token.MaxRawBytes {
+		return false
+	}
+	isValid := func(part string) bool {
+		_, err := token.Normalise(kind, strings.TrimFunc(part, isListSeparator))
+		return err == nil
+	}
+	hasValidStart := false
+	for i, c := range cell {
+		if !isListSeparator(c) {
+			continue
+		}
+		if hasValidStart = hasValidStart || isValid(cell[:i]); hasValidStart && isValid(cell[i:]) {
+			return true
+		}
+	}
+	return false
+}
+
+// suggestNameColumn adds the mapping for a column of names to the error for an invalid person,
+// company or agent, if the cell may be a name.
+func suggestNameColumn(rows *RowReader, report *Report, err error) error {
+	isTable := rows.Format() == FormatCSV || rows.Format() == FormatNDJSON
+	hasNames := token.Weak(report.Kind, "name/")
+	if !isTable || !hasNames || report.Value == "" || strings.ContainsAny(report.Value, "0123456789/*") {
+		return err
+	}
+	for _, c := range rows.Columns {
+		if c.Field == report.Kind.String() || c.Field == "value" {
+			return bilingual.Errorf("%v；如该列为名称，请使用 --column '%s=%s_name'",
+				"%w; if the column has names, use --column '%s=%s_name'", err, c.Name, report.Kind.String())
+		}
+	}
+	return err
+}
