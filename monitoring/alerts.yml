@@ -33,7 +33,7 @@ groups:
           log: "not ready: "
           runbook: docs/operations.md#alarms
       - alert: RisknetNoLeader
-        expr: max(risknet_raft_leader_known) == 0
+        expr: max by (job, network) (risknet_raft_leader_known) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -41,7 +41,7 @@ groups:
           description: "Make sure that a majority of the voters is up. If they are lost for good, recover the network."
           runbook: docs/operations.md#lose-a-majority
       - alert: RisknetBehind
-        expr: risknet_size < on () group_left () max(risknet_size offset 1m)
+        expr: risknet_size < on (job, network) group_left () max by (job, network) (risknet_size offset 1m)
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -70,8 +70,8 @@ groups:
       # of an expression if you rely on your own.
       - alert: RisknetBackupOld
         expr: >-
-          time() - max by (job) (risknet_backup_timestamp_seconds > 0) > 2 * 86400
-          and on (job) max by (job) (risknet_hub) == 1
+          time() - max by (job, network) (risknet_backup_timestamp_seconds > 0) > 2 * 86400
+          and on (job, network) max by (job, network) (risknet_hub) == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -80,8 +80,8 @@ groups:
           runbook: docs/operations.md#back-up-and-verify
       - alert: RisknetNoBackup
         expr: >-
-          max by (job) (risknet_backup_timestamp_seconds) == 0
-          and on (job) max by (job) (risknet_hub) == 1
+          max by (job, network) (risknet_backup_timestamp_seconds) == 0
+          and on (job, network) max by (job, network) (risknet_hub) == 1
         for: 2d
         labels: {severity: warning}
         annotations:
@@ -111,7 +111,7 @@ groups:
           log: risknet_check_notes_total
           runbook: docs/operations.md#alarms
       - alert: RisknetStopsUnusual
-        expr: max by (job) (risknet_stops_unusual) == 1
+        expr: max by (job, network) (risknet_stops_unusual) == 1
         labels: {severity: critical}
         annotations:
           summary: Far more payments are stopped than usual.

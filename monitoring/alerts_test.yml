@@ -57,6 +57,20 @@ tests:
           - {labels: '{alertname="RisknetNotReady", instance="n2"}', value: 1}
           - {labels: '{alertname="RisknetNoLeader"}', value: 1}
 
+  - name: two networks are not compared with each other
+    interval: 1m
+    input_series:
+      - {series: 'up{job="risknet", instance="n1", network="production"}', values: 1x10}
+      - {series: 'risknet_raft_leader_known{instance="n1", network="production"}', values: 0x10}
+      - {series: 'risknet_raft_leader_known{instance="t1", network="test"}', values: 1x10}
+      - {series: 'risknet_size{instance="n1", network="production"}', values: 9000x10}
+      - {series: 'risknet_size{instance="t1", network="test"}', values: 10x10}
+    promql_expr_test:
+      - expr: count by (alertname, network) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="RisknetNoLeader", network="production"}', value: 1}
+
   - name: a Prometheus that cannot read its certificate asks no node, and says nothing else about them
     interval: 1m
     input_series:

@@ -19,3 +19,5 @@ scrape_configs:
     static_configs:
       - targets:
           - n1.example:7003 # listen.http of each node, at a host that its certificate names
+        # For several networks, repeat the entry targets, and give each its own name:
+        # labels: {network: production}
