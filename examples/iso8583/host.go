@@ -44,6 +44,11 @@ func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Messa
 		log.Printf("ignoring message type %q, which is not a request", messageType)
 		return
 	}
+	messageType = withoutRepeat(messageType)
+	if messageType == "0800" {
+		answerNetworkRequest(conn, request)
+		return
+	}
 	p, err := readPayment(request)
 	v := responseFields{}
 	switch {
@@ -55,13 +60,29 @@ func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Messa
 	default:
 		v = h.decide(&p)
 	}
-	response, err := newResponse(messageType, &p, v)
-	if err == nil {
-		err = conn.Reply(response)
-	}
-	if err != nil {
+	if err := reply(conn, messageType, &p, v); err != nil {
 		log.Printf("%q: failed to send response code %s: %v", p.Reference, v.Code, err)
 	}
+}
+
+// answerNetworkRequest answers an echo test. It refuses other functions, such as a change of keys.
+func answerNetworkRequest(conn *connection.Connection, request *iso8583.Message) {
+	var echoed networkRequest
+	v := responseFields{Code: notSupported}
+	if err := request.Unmarshal(&echoed); err == nil && echoed.Function == echoTest {
+		v.Code = approved
+	}
+	if err := reply(conn, "0800", &echoed, v); err != nil {
+		log.Printf("failed to answer a network management request: %v", err)
+	}
+}
+
+func reply(conn *connection.Connection, messageType string, echoed any, v responseFields) error {
+	response, err := newResponse(messageType, echoed, v)
+	if err != nil {
+		return err
+	}
+	return conn.Reply(response)
 }
 
 // decide checks a payment with risknet. Risknet alone never approves a payment: if it does not
@@ -113,7 +134,7 @@ func (h *host) authorize(p *payment, answer ask.Answer) responseFields {
 }
 
 // backend is a stand-in for your institution's existing systems. Replace its methods with real
-// calls.
+// calls. They are called again for a repeated request, and must not book that payment twice.
 type backend struct {
 	settlement io.Writer
 }

@@ -95,6 +95,7 @@ func TestInvalidRequestsAreRefused(t *testing.T) {
 	for _, tc := range []struct{ name, messageType, amount, processing, code string }{
 		{"a non-numeric amount", "0100", "99.00", "000000", badFormat},
 		{"no amount", "0100", "", "000000", badFormat},
+		{"a repeat without an amount", "0101", "", "000000", badFormat},
 		{"a reversal", "0400", "000000009900", "000000", notSupported},
 		{"a refund", "0100", "000000009900", "200000", notSupported},
 	} {
@@ -113,6 +114,32 @@ func TestInvalidRequestsAreRefused(t *testing.T) {
 				t.Errorf("got %+v, want %s", answer, tc.code)
 			}
 		})
+	}
+}
+
+func TestOnlyTheEchoTestOfNetworkManagementIsApproved(t *testing.T) {
+	_, terminal := startHost(t, nil)
+	for function, want := range map[string]string{echoTest: approved, "101": notSupported} {
+		message := iso8583.NewMessage(spec)
+		message.MTI("0800")
+		if err := message.Marshal(&networkRequest{Trace: "000" + function, Function: function}); err != nil {
+			t.Fatal(err)
+		}
+		if answer := terminal.send(t, message); answer.Code != want {
+			t.Errorf("function %s: got %+v, want %s", function, answer, want)
+		}
+	}
+}
+
+func TestUnpackMessageWithGBKNameAndHighElements(t *testing.T) {
+	const bitmaps = "9000000000200000" + "0000000010000001" // data elements 4, 43, 100 and 128
+	name := "\xb2\xe8\xd2\xb6" + strings.Repeat(" ", 36)
+	message := iso8583.NewMessage(spec)
+	if err := message.Unpack([]byte("0100" + bitmaps + "000000009900" + name + "0801020000" + "0123456789ABCDEF")); err != nil {
+		t.Fatal(err)
+	}
+	if p, err := readPayment(message); err != nil || p.Amount != 9900 {
+		t.Errorf("got %+v (%v)", p, err)
 	}
 }
 
@@ -244,7 +271,7 @@ func (c *terminal) send(t *testing.T, message *iso8583.Message) (answer response
 		t.Fatal(err)
 	}
 	requestType, _ := message.GetMTI()
-	if responseType, _ := response.GetMTI(); responseType != requestType[:2]+"1"+requestType[3:] {
+	if responseType, _ := response.GetMTI(); responseType != requestType[:2]+"10" {
 		t.Errorf("%s was answered with %s", requestType, responseType)
 	}
 	return answer

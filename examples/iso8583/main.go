@@ -6,7 +6,7 @@
 // PROFILE is your institution's profile file, the same file that the risknet command uses. LISTEN
 // is an address such as 127.0.0.1:8583. Messages are in ASCII, with a two-byte length prefix. If
 // your card scheme uses a different format, replace readLength, writeLength and the spec variable
-// in message.go.
+// in spec.go.
 // README.md maps risknet's answers to response codes.
 package main
 
@@ -60,7 +60,7 @@ func logError(err error) {
 	unpackErr := &messageErrors.UnpackError{}
 	switch {
 	case errors.As(err, &unpackErr):
-		log.Printf("data element %s: a message could not be read and was not answered; check its format against the spec variable in message.go", unpackErr.FieldID)
+		log.Printf("data element %s: a message could not be read and was not answered; check its format against the spec variable in spec.go", unpackErr.FieldID)
 	case !errors.Is(err, io.EOF): // EOF means that the peer closed the connection
 		log.Print(err)
 	}

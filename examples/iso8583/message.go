@@ -4,27 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"strconv"
 	"strings"
 
 	"github.com/moov-io/iso8583"
-	"github.com/moov-io/iso8583/encoding"
-	"github.com/moov-io/iso8583/field"
-	"github.com/moov-io/iso8583/prefix"
-	"github.com/moov-io/iso8583/specs"
 	"github.com/risknet/risknet/ask"
 	"golang.org/x/text/language"
 )
-
-// spec is the message format: ISO 8583:1987 in ASCII. The library's default expects a secondary
-// bitmap in every message. This spec does not, because real messages include that bitmap only if
-// they use data element 65 or higher.
-var spec = func() *iso8583.MessageSpec {
-	fields := maps.Clone(specs.Spec87ASCII.Fields)
-	fields[1] = field.NewBitmap(&field.Spec{Description: "Bitmap", Enc: encoding.BytesToASCIIHex, Pref: prefix.Hex.Fixed})
-	return &iso8583.MessageSpec{Name: specs.Spec87ASCII.Name, Fields: fields}
-}()
 
 // payment holds the data elements that the response echoes from the request. Other data elements,
 // such as the PIN and the magnetic stripe, must not be echoed.
@@ -103,11 +89,30 @@ type responseFields struct {
 	Code          string `iso8583:"39"`
 }
 
+// networkRequest holds the data elements that the response to a network management request (0800)
+// echoes.
+type networkRequest struct {
+	Transmission string `iso8583:"7"`
+	Trace        string `iso8583:"11"`
+	Forwarder    string `iso8583:"33"`
+	Function     string `iso8583:"70"`
+}
+
+// echoTest is the function of a network management request that asks whether the host is up.
+const echoTest = "301"
+
+// withoutRepeat returns the type of the original request. An odd last digit marks a repeat, so 0101
+// becomes 0100.
+func withoutRepeat(messageType string) string {
+	return messageType[:3] + string(messageType[3]&^1)
+}
+
 // newResponse builds the response to a request. For example, type 0100 is answered with type 0110.
-func newResponse(messageType string, p *payment, v responseFields) (*iso8583.Message, error) {
+// echoed is a *payment or a *networkRequest.
+func newResponse(messageType string, echoed any, v responseFields) (*iso8583.Message, error) {
 	message := iso8583.NewMessage(spec)
 	message.MTI(messageType[:2] + string(messageType[2]+1) + messageType[3:])
-	if err := message.Marshal(p); err != nil {
+	if err := message.Marshal(echoed); err != nil {
 		return nil, err
 	}
 	return message, message.Marshal(&v)
