@@ -19,10 +19,11 @@ func explainDataLoss(e *apiv1.InboxEntry) []Text {
 	case kinds == "":
 		texts = append(texts, Textf("your other nodes gave everything back", "本机构其他节点已补回全部数据"))
 	case isRestored:
-		texts = append(texts, Textf("no other node gave back the later changes of: %[1]s",
+		texts = append(texts, Textf("no other node of yours gave back the later changes of these kinds (%[1]s)",
 			"以下数据在备份之后的变更没有其他节点可以补回：%[1]s", kinds))
 	default:
-		texts = append(texts, Textf("no other node gave back: %[1]s", "以下数据没有其他节点可以补回：%[1]s", kinds))
+		texts = append(texts, Textf("no other node of yours gave back these kinds (%[1]s)",
+			"以下数据没有其他节点可以补回：%[1]s", kinds))
 	}
 	if loss.CopiedUntilMs != 0 {
 		texts = append(texts, Textf("the other kinds may lack changes after %[1]s",

@@ -113,8 +113,8 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.Kind, error) {
 	m := b.Manifest
 	if m == nil && o.OwnOnly {
-		return nil, fmt.Errorf("BACKUP: %s has no own data, because it was made with --shared-only or by v0.3.0 "+
-			"or before; use another backup", b.Path)
+		return nil, fmt.Errorf("BACKUP: %s has no own data: it is damaged, or was made with --shared-only or by "+
+			"v0.3.0 or before; use another backup", b.Path)
 	}
 	if m == nil {
 		return nil, nil

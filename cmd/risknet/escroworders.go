@@ -100,6 +100,9 @@ change.`,
 			if err != nil {
 				return err
 			}
+			if in.ToDo && len(list) == 0 {
+				noteWithheldTasks(cmd, c)
+			}
 			return emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) {
 				printEscrowOrders(w, list, map[bool]string{true: "your settlement system has nothing to do", false: "no orders found"}[in.ToDo])
 			})
@@ -244,4 +247,16 @@ out, refunded or returned.`,
 	cmd.Flags().StringVar(&in.Reference, "reason", "", "why you are removing the orders; phone numbers and similar personal data are masked (required)")
 	_ = cmd.MarkFlagRequired("reason")
 	return setUpEscrowOrdersCommand(cmd, in, nil)
+}
+
+// noteWithheldTasks says so if orders have no to_do because a restore has not been acknowledged.
+func noteWithheldTasks(cmd *cobra.Command, c *client.Client) {
+	// The orders were read, so a profile that cannot read the inbox gets no error.
+	_ = c.Inbox(cmd.Context(), 0, []string{"new", "taken"}, func(e *apiv1.InboxEntry) error {
+		if e.Loss.GetPausesEscrows() {
+			note(cmd, inLocale("after a restore, all tasks are withheld until the inbox entry %s is closed",
+				"数据恢复后，在待办 %s 办结之前不下发任何结算任务"), e.Id)
+		}
+		return nil
+	})
 }

@@ -70,10 +70,19 @@ func verifyBackup(cmd *cobra.Command, path, scratchDir string) (backupJSON, erro
 	if err != nil {
 		return backupJSON{}, err
 	}
+	noteNewerBackups(cmd, path, file.Name())
 	out := newBackupJSON(file.Name(), &info)
 	manifest, err := readManifest(file.Name())
 	out.setOwnData(manifest)
 	return out, err
+}
+
+// noteNewerBackups says so if the command has passed over the newest backups of a folder.
+func noteNewerBackups(cmd *cobra.Command, folder, chosen string) {
+	if newer := backup.ListNewer(folder, chosen); len(newer) > 0 {
+		note(cmd, "passed over %s made after the node had lost its data; for the changes since that loss, also restore %s with --own-only",
+			countText(len(newer), "newer backup"), newer[len(newer)-1])
+	}
 }
 
 // readManifest returns nil for a backup that has only the shared state.
@@ -100,6 +109,7 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 	if err != nil {
 		return err
 	}
+	noteNewerBackups(cmd, path, result.Path)
 	out := newBackupJSON(result.Path, &result.State)
 	if options.OwnOnly {
 		out = backupJSON{File: result.Path, Network: manifest.Network}

@@ -212,3 +212,20 @@ func FuzzManifestNamesStayInTheirDirectory(f *testing.F) {
 		}
 	})
 }
+
+func TestNewerBackupsOfAFolderAreListed(t *testing.T) {
+	dir := t.TempDir()
+	names := []string{"00000001-20261227T003550Z.json", "00000002-20261227T013550Z.json"}
+	for _, name := range names {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	older, newer := filepath.Join(dir, names[0]), filepath.Join(dir, names[1])
+	if got := ListNewer(dir, older); len(got) != 1 || got[0] != newer {
+		t.Errorf("got %v, want %s", got, newer)
+	}
+	if got := append(ListNewer(dir, newer), ListNewer(older, older)...); len(got) != 0 {
+		t.Errorf("for the newest backup, and for a file: got %v, want none", got)
+	}
+}

@@ -58,6 +58,17 @@ func choose(path string, lostAtMs int64) (string, error) {
 	return filepath.Join(path, names[len(names)-1]), nil
 }
 
+// ListNewer returns the paths of a folder's backups that are newer than chosen. It returns nil for a file.
+func ListNewer(folder, chosen string) (paths []string) {
+	names, _ := listManifests(folder) // the error of a folder has been reported by OpenChosen
+	for _, name := range names {
+		if name > filepath.Base(chosen) {
+			paths = append(paths, filepath.Join(folder, name))
+		}
+	}
+	return paths
+}
+
 // Open reads the manifest of a backup file, or a manifest in a folder. The file must stay open.
 func Open(file *os.File) (*Backup, error) {
 	b := &Backup{Path: file.Name(), file: file}

@@ -1,6 +1,7 @@
 package losses
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -52,7 +53,8 @@ func (k *Keeper) openStaged() (err error) {
 func (s *state) beginRestore(b *staged, node string, nowMs int64) {
 	next := &incident{AtMs: nowMs, BackupAtMs: b.MadeAtMs, IsIntact: s.LostAtMs == 0}
 	if old := s.Incident; old != nil {
-		next.BackupAtMs = max(next.BackupAtMs, old.BackupAtMs)
+		// A later backup may lack what an earlier one has, so only the earliest time covers all payouts.
+		next.BackupAtMs = min(next.BackupAtMs, cmp.Or(old.BackupAtMs, next.BackupAtMs))
 		next.Kinds, next.IsIntact = old.Kinds, old.IsIntact
 		next.CopiedUntilMs, next.IsGivenBack = old.CopiedUntilMs, old.IsGivenBack
 	}
