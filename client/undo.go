@@ -213,7 +213,7 @@ type changedReport struct {
 	contentLeaf     uint64
 	suspendedImport risk.LeafRange
 	lastImport      *ImportSummary // the last import in the range to change the report
-	repeatedAt      time.Time      // when another import reported the same content
+	repeatedBy      *ImportSummary // the last other import that reported the same content
 }
 
 func (r *changedReport) isWithdrawn() bool {
@@ -310,6 +310,9 @@ func (p *UndoPlan) addReport(report *changedReport) {
 	case report.isLifted && isWithdrawn:
 		p.LiftedListings[report.code]++
 		p.toReinstate = append(p.toReinstate, report.id)
+	case p.mayReviveExpired(report):
+		p.RevisedListings[report.code]++
+		p.toRestore = append(p.toRestore, report.id)
 	case report.endedBy != "":
 		p.UnchangedByReason[report.endedBy]++
 	case report.contentLeaf >= p.To:
@@ -321,6 +324,13 @@ func (p *UndoPlan) addReport(report *changedReport) {
 		p.addCurrent(report, isNew)
 		p.countRepeat(report)
 	}
+}
+
+// mayReviveExpired reports whether an older listing has expired with the content that the range gave it.
+// Its earlier version may last longer.
+func (p *UndoPlan) mayReviveExpired(report *changedReport) bool {
+	isRevisedInRange := report.id.Leaf < p.From && report.contentLeaf >= p.From && report.contentLeaf < p.To
+	return p.changed != (risk.LeafRange{}) && report.endedBy == "time" && isRevisedInRange
 }
 
 // addCurrent adds a current listing whose content was set by a change in the range.

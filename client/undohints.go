@@ -16,7 +16,7 @@ type UndoHints struct {
 	// ImportsToUndoFirst are later imports that changed the same listings, newest first. Undo them
 	// before undoing this range.
 	ImportsToUndoFirst []*ImportSummary
-	// RepeatedReports counts the reports that another import repeated unchanged, most recently at
+	// RepeatedReports counts the reports that a later import repeated unchanged, most recently at
 	// LastRepeatedAt. The undo reverts them anyway. If the other import was correct, run it again
 	// afterwards.
 	RepeatedReports int
@@ -105,18 +105,18 @@ func (c *changeCollector) recordIfRepeat(change *apiv1.ListingChange) bool {
 		return false
 	}
 	if report := cmp.Or(c.reports[change.Listing], c.reportByListing[change.Listing]); report != nil && c.current != nil && report.lastImport != c.current {
-		report.repeatedAt = c.current.At
+		report.repeatedBy = c.current
 	}
 	return true
 }
 
 func (p *UndoPlan) countRepeat(report *changedReport) {
-	if report.repeatedAt.IsZero() {
+	if report.repeatedBy == nil || report.repeatedBy.From < p.To { // a run within the range is undone too
 		return
 	}
 	p.RepeatedReports++
-	if report.repeatedAt.After(p.LastRepeatedAt) {
-		p.LastRepeatedAt = report.repeatedAt
+	if report.repeatedBy.At.After(p.LastRepeatedAt) {
+		p.LastRepeatedAt = report.repeatedBy.At
 	}
 }
 

@@ -89,16 +89,24 @@ func (c *changeCollector) applyPreview(preview *finishedPreview) {
 	for _, refusal := range p.Refusals {
 		isRefused[refusal.Listing] = true
 	}
+	hasExpired := map[risk.ListingID]bool{}
 	codeOfSkipped := map[risk.ListingID]uint16{}
 	for _, report := range c.reports {
 		if !isRefused[report.id] && !isUnchanged[report.id] {
 			continue
 		}
-		codeOfSkipped[report.id] = report.code
+		codeOfSkipped[report.id], hasExpired[report.id] = report.code, report.endedBy == "time"
 		if report.id.Leaf >= p.From && report.isWithdrawn() {
 			p.AlreadyWithdrawn--
 		}
 	}
+	p.Refusals = slices.DeleteFunc(p.Refusals, func(refusal UndoRefusal) bool {
+		isExpired := refusal.Reason == risk.Ended && hasExpired[refusal.Listing]
+		if isExpired {
+			p.UnchangedByReason["time"]++
+		}
+		return isExpired
+	})
 	withoutSkipped := func(ids []risk.ListingID, counts CodeCount) []risk.ListingID {
 		return slices.DeleteFunc(ids, func(id risk.ListingID) bool {
 			code, isSkipped := codeOfSkipped[id]

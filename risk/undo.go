@@ -252,6 +252,10 @@ func (u *listingUndo) validateUndo(restore bool) error {
 			return endedError(member.ID)
 		case member.isPreviousRemoved, !member.isNew && member.previous == nil:
 			return member.versionRemovedError()
+		case u.isExpired(member) && member.previous.reporterExpiry() <= u.now:
+			return endedError(member.ID)
+		case u.isExpired(member) && member.Disputed():
+			return refuse(TooOld, "listings", "listing %s expired during a complaint; report the subject again", member.ID)
 		case u.wouldReturnExpired(member):
 			return refuse(TooOld, "listings", "listing %s would have expired by now; report the subject again", member.ID)
 		case restore && u.quarantined:
@@ -269,6 +273,12 @@ func (u *listingUndo) validateUndo(restore bool) error {
 		return refuse(TooMany, "listings", "a case has %d new listings; at most %d are possible", newCount, MaxCaseIdentifiers)
 	}
 	return nil
+}
+
+// isExpired reports whether an older listing has expired, under protocol 9 or later. The undone change may
+// have shortened its life. Its expiry has closed any complaint, which an undo cannot open again.
+func (u *listingUndo) isExpired(member *listingWithHistory) bool {
+	return u.net.Protocol >= firstProtocolWithImportMarks && !member.isNew && member.StateAt(u.now) == Expired
 }
 
 // wouldReturnExpired reports whether a withdrawn listing cannot come back into force, because its expiry

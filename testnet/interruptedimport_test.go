@@ -64,8 +64,9 @@ func TestInterruptedImportNeedsOneUndo(t *testing.T) {
 		n.must(err)
 		result, err := (&client.UndoRun{Sender: author}).Undo(n.ctx, plan, false)
 		n.must(err)
-		if !repeated.CanUndo || plan.IsEstimate || plan.Changes() != count || result.Ended != count {
-			t.Errorf("interrupted %s: the plan has %d changes, and the undo ended %d listings; want %d", name, plan.Changes(), result.Ended, count)
+		if !repeated.CanUndo || plan.IsEstimate || plan.RepeatedReports > 0 || plan.Changes() != count || result.Ended != count {
+			t.Errorf("interrupted %s: the plan has %d changes and %d repeats, and the undo ended %d listings; want %d and no repeat",
+				name, plan.Changes(), plan.RepeatedReports, result.Ended, count)
 		}
 	}
 }

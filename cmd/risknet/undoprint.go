@@ -77,6 +77,8 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 	switch {
 	case o.suspend:
 		printLine(plan.InForce(), "listing", "suspends %s", "暂停 %s 条名单记录", nil)
+		printLine(plan.RevisedListings.Total(), "older listing", "the import has revised %s: a suspension takes all their effect until the import is undone", "该导入修改了 %s 条原有记录：暂停后、导入撤回前，这些记录完全不生效", nil)
+		printLine(plan.LiftedListings.Total(), "listing", "the import has lifted %s: only an undo puts them back", "该导入撤销了 %s 条记录：只有撤回导入才能恢复", nil)
 	case o.resume:
 		printLine(plan.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
 		printLine(plan.SuspendedOtherwise(), "listing", "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)", "保留 %s 条：并非随本范围暂停（见 risknet inbox tail 和 risknet list resume）", nil)
