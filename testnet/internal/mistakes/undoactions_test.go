@@ -69,6 +69,7 @@ func (g *game) runUndo(u undo) {
 	g.verifyEndedSuspensions(func(s suspension) bool { return s.isEndedByUndoOf(u.change) })
 }
 
+// suspendRange suspends an import. Often its reporter then undoes it, as docs/mistakes.md advises.
 func (g *game) suspendRange(s step) {
 	c, isFound := g.history.pick(s)
 	if !isFound {
@@ -77,6 +78,10 @@ func (g *game) suspendRange(s step) {
 	g.tell("the hub suspends %s", c)
 	before := g.runSuspend(c, risk.ItemSuspend)
 	g.recordSuspension(before, suspension{entry: "suspension-" + c.String(), of: c})
+	if s.variant >= 10 {
+		g.verifySuspensionEntries()
+		g.runUndo(undo{change: c, by: g.reporters[c.reporter]})
+	}
 }
 
 func (g *game) resumeRange(s step) {
