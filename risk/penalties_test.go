@@ -160,3 +160,26 @@ func TestWeighingErrorsThatExpireDoesNotAllocate(t *testing.T) {
 		t.Errorf("got %v allocations", n)
 	}
 }
+
+// Reports from before protocol 8 count as good without a confirmation.
+func TestUndoOfADisputedReportCostsTheSameAsLiftingIt(t *testing.T) {
+	goodReportsAfter := func(takeBack func(network *testNetwork, id ListingID)) uint64 {
+		network := newTestNetwork(t)
+		network.raiseProtocol(7)
+		id := network.reportMany(acquirer, 0, 10)[0]
+		for version := uint32(8); version <= ProtocolVersion; version++ {
+			network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: version}), nil)
+		}
+		network.fileComplaint(hub, id, "wrong", WrongFacts)
+		takeBack(network, id)
+		reputation := network.reputation(acquirer)
+		return reputation.GoodReports()
+	}
+	undone := goodReportsAfter(func(network *testNetwork, id ListingID) {
+		network.sendUndo(network.undoCommand(int(id.Leaf), id))
+	})
+	lifted := goodReportsAfter(func(network *testNetwork, id ListingID) { network.lift(acquirer, id, LiftWrongReport) })
+	if undone != 8 || lifted != 8 {
+		t.Errorf("got %d good reports after the undo and %d after the lift, want 8", undone, lifted)
+	}
+}

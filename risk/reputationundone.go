@@ -87,6 +87,9 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 			s.countReports(l.Reporter, 0, 1)
 		}
 	case reason == LiftWrongReport && conceded:
+		if s.net.Protocol >= firstProtocolWithExpiringErrors { // as after an undo, the report no longer counts
+			s.loadReputation(l.Reporter).subtractReport(l)
+		}
 	case reason == LiftWrongReport && l.Reporter == s.cmd.Author && s.net.Protocol >= firstProtocolWithExpiringErrors:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
