@@ -11,7 +11,9 @@ func TestTwoRestoresNameTheEarlierBackup(t *testing.T) {
 	for _, times := range [][]int64{{1_000, 2_000}, {2_000, 1_000}} {
 		s := &state{LostAtMs: 1_500, Incident: &incident{AtMs: 1_500}}
 		for _, madeAt := range times {
-			s.beginRestore(&staged{Manifest: &backup.Manifest{MadeAtMs: madeAt}}, "n2", 3_000)
+			b := &staged{Manifest: &backup.Manifest{}}
+			b.MadeAtMs = madeAt
+			s.beginRestore(b, "n2", 3_000)
 		}
 		if got := s.Incident.BackupAtMs; got != 1_000 {
 			t.Errorf("backups of %v: the entry names %d, want 1000", times, got)
