@@ -86,8 +86,6 @@ func (r *lineReader) areWholeRows(texts []string) bool {
 	})
 }
 
-func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
-
 func (rec *record) parse(separator byte) {
 	rec.fields, rec.err = splitCSVFields(rec.text, separator)
 }
