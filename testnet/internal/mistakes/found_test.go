@@ -16,7 +16,7 @@ func wait(pause time.Duration) step {
 	return step{action: "pass time", variant: slices.Index(pauses, pause)}
 }
 
-// Each of these sequences once broke an invariant.
+// Each of these sequences breaks an invariant without its mend.
 var foundSequences = map[string][]step{
 	"the preview promised a version that the undo's first command removed": {
 		{action: "import", merchants: merchantA},
@@ -29,6 +29,13 @@ var foundSequences = map[string][]step{
 		{action: "withdraw", merchants: merchantA},
 		{action: "erase", merchants: merchantA},
 		{action: "undo", age: 1},
+	},
+	"a hold was returned at one node and released at the other": {
+		{action: "start escrow", merchants: merchantA},
+		{action: "hold"},
+		{action: "cut or heal"},
+		{action: "end hold", variant: 8},
+		{action: "cut or heal"},
 	},
 }
 

@@ -78,12 +78,11 @@ func (g *game) verifySilencedPreview(u undo, plan *client.UndoPlan) {
 	atLeast, atMost := 0, 0
 	for m := range merchant(merchantCount) {
 		place := slot{u.reporter, m}
-		count := len(u.before.filter(isInForce, place))
+		count := len(g.now.filter(isInForce, place))
 		switch {
-		case !u.before.stopsPayments(m):
 		case u.before.describe(place) != g.now.describe(place):
 			atMost += count
-		case !g.now.stopsPayments(m):
+		case u.before.stopsPayments(m) && !g.now.stopsPayments(m):
 			atLeast, atMost = atLeast+count, atMost+count
 		}
 	}
