@@ -129,5 +129,5 @@ func (f *fixture) checkSubject(caller identity.Identity, subject *apiv1.Subject)
 // redis returns a Redis server that accepts every caller.
 func (f *fixture) redis() *Redis {
 	return NewRedis(f.Service, RedisConfig{CallerOf: func(net.Conn) identity.Identity { return nodeCaller }, MayAsk: func(net.Conn) error { return nil },
-		Info: func() Info { return Info{Name: "n1"} }})
+		Info: func() Info { return Info{Name: "n1", Ready: f.checker.Age() < time.Minute} }})
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -42,7 +43,7 @@ type RedisConfig struct {
 // Info describes the state of a node.
 type Info struct {
 	Name     string
-	Ready    bool          // the node can answer checks
+	Ready    bool          // the node is ready; if not, it does not claim to be a master
 	Size     uint64        // size of the ledger that answers are based on
 	Age      time.Duration // age of the data that answers are based on
 	Listings uint64
@@ -105,19 +106,21 @@ func (r *Redis) answer(c *respConn, args [][]byte) {
 	case "CLIENT":
 		c.answerClient(args)
 	case "HELLO":
-		c.answerHello(args)
-	case "ECHO", "ROLE", "COMMAND", "CONFIG":
+		c.answerHello(args, r.config.Info().Ready)
+	case "ROLE":
+		c.answerRole(args, r.config.Info().Ready)
+	case "ECHO", "COMMAND", "CONFIG":
 		c.answerSetupCommand(name, args)
 	case "INFO":
 		c.appendBulk([]byte(r.info()))
 	case "SISMEMBER", "SMISMEMBER", "RISK.CHECK":
 		if err := r.config.MayAsk(c.Conn); err != nil {
-			c.appendError("NOPERM " + singleLine(err))
+			c.appendError(classForbidden + singleLine(err))
 			return
 		}
 		r.answerQuery(c, name, args)
 	default:
-		c.appendError(unknownCommand(name))
+		c.appendError(unknownCommandClass(name, args) + unknownCommand(name))
 	}
 }
 
@@ -126,7 +129,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 	case name == "SISMEMBER" && len(args) == 2, name == "SMISMEMBER" && len(args) >= 2 && len(args) <= 1+maxRedisBatchSize:
 		kind, ok := r.kinds[string(args[0])]
 		if !ok {
-			c.appendError(fmt.Sprintf("ERR key: %q is not risk:KIND, where KIND is a subject kind such as ip, phone or account", args[0]))
+			c.appendError(unknownKey(args[0]))
 			return
 		}
 		for _, value := range args[1:] {
@@ -140,7 +143,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 	case name == "RISK.CHECK" && len(args) > 0:
 		r.check(c, args)
 	default:
-		c.appendError("ERR wrong number of arguments; use SISMEMBER risk:KIND VALUE, SMISMEMBER risk:KIND VALUE … (up to " +
+		c.appendError(classBadCommand + "wrong number of arguments; use SISMEMBER risk:KIND VALUE, SMISMEMBER risk:KIND VALUE … (up to " +
 			strconv.Itoa(maxRedisBatchSize) + " values) or RISK.CHECK [ROLE.]KIND=VALUE … [FIELD=VALUE …]")
 	}
 }
@@ -170,9 +173,9 @@ func (r *Redis) answerPendingLookups(c *respConn) {
 	for i := range c.lookups {
 		switch lookup := &c.lookups[i]; {
 		case refusal != nil:
-			c.appendError("NOPERM " + singleLine(refusal))
+			c.appendError(classForbidden + singleLine(refusal))
 		case lookup.err != nil:
-			c.appendError("ERR " + singleLine(lookup.err))
+			c.appendLookupError("", lookup.err)
 		default:
 			c.appendMember(lookup.listed)
 		}
@@ -188,7 +191,7 @@ func (r *Redis) answerSMISMEMBER(c *respConn) {
 	c.lookups = c.lookups[:0]
 	for i := range lookups {
 		if lookups[i].err != nil {
-			c.appendError(fmt.Sprintf("ERR value %d: %s", i+1, singleLine(lookups[i].err)))
+			c.appendLookupError(fmt.Sprintf("value %d: ", i+1), lookups[i].err)
 			return
 		}
 	}
@@ -211,9 +214,12 @@ func (r *Redis) callerOf(c *respConn) identity.Identity {
 func (r *Redis) validateLookupPurpose(caller identity.Identity) error {
 	usage, err := r.checks.config.StageOf(caller)
 	if err != nil {
-		return errors.New(status.Convert(err).Message())
+		return err
 	}
-	return usage.validatePurpose(risk.PurposeScreening)
+	if err := usage.validatePurpose(risk.PurposeScreening); err != nil {
+		return status.Error(codes.PermissionDenied, err.Error())
+	}
+	return nil
 }
 
 var errStaleData = errors.New("this node has lost touch with the others; ask another one")
@@ -262,6 +268,9 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 		case stale:
 			lookup.err = errStaleData
 		}
+		if !lookup.listed {
+			r.refuseSerialized(scratch, lookup)
+		}
 	}
 }
 
@@ -270,15 +279,17 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 // reply cannot say "not listed" with a warning.
 func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (bool, error) {
 	if err := r.checks.keys.Err(); err != nil {
-		return false, err
+		return false, status.Error(codes.Unavailable, err.Error())
 	}
+	start := len(scratch.tokens) // the caller still needs the tokens before start
 	for {
 		keys := r.checks.keys.Current()
 		q := &scratch.query
-		tokens, err := keys.Ring.AppendLookups(nil, kind, unsafeString(value), keys.Scopes)
+		tokens, err := keys.Ring.AppendLookups(scratch.tokens, kind, unsafeString(value), keys.Scopes)
 		if err != nil {
 			return false, err
 		}
+		scratch.tokens, tokens = tokens[:start], tokens[start:]
 		scratch.decoded.subjects = append(scratch.decoded.subjects[:0], requestSubject{kind: kind, value: unsafeString(value)})
 		q.Payment, q.MaxAge, q.Notes, q.Origin = risk.Payment{}, 0, q.Notes[:0], scratch
 		q.Subjects = append(q.Subjects[:0], check.Subject{Kind: kind, Role: risk.RoleOther, Asked: tokens}) // Asked is what to look up
@@ -288,7 +299,7 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 		}
 		switch {
 		case err != nil:
-			return false, err
+			return false, status.Error(codes.Unavailable, err.Error())
 		case r.checks.keys.Current().ScopesVersion != keys.ScopesVersion:
 			continue // see Service.answer
 		case stale && !listed:
@@ -302,17 +313,21 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 // check`: subjects such as payee.account=…, and payment fields such as amount=….
 func (r *Redis) check(c *respConn, args [][]byte) {
 	req, err := parseRedisCheck(args)
-	if err == nil {
-		var resp *apiv1.CheckResponse
-		if resp, err = r.checks.Answer(context.Background(), req, r.callerOf(c)); err == nil {
-			var text []byte
-			if text, err = json.Marshal(apiv1.AnswerOf(resp)); err == nil {
-				c.appendBulk(text)
-				return
-			}
-		}
+	if err != nil {
+		c.appendError(classBadValue + singleLine(err))
+		return
 	}
-	c.appendError("ERR " + singleLine(errors.New(status.Convert(err).Message())))
+	resp, err := r.checks.Answer(context.Background(), req, r.callerOf(c))
+	if err != nil {
+		c.appendLookupError("", err)
+		return
+	}
+	text, err := json.Marshal(apiv1.AnswerOf(resp))
+	if err != nil {
+		c.appendLookupError("", err)
+		return
+	}
+	c.appendBulk(text)
 }
 
 func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
@@ -321,7 +336,10 @@ func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 		"channel": &req.Payment.Channel, "scene": &req.Payment.Scene, "country": &req.Payment.Country,
 		"payer_country": &req.Payment.PayerCountry, "phase": &req.Payment.Phase, "purpose": &req.Payment.Purpose}
 	seen := map[string]bool{}
-	for _, arg := range args {
+	for i, arg := range args {
+		if found := serializerByHeader(arg); found != nil {
+			return nil, fmt.Errorf("argument %d: %s", i+1, found.problem())
+		}
 		name, value, ok := strings.Cut(string(arg), "=")
 		if !ok {
 			return nil, fmt.Errorf("argument %q: expected NAME=VALUE", name)
@@ -365,10 +383,4 @@ func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 		req.Subjects = append(req.Subjects, &apiv1.Subject{Kind: kind, Role: role, Value: value})
 	}
 	return req, nil
-}
-
-// singleLine replaces line breaks in an error with spaces, because an error in RESP ends at a line
-// break.
-func singleLine(err error) string {
-	return strings.Join(strings.FieldsFunc(err.Error(), func(r rune) bool { return r == '\r' || r == '\n' }), " ")
 }

@@ -16,7 +16,7 @@ const redisVersion = "7.2.0"
 
 // answerHello answers HELLO [2|3 [AUTH USER PASSWORD] [SETNAME NAME]], which selects RESP 2 or 3.
 // For this server, the two differ only in how maps are encoded.
-func (c *respConn) answerHello(args [][]byte) {
+func (c *respConn) answerHello(args [][]byte, isReady bool) {
 	if len(args) > 0 {
 		switch string(args[0]) {
 		case "2":
@@ -28,14 +28,17 @@ func (c *respConn) answerHello(args [][]byte) {
 			return
 		}
 	}
-	protocol := 2
+	protocol, role := 2, "master"
+	if !isReady {
+		role = "replica" // see Redis.info
+	}
 	if c.resp3 {
 		protocol = 3
 		c.out = append(c.out, "%7\r\n"...)
 	} else {
 		c.appendArray(14)
 	}
-	for _, pair := range [][2]any{{"server", "risknet"}, {"version", redisVersion}, {"proto", protocol}, {"id", 1}, {"mode", "standalone"}, {"role", "master"}} {
+	for _, pair := range [][2]any{{"server", "risknet"}, {"version", redisVersion}, {"proto", protocol}, {"id", 1}, {"mode", "standalone"}, {"role", role}} {
 		c.appendBulk([]byte(pair[0].(string)))
 		switch value := pair[1].(type) {
 		case int:
@@ -48,7 +51,19 @@ func (c *respConn) answerHello(args [][]byte) {
 	c.appendArray(0)
 }
 
-// answerSetupCommand answers ECHO, ROLE, COMMAND and CONFIG. Many clients send these commands before their
+// answerRole answers ROLE with the role that [Redis.info] reports.
+func (c *respConn) answerRole(args [][]byte, isReady bool) {
+	switch {
+	case len(args) > 0:
+		c.appendError("ERR wrong number of arguments for ROLE")
+	case isReady: // reply: master, replication offset, list of replicas
+		c.out = append(c.out, "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n"...)
+	default: // reply: slave, the master's host and port (none), state of the link, replication offset
+		c.out = append(c.out, "*5\r\n$5\r\nslave\r\n$0\r\n\r\n:0\r\n$7\r\nconnect\r\n:-1\r\n"...)
+	}
+}
+
+// answerSetupCommand answers ECHO, COMMAND and CONFIG. Many clients send these commands before their
 // first query.
 func (c *respConn) answerSetupCommand(name string, args [][]byte) {
 	subcommand := ""
@@ -58,11 +73,6 @@ func (c *respConn) answerSetupCommand(name string, args [][]byte) {
 	switch {
 	case name == "ECHO" && len(args) == 1:
 		c.appendBulk(args[0])
-	case name == "ROLE" && len(args) == 0: // reply: master, replication offset, list of replicas
-		c.appendArray(3)
-		c.appendBulk([]byte("master"))
-		c.out = redcon.AppendInt(c.out, 0)
-		c.appendArray(0)
 	case name == "COMMAND" && subcommand == "COUNT":
 		c.out = redcon.AppendInt(c.out, int64(len(queueableCommands)))
 	case name == "COMMAND" && subcommand != "DOCS":
@@ -82,14 +92,18 @@ func (c *respConn) answerSetupCommand(name string, args [][]byte) {
 
 // info answers INFO. Clients look for the version, the role, and whether the server is still
 // loading its data.
+//
+// Proxies send only to a server that says role:master. So a node that is not ready describes itself
+// as a replica that has lost its master. Clients know that role, and still connect.
 func (r *Redis) info() string {
-	state, ready := r.config.Info(), 0
+	state := r.config.Info()
+	ready, role := 0, "role:slave\r\nmaster_link_status:down"
 	if state.Ready {
-		ready = 1
+		ready, role = 1, "role:master"
 	}
 	return fmt.Sprintf("# Server\r\nredis_version:%s\r\nredis_mode:standalone\r\nrisknet_node:%s\r\nrisknet_ready:%d\r\nrisknet_size:%d\r\nrisknet_age_ms:%d\r\nrisknet_listings:%d\r\n"+
-		"\r\n# Replication\r\nrole:master\r\nconnected_slaves:0\r\n",
-		redisVersion, state.Name, ready, state.Size, state.Age.Milliseconds(), state.Listings)
+		"\r\n# Replication\r\n%s\r\nconnected_slaves:0\r\n",
+		redisVersion, state.Name, ready, state.Size, state.Age.Milliseconds(), state.Listings, role)
 }
 
 // answerClient answers CLIENT. Harmless subcommands are accepted and ignored.
@@ -160,7 +174,7 @@ func (r *Redis) answerTransaction(c *respConn, name string, args [][]byte) bool 
 func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	if !queueableCommands[name] {
 		txn.failed = true
-		c.appendError(unknownCommand(name))
+		c.appendError(classBadCommand + unknownCommand(name)) // the lookups in the transaction fail too
 		return
 	}
 	copied := [][]byte{[]byte(name)}
@@ -170,7 +184,7 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	// A transaction has the same limits as one SMISMEMBER, with each command counting as a value.
 	if txn.bytes > maxRedisCommandBytes || len(txn.queued) >= maxRedisBatchSize {
 		txn.failed = true
-		c.appendError(fmt.Sprintf("ERR the transaction is longer than %d commands or %d bytes", maxRedisBatchSize, maxRedisCommandBytes))
+		c.appendError(fmt.Sprintf("%sthe transaction is longer than %d commands or %d bytes", classBadCommand, maxRedisBatchSize, maxRedisCommandBytes))
 		return
 	}
 	txn.queued = append(txn.queued, copied)
@@ -180,7 +194,3 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 // queueableCommands is the set of commands that a transaction can contain.
 var queueableCommands = map[string]bool{"PING": true, "ECHO": true, "SELECT": true, "CLIENT": true, "HELLO": true, "AUTH": true, "INFO": true,
 	"ROLE": true, "COMMAND": true, "CONFIG": true, "SISMEMBER": true, "SMISMEMBER": true, "RISK.CHECK": true}
-
-func unknownCommand(name string) string {
-	return fmt.Sprintf("ERR unknown command %q; this server supports SISMEMBER, SMISMEMBER, RISK.CHECK, PING and INFO", name)
-}

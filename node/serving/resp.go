@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"sync"
 	"time"
@@ -28,6 +29,7 @@ type respConn struct {
 	args             [][]byte
 	lookups          []memberLookup
 	closing          bool
+	isRefused        bool      // a command was malformed or too long
 	deadline         time.Time // an idle connection is closed at this time
 
 	resp3        bool
@@ -76,7 +78,11 @@ func (r *Redis) Serve(ctx context.Context, listener net.Listener) error {
 		connections.Go(func() {
 			defer conn.Close()
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-			_ = (&respConn{Conn: conn}).serve(r) // usually just a disconnect
+			c := &respConn{Conn: conn}
+			_ = c.serve(r) // usually just a disconnect
+			if c.isRefused {
+				c.discardInput()
+			}
 		})
 	}
 }
@@ -84,13 +90,17 @@ func (r *Redis) Serve(ctx context.Context, listener net.Listener) error {
 // serve answers commands until the client disconnects.
 func (c *respConn) serve(r *Redis) error {
 	for !c.closing {
-		if err := c.fill(); err != nil {
+		err := c.fill()
+		if err != nil && !errors.Is(err, errLongCommand) {
 			return err
 		}
 		started := time.Now()
-		err := c.answer(r)
+		if err == nil {
+			err = c.answer(r)
+		}
 		if err != nil {
-			c.appendError("ERR " + singleLine(err))
+			c.isRefused = true
+			c.appendError(classBadCommand + singleLine(err)) // the command may be an overlong lookup
 		}
 		r.checks.metrics.countRedisAnswers(&c.answerCounts, time.Since(started))
 		if err := errors.Join(c.flush(), err); err != nil {
@@ -98,6 +108,22 @@ func (c *respConn) serve(r *Redis) error {
 		}
 	}
 	return nil
+}
+
+// discardInput lets the client finish sending a refused command, so that it goes on to read the
+// error. If its write failed instead, phpredis would return false, as it does for "not a member".
+func (c *respConn) discardInput() {
+	const (
+		maxBytes = 16 << 20 // twice the largest request that PHP accepts by default
+		maxWait  = 2 * time.Second
+	)
+	if err := c.SetDeadline(time.Now().Add(maxWait)); err != nil {
+		return
+	}
+	if conn, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		_ = conn.CloseWrite() // the connection is closed in any case
+	}
+	_, _ = io.CopyN(io.Discard, c.Conn, maxBytes)
 }
 
 var errLongCommand = fmt.Errorf("the command has more than %d bytes", maxRedisCommandBytes)
@@ -204,7 +230,7 @@ func (c *respConn) appendMember(listed bool) {
 	}
 }
 
-// These errors use the exact texts of Redis, because clients recognize them.
+// These errors use the texts of Redis, because its users recognize them.
 //
 //nolint:staticcheck // the texts begin with a capital letter
 var (

@@ -59,17 +59,17 @@ func TestPipelineIsAnsweredInOrder(t *testing.T) {
 		{encodeCommand("SISMEMBER", "risk:phone", listed), ":1\r\n"},
 		{encodeCommand("sismember", "risk:phone", unlisted), ":0\r\n"},
 		{encodeCommand("Sismember", "risk:phone", "+86 138 0013 8000"), ":1\r\n"},
-		{encodeCommand("SISMEMBER", "risk:phone", "x"), "-ERR bad_field: phone"},
+		{encodeCommand("SISMEMBER", "risk:phone", "x"), "-BADVALUE bad_field: phone"},
 		{encodeCommand("SISMEMBER", "risk:ip", "192.0.2.1"), ":0\r\n"},
-		{encodeCommand("SISMEMBER", "risk:nothing", "x"), "-ERR key"},
-		{encodeCommand("SISMEMBER", "risk:phone"), "-ERR wrong number"},
+		{encodeCommand("SISMEMBER", "risk:nothing", "x"), "-BADCOMMAND key"},
+		{encodeCommand("SISMEMBER", "risk:phone"), "-BADCOMMAND wrong number"},
 		{encodeCommand("SISMEMBER", "risk:phone", listed), ":1\r\n"},
 		{encodeCommand("SMISMEMBER", "risk:phone", unlisted, listed), "*2\r\n:0\r\n:1\r\n"},
-		{encodeCommand("SMISMEMBER", "risk:phone", unlisted, "x"), "-ERR value 2"},
+		{encodeCommand("SMISMEMBER", "risk:phone", unlisted, "x"), "-BADVALUE value 2"},
 		{encodeCommand("PING"), "+PONG\r\n"},
 		{"PING \"a b\"\r\n", "$3\r\na b\r\n"},
 		{"\r\n", ""},
-		{encodeCommand("SISMEMBER", "risk:phone", strings.Repeat("9", 120)), "-ERR bad_field: phone"},
+		{encodeCommand("SISMEMBER", "risk:phone", strings.Repeat("9", 120)), "-BADVALUE bad_field: phone"},
 		{strings.Repeat(encodeCommand("SISMEMBER", "risk:phone", listed), 2*maxMemberLookups+1), strings.Repeat(":1\r\n", 2*maxMemberLookups+1)},
 		{encodeCommand("QUIT"), "+OK\r\n"},
 	} {
@@ -98,7 +98,7 @@ func TestRedisDisconnectsAfterAProtocolError(t *testing.T) {
 	for _, input := range []string{"*0\r\n", "*-1\r\n", "*x\r\n", "*1\n", "*1\r\n:1\r\n", "*1\r\n$-2\r\n\r\n", "*1\r\n$x\r\n", "*1\r\n$4\r\nPINGxx", "*99999999999999999999\r\n",
 		"*1\r\n$00000000004\r\nPING\r\n", strings.Repeat(" ", maxLineBytes) + "x\r\n"} {
 		got := server.sendInPieces(t, encodeCommand("PING")+input+encodeCommand("PING"), 1<<20)
-		if !strings.HasPrefix(got, "+PONG\r\n-ERR Protocol error: ") || strings.Count(got, "PONG") != 1 {
+		if !strings.HasPrefix(got, "+PONG\r\n-BADCOMMAND Protocol error: ") || strings.Count(got, "PONG") != 1 {
 			t.Errorf("%q: got %q, want one PONG and a protocol error", input, got)
 		}
 	}
@@ -138,7 +138,7 @@ func TestStaleNodeNeverAnswersNotListedOverRedis(t *testing.T) {
 	server.sendInPieces(t, encodeCommand("SISMEMBER", "risk:phone", "13800138000")+encodeCommand("QUIT"), 1<<20) // puts the phone into the cache
 	f.At = f.At.Add(time.Hour)
 	got := server.sendInPieces(t, encodeCommand("SISMEMBER", "risk:phone", "13800138000")+encodeCommand("SISMEMBER", "risk:phone", "13900139000")+encodeCommand("QUIT"), 1<<20)
-	if !strings.HasPrefix(got, ":1\r\n-ERR this node has lost touch") {
+	if !strings.HasPrefix(got, ":1\r\n-MASTERDOWN this node has lost touch") {
 		t.Errorf("got %q, want :1 and then an error", got)
 	}
 }
@@ -176,6 +176,9 @@ func FuzzCommand(f *testing.F) {
 func BenchmarkPipeline(b *testing.B) {
 	// Members is the size of the cache of listed tokens.
 	f := newFixture(b, func(_ *Config, checks *check.Config) { checks.Now, checks.Members = time.Now, ListedTokenCacheSize })
+	if err := f.checker.Rebuild(b.Context()); err != nil { // without the filter, each lookup reads the store
+		b.Fatal(err)
+	}
 	f.checker.MarkViewComplete(time.Now())
 	server, c := f.redis(), &respConn{}
 	const depth = 128
@@ -219,7 +222,7 @@ func TestImpossibleLengthIsRefusedAtOnce(t *testing.T) {
 		done := make(chan struct{})
 		go func() { _ = (&respConn{Conn: serverConn}).serve(server); close(done); _ = serverConn.Close() }()
 		go func() { _, _ = client.Write([]byte(input)) }()
-		if answer, _ := io.ReadAll(client); !strings.HasPrefix(string(answer), "-ERR Protocol error: invalid") {
+		if answer, _ := io.ReadAll(client); !strings.HasPrefix(string(answer), "-BADCOMMAND Protocol error: invalid") {
 			t.Errorf("%q: got %q, want a protocol error", input, answer)
 		}
 		<-done
@@ -255,7 +258,7 @@ func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 		"an empty transaction":       {encodeCommand("MULTI") + encodeCommand("EXEC"), "+OK\r\n*0\r\n"},
 		"a discarded transaction":    {encodeCommand("MULTI") + listed + encodeCommand("DISCARD") + encodeCommand("EXEC"), "+OK\r\n+QUEUED\r\n+OK\r\n-ERR EXEC without MULTI\r\n"},
 		"a transaction with an unknown command": {encodeCommand("MULTI") + encodeCommand("SADD", "a", "b") + listed + encodeCommand("EXEC"),
-			"+OK\r\n-" + unknownCommand("SADD") + "\r\n+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors.\r\n"},
+			"+OK\r\n-BADCOMMAND " + unknownCommand("SADD") + "\r\n+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors.\r\n"},
 	} {
 		for _, size := range []int{1, 1 << 20} {
 			if got := server.sendInPieces(t, c.input+encodeCommand("QUIT"), size); got != c.want+"+OK\r\n" {
@@ -280,7 +283,7 @@ func TestListedValueInQuotationMarksIsFound(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 1, risk.KindMerchant, "0102/7103")
 	server := f.redis()
-	for value, want := range map[string]string{`"0102/7103"`: ":1", "'0102/7103'": ":1", "`0102/7103": ":1", `b'0102/7103'`: ":1", `"0102/7104"`: ":0", `"0102/7103`: "-ERR bad_field: merchant: contains a quotation mark"} {
+	for value, want := range map[string]string{`"0102/7103"`: ":1", "'0102/7103'": ":1", "`0102/7103": ":1", `b'0102/7103'`: ":1", `"0102/7104"`: ":0", `"0102/7103`: "-BADVALUE bad_field: merchant: contains a quotation mark"} {
 		for _, query := range []string{encodeCommand("SISMEMBER", "risk:merchant", value), encodeCommand("SMISMEMBER", "risk:merchant", value)} {
 			got := strings.TrimPrefix(server.sendInPieces(t, query+encodeCommand("QUIT"), 1<<20), "*1\r\n")
 			if !strings.HasPrefix(strings.Replace(got, "value 1: ", "", 1), want) {

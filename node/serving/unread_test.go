@@ -239,7 +239,7 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 	} {
 		answer := server.sendInPieces(t, encodeCommand(append([]string{"RISK.CHECK"}, strings.Fields(c.args)...)...)+encodeCommand("QUIT"), 1<<20)
 		if c.advice == "" {
-			if !strings.HasPrefix(answer, "-ERR "+c.wantReason) {
+			if !strings.HasPrefix(answer, "-BADVALUE "+c.wantReason) {
 				t.Errorf("%s: %s", c.args, answer)
 			}
 			continue
