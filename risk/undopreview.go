@@ -12,6 +12,7 @@ type UndoPreview struct {
 	from          uint64      // see [Undo.From]
 	before, after *Reputation // nil until the first command
 	changed       map[ListingID]ListingState
+	hasSwept      bool // lapsed complaints are charged in after
 }
 
 // Apply returns the outcomes that author's undo would have at now, after the undos of earlier calls.
@@ -47,8 +48,10 @@ func (p *UndoPreview) Apply(scratch State, author ID, undo *Undo, ledgerSize uin
 		*reputation = *p.after
 	}
 	outcomes, err := p.applyUndo(s, *undo)
-	if err == nil && p.after == nil { // the first command also charges the complaints that have lapsed
-		err = s.sweepComplaints(s.now)
+	// The first command also charges the complaints that have lapsed. An undo that changes nothing sends none.
+	isChange := func(o Outcome) bool { return o.Status != Refused && o.Status != Unchanged }
+	if err == nil && !p.hasSwept && slices.ContainsFunc(outcomes, isChange) {
+		p.hasSwept, err = true, s.sweepComplaints(s.now)
 	}
 	if err != nil {
 		return nil, err

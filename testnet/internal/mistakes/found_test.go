@@ -30,6 +30,13 @@ var foundSequences = map[string][]step{
 		{action: "erase", merchants: merchantA},
 		{action: "undo", age: 1},
 	},
+	"the preview charged a lapsed complaint, although the undo sends no command": {
+		{action: "import", merchants: merchantA | merchantB},
+		{action: "complain", merchants: merchantB},
+		{action: "import", merchants: merchantA, variant: 1},
+		wait(31 * day),
+		{action: "undo"},
+	},
 	"a hold was returned at one node and released at the other": {
 		{action: "start escrow", merchants: merchantA},
 		{action: "hold"},
