@@ -25,7 +25,8 @@ const (
 	// Interval is how often each step runs for each sibling.
 	Interval = time.Second
 	// pauseFactor is the pause after a copy, as a multiple of the copy's duration. It keeps a node
-	// from recopying a large, changing set every second.
+	// from recopying a large, changing set every second. The shorter of the last two copies counts,
+	// because a single one may only have waited for a link to come back.
 	pauseFactor = 10
 	// copyTimeout bounds one background copy.
 	copyTimeout = 30 * time.Second
@@ -34,8 +35,9 @@ const (
 // Run runs each step for each sibling every second, until ctx is done. The copies are independent, so
 // a hanging sibling or a large set delays no other copy.
 func Run(ctx context.Context, e *env.Env, steps ...*owndata.CopyStep) {
-	var busy sync.Map     // has a pair of step and sibling during its copy and its pause
-	var warnings sync.Map // the last error that was logged for a pair
+	var busy sync.Map      // has a pair of step and sibling during its copy and its pause
+	var warnings sync.Map  // the last error that was logged for a pair
+	var durations sync.Map // how long the last answered copy of a pair has taken
 	var copies sync.WaitGroup
 	defer copies.Wait()
 	for ; ctx.Err() == nil; env.Pause(ctx, Interval) {
@@ -56,7 +58,10 @@ func Run(ctx context.Context, e *env.Env, steps ...*owndata.CopyStep) {
 						e.Log.Warn("failed to copy from another node of this institution",
 							"kind", step.Name, "node", sibling.Name, "error", err)
 					}
-					env.Pause(ctx, pauseFactor*time.Since(start)-Interval)
+					took := time.Since(start)
+					if previous, isKnown := durations.Swap(pair, took); isKnown {
+						env.Pause(ctx, pauseFactor*min(took, previous.(time.Duration))-Interval)
+					}
 				})
 			}
 		}

@@ -83,8 +83,24 @@ func TestSlowStepPausesAndDelaysNoOtherStep(t *testing.T) {
 			return nil
 		}}
 		runFor(t, newEnv(slog.DiscardHandler), 19500*time.Millisecond, slow, quick)
-		if slowRuns.Load() != 2 || quickRuns.Load() != 40 {
-			t.Errorf("got %d slow and %d quick copies, want 2 and 40", slowRuns.Load(), quickRuns.Load())
+		if slowRuns.Load() != 4 || quickRuns.Load() != 40 {
+			t.Errorf("got %d slow and %d quick copies, want 4 and 40", slowRuns.Load(), quickRuns.Load())
+		}
+	})
+}
+
+func TestCopyThatHasWaitedForALinkIsNotFollowedByAPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var runs atomic.Int32
+		step := &owndata.CopyStep{Run: func(_ context.Context, sibling *risk.NodeRecord) error {
+			if sibling == first && runs.Add(1) == 2 {
+				time.Sleep(19500 * time.Millisecond)
+			}
+			return nil
+		}}
+		runFor(t, newEnv(slog.DiscardHandler), 30500*time.Millisecond, step)
+		if runs.Load() != 2+10 {
+			t.Errorf("got %d copies, want 12", runs.Load())
 		}
 	})
 }
