@@ -153,7 +153,9 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 		firstInForce, isOverridden := len(w.inForce), false
 		for j := range s.Asked {
 			asked := &s.Asked[j]
-			w.facts.ByKind[asked.Kind].Present = true
+			if asked.Kind == s.Kind || asked.Kind != s.Kind.Twin() { // a company is not an agent unless it is listed as one
+				w.facts.ByKind[asked.Kind].Present = true
+			}
 			w.filledFacts.Kinds |= 1 << asked.Kind
 			fingerprint := fingerprints[0]
 			fingerprints = fingerprints[1:]

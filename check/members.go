@@ -238,6 +238,9 @@ func (c *Checker) findMember(q *Query, v *risk.Verdict) (listed, stale bool, err
 		}
 		key := Key{f.Listing.Item.Kind, f.Body.Token}
 		c.membershipCache.add(c.hasher.fingerprint(key), w.view.cacheStep, f.Listing.Item.Expiry)
+		if key.Token = f.Body.PlainToken; key.Token != (risk.Token{}) {
+			c.membershipCache.add(c.hasher.fingerprint(key), w.view.cacheStep, f.Listing.Item.Expiry)
+		}
 	}
 	w.countLookups()
 	w.finish()

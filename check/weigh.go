@@ -101,6 +101,7 @@ func (w *workspace) findProtection(s *Subject) *risk.ProtectionDetail {
 func (w *workspace) addListing(s *Subject, detail *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	w.hasTallies = true
 	f, kind := &w.facts, detail.Listing.Item.Kind
+	f.ByKind[kind].Present = true
 	if s.isOnPayeesSide() {
 		w.payee.listedIdentifiers.Add(s.Role, kind)
 		w.payee.listedIdentifiers.Add(s.Role, s.Kind)

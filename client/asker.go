@@ -295,7 +295,7 @@ func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, e
 		q.addReasonsForUnknownCodes(a.keys.Load(), answer)
 	}
 	if err == nil || a.cfg.NoAnswer == 0 || !isUnanswered(err) {
-		return answer, err
+		return answer, q.explainRefusal(err)
 	}
 	return a.noAnswer(err), nil
 }

@@ -72,7 +72,7 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	var replacedSubjects []int32 // subjects whose listings are overridden
 	for i := range a.question.subjects {
 		subject := &a.question.subjects[i]
-		if subject.invalidReason != "" {
+		if !a.keys.sendsTokens(subject) {
 			continue
 		}
 		a.buffer = a.keys.tokensForCheck(subject.subject, a.buffer)

@@ -56,7 +56,7 @@ func (k *Keyring) appendSubject(data []byte, s *questionSubject, scratch []risk.
 	data, subject := openField(data, 2) // CheckRequest.subjects
 	data = appendText(data, 1, s.subject.Kind.String())
 	data = appendText(data, 2, s.role)
-	if s.invalidReason != "" {
+	if !k.sendsTokens(s) {
 		return closeField(appendText(data, 5, s.invalidReason), subject), scratch
 	}
 	scratch = k.tokensForCheck(s.subject, scratch)
@@ -78,6 +78,7 @@ func (k *Keyring) appendSubject(data []byte, s *questionSubject, scratch []risk.
 		data = append(protowire.AppendTag(data, 4, protowire.BytesType), byte(len(lookup.Token)))
 		data = closeField(append(data, lookup.Token[:]...), token)
 	}
+	data = appendText(data, 5, s.invalidReason)
 	data = appendText(data, 6, k.acquirerToSend(s.role, s.subject))
 	return closeField(data, subject), scratch
 }

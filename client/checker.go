@@ -389,6 +389,10 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 		for i, response := range out.Checks {
 			answer := &b.answers[b.answerIndex[i]]
 			answer.Response, answer.Error = response, response.Error
+			if err := b.questions[i].unreadableError(); err != nil && response.Error != "" {
+				answer.Response, answer.Error = nil, err.Error()
+				continue
+			}
 			if err := run.exceptions.apply(stream.Context(), b, i, response); err != nil {
 				return err
 			}

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // Exception is an institution's private, temporary override of the advice for one identifier. The
@@ -28,43 +28,45 @@ type Exception struct {
 	Anybody bool
 }
 
-func (c *Client) makeOverride(ctx context.Context, e Exception) (*apiv1.Override, error) {
+// makeOverrides returns the override for the identifier as it is spelt. If the identifier has another plain
+// spelling, the override for that follows.
+func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.Override, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	subject, err := token.Normalise(e.Kind, e.Value)
+	subject, err := normaliseListed(e.Kind, e.Value)
 	if err != nil {
 		return nil, asFieldError(err)
 	}
 	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
 		return nil, fmt.Errorf("%w; or give --anybody if the exception is for everybody who has it", sharedErr)
 	}
-	return &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(keys.ring.ListingTokens(subject)), Advice: e.Advice.String(),
-		ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}, nil
-}
-
-// scopeOf returns the range that an identifier covers, such as an IP prefix, or nil if it is not a
-// range.
-func scopeOf(kind risk.Kind, raw string) (*apiv1.Scope, error) {
-	subject, err := token.Normalise(kind, raw)
-	if err != nil || subject.Scope == (risk.Scope{}) {
-		return nil, asFieldError(err)
+	for tokens := range slices.Chunk(keys.findingTokens(subject), len(keys.ring.Epochs())) {
+		override := &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(tokens), Advice: e.Advice.String(),
+			ExpiresAtMs: e.Until.UnixMilli(), Comment: e.Comment}
+		if subject.Scope != (risk.Scope{}) {
+			override.Scope = &apiv1.Scope{Family: uint32(subject.Scope.Family), Length: uint32(subject.Scope.Length)}
+		}
+		list = append(list, override)
 	}
-	return &apiv1.Scope{Family: uint32(subject.Scope.Family), Length: uint32(subject.Scope.Length)}, nil
+	return list, nil
 }
 
 // PutOverride sets an exception on the node.
 func (c *Client) PutOverride(ctx context.Context, e Exception) ([]*apiv1.Override, error) {
-	in, err := c.makeOverride(ctx, e)
+	list, err := c.makeOverrides(ctx, e)
 	if err != nil {
 		return nil, err
 	}
-	if in.Scope, err = scopeOf(e.Kind, e.Value); err != nil {
-		return nil, err
+	if len(list) > 1 { // one call sets both or neither
+		if _, err := c.PutOverrides(ctx, list); err != nil {
+			return nil, err
+		}
+		return c.Overrides(ctx)
 	}
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverridesResponse, error) {
-		return apiv1.NewOverridesClient(conn).PutOverride(ctx, in)
+		return apiv1.NewOverridesClient(conn).PutOverride(ctx, list[0])
 	})
 	return out.GetOverrides(), err
 }
@@ -255,7 +257,7 @@ type OwnExceptions struct {
 // setOwnExceptions creates an exception for each accepted listing of a command. run.Own holds the
 // [OwnExceptions] settings.
 func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.Receipt) error {
-	var list []*apiv1.Override
+	var list, plainList []*apiv1.Override
 	epoch := uint32(run.Keys.ring.Epochs()[0]) // listings use the newest epoch
 	for i, outcome := range receipt.Outcomes {
 		if outcome.Status == risk.Refused.String() {
@@ -275,6 +277,11 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 			override.Scope = &apiv1.Scope{Family: uint32(item.Scope.Family), Length: uint32(item.Scope.Length)}
 		}
 		list = append(list, override)
+		if plain := command.bodies[i].PlainToken(); plain != (risk.Token{}) {
+			forPlain := proto.CloneOf(override)
+			forPlain.Tokens[0].Token = plain[:]
+			plainList = append(plainList, forPlain)
+		}
 	}
 	if len(list) == 0 {
 		return nil
@@ -283,6 +290,9 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 	run.mu.Lock()
 	run.result.Own += changed
 	run.mu.Unlock()
+	if err == nil && len(plainList) > 0 {
+		_, err = run.Own.To(run.ctx, plainList) // not counted, because they are for the same subjects
+	}
 	if err != nil {
 		return fmt.Errorf("own exceptions: %w", err)
 	}

@@ -70,6 +70,7 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 	if copy(body.Token[:], listing.Token) != len(body.Token) {
 		errs = append(errs, fmt.Errorf("token: %s is not a valid token", hex.EncodeToString(listing.Token)))
 	}
+	copy(body.PlainToken[:], listing.PlainToken)
 	for _, e := range listing.Evidence {
 		evidence := risk.Evidence{Type: e.Type}
 		copy(evidence.Hash[:], e.Hash)
@@ -92,7 +93,7 @@ func (c *Client) ListingsOf(ctx context.Context, kind string, tokens []*apiv1.As
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, list...)
+		all = appendNewListings(all, list)
 	}
 	return all, nil
 }

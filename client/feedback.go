@@ -67,11 +67,12 @@ type ProtectionSubject struct {
 // Protect protects a subject and returns the protection's ID. For a protected subject, members'
 // reports cannot raise the advice above step_up (verify the person again).
 func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject) (id string, receipt *apiv1.Receipt, err error) {
-	subject, err := keys.newestEpochToken(p.Kind, p.Value)
+	normalised, err := normaliseListed(p.Kind, p.Value)
 	if err != nil {
-		return "", nil, err
+		return "", nil, asFieldError(err)
 	}
-	content := risk.ProtectionBody{Token: subject.Token, Epoch: subject.Epoch, Covers: p.Covers, Comment: p.Comment}
+	subject := keys.ring.ListSubject(normalised)
+	content := risk.ProtectionBody{Token: subject.Token, PlainToken: keys.plainToken(normalised), Epoch: subject.Epoch, Covers: p.Covers, Comment: p.Comment}
 	data, err := content.Encode()
 	if err != nil {
 		return "", nil, asFieldError(err)

@@ -195,7 +195,7 @@ func (r *Report) canStopPayments() bool {
 
 // add appends a record's identifiers to the batches, and returns any batches that are now full.
 func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
-	tokens := s.keys.ring.ListingTokens(subjects[0]) // includes older keys, to match older payments
+	tokens := s.keys.findingTokens(subjects[0]) // includes older keys, to match older payments
 	first := recordIdentity{subjects[0].Kind, tokens[0].Token}
 	if s.seenRecords[first] {
 		return nil
@@ -210,7 +210,7 @@ func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 	subjectNumber := s.forecast.Subjects
 	for i, subject := range subjects {
 		if i > 0 {
-			tokens = s.keys.ring.ListingTokens(subject)
+			tokens = s.keys.findingTokens(subject)
 		}
 		batch := s.batches[subject.Kind]
 		if batch == nil {

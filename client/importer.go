@@ -323,7 +323,7 @@ func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.T
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
 	previouslyMasked := report.maskedField
-	item, body, err := report.makeListing(s, lookup)
+	item, body, err := report.makeListing(s, lookup, run.Keys.plainToken(s))
 	if err == nil {
 		err = run.countMasked(report, previouslyMasked)
 	}
@@ -338,6 +338,7 @@ func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.T
 func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject, error) {
 	report := run.Template
 	report.acceptsSeveralIdentifiers = run.Cases
+	report.isImported, report.cardWithoutLuhnErr = true, run.refusalOfCardsWithoutLuhn()
 	if row.Fault != "" {
 		return report, token.Subject{}, row.Err()
 	}

@@ -27,11 +27,14 @@ type Keyring struct {
 	// payerAdviceFirst is set if step_up or limit for the payer takes precedence. Any advice to delay or hold the
 	// money then appears only as settlement advice; see [risk.Measures].
 	payerAdviceFirst bool
+	// hasCardsWithoutLuhn is set if the network can list a [token.CardWithoutLuhn].
+	hasCardsWithoutLuhn bool
 }
 
 // NewKeyring builds a keyring from a node's response.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerAdviceFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
+	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {
@@ -151,11 +154,28 @@ func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenL
 
 // newestEpochToken returns the token of one identifier under the newest epoch.
 func (k *Keyring) newestEpochToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
-	s, err := token.Normalise(kind, raw)
+	s, err := normaliseListed(kind, raw)
 	if err != nil {
 		return risk.TokenLookup{}, asFieldError(err)
 	}
 	return k.ring.ListSubject(s), nil
+}
+
+// plainToken returns the second token of a new listing or protection of s, or zero if it needs none.
+// k is nil in a dry run.
+func (k *Keyring) plainToken(s token.Subject) risk.Token {
+	if k == nil {
+		return risk.Token{}
+	}
+	if tokens := k.ring.PlainTokens(s); tokens != nil {
+		return tokens[0].Token
+	}
+	return risk.Token{}
+}
+
+// findingTokens returns the tokens by which checks find a new listing of s, for each epoch in use.
+func (k *Keyring) findingTokens(s token.Subject) []risk.TokenLookup {
+	return append(k.ring.ListingTokens(s), k.ring.PlainTokens(s)...)
 }
 
 // ListingToken returns the token under which an identifier is listed or protected now.
@@ -165,7 +185,7 @@ func (k *Keyring) ListingToken(kind risk.Kind, raw string) (risk.TokenLookup, er
 
 // exactTokens returns the tokens of the identifier itself, without its wider scopes.
 func (k *Keyring) exactTokens(kind risk.Kind, raw string) ([]*apiv1.AskedListing, error) {
-	s, err := token.Normalise(kind, raw)
+	s, err := normaliseListed(kind, raw)
 	if err != nil { // the first release may have accepted and listed this value
 		legacy, legacyErr := token.NormaliseLegacy(kind, raw)
 		if legacyErr != nil {
@@ -203,11 +223,12 @@ func (e *invalidFieldError) Chinese() string {
 
 // widerTokens returns the additional tokens that a check looks up, such as those of enclosing IP prefixes.
 func (k *Keyring) widerTokens(kind risk.Kind, raw string) ([]risk.TokenLookup, error) {
-	s, err := token.Normalise(kind, raw)
+	s, err := normaliseListed(kind, raw)
 	if err != nil {
 		return nil, err
 	}
+	exact := k.ring.ExactTokens(s)
 	return slices.DeleteFunc(k.ring.AppendSubjectLookups(nil, s, k.scopes), func(a risk.TokenLookup) bool {
-		return a.Kind == s.Kind && a.Scope == s.Scope
+		return slices.Contains(exact, a)
 	}), nil
 }

@@ -15,7 +15,7 @@ func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(conte
 	request, _ := q.request(keys, nil)
 	answer, err := ask(ctx, request)
 	if err != nil {
-		return nil, asFieldError(err)
+		return nil, asFieldError(q.explainRefusal(err))
 	}
 	q.addReasonsForDummyValues(answer)
 	q.addReasonsForUnknownCodes(keys, answer)

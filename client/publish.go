@@ -94,7 +94,7 @@ func (p *publishRun) reportAndLift(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
-	item, body, err := report.makeListing(subject, p.keys.ring.ListSubject(subject))
+	item, body, err := report.makeListing(subject, p.keys.ring.ListSubject(subject), p.keys.plainToken(subject))
 	if err != nil {
 		return err
 	}

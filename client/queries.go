@@ -46,14 +46,24 @@ func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, minSi
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, list...)
+		all = appendNewListings(all, list)
 	}
 	return all, nil
 }
 
+// appendNewListings skips the listings that an earlier request has found by their other token.
+func appendNewListings(all, found []*apiv1.Listing) []*apiv1.Listing {
+	for _, listing := range found {
+		if !slices.ContainsFunc(all, func(other *apiv1.Listing) bool { return other.Id == listing.Id }) {
+			all = append(all, listing)
+		}
+	}
+	return all
+}
+
 // EnclosingListings returns the listings of the ranges that contain the identifier: the prefixes of
-// an IP address, the parents of a domain, and the domain of an e-mail address. A check finds these
-// listings in addition to the listings of the identifier itself.
+// an IP address, the parents of a domain, the domain of an e-mail address, and a company as an agent.
+// A check finds these listings in addition to the listings of the identifier itself.
 func (c *Client) EnclosingListings(ctx context.Context, kind risk.Kind, raw string) (list []*apiv1.Listing, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -69,7 +79,7 @@ func (c *Client) EnclosingListings(ctx context.Context, kind risk.Kind, raw stri
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, more...)
+		list = appendNewListings(list, more)
 	}
 	return list, nil
 }

@@ -36,8 +36,9 @@ type Question struct {
 	subjects []questionSubject
 }
 
-// questionSubject is one subject of a question. If the identifier is invalid, only subject.Kind is
-// set, and invalidReason explains the problem without quoting any part of the identifier.
+// questionSubject is one subject of a question. If the identifier is invalid, invalidReason explains
+// the problem without quoting any part of it. Then only subject.Kind is set, except for a card
+// without a Luhn digit.
 type questionSubject struct {
 	role          string
 	subject       token.Subject
@@ -141,6 +142,7 @@ func (f subjectField) parse(text string) questionSubject {
 	subject, err := token.Normalise(f.kind, text)
 	parsed := questionSubject{role: f.role, subject: subject}
 	if err != nil {
+		parsed.subject, _ = cardWithoutLuhn(f.kind, text, err)
 		parsed.subject.Kind, parsed.err = f.kind, asFieldError(err)
 		parsed.invalidReason = strings.TrimPrefix(parsed.err.Error(), f.kind.String()+": ")
 	}
@@ -160,14 +162,15 @@ func (q *Question) SetLenient(field, text string) error {
 	return nil
 }
 
-// Set parses text into the named field. If text is empty, Set does nothing.
+// Set parses text into the named field. If text is empty, Set does nothing. It treats a card that
+// begins with 62 and fails its check digit as [Question.SetLenient] does, because that may be listed.
 func (q *Question) Set(field, text string) error {
 	if text == "" {
 		return nil
 	}
 	if f, ok := subjectFields[field]; ok {
 		parsed := f.parse(text)
-		if parsed.invalidReason != "" {
+		if !parsed.mayBeListed() {
 			return parsed.parseError()
 		}
 		q.subjects = append(q.subjects, parsed)
@@ -196,13 +199,13 @@ func (s *questionSubject) parseError() error { return s.err }
 
 // Validate returns an error if the question is not a valid check.
 func (q *Question) Validate() error {
-	readable := func(s questionSubject) bool { return s.invalidReason == "" }
+	mayBeListed := func(s questionSubject) bool { return s.mayBeListed() }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
 		return bilingual.Errorf("请至少填写一个主体标识", "subject: is missing; specify at least one identifier")
 	case len(q.subjects) > risk.MaxSubjects:
 		return bilingual.Errorf("共有 %d 个主体标识，每次查询最多 %d 个", "subject: the check has %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
-	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, readable):
+	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, mayBeListed):
 		return q.subjects[0].parseError()
 	}
 	return q.Amounts.validateCurrency(q.Payment)
@@ -224,11 +227,13 @@ func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 	in := &apiv1.CheckRequest{Payment: q.Payment, MinSize: q.MinSize, MaxAgeMs: q.maxAgeMillis(),
 		Explain: q.Explain, NoSubjects: q.NoSubjects, ScopesVersion: k.version, Subjects: make([]*apiv1.Subject, len(q.subjects))}
 	for i := range q.subjects {
-		if s := &q.subjects[i]; s.invalidReason != "" {
-			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role, Unread: s.invalidReason}
-		} else {
+		s := &q.subjects[i]
+		if k.sendsTokens(s) {
 			in.Subjects[i], scratch = k.makeSubject(s.role, s.subject, scratch)
+		} else {
+			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role}
 		}
+		in.Subjects[i].Unread = s.invalidReason
 	}
 	return in, scratch
 }
@@ -259,7 +264,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 				q.addReasonsForDummyValues(answer)
 				q.addReasonsForUnknownCodes(keys, answer)
 			}
-			return answer, err
+			return answer, q.explainRefusal(err)
 		}
 		if keys, err = c.FreshKeyring(ctx); err != nil {
 			return nil, err

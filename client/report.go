@@ -36,6 +36,9 @@ type Report struct {
 	extraIdentifiers          []identifier // additional identifiers in the same case
 	acceptsSeveralIdentifiers bool         // the network accepts several identifiers per report
 
+	isImported         bool  // the report is a record of an import
+	cardWithoutLuhnErr error // the import's error for a card without a Luhn digit; nil if it lists them
+
 	maskedField string // the first free-text field in which a personal number was masked
 
 	chain        string // blockchain of a wallet address that has no chain prefix
@@ -318,6 +321,9 @@ func (r *Report) subject() (token.Subject, error) {
 		value = r.chain + ":" + value
 	}
 	s, err := token.Normalise(r.Kind, value)
+	if card, isCard := cardWithoutLuhn(r.Kind, value, err); isCard && r.isImported {
+		s, err = card, r.cardWithoutLuhnErr
+	}
 	if err != nil {
 		return s, asFieldError(err)
 	}
@@ -343,7 +349,7 @@ func refuseBroadIdentifier(s token.Subject) error {
 
 // makeListing builds the item and body that list an identifier's token. Many people share a name,
 // so a listing by name gets a special category, and its advice is capped at step_up.
-func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item, risk.Body, error) {
+func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk.Token) (risk.Item, risk.Body, error) {
 	it, content := r.Item, r.Body
 	it.SourceDate = r.sourceDate()
 	if r.Delisted != 0 && r.Delisted < it.Expiry {
@@ -352,7 +358,7 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item
 		it.Expiry, content.Review = r.Delisted, cmp.Or(content.Review, r.Delisted)
 	}
 	it.Kind, it.Scope = asked.Kind, asked.Scope
-	content.Token, content.Epoch = asked.Token, asked.Epoch
+	content.Token, content.PlainToken, content.Epoch = asked.Token, plain, asked.Epoch
 	if content.Action == 0 {
 		content.Action = defaultAdvice(it.List, it.Level)
 	}

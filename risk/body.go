@@ -37,9 +37,14 @@ type AppealInstructions struct {
 //	text reference | u8 tier | u16 handling | u16 evidence { hash 32, text type,
 //	holder 16 } | text exit.how | text exit.papers | text exit.whom |
 //	u16 exit.days | text note | text note_zh
+//
+// A body with a PlainToken has the version 9, and those 16 bytes follow the token.
 type ListingBody struct {
 	Token Token
 	Epoch Epoch
+	// PlainToken is the token of the subject's plain spelling, such as a name without accents. It is zero
+	// if that equals Token. A check finds the listing by either token.
+	PlainToken Token
 
 	Part       CaseRole // the subject's role, such as suspect or victim
 	Category   string
@@ -67,8 +72,7 @@ type ListingBody struct {
 // Encode returns the canonical encoding of the body. If a field is invalid or too long, it returns
 // an error.
 func (b *ListingBody) Encode() ([]byte, error) {
-	dst := append(make([]byte, 0, 192), codecVersion)
-	dst = append(dst, b.Token[:]...)
+	dst := appendBodyTokens(make([]byte, 0, 192), b.Token, b.PlainToken)
 	dst = putU32(dst, uint32(b.Epoch))
 	dst = append(dst, uint8(b.Part))
 	dst = putText(dst, b.Category)
@@ -117,7 +121,7 @@ func (b *ListingBody) isKnownValid() bool {
 			return false
 		}
 	}
-	return len(b.Evidence) == 0 && b.validate() == nil
+	return len(b.Evidence) == 0 && (b.PlainToken != b.Token || b.Token == Token{}) && b.validate() == nil
 }
 
 // DecodeListingBody decodes and validates a body. It accepts only the canonical encoding.
@@ -134,8 +138,7 @@ func (b *ListingBody) decode(data []byte) error {
 		return refuse(Malformed, "body", "has %d bytes; at most %d are allowed", len(data), MaxBodyBytes)
 	}
 	r := readerOf("body", data)
-	r.version()
-	r.fill(b.Token[:])
+	b.Token, b.PlainToken = r.bodyTokens()
 	b.Epoch, b.Part, b.Category = Epoch(r.u32()), CaseRole(r.u8()), r.text(MaxNameBytes)
 	b.Action, b.Phases, b.Purposes = Advice(r.u8()), r.u8(), Purpose(r.u8())
 	b.LegalBasis = r.text(MaxTextBytes)

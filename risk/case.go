@@ -187,7 +187,7 @@ func (l *Listing) copyShared(source *Listing) {
 // not, the copy gets the Category and Action of target.
 func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 	result := *b
-	result.Token, result.Epoch = target.Token, target.Epoch
+	result.Token, result.PlainToken, result.Epoch = target.Token, target.PlainToken, target.Epoch
 	switch {
 	case target.Category == CategoryName:
 		result.Category, result.Action = CategoryName, min(result.Action, StepUp)

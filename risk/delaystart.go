@@ -78,7 +78,7 @@ func (s *stateMachine) findDelayStarts(first ItemID, n int) (err error) {
 // findDelayStart returns the start of the delay for one identifier of a report, or zero.
 func (s *stateMachine) findDelayStart(report *Item, kind Kind, body Body) (int64, error) {
 	var content ListingBody
-	if isValid := kind.Valid() && content.decode(body.Data) == nil; !isValid {
+	if isValid := kind.Valid() && s.validatePlainToken(Scope{}, body) == nil && content.decode(body.Data) == nil; !isValid {
 		return 0, nil // the item is refused later
 	}
 	from := int64(0)

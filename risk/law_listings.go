@@ -183,6 +183,9 @@ func (s *stateMachine) validatePublication(item *Item) error {
 
 // readKey validates the body of a publication, and returns the key of its listing.
 func (s *stateMachine) readKey(item *Item, body Body) (ListingKey, error) {
+	if err := s.validatePlainToken(item.Scope, body); err != nil {
+		return ListingKey{}, err
+	}
 	var content ListingBody
 	if err := content.decode(body.Data); err != nil {
 		return ListingKey{}, err

@@ -254,7 +254,7 @@ func (s *ListingDetail) ActiveAt(t int64) bool {
 func (s *ListingDetail) Key() ListingKey { return s.Listing.indexKey(s.Body.Token) }
 
 // KeyWith returns the listing's index key, using the token from the given encoded body. It returns
-// false if the body has no token.
+// false if the body has no token, or also a plain token.
 func (l *Listing) KeyWith(body []byte) (ListingKey, bool) {
 	if len(body) < 1+len(Token{}) || body[0] != codecVersion {
 		return ListingKey{}, false

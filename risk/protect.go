@@ -17,16 +17,20 @@ func (*Protect) read(*reader)               {}
 // protected subject. The byte layout is:
 //
 //	u8 version=1 | token 16 | u32 epoch | text covers | text comment
+//
+// A PlainToken is encoded as in a [ListingBody].
 type ProtectionBody struct {
 	Token   Token
 	Epoch   Epoch
 	Covers  string // the payments or the business that the protection is for
 	Comment string // the reason for the protection, and its approver
+
+	PlainToken Token // see [ListingBody.PlainToken]
 }
 
 // Encode returns the canonical encoding of the body, or an error if a field is invalid.
 func (b *ProtectionBody) Encode() ([]byte, error) {
-	dst := append([]byte{codecVersion}, b.Token[:]...)
+	dst := appendBodyTokens(nil, b.Token, b.PlainToken)
 	dst = putText(putText(putU32(dst, uint32(b.Epoch)), b.Covers), b.Comment)
 	if _, err := DecodeProtectionBody(dst); err != nil {
 		return nil, err
@@ -37,9 +41,8 @@ func (b *ProtectionBody) Encode() ([]byte, error) {
 // DecodeProtectionBody decodes and validates a body. It accepts only the canonical encoding.
 func DecodeProtectionBody(data []byte) (*ProtectionBody, error) {
 	r := readerOf("body", data)
-	r.version()
 	b := &ProtectionBody{}
-	r.fill(b.Token[:])
+	b.Token, b.PlainToken = r.bodyTokens()
 	b.Epoch, b.Covers, b.Comment = Epoch(r.u32()), r.text(MaxTextBytes), r.text(MaxTextBytes)
 	if err := r.done(); err != nil {
 		return nil, err
@@ -160,6 +163,9 @@ func (*Protect) apply(s *stateMachine) error {
 // already.
 func (s *stateMachine) beginProtection(id ItemID, item *Item, body Body) (Outcome, error) {
 	if err := CheckProtect(item, s.now); err != nil {
+		return Outcome{}, err
+	}
+	if err := s.validatePlainToken(item.Scope, body); err != nil {
 		return Outcome{}, err
 	}
 	if !body.Erased() {

@@ -18,6 +18,9 @@ func NewProtectionIndex(list []*ProtectionDetail) *ProtectionIndex {
 	for _, p := range list {
 		key := protectionKey{p.Kind, p.Scope, p.Body.Token}
 		s.protections[key] = append(s.protections[key], p)
+		if key.token = p.Body.PlainToken; key.token != (Token{}) {
+			s.protections[key] = append(s.protections[key], p)
+		}
 	}
 	return s
 }

@@ -125,8 +125,8 @@ func (s *Store) applyBatch(entries []Entry, results []Applied) (done int, err er
 // maxBytesPerCommand and maxWritesPerCommand are upper bounds on the bytes and keys that one command
 // writes. maxBytesPerCommand excludes the size of the command itself.
 const (
-	maxBytesPerCommand  = 3 << 19
-	maxWritesPerCommand = 14_336
+	maxBytesPerCommand  = 7 << 18
+	maxWritesPerCommand = 16_128
 )
 
 // hasRoom reports whether a command of the given size in bytes still fits into the transaction. It

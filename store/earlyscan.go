@@ -17,6 +17,7 @@ type earlyScan struct {
 	scan      listingScan
 	state     *meta    // from the snapshot header
 	postponed []uint64 // packed ids of the unverified listings
+	verified  uint64   // number of the other listings
 
 	hasMalformedLink bool
 }
@@ -31,13 +32,12 @@ func newEarlyScan(state *meta) *earlyScan {
 
 // addLink records a link.
 func (e *earlyScan) addLink(key, value []byte) {
-	if len(value) != risk.ItemIDBytes {
+	target, plain, err := parseLinkValue(value)
+	if err != nil {
 		e.hasMalformedLink = true // the scan of the whole state will report it
 		return
 	}
-	target := risk.ReadItemID(value)
-	e.scan.linked = append(e.scan.linked, packListingID(target))
-	e.scan.add(&e.scan.links, key, target, e.state.version())
+	e.scan.addLink(key, &link{to: target, plain: plain, version: e.state.version()})
 }
 
 // endLinks must be called after the last link, and before fork.
@@ -59,45 +59,46 @@ func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
 	}
 	if e.scan.linked = e.scan.linked[index:]; isLinked {
 		e.scan.linked = e.scan.linked[1:]
-		if key, ok := selfContainedKey(id, record, rawBody); ok {
-			e.scan.add(&e.scan.expectedLinks, linkKey(key), id, e.state.version())
+		if detail, ok := readSelfContained(id, record, rawBody); ok {
+			e.scan.expectLinks(&detail, e.state.version())
+			e.verified++
 			return
 		}
 	}
 	e.postponed = append(e.postponed, packListingID(id))
 }
 
-// selfContainedKey returns the key of a listing if rawBody is valid and is the only body that the
-// listing refers to.
-func selfContainedKey(id risk.ListingID, record, rawBody []byte) (key risk.ListingKey, ok bool) {
+// readSelfContained returns a listing if rawBody is valid and is the only body that it refers to.
+func readSelfContained(id risk.ListingID, record, rawBody []byte) (detail risk.ListingDetail, ok bool) {
 	if rawBody == nil {
-		return key, false
+		return detail, false
 	}
 	listing, err := risk.ReadListing(id, record)
 	if err != nil || listing.Rev != id || listing.ContentItem() != (risk.ItemID{}) {
-		return key, false
+		return detail, false
 	}
 	body, err := risk.ReadBody(rawBody)
 	if err != nil || !listing.MatchesBody(&body) {
-		return key, false
+		return detail, false
 	}
 	content, err := risk.DecodeListingBody(body.Data)
 	if err != nil {
-		return key, false
+		return detail, false
 	}
-	return (&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), true
+	return risk.ListingDetail{Listing: *listing, Body: *content}, true
 }
 
 // join adds the results of a scan that fork has returned.
 func (e *earlyScan) join(forked *earlyScan) {
 	e.scan.expectedLinks.Join(&forked.scan.expectedLinks)
+	e.verified += forked.verified
 	e.postponed = append(e.postponed, forked.postponed...)
 }
 
 // isComplete reports whether finish can replace a scan of the whole state.
 func (e *earlyScan) isComplete() bool {
 	m := e.state
-	return !e.hasMalformedLink && e.scan.links.Count == m.links && e.scan.expectedLinks.Count+uint64(len(e.postponed)) == m.listings &&
+	return !e.hasMalformedLink && e.scan.links.Count == m.links && e.verified+uint64(len(e.postponed)) == m.listings &&
 		uint64(len(e.postponed)) <= m.listings/postponedDivisor
 }
 

@@ -30,9 +30,9 @@ func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, v
 		if err != nil || network == nil {
 			return err
 		}
-		e := &exporter{ctx: ctx, txn: txn, isWanted: isWanted, visit: visit, now: m.latestTimestamp, unlinked: m.listings - m.links}
+		e := &exporter{ctx: ctx, txn: txn, isWanted: isWanted, visit: visit, now: m.latestTimestamp, listings: m.listings}
 		if network.Resets > 0 || s.replayed.Load() {
-			return walkLinks(txn, e.exportLinked)
+			return walkFirstLinks(txn, e.exportLinked)
 		}
 		if err := walk(txn, []byte{risk.TableListings}, e.exportRecord); err != nil {
 			return err
@@ -49,9 +49,14 @@ type exporter struct {
 	visit    func(*risk.ListingDetail) error
 
 	now       int64  // time of the latest command
-	unlinked  uint64 // number of unlinked listings not yet seen
+	listings  uint64 // number of all listings
 	linkedSum uint64 // sum of hashLinkTarget over the linked listings seen
 	raw       []byte // reused buffer
+
+	// These fields are set by readLinks.
+	hasReadLinks bool
+	unlinked     uint64 // number of unlinked listings not yet seen
+	targetSum    uint64 // sum of hashLinkTarget over the links
 }
 
 // exportRecord exports a listing if it is linked and wanted. A listing that has not ended (expired
@@ -73,7 +78,13 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	if err != nil {
 		return damageErrorf("listing %s: %w", id, err)
 	}
-	isWanted, isLinked := e.isWanted(l), e.unlinked == 0 || !l.StateAt(e.now).Terminal()
+	isWanted, isLinked := e.isWanted(l), !l.StateAt(e.now).Terminal()
+	if !isLinked {
+		if err := e.readLinks(); err != nil {
+			return err
+		}
+		isLinked = e.unlinked == 0
+	}
 	if isLinked && !isWanted {
 		e.linkedSum += hashLinkTarget(id, item.Version())
 		return nil
@@ -99,22 +110,41 @@ func (e *exporter) exportRecord(item *badger.Item) (err error) {
 	return e.visit(detail)
 }
 
-// compareLinks verifies that the links point to exactly the listings and versions that the scan
-// treated as linked.
-func (e *exporter) compareLinks() error {
-	sum := uint64(0)
-	err := walkLinks(e.txn, func(item *badger.Item) error {
+// readLinks counts and sums the links, unless it has already done so.
+func (e *exporter) readLinks() error {
+	if e.hasReadLinks {
+		return nil
+	}
+	e.hasReadLinks, e.unlinked = true, e.listings
+	return walkFirstLinks(e.txn, func(item *badger.Item) error {
 		l, err := readLink(item)
 		if err != nil {
 			return err
 		}
-		sum += hashLinkTarget(l.to, l.version)
+		e.unlinked--
+		e.targetSum += hashLinkTarget(l.to, l.version)
 		return e.ctx.Err()
 	})
-	if err == nil && sum != e.linkedSum {
+}
+
+// compareLinks verifies that the links point to exactly the listings and versions that the scan
+// treated as linked.
+func (e *exporter) compareLinks() error {
+	err := e.readLinks()
+	if err == nil && e.targetSum != e.linkedSum {
 		err = damageErrorf("the index links do not match the readable listings")
 	}
 	return err
+}
+
+// walkFirstLinks is like walkLinks, but skips plain links.
+func walkFirstLinks(txn *badger.Txn, visit func(item *badger.Item) error) error {
+	return walkLinks(txn, func(item *badger.Item) error {
+		if isPlainLink(risk.ParseListingKey(item.Key()[1:])) {
+			return nil
+		}
+		return visit(item)
+	})
 }
 
 // hashLinkTarget hashes the listing id and version that a link points to. The hashes are added up, so

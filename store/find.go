@@ -37,7 +37,9 @@ func (r *Reader) ListingsAfter(version uint64, after risk.ListingKey, kind risk.
 		defer c.close()
 		for it.Seek(start); it.Valid(); it.Next() {
 			c.item = it.Item()
-			c.Key = risk.ParseListingKey(c.item.Key()[1:])
+			if c.Key = risk.ParseListingKey(c.item.Key()[1:]); isPlainLink(c.Key) {
+				continue
+			}
 			if more, err := visit(c); err != nil || !more {
 				return err
 			}

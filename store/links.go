@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"slices"
 
@@ -20,9 +19,10 @@ import (
 type link struct {
 	key        risk.ListingKey
 	to         risk.ListingID
-	version    uint64 // badger version before this transaction; 0 if the link did not exist
-	exists     bool   // the link exists
-	isModified bool   // this transaction has written or removed it
+	plain      risk.Token // the listing's plain token, or zero; see plainlinks.go
+	version    uint64     // badger version before this transaction; 0 if the link did not exist
+	exists     bool       // the link exists
+	isModified bool       // this transaction has written or removed it
 }
 
 // linkHashSeed is the seed of linkSum. It is different in each process, so these sums are never stored.
@@ -48,12 +48,9 @@ func findLink(txn *badger.Txn, k risk.ListingKey) (link, error) {
 
 func readLink(item *badger.Item) (link, error) {
 	l := link{version: item.Version(), exists: true}
-	err := item.Value(func(raw []byte) error {
-		if len(raw) != risk.ItemIDBytes {
-			return fmt.Errorf("%w: a link has an invalid length of %d bytes", ErrDamaged, len(raw))
-		}
-		l.to = risk.ReadItemID(raw)
-		return nil
+	err := item.Value(func(raw []byte) (err error) {
+		l.to, l.plain, err = parseLinkValue(raw)
+		return err
 	})
 	return l, err
 }
@@ -77,10 +74,10 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 	c.linkPool = append(c.linkPool, l)
 	pooledLink := &c.linkPool[len(c.linkPool)-1]
 	c.links[k] = pooledLink
-	if k.Beside != (risk.ListingID{}) {
-		plain := k
-		plain.Beside = risk.ListingID{}
-		c.additionalLinks[plain] = append(c.additionalLinks[plain], pooledLink)
+	if k.Beside != (risk.ListingID{}) && !isPlainLink(k) {
+		shared := k
+		shared.Beside = risk.ListingID{}
+		c.additionalLinks[shared] = append(c.additionalLinks[shared], pooledLink)
 	}
 	return pooledLink, nil
 }
@@ -158,12 +155,20 @@ func (c *stateTxn) Link(k risk.ListingKey, id risk.ListingID) error {
 	if err != nil {
 		return err
 	}
+	plain, err := c.plainTokenOf(id)
+	if err != nil {
+		return err
+	}
+	return c.setLinks(l, id, plain)
+}
+
+func (c *stateTxn) setLink(l *link, id risk.ListingID, plain risk.Token) error {
 	if !l.exists {
 		c.meta.links++
 	}
-	l.to, l.exists = id, true
+	l.to, l.plain, l.exists = id, plain, true
 	c.markModified(l)
-	return c.set(appendLinkKey(c.slab.allocate(linkKeyBytes), &k), id.AppendTo(c.slab.allocate(risk.ItemIDBytes)))
+	return c.set(appendLinkKey(c.slab.allocate(linkKeyBytes), &l.key), appendLinkValue(c.slab.allocate(risk.ItemIDBytes), id, plain))
 }
 
 // Unlink removes the link to a listing, unless it already points to another listing.
@@ -172,19 +177,27 @@ func (c *stateTxn) Unlink(k risk.ListingKey, id risk.ListingID) error {
 	if err != nil || !l.exists || l.to != id {
 		return err
 	}
+	if err := c.deletePlainLink(l); err != nil {
+		return err
+	}
+	return c.deleteLink(l)
+}
+
+func (c *stateTxn) deleteLink(l *link) error {
 	c.meta.links--
 	l.exists = false
 	c.markModified(l)
-	return c.delete(linkKey(k))
+	return c.delete(linkKey(l.key))
 }
 
 // relink rewrites a listing's link after its record has changed. During a replay, the body may be
 // missing. In that case the key is unknown, and there is no link to rewrite.
 func (c *stateTxn) relink(ch *risk.Change) error {
-	if id := risk.ParseListingRecordKey(ch.Key); c.recent.id == id && c.recent.isCurrentAt(c.meta.latestTimestamp) {
-		return c.rewriteLinkIfTarget(c.recent.key, id)
+	id := risk.ParseListingRecordKey(ch.Key)
+	if c.recent.id == id && risk.ReadRevision(ch.New) == id && c.recent.isCurrentAt(c.meta.latestTimestamp) {
+		return c.rewriteLinkIfTarget(c.recent.key, id, risk.Token{}) // isCurrentAt is false if there is a plain token
 	}
-	listing, err := risk.ReadListing(risk.ParseListingRecordKey(ch.Key), ch.New)
+	listing, err := risk.ReadListing(id, ch.New)
 	if err != nil {
 		return err
 	}
@@ -196,15 +209,16 @@ func (c *stateTxn) relink(ch *risk.Change) error {
 	if err != nil {
 		return err
 	}
-	return c.rewriteLinkIfTarget((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), listing.ID)
+	return c.rewriteLinkIfTarget((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), id, content.PlainToken)
 }
 
 // rewriteLinkIfTarget rewrites a link if it points to the given listing.
-func (c *stateTxn) rewriteLinkIfTarget(k risk.ListingKey, id risk.ListingID) error {
-	if l, err := c.link(k); err != nil || !l.exists || l.to != id {
+func (c *stateTxn) rewriteLinkIfTarget(k risk.ListingKey, id risk.ListingID, plain risk.Token) error {
+	l, err := c.link(k)
+	if err != nil || !l.exists || l.to != id {
 		return err
 	}
-	return c.Link(k, id)
+	return c.setLinks(l, id, plain)
 }
 
 // changedTokens returns the tokens of the links that this transaction has changed.

@@ -42,8 +42,7 @@ func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, 
 		if err != nil {
 			return err
 		}
-		s.linked = append(s.linked, packListingID(l.to))
-		s.add(&s.links, item.Key(), l.to, l.version)
+		s.addLink(item.Key(), &l)
 		return ctx.Err()
 	})
 	if err != nil {
@@ -78,9 +77,26 @@ func unpackListingID(packedID uint64) risk.ListingID {
 	return risk.ListingID{Leaf: packedID >> 16, Item: uint16(packedID)}
 }
 
-func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, version uint64) {
-	s.element = binary.BigEndian.AppendUint64(to.AppendTo(append(s.element[:0], key...)), version)
+func (s *listingScan) add(m *lthash.Multiset, key []byte, l *link) {
+	s.element = binary.BigEndian.AppendUint64(appendLinkValue(append(s.element[:0], key...), l.to, l.plain), l.version)
 	m.Add(s.keyedHasher, s.element)
+}
+
+// addLink records a link that is stored.
+func (s *listingScan) addLink(key []byte, l *link) {
+	if !isPlainLink(risk.ParseListingKey(key[1:])) {
+		s.linked = append(s.linked, packListingID(l.to))
+	}
+	s.add(&s.links, key, l)
+}
+
+// expectLinks records the links that a linked listing must have.
+func (s *listingScan) expectLinks(detail *risk.ListingDetail, version uint64) {
+	key, id, plain := detail.Key(), detail.Listing.ID, detail.Body.PlainToken
+	s.add(&s.expectedLinks, linkKey(key), &link{to: id, plain: plain, version: version})
+	if plain != (risk.Token{}) {
+		s.add(&s.expectedLinks, linkKey(plainLinkKey(key, id, plain)), &link{to: id, version: version})
+	}
 }
 
 // verifyNext verifies the next listing.
@@ -106,12 +122,12 @@ func (s *listingScan) verifyNext(id risk.ListingID, version uint64, raw []byte) 
 			return fmt.Errorf("listing %s: its current content (body %s) is missing: %v", id, contentID, err)
 		}
 	}
-	key := (&risk.ListingDetail{Listing: *l, Body: *content}).Key()
+	detail := risk.ListingDetail{Listing: *l, Body: *content}
 	if s.isLinked(id) {
-		s.add(&s.expectedLinks, linkKey(key), id, version)
+		s.expectLinks(&detail, version)
 		return nil
 	}
-	return s.verifyReplaced(l, key)
+	return s.verifyReplaced(l, detail.Key())
 }
 
 // body returns the body of a listing, and verifies that it belongs to the record.
@@ -188,7 +204,7 @@ func verifyLinks(txn *badger.Txn) error {
 		if err != nil {
 			return err
 		}
-		if detail.Key() != key {
+		if detail.Key() != key && plainLinkKey(detail.Key(), detail.Listing.ID, detail.Body.PlainToken) != key {
 			return fmt.Errorf("a link points to listing %s, which has a different key", detail.Listing.ID)
 		}
 		return nil

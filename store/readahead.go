@@ -129,7 +129,7 @@ func (r *cachedListing) isCurrentAt(now int64) bool {
 }
 
 // currentKey returns the key of a listing. It returns false if the listing has ended or was
-// revised, or if its body is stored separately.
+// revised, or if its body is stored separately or has a plain token.
 func currentKey(id risk.ListingID, raw []byte, now int64) (k risk.ListingKey, isCurrent bool) {
 	record, rawBody, err := splitListing(raw)
 	if err != nil || rawBody == nil {

@@ -248,7 +248,7 @@ func accountAsCard(account string) (number string, isCard bool) {
 		return "", false
 	}
 	_, err := normaliseCard(number)
-	return number, err == nil
+	return number, err == nil || strings.HasPrefix(number, unionPayPrefix) // see CardWithoutLuhn
 }
 
 var (

@@ -12,7 +12,7 @@
 // data.
 //
 // The normal form of a normal value is the value itself. Spellings that people consider equal have
-// one token. Identifiers with invisible characters are refused.
+// one token, or else share a second one; see [Keyring.PlainTokens]. Identifiers with invisible characters are refused.
 //
 // The normal forms are part of the network's formats. If you change one, increase [Version], which
 // is part of every token. testdata/vectors.txt has examples that must not change. The data about

@@ -14,9 +14,10 @@ import (
 // Keyring computes tokens with the keys in use. It normally has one key, and two during key
 // rotation. Each key belongs to a numbered period, its epoch. A Keyring is immutable.
 type Keyring struct {
-	hashers  []*Hasher // the newest epoch first
-	newForms bool      // listings use the new normal forms
-	codes    *Codes    // the directory of institution codes, or nil
+	hashers         []*Hasher // the newest epoch first
+	newForms        bool      // listings use the new normal forms
+	listsPlainForms bool      // listings can have the token of a plain form
+	codes           *Codes    // the directory of institution codes, or nil
 }
 
 // NewKeyring returns a keyring with one or two keys, in any order.
@@ -42,7 +43,7 @@ func NewKeyring(keys ...Key) (*Keyring, error) {
 // Before version 3, listings use the first release's normal forms, because some programs support
 // only those. A keyring from [NewKeyring] also uses the old forms.
 func (r *Keyring) ForProtocol(protocol uint32) *Keyring {
-	return &Keyring{hashers: r.hashers, newForms: protocol >= newFormsProtocol, codes: r.codes}
+	return &Keyring{hashers: r.hashers, newForms: protocol >= newFormsProtocol, listsPlainForms: protocol >= risk.FirstProtocolWithPlainTokens, codes: r.codes}
 }
 
 // Newest returns the newest epoch, which new listings use.
@@ -100,13 +101,14 @@ func (r *Keyring) Marks(name string) []risk.ID {
 }
 
 // ReplacedTokens returns the tokens of the older listings that a new listing of s by the same
-// reporter replaces. These tokens belong to other epochs or to other spellings of s.
+// reporter replaces. These tokens belong to other epochs or to earlier normal forms of s. A listing
+// in the plain spelling is not replaced, because programs of earlier releases find only that one.
 func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 	if !r.newForms {
 		return r.ListingTokens(s)[1:]
 	}
 	newToken := r.ListSubject(s)
-	return slices.DeleteFunc(r.ExactTokens(s), func(a risk.TokenLookup) bool { return a == newToken })
+	return slices.DeleteFunc(r.appendNormalTokens(nil, &s, onlyScopeOf(&s)), func(a risk.TokenLookup) bool { return a == newToken || !s.isExact(a) })
 }
 
 // AppendLookups appends all tokens needed to check an identifier, for each epoch in use. Besides
@@ -117,6 +119,9 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //   - for an account whose number is a card number, the card;
 //   - for a value with an institution's code, the same value under its other codes (see [Codes]);
 //   - for a wallet identified by a phone number, the number with the country calling code;
+//   - for an XRP address with a tag, the whole account;
+//   - for a company, the agent with the same value, and the reverse;
+//   - the plain form, which all spellings of a subject share (see [Keyring.PlainTokens]);
 //   - the first release's normal form of raw;
 //   - other spellings that the first release treated as distinct, such as a UUID in upper case,
 //     if the identifier has only a few.
@@ -125,7 +130,7 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //
 // AppendLookups returns the same errors as [Normalise], but does not validate phone numbers against
 // full national numbering plans. Even on error, it may append tokens for the first release's normal
-// form, because older listings may use that form.
+// form, because older listings may use that form, or for a [CardWithoutLuhn].
 func (r *Keyring) AppendLookups(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.TokenLookup, error) {
 	if kind == risk.KindIP { // fast path: avoid formatting the prefix and parsing it again
 		prefix, err := prefixOf(raw)
@@ -154,6 +159,8 @@ func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw s
 	if err = s.normalise(text, validate); err != nil {
 		if oldForm, _, oldErr := firstReleaseForm(kind, text); oldErr == nil {
 			dst = r.appendValueTokens(dst, kind, oldForm, inUse)
+		} else if card, isCard := CardWithoutLuhn(text); isCard && kind == risk.KindCard {
+			dst = appendTokens(r, dst, kind, risk.Scope{}, card.Value)
 		}
 		return dst, invalidValueError(kind, err)
 	}
@@ -166,6 +173,22 @@ func (r *Keyring) AppendSubjectLookups(dst []risk.TokenLookup, s Subject, inUse 
 }
 
 func (r *Keyring) appendSubjectTokens(dst []risk.TokenLookup, s *Subject, inUse *ScopesInUse) []risk.TokenLookup {
+	dst = r.appendSpellingTokens(dst, s, inUse)
+	if twinKind := s.Kind.Twin(); twinKind != 0 {
+		twin := *s
+		twin.Kind = twinKind
+		return r.appendSpellingTokens(dst, &twin, inUse)
+	}
+	if s.Kind == risk.KindWallet {
+		if account, hasTag := classicRippleWallet(s.Value); hasTag {
+			return appendTokens(r, dst, s.Kind, risk.Scope{}, account)
+		}
+	}
+	return dst
+}
+
+// appendNormalTokens appends the tokens of the normal forms that s has, or had in an earlier release.
+func (r *Keyring) appendNormalTokens(dst []risk.TokenLookup, s *Subject, inUse *ScopesInUse) []risk.TokenLookup {
 	first := len(dst)
 	dst = r.appendValueTokens(dst, s.Kind, s.Value, inUse)
 	if s.Former != "" {
@@ -184,13 +207,13 @@ func (r *Keyring) appendSubjectTokens(dst []risk.TokenLookup, s *Subject, inUse 
 	return dst
 }
 
-// removeDuplicates removes the tokens in lookups[mid:] that also appear in lookups[start:mid].
+// removeDuplicates removes the tokens in lookups[mid:] that appear earlier in lookups[start:].
 // Duplicates arise when two spellings of a mailbox share a domain. The tokens before start belong
 // to other subjects.
 func removeDuplicates(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup {
 	kept := mid
 	for _, a := range lookups[mid:] {
-		if !slices.Contains(lookups[start:mid], a) {
+		if !slices.Contains(lookups[start:kept], a) {
 			lookups[kept] = a
 			kept++
 		}
@@ -263,9 +286,16 @@ func appendTokens[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind ri
 // domains. There is one token for each epoch in use and each spelling under which the identifier
 // may be listed.
 func (r *Keyring) ExactTokens(s Subject) []risk.TokenLookup {
+	return slices.DeleteFunc(r.appendSpellingTokens(nil, &s, onlyScopeOf(&s)), func(a risk.TokenLookup) bool { return !s.isExact(a) })
+}
+
+func onlyScopeOf(s *Subject) *ScopesInUse {
 	var scopes ScopesInUse
 	scopes.Set(s.Scope)
-	return slices.DeleteFunc(r.AppendSubjectLookups(nil, s, scopes), func(a risk.TokenLookup) bool {
-		return a.Kind != s.Kind || a.Scope != s.Scope
-	})
+	return &scopes
+}
+
+// isExact reports whether a lookup is for s itself, and not for a related value of another kind or scope.
+func (s *Subject) isExact(lookup risk.TokenLookup) bool {
+	return lookup.Kind == s.Kind && lookup.Scope == s.Scope
 }

@@ -87,10 +87,10 @@ func TestAsk(t *testing.T) {
 			{risk.KindEmail, exact, `"x@y"@mx.example.org`}, {risk.KindDomain, domainLabels(2), "example.org"}, {risk.KindDomain, domainLabels(1), "org"}}},
 		"a url asks its domain": {risk.KindURL, "https://u@Example.org:8443/a:b@c", []plainQuestion{
 			{risk.KindURL, exact, "https://example.org:8443/a:b@c"}, {risk.KindDomain, domainLabels(2), "example.org"}, {risk.KindDomain, domainLabels(1), "org"}}},
-		"a url at an address asks it as ip": {risk.KindURL, "http://192.0.2.77:81", []plainQuestion{
-			{risk.KindURL, exact, "http://192.0.2.77:81/"}, {risk.KindIP, ipv4(32), "192.0.2.77/32"}, {risk.KindIP, ipv4(24), "192.0.2.0/24"}, {risk.KindIP, ipv4(0), "0.0.0.0/0"}}},
-		"a url at an IPv6 address": {risk.KindURL, "http://[2001:db8::1]:81/", []plainQuestion{
-			{risk.KindURL, exact, "http://[2001:db8::1]:81/"}, {risk.KindIP, ipv6(128), "2001:db8::1/128"}, {risk.KindIP, ipv6(48), "2001:db8::/48"}}},
+		"a url at an address asks it as ip": {risk.KindURL, "https://192.0.2.77:81", []plainQuestion{
+			{risk.KindURL, exact, "https://192.0.2.77:81/"}, {risk.KindIP, ipv4(32), "192.0.2.77/32"}, {risk.KindIP, ipv4(24), "192.0.2.0/24"}, {risk.KindIP, ipv4(0), "0.0.0.0/0"}}},
+		"a url at an IPv6 address": {risk.KindURL, "https://[2001:db8::1]:81/", []plainQuestion{
+			{risk.KindURL, exact, "https://[2001:db8::1]:81/"}, {risk.KindIP, ipv6(128), "2001:db8::1/128"}, {risk.KindIP, ipv6(48), "2001:db8::/48"}}},
 		"any other kind asks itself": {risk.KindCard, "4111 1111 1111 1111", []plainQuestion{{risk.KindCard, exact, "4111111111111111"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestAskRefusesAndAppendsNothing(t *testing.T) {
 
 func TestAskWithNothingInUse(t *testing.T) {
 	ring := keyringWithEpochs(t, 1)
-	for raw, n := range map[string]int{"ip 192.0.2.1": 0, "domain example.org": 0, "email a@example.org": 1, "url http://example.org": 1} {
+	for raw, n := range map[string]int{"ip 192.0.2.1": 0, "domain example.org": 0, "email a@example.org": 1, "url https://example.org": 1, "url http://example.org": 2} {
 		name, value, _ := strings.Cut(raw, " ")
 		kind, err := risk.ParseKind(name)
 		if err != nil {

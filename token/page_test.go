@@ -53,17 +53,18 @@ var kindDocs = []kindDoc{
 		{"6222020012345678", ""}, {"GB00WEST12345698765432", ""}}},
 	{kind: risk.KindPerson, zh: "个人", form: "`CN-ID/number` (GB 11643), `country/document/number`, or `name/full name` with its words in alphabetical order", placeholders: []string{"name/unknown"}, examples: []example{
 		{"cn-id/110105 19491231 002x", "CN-ID/11010519491231002X"}, {"CN/ID/11010519491231002X", "CN-ID/11010519491231002X"}, {"fr/passport/12 ab-34567", "FR/PASSPORT/12AB34567"},
-		{"11010519491231002X", "CN-ID/11010519491231002X"}, {"HK/ID/A123456(3)", "HK/ID/A1234563"}, {"name/ZHANG, San", "name/san zhang"}, {"name/San Zhang", "name/san zhang"}, {"name/张三", "name/张三"}, {"CN-ID/110105194912310021", ""}, {"Zhang San", ""}}},
-	{kind: risk.KindCompany, zh: "企业", form: "credit code of 18 characters (统一社会信用代码, GB 32100), `country/register/number`, or `name/full name`", placeholders: []string{"name/无"}, examples: []example{
+		{"11010519491231002X", "CN-ID/11010519491231002X"}, {"CN-ID/110105491231002", "CN-ID/11010519491231002X"}, {"HK/ID/A123456(3)", "HK/ID/A1234563"}, {"name/ZHANG, San", "name/san zhang"}, {"name/San Zhang", "name/san zhang"}, {"name/张三", "name/张三"}, {"CN-ID/110105194912310021", ""}, {"Zhang San", ""}}},
+	{kind: risk.KindCompany, zh: "企业", form: "credit code of 18 characters (统一社会信用代码, GB 32100), `country/register/number`, or `name/full name`", alsoLookedUp: "the agent with the same value", placeholders: []string{"name/无"}, examples: []example{
 		{"91350100 m000100y-43", "91350100M000100Y43"}, {"gb / companies house / 0123-4567", "GB/COMPANIES HOUSE/01234567"}, {"name/示例（上海）有限公司", "name/示例(上海)有限公司"}, {"name/Example Co., Ltd.", "name/example co ltd"},
 		{"91350100M000100Y44", ""}, {"GB/1234", ""}}},
-	{kind: risk.KindAgent, zh: "外包服务机构", form: "as company", placeholders: []string{"name/无"}, examples: []example{{"91350100m000100y43", "91350100M000100Y43"}, {"1234", ""}}},
+	{kind: risk.KindAgent, zh: "外包服务机构", form: "as company", alsoLookedUp: "the company with the same value", placeholders: []string{"name/无"}, examples: []example{{"91350100m000100y43", "91350100M000100Y43"}, {"1234", ""}}},
 	{kind: risk.KindMerchant, zh: "商户", form: "`acquirer/merchant number`, in capitals", alsoLookedUp: "the same number under [each code of its acquirer](#codes-of-institutions)", placeholders: []string{"48021000/0"}, examples: []example{
 		{"48021000 / 898440358120123", "48021000/898440358120123"}, {"acq-7/m 01", "ACQ-7/M 01"}, {"898440358120123", ""}}},
 	{kind: risk.KindTerminal, zh: "终端", form: "`acquirer/terminal number`, in capitals", alsoLookedUp: "as merchant", placeholders: []string{"48021000/null"}, examples: []example{{"48021000/t0000017", "48021000/T0000017"}, {"t0000017", ""}}},
 	{kind: risk.KindStore, zh: "门店", form: "`acquirer/store number`, in capitals", alsoLookedUp: "as merchant", placeholders: []string{"48021000/null"}, examples: []example{{"48021000/s-12", "48021000/S-12"}, {"s-12", ""}}},
-	{kind: risk.KindWallet, zh: "钱包", form: "`chain:address`, with the address's checksum verified; all EVM chains are written `eth`, because they share their addresses. An e-wallet, such as K PLUS or the digital yuan, is `operator:number`", alsoLookedUp: "a wallet's number under [each code of its operator](#codes-of-institutions), and with the country's calling code", placeholders: []string{"eth:0x0000000000000000000000000000000000000000"}, examples: []example{
+	{kind: risk.KindWallet, zh: "钱包", form: "`chain:address`, with the address's checksum verified; all EVM chains are written `eth`, because they share their addresses. An e-wallet, such as K PLUS or the digital yuan, is `operator:number`", alsoLookedUp: "a wallet's number under [each code of its operator](#codes-of-institutions), and with the country's calling code; for an XRP address with a tag, the whole account", placeholders: []string{"eth:0x0000000000000000000000000000000000000000"}, examples: []example{
 		{"0x0123456789ABCDEF0123456789ABCDEF01234567", "eth:0x0123456789abcdef0123456789abcdef01234567"}, {"polygon:0x0123456789abcdef0123456789abcdef01234567", "eth:0x0123456789abcdef0123456789abcdef01234567"},
+		{"eip155:1:0x0123456789abcdef0123456789abcdef01234567", "eth:0x0123456789abcdef0123456789abcdef01234567"},
 		{"BITCOIN:BC1QW508D6QEJXTDG4Y5R3ZARVARY0C5XW7KV8F3T4", "btc:bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4"}, {"USDT-TRC20:TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t", "tron:TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t"}, {"btc:41", ""},
 		{"K PLUS:0812345678", "kplus:0812345678"}, {"kplus/+66 81-234-5678", "kplus:0812345678"}, {"Touch 'n Go 0123456789", "touchngo:0123456789"}, {"支付宝香港:91234567", "alipayhk:91234567"},
 		{"数字人民币:0022 0000 1234 5678", "ecny:0022000012345678"}, {"New Pay:0812345678", "newpay:0812345678"}, {"0812345678", ""}, {"kplus:", ""}}},
@@ -76,7 +77,7 @@ func TestPageOfIdentifiers(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Identifiers
 
-An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that all its spellings match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
+An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that [its spellings](#other-spellings) match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
 
 For every kind, white space and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. Identifiers of merchants, terminals, stores, accounts, devices and mini programs must not contain a double quote or backtick. A value that is empty, not UTF-8, or has a control character is refused.
 
@@ -97,6 +98,7 @@ For every kind, white space and quotation marks around the value are ignored. So
 			fmt.Fprintf(page, "| `%s` | %s |\n", strings.TrimSpace(e.written), result)
 		}
 	}
+	writePlainForms(page)
 	writeCodes(page)
 	writeNonIdentifying(page)
 	docs.Check(t, "../docs/identifiers.md", page.String())
@@ -111,6 +113,56 @@ func refusalText(t *testing.T, kind risk.Kind, raw string) string {
 		return ""
 	}
 	return refused.Text
+}
+
+// plainFormDocs has the rows of the section about other spellings. Each pair is one subject.
+var plainFormDocs = []struct {
+	kind          risk.Kind
+	same, differs string
+	pair          [2]string
+}{
+	{risk.KindPerson, "accents of Latin letters, hyphens, apostrophes and quotation marks in a name", "other scripts keep their marks", [2]string{"name/José AL-QARIBI", "name/Jose Al Qaribi"}},
+	{risk.KindPerson, "spaces and dots between Chinese, Japanese or Korean characters", "their order", [2]string{"name/阿里木·买提江", "name/阿里木 买提江"}},
+	{risk.KindPerson, "common names of passports, identity cards, driving licences and credit codes", "the country and the type", [2]string{"FR/护照/12AB34567", "FR/PASSPORT/12AB34567"}},
+	{risk.KindCompany, "as for a person, and `&` and the long spelling of a legal form", "the legal form itself, and the order of the words", [2]string{"name/Brel & Sons Co., Ltd.", "name/Brel and Sons Company Limited"}},
+	{risk.KindURL, "`http`, `https` or `hxxp`, a last slash, and known tracking parameters such as `utm_…` and `gclid`", "other parameters, and letter case in the path", [2]string{"hxxp://a.example/pay/", "https://a.example/pay?utm_source=sms"}},
+	{risk.KindEmail, "`+…` at Gmail, Outlook, iCloud, Proton, Fastmail and Yandex; dots at Gmail and Proton", "dots and `+` at all other domains", [2]string{"made.up@gmail.com", "madeup+shop@gmail.com"}},
+	{risk.KindDevice, "letter case and regular separators in an id of eight or more hexadecimal digits", "letter case in all other ids", [2]string{"001A2B3C4D5E", "00:1a:2b:3c:4d:5e"}},
+	{risk.KindWallet, "the X-address and the classic address of XRP", "the tag of an X-address", [2]string{untaggedX, classicXRP}},
+	{risk.KindMerchant, "for any kind: brackets around the value, a comma or semicolon at its end, and the escapes of JSON. Kinds with a strict syntax refuse them", "marks inside the value", [2]string{"【0102/4711】", `0102\/4711,`}},
+}
+
+func writePlainForms(page *strings.Builder) {
+	page.WriteString(`
+## Other spellings
+
+Spellings with different normal forms can still be one subject. They share a plain form, which a check also looks up:
+
+| kind | does not count | for example | still counts |
+|---|---|---|---|
+`)
+	for _, doc := range plainFormDocs {
+		fmt.Fprintf(page, "| %s | %s | `%s`, `%s` | %s |\n", doc.kind, doc.same, doc.pair[0], doc.pair[1], doc.differs)
+	}
+	page.WriteString(strings.ReplaceAll(`
+- From [protocol](upgrading.md#protocols) 9 on, a new listing, protection or exception has the tokens of both forms. ´risknet override list´ shows one line for each token.
+- An earlier listing has only its normal form. Other spellings find it if that is the plain form. To get the same for all, import the list again, which revises such listings.
+- A program of an earlier release looks up only the normal form, so it finds a listing in the spelling that was reported.
+- Payments are counted by the normal form.
+
+**An identity number of 15 digits** is converted to 18 characters if its province and date exist. It needs the prefix ´CN-ID/´, or a column with a title such as 身份证号码 or ´id_number´.
+
+**Some UnionPay cards have no Luhn digit.** From protocol 9 on, ´risknet list import --exact´ lists a number that begins with 62 and fails that check. Checks find it without a flag. If it is not listed, they treat it as unreadable.
+`, "´", "`"))
+}
+
+func TestPlainFormsOnThePageAreOneSubject(t *testing.T) {
+	ring := testKeyring(t, risk.ProtocolVersion)
+	for _, doc := range plainFormDocs {
+		if isFound, err := ring.finds(doc.kind, doc.pair[0], doc.pair[1]); !isFound {
+			t.Errorf("%q is not found as %q: %v", doc.pair[0], doc.pair[1], err)
+		}
+	}
 }
 
 // writeCodes writes the section about the directory of institution codes.

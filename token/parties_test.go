@@ -114,7 +114,7 @@ func TestPerson(t *testing.T) {
 		{"CN-ID/110105194912310021", "GB 11643"},
 		{"CN-ID/11010519490231002X", "date of birth"},
 		{"CN-ID/11010517491231002X", "date of birth"},
-		{"CN-ID/110105491231002", "17 digits"},
+		{"CN-ID/110105491331002", "17 digits"},
 		{"CN-ID/X1010519491231002X", "17 digits"},
 		{"CN-ID/", "17 digits"},
 		{"Zhang San", "known form"},

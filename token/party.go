@@ -100,14 +100,19 @@ func normaliseChineseID(raw string) (string, error) {
 	if _, err := time.Parse("20060102", number[6:14]); err != nil || number[6:8] < "18" {
 		return "", errIDDate
 	}
+	if number[17] != chineseIDCheckCharacter(number) {
+		return "", errIDCheck
+	}
+	return number, nil
+}
+
+// chineseIDCheckCharacter returns the check character for the first 17 digits of number.
+func chineseIDCheckCharacter(number string) byte {
 	rest := 0
 	for i := range 17 {
 		rest = (rest + int(number[i]-'0')) * 2 % 11
 	}
-	if number[17] != "10X98765432"[rest] {
-		return "", errIDCheck
-	}
-	return number, nil
+	return "10X98765432"[rest]
 }
 
 // normaliseFullName normalises a name. It unifies character widths and compatibility forms (NFKC),

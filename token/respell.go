@@ -17,14 +17,13 @@ import (
 // the spelling before the normalisers run. Old and new programs therefore compute the same token
 // for a value that is already in normal form.
 
-// respellings maps each kind to the function that unifies its spelling. The first four kinds
+// respellings maps each kind except person to the function that unifies its spelling. The first four kinds
 // need no respelling, so they are merely validated.
 var respellings = [risk.Kinds]func(raw string) (string, error){
 	risk.KindMerchant:    refuseQuotationMarks,
 	risk.KindTerminal:    refuseQuotationMarks,
 	risk.KindStore:       refuseQuotationMarks,
 	risk.KindMiniProgram: refuseQuotationMarks,
-	risk.KindPerson:      respellPerson,
 	risk.KindCompany:     respellCompany,
 	risk.KindAgent:       respellCompany,
 	risk.KindAccount:     respellAccount,
@@ -45,11 +44,14 @@ var validators = [risk.Kinds]func(value string) error{
 	risk.KindPhone:   validatePhone,
 }
 
-func respell(kind risk.Kind, raw string) (string, error) {
-	if trimmed := TrimQuotationMarks(raw); kind != risk.KindEmail || strings.IndexByte(trimmed, '@') >= 0 { // keep the quotes of an e-mail address such as "a"@b
+func (s *Subject) respell(raw string) (string, error) {
+	if trimmed := TrimQuotationMarks(raw); s.Kind != risk.KindEmail || strings.IndexByte(trimmed, '@') >= 0 { // keep the quotes of an e-mail address such as "a"@b
 		raw = trimmed
 	}
-	if respellKind := respellings[kind]; respellKind != nil {
+	if s.Kind == risk.KindPerson {
+		return s.respellPerson(raw), nil
+	}
+	if respellKind := respellings[s.Kind]; respellKind != nil {
 		return respellKind(raw)
 	}
 	return raw, nil
@@ -98,7 +100,15 @@ func respellEmail(raw string) (string, error) {
 	return local + "@" + lowerSharpS(raw[atSign+1:]), nil
 }
 
-func respellDomain(raw string) (string, error) { return lowerSharpS(raw), nil }
+var errDomainMark = &identifierError{"contains a bracket, a quotation mark or a comma", "enter only the domain name", "含有括号、引号或顿号，请仅填写域名"}
+
+// respellDomain refuses the marks that the normaliser would take for a part of an international name.
+func respellDomain(raw string) (string, error) {
+	if !isASCII(raw) && strings.ContainsFunc(raw, isMark) {
+		return "", errDomainMark
+	}
+	return lowerSharpS(raw), nil
+}
 
 // lowerSharpS replaces the capital ẞ with ß. Domain normalisation would turn ẞ into ss but keep ß,
 // so one name would have two forms.

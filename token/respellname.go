@@ -15,23 +15,26 @@ var (
 )
 
 // respellPerson accepts a Chinese identity number without a prefix, and sorts the words of a name.
-func respellPerson(raw string) (string, error) {
+func (s *Subject) respellPerson(raw string) string {
 	if name, ok := cutNamePrefix(raw); ok {
 		folded, err := normaliseFullName(namePunctuation.Replace(name))
 		if err != nil {
-			return raw, nil // the normaliser, which runs next, refuses the value
+			return raw // the normaliser, which runs next, refuses the value
+		}
+		if strings.IndexByte(folded, ' ') >= 0 && strings.ContainsFunc(folded, isUnspaced) {
+			s.orderedName = folded
 		}
 		words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(folded[len(namePrefix):], " ·", "·"), "· ", "·"))
 		slices.Sort(words)
-		return namePrefix + strings.Join(words, " "), nil
+		return namePrefix + strings.Join(words, " ")
 	}
 	if strings.IndexByte(raw, '/') < 0 {
 		number := strings.ToUpper(removeGroupSeparators(norm.NFKC.String(raw)))
 		if len(number) == 18 && isDigits(number[:17]) && (isDigit(number[17]) || number[17] == 'X') {
-			return chineseIDPrefix + number, nil
+			return chineseIDPrefix + number
 		}
 	}
-	return respellDocument(raw), nil
+	return respellDocument(respellShortChineseID(raw))
 }
 
 // respellCompany removes dots and commas from the name of a company, because only some systems

@@ -29,6 +29,9 @@ func respellWallet(raw string) (string, error) {
 	if walletOperators[lowerName] != nil {
 		return normaliseOperatorWallet(raw, lowerName, addr)
 	}
+	if network, account, isCAIP := strings.Cut(addr, ":"); isCAIP && lowerName == "eip155" && isDigits(network) {
+		raw, addr = "eth:"+account, account // CAIP-10 names one of the chains that share their addresses
+	}
 	chain, known := findChain(lowerName)
 	if chain == "" {
 		chain = inferChain(addr)
@@ -112,6 +115,17 @@ const rippleDigits = "rpshnaf39wBUDNEGHJKLM4PQRST7VWXYZ2bcdeCg65jkm8oFqi1tuvAxyz
 // normaliseRippleAddress verifies a classic address, or an address with a tag. The tag identifies
 // one customer of an exchange, so it stays in the normal form.
 func normaliseRippleAddress(addr string) (string, error) {
+	payload, err := decodeRippleAddress(addr)
+	if err != nil {
+		return "", err
+	}
+	if isClassic := len(payload) == 21 && payload[0] == 0; !isClassic && !strings.HasPrefix(payload, xAddressVersion) {
+		return "", errWalletForm
+	}
+	return addr, nil
+}
+
+func decodeRippleAddress(addr string) (payload string, err error) {
 	digits := []byte(addr)
 	for i, c := range digits {
 		value := strings.IndexByte(rippleDigits, c)
@@ -120,14 +134,31 @@ func normaliseRippleAddress(addr string) (string, error) {
 		}
 		digits[i] = base58Digits[value]
 	}
-	payload, err := base58Check(string(digits))
-	if err != nil {
-		return "", err
+	return base58Check(string(digits))
+}
+
+// An X-address consists of its version, the account, a byte that is 1 if there is a tag, and 8 bytes for
+// the tag (XLS-5d).
+const (
+	xAddressVersion = "\x05\x44"
+	xAddressBytes   = 2 + 20 + 1 + 8
+)
+
+// classicRippleWallet returns the wallet with the classic address of an X-address's account. It returns
+// "" for any other wallet.
+func classicRippleWallet(value string) (classic string, hasTag bool) {
+	if !strings.HasPrefix(value, "xrp:X") {
+		return "", false
 	}
-	if isClassic := len(payload) == 21 && payload[0] == 0; !isClassic && !strings.HasPrefix(payload, "\x05\x44") {
-		return "", errWalletForm
+	payload, err := decodeRippleAddress(value[len("xrp:"):])
+	if err != nil || len(payload) != xAddressBytes {
+		return "", false
 	}
-	return addr, nil
+	digits := []byte(encodeBase58Check([]byte("\x00" + payload[2:22])))
+	for i, c := range digits {
+		digits[i] = rippleDigits[strings.IndexByte(base58Digits, c)]
+	}
+	return "xrp:" + string(digits), payload[22] != 0
 }
 
 // normaliseStellarAddress verifies a base 32 address, which consists of a version, a key and a

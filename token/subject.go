@@ -35,6 +35,10 @@ type Subject struct {
 	// Former is the first release's normal form of the same input, or "" if that equals Value or
 	// does not exist. Older listings use this form.
 	Former string
+
+	// The plain form is computed from these fields if they are set, and otherwise from Value.
+	unwrapped   string // the normal form of the input without the brackets or other marks around it
+	orderedName string // a person's name with Chinese characters, before its words were sorted
 }
 
 // Weak reports whether s is only weak evidence of identity, because several parties can share it.
@@ -103,10 +107,18 @@ func Normalise(kind risk.Kind, raw string) (Subject, error) {
 	return s, nil
 }
 
-// normalise stores the normal form of raw in s. The caller must first pass raw through
-// validateInput. The optional validate function rejects well-formed values that cannot exist.
+// normalise fills s from raw. The caller must first pass raw through validateInput. The optional
+// validate function rejects well-formed values that cannot exist.
 func (s *Subject) normalise(raw string, validate func(value string) error) error {
-	respelled, err := respell(s.Kind, raw)
+	err := s.setNormalForm(raw, validate)
+	if err == nil {
+		s.recordUnwrapped(raw)
+	}
+	return err
+}
+
+func (s *Subject) setNormalForm(raw string, validate func(value string) error) error {
+	respelled, err := s.respell(raw)
 	if err != nil {
 		return err
 	}

@@ -350,6 +350,8 @@ type Subject struct {
 	Tokens []*AskedToken `protobuf:"bytes,4,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	// In the place of value and tokens, from a caller that makes tokens itself: the
 	// identifier cannot be read, and why, without any part of it. At most 255 bytes.
+	// From protocol 9 on, a card that begins with 62 and fails only its check digit also has
+	// its tokens. It counts as readable if it is listed.
 	Unread string `protobuf:"bytes,5,opt,name=unread,proto3" json:"unread,omitempty"`
 	// With the tokens of a merchant: what stands before the slash of its identifier, the code of its
 	// acquirer. Rules read by it which products the acquirer may use. From protocol 7 on.

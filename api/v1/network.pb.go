@@ -1112,7 +1112,10 @@ type Listing struct {
 	// to answer, expires_at_ms is when it ends if nobody does.
 	VerifiesFromMs int64 `protobuf:"varint,81,opt,name=verifies_from_ms,json=verifiesFromMs,proto3" json:"verifies_from_ms,omitempty"`
 	// What institutions say that they have found out; of Listings alone, from protocol 6 on.
-	Findings      []*Finding `protobuf:"bytes,90,rep,name=findings,proto3" json:"findings,omitempty"`
+	Findings []*Finding `protobuf:"bytes,90,rep,name=findings,proto3" json:"findings,omitempty"`
+	// From protocol 9 on: the token of the subject's plain spelling, such as a name without accents,
+	// if that differs. A check finds the listing by either token.
+	PlainToken    []byte `protobuf:"bytes,91,opt,name=plain_token,json=plainToken,proto3" json:"plain_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1451,6 +1454,13 @@ func (x *Listing) GetVerifiesFromMs() int64 {
 func (x *Listing) GetFindings() []*Finding {
 	if x != nil {
 		return x.Findings
+	}
+	return nil
+}
+
+func (x *Listing) GetPlainToken() []byte {
+	if x != nil {
+		return x.PlainToken
 	}
 	return nil
 }
@@ -6110,7 +6120,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x05token\x18\x02 \x01(\fR\x05token\"i\n" +
 	"\x10ListingsResponse\x12/\n" +
 	"\blistings\x18\x01 \x03(\v2\x13.risknet.v1.ListingR\blistings\x12$\n" +
-	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\xb8\n" +
+	"\x04head\x18\x02 \x01(\v2\x10.risknet.v1.HeadR\x04head\"\xd9\n" +
 	"\n" +
 	"\aListing\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -6159,7 +6169,9 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\x03why\x18F \x01(\tR\x03why\x12\x1c\n" +
 	"\tcomplaint\x18P \x01(\tR\tcomplaint\x12(\n" +
 	"\x10verifies_from_ms\x18Q \x01(\x03R\x0everifiesFromMs\x12/\n" +
-	"\bfindings\x18Z \x03(\v2\x13.risknet.v1.FindingR\bfindings\"E\n" +
+	"\bfindings\x18Z \x03(\v2\x13.risknet.v1.FindingR\bfindings\x12\x1f\n" +
+	"\vplain_token\x18[ \x01(\fR\n" +
+	"plainToken\"E\n" +
 	"\aFinding\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\tR\x06result\x12\"\n" +
 	"\finstitutions\x18\x02 \x01(\rR\finstitutions\";\n" +

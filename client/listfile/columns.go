@@ -58,6 +58,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 	for i, c := range r.Columns {
 		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && titleSaysYuan(titles[r.columnIndexes[i]])
 	}
+	r.findIdentityColumns()
 	if r.isUnmappedJSON {
 		return nil
 	}

@@ -170,6 +170,9 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 			row.Cells[i] = cellAt(col)
 		}
 	}
+	for _, i := range r.identityColumns {
+		row.Cells[i] = completeShortIdentityNumber(row.Cells[i])
+	}
 	for i := range r.helperColumns {
 		helper := &r.helperColumns[i]
 		switch {

@@ -105,6 +105,7 @@ type RowReader struct {
 	columnIndexes    []int               // CSV: index of each column in a record
 	width            int                 // CSV: number of fields in the header
 	mappedCount      int                 // Columns[:mappedCount] were mapped by the user
+	identityColumns  []int               // indexes in Columns of those with Chinese identity numbers
 	helperColumns    []auxiliaryColumn   // read but not returned, e.g. bank code or row status
 	keyIndexes       map[string]int      // NDJSON: index of each key among the titles
 	options          *RowOptions         // NDJSON only

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"strings"
 	"time"
@@ -78,6 +79,9 @@ without a payee.`,
 				return checkFile(cmd, c, o)
 			}
 			answer, err := c.Check(cmd.Context(), &o.question)
+			if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Kind == risk.BadField {
+				return usageError{err} // a card without a Luhn digit is not listed
+			}
 			if err != nil {
 				return err
 			}

@@ -101,7 +101,7 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
 	flags.StringVar(&o.source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
 	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false, "accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
-		"links with &amp;, and cells that seem to have several identifiers")
+		"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
 	flags.BoolVar(&o.acceptsRecentPayees, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
 	flags.BoolVar(&o.sync, "sync", false, "also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
 	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")

@@ -117,7 +117,10 @@ func (k *Keeper) RecordOnboarding(caller *identity.Identity, q *check.Query) {
 	}
 	var m merchant
 	m.setAcquirer(serving.AcquirerAsWritten(q, number))
-	for _, code := range q.Subjects[company].Asked {
+	for codeIndex, code := range q.Subjects[company].Asked {
+		if codeIndex > 0 && code.Epoch == q.Subjects[company].Asked[0].Epoch {
+			break // the remaining tokens are of other spellings
+		}
 		numbers := q.Subjects[number].Asked
 		// Find the merchant number's token under the same hash key (epoch). If there are several,
 		// take the first, because listings use that token.

@@ -121,6 +121,9 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		}
 		weight := view.Policy().Weigh(now, details)
 		for _, detail := range details {
+			if slices.ContainsFunc(response.Listings, func(l *apiv1.Listing) bool { return l.Id == detail.Listing.ID.String() }) {
+				continue // found by both of its tokens
+			}
 			message := wire.Listing(detail, now)
 			message.State = weight.StateOf(detail, now).String()
 			if message.Why, err = reader.ChangeReason(view.Version, &detail.Listing); err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -126,7 +125,9 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 			if _, hasStatus := status.FromError(err); hasStatus {
 				return err
 			}
-			s.noteUnreadable(q, &unread, i, subject.kind, err)
+			if !s.acceptListedCard(q, subject, &tokens) {
+				s.noteUnreadable(q, &unread, i, subject.kind, err)
+			}
 		}
 		if keys.codes != nil || subject.kind == risk.KindWallet {
 			s.noteUnknownCode(q, i, subject, keys.codes)
@@ -146,15 +147,15 @@ var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is em
 // subjectTokens returns a subject's tokens, either from the request or computed from its
 // identifier. An error without a gRPC status means that the identifier is invalid, but the rest of
 // the request can be answered. Tokens may be returned along with such an error, so that listings
-// made under the laxer rules of earlier releases are still found.
+// made under the laxer rules of earlier releases, and cards without a Luhn digit, are still found.
 func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, keys *KeyState) ([]risk.TokenLookup, error) {
 	decoded := &scratch.decoded
 	switch {
-	case subject.unreadable:
-		return nil, errors.New("value: " + strings.ToValidUTF8(subject.value, "?"))
+	case subject.unreadable && subject.tokenEnd == subject.tokenStart:
+		return nil, subject.unreadableError()
 	case subject.value == "" && subject.tokenEnd == subject.tokenStart && (decoded.scopesVersion == 0 || !keys.mayHaveNoTokens(subject.kind)):
 		return nil, errEmptySubject
-	case subject.value != "":
+	case subject.value != "" && !subject.unreadable:
 		if !scratch.mayUseRaw {
 			if err := s.config.MaySendRaw(scratch.caller); err != nil {
 				return nil, wire.Refuse(codes.PermissionDenied, fmt.Errorf("subjects: %w; send tokens", err))
@@ -168,7 +169,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.coversAllScopes(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:
-		return decoded.tokens[subject.tokenStart:subject.tokenEnd:subject.tokenEnd], nil
+		return decoded.tokens[subject.tokenStart:subject.tokenEnd:subject.tokenEnd], subject.unreadableError()
 	}
 }
 

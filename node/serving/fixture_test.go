@@ -15,6 +15,7 @@ import (
 	"github.com/risknet/risknet/internal/ledgertest"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
+	"github.com/risknet/risknet/token"
 )
 
 // nodeCaller belongs to the institution that runs the node. otherCaller belongs to another institution.
@@ -90,10 +91,13 @@ func (f *fixture) applyChanges(changes store.TransactionChanges) {
 // addListing blacklists an identifier on behalf of author.
 func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind risk.Kind, value string) {
 	f.t.Helper()
-	listingToken, err := f.keys.Current().Ring.TokenForListing(kind, value)
-	if err != nil {
+	subject, err := token.Normalise(kind, value)
+	if card, lacksLuhn := token.CardWithoutLuhn(value); lacksLuhn && kind == risk.KindCard {
+		subject = card
+	} else if err != nil {
 		f.t.Fatal(err)
 	}
+	listingToken := f.keys.Current().Ring.ListSubject(subject)
 	// Part is the role of the listed subject, such as suspect or victim.
 	content := risk.ListingBody{Token: listingToken.Token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 	data, err := content.Encode()

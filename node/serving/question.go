@@ -237,7 +237,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 }
 
 // validate returns an error if the subject has more than one of the fields value, tokens and
-// unread. It stores a non-empty unreadReason in s.value.
+// unread, except for a card with the last two. It stores a non-empty unreadReason in s.value.
 func (s *requestSubject) validate(unreadReason string) error {
 	hasTokens := s.tokenEnd > s.tokenStart
 	switch {
@@ -247,7 +247,7 @@ func (s *requestSubject) validate(unreadReason string) error {
 		return bilingual.Errorf("标识和令牌只能二选一，请去掉其中一项", "value: specify either the identifier or its tokens, not both")
 	case unreadReason == "":
 		return nil
-	case s.value != "" || hasTokens:
+	case s.value != "" || hasTokens && s.kind != risk.KindCard:
 		return bilingual.Errorf("已提供标识，请去掉 unread", "unread: specify either unread or the identifier, not both")
 	case len(unreadReason) > maxUnreadableReasonBytes:
 		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: the text has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadableReasonBytes)

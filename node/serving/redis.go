@@ -258,10 +258,11 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 			}
 			state = max(state, tokenState)
 		}
+		hasTokens := lookup.end > firstToken // even an unreadable value can have tokens; see isListed
 		firstToken = lookup.end
 		switch {
-		case lookup.err != nil:
-		case !isCurrent || state == check.Undetermined:
+		case lookup.err != nil && !hasTokens:
+		case lookup.err != nil || !isCurrent || state == check.Undetermined:
 			lookup.listed, lookup.err = r.isListed(scratch, lookup.kind, lookup.value)
 		case state == check.Listed:
 			lookup.listed = true
@@ -275,8 +276,8 @@ func (r *Redis) lookupMembers(caller identity.Identity, lookups []memberLookup) 
 }
 
 // isListed reports whether a value is currently blacklisted. It returns an error if the value is
-// invalid. It also returns an error if it finds no listing and the data is stale, because a Redis
-// reply cannot say "not listed" with a warning.
+// invalid, unless it is listed nevertheless, such as a card without a Luhn digit. It also returns an error
+// if it finds no listing and the data is stale, because a Redis reply cannot say "not listed" with a warning.
 func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (bool, error) {
 	if err := r.checks.keys.Err(); err != nil {
 		return false, status.Error(codes.Unavailable, err.Error())
@@ -285,9 +286,9 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 	for {
 		keys := r.checks.keys.Current()
 		q := &scratch.query
-		tokens, err := keys.Ring.AppendLookups(scratch.tokens, kind, unsafeString(value), keys.Scopes)
-		if err != nil {
-			return false, err
+		tokens, valueErr := keys.Ring.AppendLookups(scratch.tokens, kind, unsafeString(value), keys.Scopes)
+		if valueErr != nil && len(tokens) == start {
+			return false, valueErr
 		}
 		scratch.tokens, tokens = tokens[:start], tokens[start:]
 		scratch.decoded.subjects = append(scratch.decoded.subjects[:0], requestSubject{kind: kind, value: unsafeString(value)})
@@ -302,6 +303,8 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 			return false, status.Error(codes.Unavailable, err.Error())
 		case r.checks.keys.Current().ScopesVersion != keys.ScopesVersion:
 			continue // see Service.answer
+		case valueErr != nil && !listed:
+			return false, valueErr
 		case stale && !listed:
 			return false, errStaleData
 		}

@@ -43,6 +43,33 @@ func (s *Service) noteUnreadable(q *check.Query, unreadable *unreadableSubjects,
 		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
 }
 
+// acceptListedCard reports whether an unreadable subject is a listed card without a Luhn digit, and then marks
+// it as readable. It drops the tokens of such a card that is not listed; see [token.CardWithoutLuhn].
+func (s *Service) acceptListedCard(q *check.Query, subject *requestSubject, tokens *[]risk.TokenLookup) bool {
+	if subject.kind != risk.KindCard || len(*tokens) == 0 {
+		return false
+	}
+	card := check.Subject{Kind: subject.kind, Role: subject.role, Asked: *tokens}
+	review := check.Query{Payment: risk.Payment{Purpose: q.Payment.Purpose}, Subjects: []check.Subject{card}, Now: q.Now}
+	var verdict risk.Verdict
+	if err := s.checker.Review(&review, &verdict); err != nil || !verdict.Listed {
+		*tokens = nil
+		return false
+	}
+	if subject.unreadable {
+		subject.unreadable, subject.value = false, ""
+	}
+	return true
+}
+
+// unreadableError returns the caller's reason if it could not read the identifier, and otherwise nil.
+func (s *requestSubject) unreadableError() error {
+	if !s.unreadable {
+		return nil
+	}
+	return errors.New("value: " + strings.ToValidUTF8(s.value, "?"))
+}
+
 // unreadableError returns the error for a subject whose identifier cannot be read.
 func unreadableError(subjectIndex int, kind risk.Kind, err error) error {
 	return bilingual.Errorf("第 %[4]d 个主体（%[2]s）的标识无法识别：%[5]v",

@@ -21,6 +21,9 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: AppealInstructions(&body.Exit), // Exit holds the appeal instructions
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
 	}
+	if body.PlainToken != (risk.Token{}) {
+		message.PlainToken = append([]byte(nil), body.PlainToken[:]...)
+	}
 	if !listing.Dispute.Complaint.IsZero() {
 		// Late and VerifiesFromMs are the same deadline. If the complaint is still open at that
 		// time, the listing can no longer advise more than identity verification.
