@@ -99,8 +99,12 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 		s.cancelConfirmation(l)
 		r.countRetraction(&r.LiftedImport, &r.UndoneImport, l, s.now)
 	case reason == LiftWrongReport:
-		s.recordLoss(l.Reporter, LostByError).Errors++
+		r := s.recordLoss(l.Reporter, LostByError)
+		r.Errors++
 		s.cancelConfirmation(l)
+		if s.net.Protocol >= firstProtocolWithExpiringErrors {
+			r.subtractReport(l)
+		}
 	case isEarly:
 		s.countEarlyWithdrawal(l)
 	}
