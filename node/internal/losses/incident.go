@@ -35,6 +35,9 @@ func (k *Keeper) PausesEscrows() bool {
 }
 
 // describeLoss computes k.loss, and logs the alarm of a new incident.
+//
+// The loss also names kinds that may never have had a record. A node without its data cannot know which
+// kinds it had, and a kind that is empty in a backup may have been filled since.
 func (k *Keeper) describeLoss() {
 	k.mu.Lock()
 	i, isNew := k.state.Incident, k.loss == nil
