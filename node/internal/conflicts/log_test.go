@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -49,7 +50,7 @@ func newTestNodes(t *testing.T) (a, b, c *testNode) {
 			Nodes:  func() ([]*risk.NodeRecord, error) { return records, nil },
 			Dial:   func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, errCutOff },
 			Caller: func(context.Context) identity.Identity { return identity.Identity{Name: "li"} }}
-		e.DownSiblings = &owndata.NodeSet{}
+		e.DownSiblings, e.OwnData = &owndata.NodeSet{}, &owndata.Registry{}
 		box, err := inbox.Open(filepath.Join(t.TempDir(), "inbox"), e.Now)
 		must(t, err)
 		store := shared.New(e)
@@ -99,6 +100,24 @@ func TestEveryNodeReportsStepsThatDidNotKnowEachOther(t *testing.T) {
 	for _, node := range []*testNode{a, b, c} {
 		node.expectSteps("brake: off", "brake: on")
 	}
+}
+
+func TestRestoredStepStillConflicts(t *testing.T) {
+	lost, b, _ := newTestNodes(t)
+	lost.call("off", nil)
+	snapshot, err := lost.log.env.OwnData.Kinds()[0].Save()
+	must(t, err)
+	backup := &owndata.Restored{Dir: t.TempDir(), MadeAtMs: lost.log.env.Now().UnixMilli()}
+	file, err := os.Create(filepath.Join(backup.Dir, snapshot.Streams[0].Name))
+	must(t, err)
+	must(t, errors.Join(snapshot.Streams[0].Write(file, 0), file.Close()))
+
+	restored, _, _ := newTestNodes(t) // the same node with an empty disk
+	_, err = restored.log.env.OwnData.Kinds()[0].Restore(backup)
+	must(t, err)
+	b.call("on", nil)
+	restored.copyFrom(b)
+	restored.expectSteps("brake: off", "brake: on")
 }
 
 func TestCorrectionIsNoConflict(t *testing.T) {
