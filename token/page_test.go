@@ -121,9 +121,9 @@ var plainFormDocs = []struct {
 	same, differs string
 	pair          [2]string
 }{
-	{risk.KindPerson, "accents of Latin letters, hyphens, apostrophes and quotation marks in a name", "other scripts keep their marks", [2]string{"name/José AL-QARIBI", "name/Jose Al Qaribi"}},
-	{risk.KindPerson, "spaces and dots between Chinese, Japanese or Korean characters", "their order", [2]string{"name/阿里木·买提江", "name/阿里木 买提江"}},
-	{risk.KindPerson, "common names of passports, identity cards, driving licences and credit codes", "the country and the type", [2]string{"FR/护照/12AB34567", "FR/PASSPORT/12AB34567"}},
+	{risk.KindPerson, "accents of Latin letters, apostrophes and quotation marks in a name; a hyphen is a space", "where a Latin name has its spaces, and other transcriptions, such as `ue` for `ü`", [2]string{"name/José AL-QARIBI", "name/Jose Al Qaribi"}},
+	{risk.KindPerson, "spaces and dots between Chinese, Japanese or Korean characters", "their order within a word, and traditional characters", [2]string{"name/阿里木·买提江", "name/阿里木 买提江"}},
+	{risk.KindPerson, "common names of a type of document or register; the type of a Chinese identity number or credit code", "the country, and unknown types", [2]string{"FR/护照/12AB34567", "FR/PASSPORT/12AB34567"}},
 	{risk.KindCompany, "as for a person, and `&` and the long spelling of a legal form", "the legal form itself, and the order of the words", [2]string{"name/Brel & Sons Co., Ltd.", "name/Brel and Sons Company Limited"}},
 	{risk.KindURL, "`http`, `https` or `hxxp`, a last slash, and known tracking parameters such as `utm_…` and `gclid`", "other parameters, and letter case in the path", [2]string{"hxxp://a.example/pay/", "https://a.example/pay?utm_source=sms"}},
 	{risk.KindEmail, "`+…` at Gmail, Outlook, iCloud, Proton, Fastmail and Yandex; dots at Gmail and Proton", "dots and `+` at all other domains", [2]string{"made.up@gmail.com", "madeup+shop@gmail.com"}},
@@ -145,10 +145,10 @@ Spellings with different normal forms can still be one subject. They share a pla
 		fmt.Fprintf(page, "| %s | %s | `%s`, `%s` | %s |\n", doc.kind, doc.same, doc.pair[0], doc.pair[1], doc.differs)
 	}
 	page.WriteString(strings.ReplaceAll(`
-- From [protocol](upgrading.md#protocols) 9 on, a new listing, protection or exception has the tokens of both forms. ´risknet override list´ shows one line for each token.
+- From [protocol](upgrading.md#protocols) 9 on, a new listing, protection or exception has the tokens of both forms. ´risknet override list´ shows one line for each token. Change or remove an exception in the spelling in which you made it.
 - An earlier listing has only its normal form. Other spellings find it if that is the plain form. To get the same for all, import the list again, which revises such listings.
 - A program of an earlier release looks up only the normal form, so it finds a listing in the spelling that was reported.
-- Payments are counted by the normal form.
+- Payments are counted by the normal form. A report that was lifted as an error is refused again only in its own normal form.
 
 **An identity number of 15 digits** is converted to 18 characters if its province and date exist. It needs the prefix ´CN-ID/´, or a column with a title such as 身份证号码 or ´id_number´.
 

@@ -46,7 +46,9 @@ var subjectsBySpelling = map[risk.Kind][][]string{
 		{"name/Андрей Ким"}, {"name/Андреи Ким"}, {"name/ハナ"}, {"name/バナ"}, {"name/Marta Oleniak"}, {"name/Marta Olenik"},
 		{"FR/护照/12AB34567", "FR/PASSPORT/12AB34567", "fr/Passport No./12ab34567", "FR/PASSEPORT/[12AB34567]", "FR/PASSPORT/12AB34567,"},
 		{"FR/ID/12AB34567", "FR/ID-CARD/12AB34567", "FR/身份证/12AB34567"}, {"DE/PASSPORT/12AB34567"}, {"FR/VISA/12AB34567"},
-		{"11010519491231002X", "CN-ID/110105491231002", "cn/id/110105 491231 002", "CN/身份证/11010519491231002X", "CN/居民身份证/110105491231002"},
+		{"11010519491231002X", "CN-ID/110105491231002", "cn/id/110105 491231 002", "CN/身份证/11010519491231002X", "CN/居民身份证/110105491231002",
+			"CN/二代身份证/11010519491231002X", "CN/01/11010519491231002X"},
+		{"BR/TAX-ID/123.456.789-09", "BR/TIN/12345678909"}, {"CN/中国护照/E12345678", "CN/P/E12345678"}, {"name/ZHAO/LIULI", "name/Liuli Zhao"},
 	},
 	risk.KindCompany: {
 		{"name/Northgale Co., Ltd.", "name/Northgale Company Limited", "name/NORTHGALE CO LIMITED"}, {"name/Northgale"}, {"name/Northgale Ltd", "name/Northgale Limited"},
@@ -55,7 +57,8 @@ var subjectsBySpelling = map[risk.Kind][][]string{
 		{`name/OOO "Vektral" Group`, "name/OOO Vektral Group", "name/OOO «Vektral» Group"},
 		{"name/Café S.à r.l.", "name/Cafe SARL", "name/Café Société à responsabilité limitée"},
 		{"name/示例（上海）有限公司", "name/示例 (上海) 有限责任公司"}, {"name/示例（上海）股份有限公司"}, {"name/TCL 示例", "name/TCL示例"},
-		{"91350100M000100Y43", "CN/统一社会信用代码/91350100M000100Y43", "CN/USCC/91350100M000100Y43"},
+		{"91350100M000100Y43", "CN/统一社会信用代码/91350100M000100Y43", "CN/USCC/91350100M000100Y43", "CN/TAX-ID/91350100M000100Y43"},
+		{"GB/COMPANIES HOUSE/01234567", "GB/REGISTRATION/01234567"}, {"GB/TAX-ID/01234567"},
 	},
 	risk.KindURL: {
 		{"https://a.example/pay", "http://a.example/pay", "http://a.example/pay/", "hxxp://a.example:80/pay", "hXXps://a.example/pay/?",
@@ -68,10 +71,11 @@ var subjectsBySpelling = map[risk.Kind][][]string{
 	risk.KindEmail: {
 		{"made.up@gmail.com", "madeup+shop@gmail.com", "M.adeup@googlemail.com", "madeup@gmail.com"}, {"made-up@gmail.com"},
 		{"made.up@outlook.com", "made.up+shop@outlook.com"}, {"madeup@outlook.com"}, {"made.up@firm.example"}, {"madeup@firm.example"},
-		{"madeup+shop@firm.example"}, {"madeup@qq.com"}, {"madeup+shop@qq.com"}, {"madeup@mail.gmail.com"},
+		{"madeup+shop@firm.example"}, {"madeup@qq.com"}, {"madeup+shop@qq.com"}, {"madeup@mail.gmail.com"}, {"made.up@protonmail.com", "madeup@proton.me"},
 	},
 	risk.KindDevice: {
-		{"6b1f0c52-77aa-4e0b-9d21-5c3e8a90b7d4", "6B1F0C5277AA4E0B9D215C3E8A90B7D4", "6b1f0c5277aa4e0b9d215c3e8a90b7d4", "(6B1F0C52-77AA-4E0B-9D21-5C3E8A90B7D4)"},
+		{"6b1f0c52-77aa-4e0b-9d21-5c3e8a90b7d4", "6B1F0C5277AA4E0B9D215C3E8A90B7D4", "6b1f0c5277aa4e0b9d215c3e8a90b7d4", "urn:uuid:6b1f0c52-77aa-4e0b-9d21-5c3e8a90b7d4",
+			"(6B1F0C52-77AA-4E0B-9D21-5C3E8A90B7D4)"},
 		{"00:1a:2b:3c:4d:5e", "001A2B3C4D5E", "001a.2b3c.4d5e"}, {"9F74D56D682E549C", "9f74d56d682e549c", "0x9F74D56D682E549C"},
 		{"12-3456789a", "12-3456789A"}, {"123-456789a"}, {"QmFzZTY0/aBcD", `"QmFzZTY0\/aBcD"`, "【QmFzZTY0/aBcD】"}, {"QmFzZTY0/AbCd"}, {"AbC-012"}, {"abc-012"},
 	},
@@ -80,7 +84,7 @@ var subjectsBySpelling = map[risk.Kind][][]string{
 		{"near:Alice1"}, {"near:alice1"},
 	},
 	risk.KindMerchant: {
-		{"0102/4711", "[0102/4711]", "【0102/4711】", "0102/4711,", "0102/4711；", `"0102\/4711"`, "0102/[4711]", "[b'0102/4711'],", "<0102/4711>"},
+		{"0102/4711", "[0102/4711]", "【0102/4711】", "0102/4711,", "0102/4711；", "0102/4711。", `"0102\/4711"`, "0102/[4711]", "[b'0102/4711'],", "<0102/4711>"},
 		{"0102/47,11"}, {"0102/4711(2)"}, {"嘉联/4711", `"\u5609\u8054\/4711"`},
 	},
 	risk.KindAccount:     {{"102/622202001234", "[102/6222 0200 1234]", `102\/622202001234;`}},

@@ -20,7 +20,7 @@ var lowerHex = func() (table [256]byte) {
 // appendPlainDevice appends a hexadecimal id in lower case. It omits the separators of a UUID, and those
 // between groups of equal length. Other separators may divide two numbers, as in 12-345678.
 func appendPlainDevice(dst []byte, value string) []byte {
-	id := value
+	id := strings.TrimPrefix(value, "urn:uuid:")
 	if len(id) > 2 && id[0] == '0' && id[1]|0x20 == 'x' {
 		id = id[2:]
 	}

@@ -10,10 +10,12 @@ type aliasRules struct {
 }
 
 var providersWithAliases = func() map[string]aliasRules {
-	google, proton := aliasRules{ignored: ".", domain: "gmail.com"}, aliasRules{ignored: ".-_"}
+	google, proton := aliasRules{ignored: ".", domain: "gmail.com"}, aliasRules{ignored: ".-_", domain: "proton.me"}
+	apple, yandex := aliasRules{domain: "icloud.com"}, aliasRules{domain: "yandex.ru"}
 	providers := map[string]aliasRules{"gmail.com": google, "googlemail.com": google,
 		"proton.me": proton, "protonmail.com": proton, "pm.me": proton,
-		"icloud.com": {}, "me.com": {}, "mac.com": {}, "fastmail.com": {}, "msn.com": {}, "yandex.ru": {}, "yandex.com": {}, "ya.ru": {}}
+		"icloud.com": apple, "me.com": apple, "mac.com": apple, "yandex.ru": yandex, "yandex.com": yandex, "ya.ru": yandex,
+		"fastmail.com": {}, "msn.com": {}}
 	for domain := range mailProviders {
 		if name, _, _ := strings.Cut(domain, "."); name == "outlook" || name == "hotmail" || name == "live" {
 			providers[domain] = aliasRules{}

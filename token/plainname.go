@@ -15,7 +15,7 @@ import (
 // appendPlainName appends the plain form of a name that is already folded to lower case.
 func appendPlainName(dst []byte, kind risk.Kind, name string) []byte {
 	var buffer [plainBufferBytes]byte
-	words := appendPlainWords(buffer[:0], name)
+	words := appendPlainWords(buffer[:0], kind, name)
 	if len(words) == 0 {
 		return dst
 	}
@@ -28,13 +28,13 @@ func appendPlainName(dst []byte, kind risk.Kind, name string) []byte {
 
 // appendPlainWords appends the words of a name with single spaces between them. Latin letters lose
 // their accents. Chinese characters form one word, whatever is written between them.
-func appendPlainWords(dst []byte, name string) []byte {
+func appendPlainWords(dst []byte, kind risk.Kind, name string) []byte {
 	previous, isAfterBreak := rune(0), false
 	for i, r := range name {
 		switch {
 		case r == '\'' || r == 'ʿ' || r == 'ʾ' || r >= utf8.RuneSelf && unicode.Is(unicode.Mn, r) && isLatin(previous):
 			continue
-		case isWordBreak(r):
+		case isWordBreak(r) || r == '/' && kind == risk.KindPerson: // cards and tickets have ZHAO/LIULI
 			isAfterBreak = true
 			continue
 		}

@@ -100,12 +100,10 @@ func respellEmail(raw string) (string, error) {
 	return local + "@" + lowerSharpS(raw[atSign+1:]), nil
 }
 
-var errDomainMark = &identifierError{"contains a bracket, a quotation mark or a comma", "enter only the domain name", "含有括号、引号或顿号，请仅填写域名"}
-
 // respellDomain refuses the marks that the normaliser would take for a part of an international name.
 func respellDomain(raw string) (string, error) {
 	if !isASCII(raw) && strings.ContainsFunc(raw, isMark) {
-		return "", errDomainMark
+		return "", errNameChar
 	}
 	return lowerSharpS(raw), nil
 }

@@ -131,6 +131,9 @@ func (s *Subject) setNormalForm(raw string, validate func(value string) error) e
 		if isScientificNotation(respelled) {
 			return errScientificNotation
 		}
+		if s.Kind == risk.KindPerson && lengthenChineseID(respelled) != respelled {
+			return errShortID
+		}
 		return err
 	}
 	if isScientificNotation(s.Value) {

@@ -78,13 +78,14 @@ func trimMarksOfParts(text string) string {
 // maxMarkLayers limits the work for a value that consists of marks.
 const maxMarkLayers = 8
 
-// trimMarks removes brackets, quotation marks, commas and semicolons from both ends of text.
+// trimMarks removes brackets, quotation marks, commas and semicolons from both ends of text, and a
+// Chinese full stop from its end.
 func trimMarks(text string) string {
 	for range maxMarkLayers {
 		if text == "" || isUnreserved(text[0]) && isUnreserved(text[len(text)-1]) {
 			break
 		}
-		inner := trimMarkLayer(strings.TrimFunc(text, isListSeparator))
+		inner := trimMarkLayer(strings.TrimSuffix(strings.TrimFunc(text, isListSeparator), "。"))
 		if inner == text {
 			break
 		}
