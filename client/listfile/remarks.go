@@ -32,6 +32,8 @@ var (
 	// remarkStart matches the typical opening words of a remark without a colon.
 	remarkStart = regexp.MustCompile(`^(?i:[注*※#]\s*[0-9]*[.、]?\s*\p{Han}.*[^0-9A-Za-z]|备注 .+|[0-9]+[.、]\s*\p{Han}.+|(?:以上|上述|本表|本名单|本清单|此表|仅供|内部资料|请).+` +
 		`|(?:generated|exported|printed|prepared|created|downloaded|approved|signed|reviewed|updated) (?:on|by|at|from) .+|(?:the|these|this|all|please|for internal) \w+ .+|confidential)$`)
+	// pageAddress matches the beginning of a URL.
+	pageAddress = regexp.MustCompile(`^[A-Za-z]+://`)
 	// framedText matches text between runs of dashes or similar marks, as in "--- internal ---".
 	framedText = regexp.MustCompile(`^#?[-=*_#~—]{2,}[^0-9]+[-=*_#~—]{2,}$`)
 	// labelAndText splits a remark at its colon into a label and a text.
@@ -64,7 +66,7 @@ func isRemarkRow(filledCells []string, isIdentifierTitle func(string) bool) bool
 
 // isRemarkText reports whether a cell reads like a remark rather than an identifier.
 func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
-	if isNumberOrID(cell) {
+	if isNumberOrID(cell) || prefixedValue.MatchString(cell) || pageAddress.MatchString(cell) {
 		return false
 	}
 	inner := strings.Trim(cell, "-=*_#~—<>()[]【】 ")
@@ -78,7 +80,7 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 	parts := labelAndText.FindStringSubmatch(cell)
 	switch {
 	case parts == nil:
-		return isChinese && strings.ContainsAny(cell, "。;!?")
+		return isChinese && strings.ContainsAny(cell, "。;!") // old systems write "?" for a rare character of a name
 	case remarkLabel.MatchString(parts[1]):
 		return !isIdentifierTitle(parts[1])
 	}

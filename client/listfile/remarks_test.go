@@ -29,3 +29,11 @@ func TestIsIDWithColonsRejectsRemarks(t *testing.T) {
 		t.Errorf("isIDWithColons accepted %d texts, want at least 500 and both examples", accepted)
 	}
 }
+
+func TestNameOrPageWithPunctuationIsNoRemark(t *testing.T) {
+	for _, cell := range []string{"name/艾力?买买", "name/东方：商贸有限公司", "name/张三；", "刘?华", "https://a.example/退款?备注:无"} {
+		if isRemarkRow([]string{normaliseRemark(cell)}, func(string) bool { return false }) {
+			t.Errorf("%s is skipped as a remark", cell)
+		}
+	}
+}
