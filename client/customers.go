@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // IdentifiersByToken maps tokens (keyed hashes) back to their identifiers. The map never leaves this
@@ -132,8 +133,8 @@ func sortedTokens(tokens []risk.TokenLookup) []risk.TokenLookup {
 // maxSubjects is the maximum number of subjects that a node watches.
 const maxSubjects = 2_000_000
 
-// eachSubject calls visit with the token and the text of each identifier. It returns an error if
-// the file has no identifiers, or more than a node can watch.
+// eachSubject calls visit with the token and the text of each identifier, and again with its plain token
+// if it has one. It returns an error if the file has no identifiers, or more than a node can watch.
 func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.TokenLookup, value string)) error {
 	col := subjectColumn(rows, kind)
 	return k.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
@@ -159,7 +160,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 		if row.Fault == "" && row.Cells[col] == "" {
 			continue
 		}
-		lookup, err := run.customerToken(rows, row, col)
+		subject, err := run.customerSubject(rows, row, col)
 		if err != nil {
 			rejectedCount++
 			reject(row.Line, err)
@@ -169,7 +170,10 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 			return bilingual.Errorf("文件：超过 %d 个主体，即节点可关注的上限，请减少",
 				"file: the file has more than %d subjects, the most that a node can watch; use a shorter list", maxSubjects)
 		}
-		visit(lookup, row)
+		visit(run.tokenOf(subject), row)
+		if plain := k.ring.PlainTokens(subject); plain != nil {
+			visit(plain[0], row)
+		}
 	}
 	if count == 0 && rejectedCount == 0 {
 		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: no %s identifiers were found; provide one identifier per line, or a table with a column of identifiers", kind)
@@ -177,12 +181,13 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 	return nil
 }
 
-// customerToken validates the identifier in column col as an import would, and returns its token.
-func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.TokenLookup, error) {
+// customerSubject validates the identifier in column col as an import would.
+func (run *importRun) customerSubject(rows *RowReader, row Row, col int) (token.Subject, error) {
 	if row.Fault != "" {
-		return risk.TokenLookup{}, row.Err()
+		return token.Subject{}, row.Err()
 	}
 	report := run.Template
+	report.isImported, report.cardWithoutLuhnErr = true, run.refusalOfCardsWithoutLuhn()
 	report.Value = row.Cells[col]
 	if chain := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "chain" }); chain >= 0 && report.Kind == risk.KindWallet {
 		report.chain = row.Cells[chain]
@@ -191,8 +196,5 @@ func (run *importRun) customerToken(rows *RowReader, row Row, col int) (risk.Tok
 	if err == nil {
 		err = run.refuseSpreadsheetRounding(s)
 	}
-	if err != nil {
-		return risk.TokenLookup{}, asFieldError(err)
-	}
-	return run.tokenOf(s), nil
+	return s, asFieldError(err)
 }

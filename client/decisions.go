@@ -14,7 +14,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // Decision returns the stored record of an earlier check.
@@ -59,7 +58,7 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 	if !ok {
 		return nil, fmt.Errorf("%s: unknown kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
-	s, err := token.Normalise(subjectType.kind, value)
+	s, err := normaliseListed(subjectType.kind, value)
 	if err != nil {
 		return nil, asFieldError(err)
 	}

@@ -186,8 +186,10 @@ func (b *ListingBody) validate() error {
 }
 
 // sameContent reports whether two reports are equal. Each is passed as its item and its encoded
-// body. The comparison ignores the expiry, the source date and the body's salt.
+// body. The comparison ignores the expiry, the source date and the body's salt. It also ignores a plain token
+// that only the earlier report a has, because a program of an earlier release cannot repeat that.
 func sameContent(a *Item, bodyA []byte, b *Item, bodyB []byte) bool {
 	var bufA, bufB [maxItemBytes]byte
-	return string(a.appendContent(bufA[:0])) == string(b.appendContent(bufB[:0])) && string(bodyA) == string(bodyB)
+	return string(a.appendContent(bufA[:0])) == string(b.appendContent(bufB[:0])) &&
+		(string(bodyA) == string(bodyB) || equalsWithoutPlainToken(bodyA, bodyB))
 }

@@ -40,6 +40,13 @@ func (b *Body) PlainToken() Token {
 	return Token(b.Data[start:])
 }
 
+// equalsWithoutPlainToken reports whether body has a plain token, and other is the same body without it.
+func equalsWithoutPlainToken(body, other []byte) bool {
+	const tokenEnd, plainEnd = 1 + len(Token{}), 1 + 2*len(Token{})
+	return len(body) >= plainEnd && len(other) >= tokenEnd && body[0] == plainBodyVersion && other[0] == codecVersion &&
+		string(body[1:tokenEnd]) == string(other[1:tokenEnd]) && string(body[plainEnd:]) == string(other[tokenEnd:])
+}
+
 // validatePlainToken refuses a new body with a plain token before protocol 9, just as a node of an earlier
 // release does. A range has no other spellings, so it cannot have such a token.
 func (s *stateMachine) validatePlainToken(scope Scope, body Body) error {

@@ -145,9 +145,9 @@ Spellings with different normal forms can still be one subject. They share a pla
 		fmt.Fprintf(page, "| %s | %s | `%s`, `%s` | %s |\n", doc.kind, doc.same, doc.pair[0], doc.pair[1], doc.differs)
 	}
 	page.WriteString(strings.ReplaceAll(`
-- From [protocol](upgrading.md#protocols) 9 on, a new listing, protection or exception has the tokens of both forms. ´risknet override list´ shows one line for each token. Change or remove an exception in the spelling in which you made it.
+- From [protocol](upgrading.md#protocols) 9 on, a new listing, protection, exception or watched subject has the tokens of both forms. ´risknet inbox watch´ counts both, and ´risknet override list´ shows a line for each. Change or remove such an exception in the spelling in which you made it, and with a current program.
 - An earlier listing has only its normal form. Other spellings find it if that is the plain form. To get the same for all, import the list again, which revises such listings.
-- A program of an earlier release looks up only the normal form, so it finds a listing in the spelling that was reported.
+- A program of an earlier release looks up only the normal form, so it finds a listing in the spelling that was reported. What it reports or revises has only that form.
 - Payments are counted by the normal form. A report that was lifted as an error is refused again only in its own normal form.
 
 **An identity number of 15 digits** is converted to 18 characters if its province and date exist. It needs the prefix ´CN-ID/´, or a column with a title such as 身份证号码 or ´id_number´.

@@ -47,6 +47,7 @@ func TestReleasedProgramFindsTheSpellingThatWasReported(t *testing.T) {
 		run(released, "1 accepted", "list", "import", "--kind", kind, "list.txt")
 		run("risknet", `"listed":true`, "check", "--subject", kind+"="+reported, "-o", "json")
 		run("risknet", "1 revised", "list", "import", "--kind", kind, "list.txt")
+		run(released, "1 unchanged", "list", "import", "--kind", kind, "list.txt")
 		run("risknet", "1 accepted", "list", "import", "--kind", kind, "--code", "12", "list.txt")
 		run("risknet", `"code":99`, "check", "--subject", kind+"="+other, "-o", "json")
 		run(released, `"code":12`, "check", "--subject", kind+"="+reported, "-o", "json")

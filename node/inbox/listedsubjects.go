@@ -40,7 +40,7 @@ type importedSubjects struct {
 func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
 	byImport, reader := map[*knownImport]*importedSubjects{}, k.state.Reader()
 	for key := range changedSubjects {
-		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+		listings, err := k.watchedListings(reader, view, key, now)
 		if err != nil {
 			return nil, err
 		}
@@ -91,6 +91,18 @@ func (k *Keeper) mergeIntoImportEntries(view *check.View, changedSubjects map[st
 		return mergedSubjects, err
 	}
 	return mergedSubjects, k.shared.Remove(obsoleteEntryIDs...)
+}
+
+// watchedListings returns the listings of a watched token. A subject may be watched under two tokens. A listing
+// that has both counts only for its first, so that it makes one entry.
+func (k *Keeper) watchedListings(reader *store.Reader, view *check.View, key store.Key, now int64) ([]risk.ListingDetail, error) {
+	listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.DeleteFunc(listings, func(detail risk.ListingDetail) bool {
+		_, isWatched := k.watched[store.Key{Kind: key.Kind, Token: detail.Body.Token}]
+		return isWatched && detail.Body.Token != key.Token
+	}), err
 }
 
 // findSoleImport returns the import that created all of a subject's current listings, along with
@@ -158,6 +170,9 @@ func (k *Keeper) rebuildImportSubjects(view *check.View, imp *knownImport) error
 			}
 			key := store.Key{Kind: detail.Listing.Item.Kind, Token: detail.Body.Token}
 			k.mu.Lock()
+			if _, isWatched := k.watched[key]; !isWatched {
+				key.Token = detail.Body.PlainToken
+			}
 			if _, isWatched := k.watched[key]; isWatched {
 				imp.subjects[key] = true
 			}
@@ -251,7 +266,7 @@ func (k *Keeper) isStillListed(view *check.View, imp *knownImport, now int64) (b
 		return k.hasOpenListings(view, imp)
 	}
 	for key := range imp.subjects {
-		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+		listings, err := k.watchedListings(reader, view, key, now)
 		if err != nil {
 			return false, err
 		}

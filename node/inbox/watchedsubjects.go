@@ -287,7 +287,7 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 		if mergedSubjects[key] {
 			continue
 		}
-		listings, _, err := reader.StandingAt(view.Version, key.Kind, key.Token, now)
+		listings, err := k.watchedListings(reader, view, key, now)
 		if err == nil {
 			var subjectEvents []event
 			subjectEvents, err = k.subjectEvents(view, key, epoch, listings, now)

@@ -13,7 +13,9 @@ import (
 // retired keys, so that old records can be matched.
 func (k *Keys) ExactTokens(kind risk.Kind, value string) ([]risk.TokenLookup, error) {
 	subject, err := token.Normalise(kind, value)
-	if err != nil {
+	if card, lacksLuhn := token.CardWithoutLuhn(value); lacksLuhn && kind == risk.KindCard {
+		subject = card
+	} else if err != nil {
 		return nil, err
 	}
 	var codes *token.Codes // maps an institution's aliases to its canonical code
