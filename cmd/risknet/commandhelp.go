@@ -42,6 +42,9 @@ func addCommands(root *cobra.Command) {
 		} else if role != "" {
 			groupVerbs(cmd, role)
 		}
+		if isChineseLocale() {
+			translateHelp(cmd, helpInChinese)
+		}
 		defaultHelp(cmd, args)
 	})
 }
