@@ -35,9 +35,11 @@ func isSpaceOrDash(r rune) bool {
 // normaliseCard returns the digits of a card number (ISO/IEC 7812-1), and verifies the Luhn digit
 // at the end.
 func normaliseCard(raw string) (string, error) {
-	number := removeGroupSeparators(norm.NFKC.String(raw))
+	number := raw
 	if !isDigits(number) {
-		return "", errCardChar
+		if number = removeGroupSeparators(norm.NFKC.String(raw)); !isDigits(number) {
+			return "", errCardChar
+		}
 	}
 	if len(number) < 12 || len(number) > 19 {
 		return "", errCardLen
@@ -115,4 +117,11 @@ func isCapital(c byte) bool { return 'A' <= c && c <= 'Z' }
 
 func isCountry(s string) bool { return len(s) == 2 && isCapital(s[0]) && isCapital(s[1]) }
 
-func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
+func isDigits(s string) bool {
+	for i := range len(s) {
+		if !isDigit(s[i]) {
+			return false
+		}
+	}
+	return s != ""
+}

@@ -45,6 +45,9 @@ func normalisePhone(raw string) (string, error) {
 // toInternationalForm returns the number as a + followed by ASCII digits. It removes separators,
 // replaces a leading 00 with +, and adds +86 to a Chinese mobile number without a country code.
 func toInternationalForm(raw string) (string, error) {
+	if len(raw) == 11 && raw[0] == '1' && raw[1] >= '3' && isDigits(raw) { // fast path: a Chinese mobile number
+		return "+86" + raw, nil
+	}
 	number := make([]byte, 0, 24)
 	for i, r := range raw {
 		switch {

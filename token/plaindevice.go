@@ -25,13 +25,17 @@ func appendPlainDevice(dst []byte, value string) []byte {
 		id = id[2:]
 	}
 	start := len(dst)
-	for i := range len(id) {
-		if c := id[i]; lowerHex[c] != 0 {
-			dst = append(dst, lowerHex[c])
+	dst = append(dst, id...)
+	end := start
+	for _, c := range dst[start:] {
+		if digit := lowerHex[c]; digit != 0 {
+			dst[end] = digit
+			end++
 		} else if c != '-' && c != ':' && c != '.' && c != ' ' {
 			return dst[:start]
 		}
 	}
+	dst = dst[:end]
 	switch digits := len(dst) - start; {
 	case digits < minHexDigits:
 		return dst[:start]

@@ -24,7 +24,8 @@ var wrappableKinds = [risk.Kinds]struct{ isWrappable, hasParts bool }{
 
 // recordUnwrapped sets s.unwrapped if raw has another normal form without the marks around it.
 func (s *Subject) recordUnwrapped(raw string) {
-	if !wrappableKinds[s.Kind].isWrappable {
+	kind := wrappableKinds[s.Kind]
+	if !kind.isWrappable || !kind.hasParts && hasPlainEnds(raw) && strings.IndexByte(raw, '\\') < 0 {
 		return
 	}
 	raw = TrimQuotationMarks(raw)
@@ -50,8 +51,9 @@ func unwrap(kind risk.Kind, raw string) string {
 	if !wrappableKinds[kind].hasParts {
 		return raw
 	}
-	for part := range strings.SplitSeq(raw, "/") {
-		if trimMarks(part) != part {
+	for rest := raw; rest != ""; {
+		var part string
+		if part, rest, _ = strings.Cut(rest, "/"); trimMarks(part) != part {
 			return trimMarksOfParts(raw)
 		}
 	}
@@ -82,7 +84,7 @@ const maxMarkLayers = 8
 // Chinese full stop from its end.
 func trimMarks(text string) string {
 	for range maxMarkLayers {
-		if text == "" || isUnreserved(text[0]) && isUnreserved(text[len(text)-1]) {
+		if text == "" || hasPlainEnds(text) {
 			break
 		}
 		inner := trimMarkLayer(strings.TrimSuffix(strings.TrimFunc(text, isListSeparator), "。"))
@@ -110,6 +112,11 @@ func trimMarkLayer(text string) string {
 	}
 	return text
 }
+
+// hasPlainEnds reports whether text, which is not empty, begins and ends with an ASCII letter or digit.
+func hasPlainEnds(text string) bool { return isAlphanumeric(text[0]) && isAlphanumeric(text[len(text)-1]) }
+
+func isAlphanumeric(c byte) bool { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' }
 
 func isMark(r rune) bool {
 	return isListSeparator(r) || isOpeningBracket(r) || isClosingBracket(r) || isQuotationMark(r)
