@@ -93,7 +93,7 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 	case reason == LiftWrongReport && l.Reporter == s.cmd.Author && s.net.Protocol >= firstProtocolWithExpiringErrors:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
-		r.chargeTakenBack(l, s.now)
+		r.chargeTakenBack(l, l.Disputed(), s.now)
 	case reason == LiftWrongReport && isEarly:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
@@ -139,7 +139,7 @@ func (s *stateMachine) countUndone(l *Listing, isAbuse bool) {
 	case isAbuse: // countAbuse charges it
 		r.subtractReport(l)
 	default:
-		r.chargeTakenBack(l, s.now)
+		r.chargeTakenBack(l, l.Disputed() && l.Reporter == s.cmd.Author, s.now)
 	}
 }
 

@@ -12,15 +12,15 @@ import "slices"
 func (r Reputation) AfterTakingBack(l *Listing, now int64) Reputation {
 	r = r.At(now)
 	if !l.IsMerchantLink() {
-		r.chargeTakenBack(l, now)
+		r.chargeTakenBack(l, l.Disputed(), now)
 	}
 	return r
 }
 
-// chargeTakenBack charges a report that was undone, or that its reporter lifted as an error. If a
-// complaint about the report is open, the import counts as one lost complaint instead. Otherwise an
+// chargeTakenBack charges a report that was undone, or that its reporter lifted as an error. If the reporter
+// thereby concedes an open complaint, the import counts as one lost complaint instead. Otherwise an
 // undo would be a cheap way out of every complaint.
-func (r *Reputation) chargeTakenBack(l *Listing, now int64) {
+func (r *Reputation) chargeTakenBack(l *Listing, isConceded bool, now int64) {
 	list := r.penalties.decode()
 	i := findPenaltyOfImport(list, l.ReportedAt)
 	if i < 0 {
@@ -31,7 +31,7 @@ func (r *Reputation) chargeTakenBack(l *Listing, now int64) {
 		p.kind, p.errors, p.until = penaltyImport, 1, now+takenBackImportMillis
 	}
 	p.first, p.last = min(p.first, l.ReportedAt), max(p.last, l.ReportedAt)
-	losesComplaint := l.Disputed() && p.kind != penaltyDisputedImport
+	losesComplaint := isConceded && p.kind != penaltyDisputedImport
 	if losesComplaint {
 		p.kind, p.errors = penaltyDisputedImport, 0
 	}
