@@ -137,7 +137,7 @@ func TestReadErrorIsNotTreatedAsEOF(t *testing.T) {
 // FuzzRows checks that reading ends for any file, that line numbers rise, and that a record has a fault or a cell
 // for each column.
 func FuzzRows(f *testing.F) {
-	for _, seed := range []string{"value,note\na1,x\n合计,2\n\nnote,level\nb,1\n注：完,\n", "a,payer,\nlevel,value,note\n总数,总额\n1,2\n", "v,n\na,\"b\nc\"\n", "\"", "v,n\n\"\"\"\n,\n", `{"v":1}`, "1.2.3.4\t5\n", "\xef\xbb\xbf#\n\r\n"} {
+	for _, seed := range []string{"value,note\na1,x\n合计,2\n\nnote,level\nb,1\n注：完,\n", "a,payer,\nlevel,value,note\n总数,总额\n1,2\n", "v,n\na,\"b\nc\"\n", "\"", "v,n\n\"\"\"\n,\n", `{"v":1}`, "1.2.3.4\t5\n", "\xef\xbb\xbf#\n\r\n", "\r0"} {
 		f.Add(seed)
 	}
 	formats := []client.Format{client.FormatValues, client.FormatCSV, client.FormatNDJSON, client.FormatIPsum}
@@ -147,7 +147,7 @@ func FuzzRows(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			last, lines := 0, strings.Count(text, "\n")+1
+			last, lines := 0, strings.Count(text, "\n")+strings.Count(text, "\r")+1
 			for {
 				row, err := r.Next()
 				if errors.Is(err, io.EOF) {

@@ -93,7 +93,7 @@ func parseCellName(name string) (column, row int) {
 		case c == '$':
 		default:
 			row, err := strconv.Atoi(strings.TrimPrefix(name[i:], "$"))
-			if err != nil || row > maxSheetRows {
+			if err != nil || column < 0 || row < 1 || row > maxSheetRows {
 				return -1, 0
 			}
 			return column, row

@@ -83,6 +83,7 @@ func FuzzWorkbook(f *testing.F) {
 	f.Add(`<row r="1">`+textCellXML("A1", "ip")+textCellXML("B1", "note")+`</row><row r="3">`+textCellXML("A3", "192.0.2.1")+`<c r="B3" s="1"><v>46387.5</v></c></row>`, `<mergeCells><mergeCell ref="B3:B4"/></mergeCells>`, `<numFmt numFmtId="164" formatCode="yyyy\-m;@"/><cellXfs><xf/><xf numFmtId="164"/></cellXfs>`)
 	f.Add(`<row><c t="s"><v>0</v></c></row><row r="1048576"><c r="XFD1048576" t="b"><v>1</v></c></row>`, `<mergeCell ref="A1:XFD1048576"/>`, `<cellXfs><xf numFmtId="9999999999"/></cellXfs>`)
 	f.Add(`<row r="0"><c r="A0"><f/></c><c r="ZZZ1"><v>1E999</v></c></row>`, `</x>`, `<numFmt formatCode="&quot;"/>`)
+	f.Add(`<row r="1">`+textCellXML("1", "ip")+textCellXML("B-1", "note")+`</row>`, `<mergeCell ref="1:2"/>`, "")
 	f.Fuzz(func(t *testing.T, rows, afterRows, styles string) {
 		// pack would expand hugePlaceholder to 128 MiB of text, which is too slow for fuzzing.
 		if len(rows) > 1<<16 || strings.Contains(rows+afterRows+styles, hugePlaceholder) {
