@@ -37,6 +37,7 @@ type order struct {
 	amount, paidOut, returned int64
 	isDelivered               bool
 	wasChangedInCut           bool
+	hadConflictEntry          [2]bool // by node; the entry itself is deleted after 180 days
 }
 
 func (a *accounts) recordFinding(merchants ...merchant) {

@@ -155,7 +155,8 @@ func (g *game) compareOrder(side int, o *order, shown *apiv1.EscrowOrder) error 
 	// Two nodes that are cut off from each other cannot prevent that money leaves twice, but they must say so.
 	case o.wasChangedInCut && shown.Excess > 0 && shown.PaidOut+shown.Returned+shown.Excess == moved:
 		return nil
-	case o.wasChangedInCut && g.hasConflictEntry(side, o):
+	case o.wasChangedInCut && (o.hadConflictEntry[side] || g.hasConflictEntry(side, o)):
+		o.hadConflictEntry[side] = true
 		return nil
 	}
 	return fmt.Errorf("%d fen were paid out and %d returned, but the node shows %v", o.paidOut, o.returned, shown)
