@@ -153,7 +153,7 @@ func TestChineseFormErrorsUseFieldLabels(t *testing.T) {
 		fields  []string
 		wantErr string
 	}{
-		{[]string{"kind", "card", "value", "6222021234567800999"}, "银行卡：校验位不正确，请核对卡号"},
+		{[]string{"kind", "card", "value", "4111111111111112"}, "银行卡：校验位不正确，请核对卡号"},
 		{[]string{"kind", "ip", "value", "203.0.113.9", "amount_decimal", "3"}, "填写金额时必须填写币种"},
 		{[]string{"kind", "ip", "value", "203.0.113.9", "country", "中国"}, "受理国家或地区：&#34;中国&#34; 不是两位国家或地区代码，例如 CN"},
 		{[]string{"transaction_id", "T-1"}, "请打开“决策记录”"},

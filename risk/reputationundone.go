@@ -102,8 +102,9 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 		r := s.recordLoss(l.Reporter, LostByError)
 		r.Errors++
 		s.cancelConfirmation(l)
-		if s.net.Protocol >= firstProtocolWithExpiringErrors {
-			r.subtractReport(l)
+		if s.net.Protocol >= firstProtocolWithExpiringErrors && l.Item.Origin.Kind == OriginOwn {
+			// A report from before protocol 8 was good without a confirmation. As after an undo, it no longer is.
+			r.UnconfirmedReports = max(r.UnconfirmedReports, 1)
 		}
 	case isEarly:
 		s.countEarlyWithdrawal(l)
