@@ -114,7 +114,9 @@ func trimMarkLayer(text string) string {
 }
 
 // hasPlainEnds reports whether text, which is not empty, begins and ends with an ASCII letter or digit.
-func hasPlainEnds(text string) bool { return isAlphanumeric(text[0]) && isAlphanumeric(text[len(text)-1]) }
+func hasPlainEnds(text string) bool {
+	return isAlphanumeric(text[0]) && isAlphanumeric(text[len(text)-1])
+}
 
 func isAlphanumeric(c byte) bool { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' }
 
