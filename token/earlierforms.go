@@ -83,15 +83,29 @@ func appendEarlierForms(dst []string, s *Subject) []string {
 }
 
 func appendDeviceSpellings(dst []string, value string) []string {
-	switch {
-	case len(value) == 36 && isUUID(value):
-		return append(dst, strings.ToUpper(value))
-	case len(value) == 17 && isSeparatedHex(value, ":", 2, 5, 8, 11, 14):
-		dashed := strings.ReplaceAll(value, ":", "-")
-		return append(dst, strings.ToUpper(value), dashed, strings.ToUpper(dashed))
-	default:
+	if len(value) != 17 || !isSeparatedHex(value, ":", 2, 5, 8, 11, 14) {
 		return dst
 	}
+	dashed := strings.ReplaceAll(value, ":", "-")
+	return append(dst, strings.ToUpper(value), dashed, strings.ToUpper(dashed))
+}
+
+const uuidBytes = 36
+
+// appendUpperUUIDTokens appends the tokens of a UUID in capitals, which is its only earlier form. Most
+// devices have a UUID, so this avoids the allocation of appendEarlierForms.
+func (r *Keyring) appendUpperUUIDTokens(dst []risk.TokenLookup, s *Subject) []risk.TokenLookup {
+	if !isUUID(s.Value) {
+		return dst
+	}
+	var upper [uuidBytes]byte
+	for i := range upper {
+		upper[i] = pairBytes[s.Value[i]]
+	}
+	if string(upper[:]) == s.Value || string(upper[:]) == s.Former {
+		return dst
+	}
+	return appendTokens(r, dst, s.Kind, risk.Scope{}, upper[:])
 }
 
 // A name of up to maxPermutedWords words is looked up in every word order.

@@ -198,6 +198,9 @@ func (r *Keyring) appendNormalTokens(dst []risk.TokenLookup, s *Subject, inUse *
 	if !hasEarlierForms[s.Kind] {
 		return dst
 	}
+	if s.Kind == risk.KindDevice && len(s.Value) == uuidBytes {
+		return r.appendUpperUUIDTokens(dst, s)
+	}
 	var buffer [8]string
 	for _, value := range appendEarlierForms(buffer[:0], s) {
 		if value != s.Value && value != s.Former && r.codes.Canonical(s.Kind, value) == value {

@@ -172,7 +172,13 @@ func respellDevice(raw string) (string, error) {
 	return refuseQuotationMarks(raw)
 }
 
-func isUUID(s string) bool { return isSeparatedHex(s, "-", 8, 13, 18, 23) }
+func isUUID(s string) bool {
+	digits := 0
+	for i := range len(s) {
+		digits += int(min(lowerHex[s[i]], 1))
+	}
+	return len(s) == uuidBytes && digits == 32 && s[8] == '-' && s[13] == '-' && s[18] == '-' && s[23] == '-'
+}
 
 // isSeparatedHex reports whether a text consists of hex digits, except for a separator at each of
 // the given indexes.
