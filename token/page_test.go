@@ -148,7 +148,7 @@ Spellings with different normal forms can still be one subject. They share a pla
 - From [protocol](upgrading.md#protocols) 9 on, a new listing, protection, exception or watched subject has the tokens of both forms. ´risknet inbox watch´ counts both, and ´risknet override list´ shows a line for each. Change or remove such an exception in the spelling in which you made it, and with a current program.
 - An earlier listing has only its normal form. Other spellings find it if that is the plain form. To get the same for all, import the list again, which revises such listings.
 - A program of an earlier release looks up only the normal form, so it finds a listing in the spelling that was reported. What it reports or revises has only that form.
-- Payments are counted by the normal form. A report that was lifted as an error is refused again only in its own normal form.
+- Payments are counted by the normal form. A suspension, or a lift as an error, does not stop a new report in a spelling with another normal form.
 
 **An identity number of 15 digits** is converted to 18 characters if its province and date exist. It needs the prefix ´CN-ID/´, or a column with a title such as 身份证号码 or ´id_number´.
 
