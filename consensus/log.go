@@ -87,8 +87,8 @@ func openLogInLockedDir(dir string, logger *raftLogger, verify func(raft.LogStor
 	if err != nil {
 		return nil, err
 	}
-	files := codecSegmentFiler{segment.NewFiler(dir, logFS)}
 	meta := &metaStore{fileSystem: logFS, acknowledgedIndex: mark.last}
+	files := rotationFiler{codecSegmentFiler{segment.NewFiler(dir, logFS)}, &meta.rotation}
 	log, err := wal.Open(dir, wal.WithLogger(logger), wal.WithCodec(codec{}), wal.WithSegmentFiler(files),
 		wal.WithMetaStore(meta), wal.WithSegmentSize(segmentSize))
 	if err != nil {

@@ -34,6 +34,7 @@ type metaStore struct {
 	fileSystem        types.VFS // used to read and repair the last segments
 	acknowledgedIndex uint64    // the log must extend at least to this index; see markedLog
 	dir               string
+	rotation          rotation
 
 	mu              sync.Mutex
 	cachedContent   metaContent
@@ -182,13 +183,17 @@ func (m *metaStore) rotate(full types.SegmentInfo) error {
 }
 
 // CommitState stores the list of segments, and sets each segment's codec to codecID. See
-// codecSegmentFiler for the reason.
+// codecSegmentFiler for the reason. It also adds the index that a truncated segment lacks.
 func (m *metaStore) CommitState(state types.PersistentState) error {
+	m.rotation.release()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	state.Segments = slices.Clone(state.Segments)
 	for i := range state.Segments {
 		state.Segments[i].Codec = codecID
+		if err := m.addMissingIndex(&state.Segments[i]); err != nil {
+			return err
+		}
 	}
 	return m.write(metaContent{Log: state, Stable: m.cachedContent.Stable})
 }
