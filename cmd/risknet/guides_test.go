@@ -46,13 +46,13 @@ func releasedBinary(t *testing.T) string {
 	if err := exec.Command("git", "cat-file", "-e", lastRelease+"^{commit}").Run(); err != nil {
 		t.Skipf("commit %s is not in the git history, and RISKNET_RELEASED is not set", lastRelease)
 	}
-	dir := t.TempDir()
-	build := exec.Command("bash", "-euo", "pipefail", "-c", `git -C "$(git rev-parse --show-toplevel)" archive "$1" | tar -x -C "$2"
-		go build -C "$2" -buildvcs=false -o "$2/risknet-released" ./cmd/risknet`, "build", lastRelease, dir)
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", lastRelease, err, out)
+	program := filepath.Join(t.TempDir(), "risknet-released")
+	out, err := exec.Command("../../.ci/build-release", lastRelease, program).CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil {
+		t.Fatalf("build %s: %v", lastRelease, err)
 	}
-	return filepath.Join(dir, "risknet-released")
+	return program
 }
 
 // TestSigningGuide runs the commands in docs/signing.md, in which two people sign a command in

@@ -46,8 +46,7 @@ func buildReleases(ctx context.Context, r *rig, _ *networkOptions) (func(), erro
 	cleanup := func() { _ = os.RemoveAll(r.releasesDir) }
 	for commit := range protocolByRelease {
 		build := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c",
-			`mkdir -p "$1/src-$2" && git -C "$(git rev-parse --show-toplevel)" archive "$2" | tar -x -C "$1/src-$2"
-			go build -C "$1/src-$2" -buildvcs=false -o "$1/$2" ./cmd/risknet`, "build", r.releasesDir, commit)
+			`"$(git rev-parse --show-toplevel)/.ci/build-release" "$2" "$1/$2"`, "build", r.releasesDir, commit)
 		if text, err := build.CombinedOutput(); err != nil {
 			return cleanup, fmt.Errorf("build %s: %w: %s", commit, err, text)
 		}
