@@ -235,6 +235,9 @@ func (n *Node) Run(ctx context.Context) (err error) {
 		err = errors.Join(err, n.features.flush(n.simulateKill.Load()), n.rules.brake.Finish(n.simulateKill.Load()), n.close())
 	}()
 	group, ctx := errgroup.WithContext(ctx)
+	if alarm := n.creds.CheckIssuer(); alarm != nil { // first, so that the log says why callers are refused
+		n.features.env.Log.Error("alarm", "error", alarm)
+	}
 	group.Go(func() error { return n.serveAPI(ctx) })
 	group.Go(func() error { return n.serveHTTP(ctx) })
 	group.Go(func() error { return n.serveRedis(ctx) })

@@ -46,9 +46,6 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var group errgroup.Group
 	group.Go(func() error { return checks.run(ctx) })
 	certReloader, expiryReminder := &reloader{}, &reminder{}
-	if alarm := k.creds.CheckIssuer(); alarm != nil {
-		k.Log.Error("alarm", "error", alarm)
-	}
 	for {
 		if certReloader.reload(k) {
 			checks.restart()
