@@ -91,7 +91,7 @@ var rooms = map[string][]string{
 	"client/sealed":          {},
 	"ask":                    {"settings", "internal/durable", "internal/identity"},
 	"explain":                {"api/v1", "escrow", "risk", "rules", "client", "internal/wallclock"},
-	"fields":                 {"api/v1", "escrow", "client", "client/listfile", "explain", "figures", "internal/bilingual", "partner", "risk", "internal/wallclock"},
+	"fields":                 {"api/v1", "escrow", "client", "client/listfile", "explain", "figures", "partner", "risk", "internal/wallclock"},
 	"enrol":                  {"api/v1", "risk", "node", "client", "internal/durable"},
 	"audit":                  {"api/v1", "risk", "token", "rules", "ledger", "store", "check", "node", "client", "partner", "internal/durable", "internal/wallclock"},
 	"audit/outsider":         {},
@@ -101,8 +101,8 @@ var rooms = map[string][]string{
 	"testnet/bugs":           {},
 	"testnet/chaos":          {"api/v1", "risk", "token", "rules/industry", "node", "client", "testnet", "fault"},
 	"testnet/frozen":         {"api/v1", "risk", "client", "internal/frozensums"},
-	"console":                {"api/v1", "escrow", "figures", "figures/workbook", "risk", "rules", "client", "client/listfile", "client/mask", "explain", "fields", "audit", "partner", "textform", "internal/wallclock", "internal/ownwrites"},
-	"cmd/risknet":            {"internal/tally", "api/v1", "escrow", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock", "internal/ownwrites", "internal/backup", "internal/i18n"},
+	"console":                {"internal/alarmtext", "api/v1", "escrow", "figures", "figures/workbook", "risk", "rules", "client", "client/listfile", "client/mask", "explain", "fields", "audit", "partner", "textform", "internal/wallclock", "internal/ownwrites"},
+	"cmd/risknet":            {"internal/alarmtext", "internal/tally", "api/v1", "escrow", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock", "internal/ownwrites", "internal/backup"},
 	"bench/compare":          {"api/v1", "client", "risk"},
 	"bench/peers":            {"risk", "check", "client"},
 	"bench/growth":           {"consensus", "node"},
@@ -115,10 +115,12 @@ var rooms = map[string][]string{
 	"examples/iso8583":       {"ask"},
 	"":                       {},
 
+	"internal/alarmtext":  {},
 	"internal/await":      {},
 	"internal/ownwrites":  {"api/v1"},
 	"internal/backup":     {"api/v1", "internal/durable"},
-	"internal/bilingual":  {},
+	"internal/problem":    {},
+	"internal/rpcerror":   {},
 	"internal/i18n":       {},
 	"internal/blame":      {"risk"},
 	"internal/durable":    {},
@@ -143,8 +145,8 @@ var rooms = map[string][]string{
 	"released/freeze": {"internal/frozensums"},
 }
 
-// everywhere may be imported by each package: errors are made in all of them.
-const everywhere = "internal/bilingual"
+// everywhere may be imported by each package: errors and texts are made in all of them.
+var everywhere = []string{"internal/problem", "internal/i18n", "internal/rpcerror"}
 
 // libraries says which packages alone may import a library.
 var libraries = map[string][]string{
@@ -153,7 +155,7 @@ var libraries = map[string][]string{
 	"cel.dev/cel-go":                      {"rules", "bench/peers"},
 	"github.com/bits-and-blooms/":         {"check"},
 	"golang.org/x/mod/sumdb":              {"ledger", "audit/outsider"},
-	"google.golang.org/grpc":              {"api/v1", "node", "node/answers", "node/brake", "node/cluster", "node/env", "node/escrows", "node/exceptions", "node/closeddays", "node/ledgerhttp", "node/partners", "node/complaints", "node/inbox", "node/drafts", "node/hubcall", "node/imports", "node/shared", "node/links", "node/lookback", "node/permits", "node/registry", "node/serving", "node/trials", "node/usual", "node/wire", "node/connect", "node/internal/backups", "node/internal/losses", "client", "bench/compare", "node/internal/siblings", "internal/ownwrites"},
+	"google.golang.org/grpc":              {"internal/rpcerror", "api/v1", "node", "node/answers", "node/brake", "node/cluster", "node/env", "node/escrows", "node/exceptions", "node/closeddays", "node/ledgerhttp", "node/partners", "node/complaints", "node/inbox", "node/drafts", "node/hubcall", "node/imports", "node/shared", "node/links", "node/lookback", "node/permits", "node/registry", "node/serving", "node/trials", "node/usual", "node/wire", "node/connect", "node/internal/backups", "node/internal/losses", "client", "bench/compare", "node/internal/siblings", "internal/ownwrites"},
 	"github.com/prometheus/client_golang": {"node", "node/alarms", "node/serving"},
 	"github.com/spf13/cobra":              {"cmd/risknet"},
 	"github.com/nyaruka/phonenumbers":     {"token"},
@@ -250,7 +252,7 @@ func TestRoomsImportOnlyWhatTheTableAllows(t *testing.T) {
 		}
 		for _, spec := range s.file.Imports {
 			path, _ := strconv.Unquote(spec.Path.Value)
-			if other, ours := strings.CutPrefix(path, module); ours && other != s.packageDir && other != everywhere && !slices.Contains(allowed, other) && !s.test {
+			if other, ours := strings.CutPrefix(path, module); ours && other != s.packageDir && !slices.Contains(everywhere, other) && !slices.Contains(allowed, other) && !s.test {
 				t.Errorf("%s: package %q may not import %q", s.path, s.packageDir, other)
 			}
 			for library, owners := range libraries {

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Config specifies the nodes to query and the client's credentials.
@@ -54,7 +54,7 @@ const (
 var (
 	// ErrNoAnswer is wrapped by the error returned when no node answers in time. Other errors, such
 	// as an invalid or unauthorized request, are returned without retrying.
-	ErrNoAnswer error = bilingual.Errorf("没有节点作出应答", "no node has answered")
+	ErrNoAnswer error = problem.Errorf("no node has answered")
 	// ErrClosed is returned for requests made after [Client.Close].
 	ErrClosed = errors.New("ask: the client was closed")
 )
@@ -76,16 +76,16 @@ type Client struct {
 // New returns a client for the given nodes. [Open] reads them from a profile instead.
 func New(config Config) (*Client, error) {
 	if len(config.Nodes) == 0 {
-		return nil, bilingual.Errorf("缺少节点地址：请填写本机构节点的 listen.http 地址（主机:端口）", "nodes: no address was specified; use your node's listen.http address (host:port)")
+		return nil, problem.Errorf("nodes: no address was specified; use your node's listen.http address (host:port)")
 	}
 	for _, address := range config.Nodes {
 		if _, _, err := net.SplitHostPort(address); err != nil {
-			return nil, bilingual.Errorf("节点地址 %q 有误，请按 主机:端口 填写", "nodes: %q is not host:port", address)
+			return nil, problem.Errorf("nodes: %q is not host:port", address)
 		}
 	}
 	for _, file := range []struct{ key, path string }{{"ca", config.CA}, {"certificate", config.Certificate}, {"key", config.Key}} {
 		if file.path == "" {
-			return nil, bilingual.Errorf("缺少 %s：请填写 PEM 文件的路径", "%s: the path of a PEM file is required", file.key)
+			return nil, problem.Errorf("%s: the path of a PEM file is required", file.key)
 		}
 	}
 	files, err := identity.OpenOwnFiles(identity.Files{CA: config.CA, Certificate: config.Certificate, Key: config.Key})
@@ -116,12 +116,11 @@ func institutionName(files *identity.ClientTLSFiles, configured string) (string,
 	id, _ := identity.FromCertificate(files.Current().Certificate.Leaf)
 	switch {
 	case id.Institution == "" && configured == "":
-		return "", bilingual.Errorf("缺少机构名称：证书 %s 中没有机构名称，请填写 institution", "institution: a name is required, because the certificate %s does not contain one; specify your institution's name", files.Certificate)
+		return "", problem.Errorf("institution: a name is required, because the certificate %s does not contain one; specify your institution's name", files.Certificate)
 	case id.Institution == "":
 		return configured, nil
 	case configured != "" && configured != id.Institution:
-		return "", bilingual.Errorf("证书 %[2]s 属于机构 %[3]q，而不是 %[1]q：请更正机构名称或更换证书",
-			"institution: the configured name is %q, but the certificate %s belongs to %q; correct the name or use another certificate", configured, files.Certificate, id.Institution)
+		return "", problem.Errorf("institution: the configured name is %q, but the certificate %s belongs to %q; correct the name or use another certificate", configured, files.Certificate, id.Institution)
 	}
 	return id.Institution, nil
 }

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const staleAnswer = `{"advice":"step_up","stale":true,"ageMs":"40000"}`
@@ -110,7 +110,7 @@ func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 				if !errors.Is(err, ErrNoAnswer) || !strings.Contains(err.Error(), c.want) || answer.Authorize() || elapsed != 0 {
 					t.Errorf("%+v, %v after %s; want %q at once", answer, err, elapsed, c.want)
 				}
-				if chinese := bilingual.Chinese(err); !strings.HasPrefix(chinese, "没有节点作出应答：") || len(chinese) < 60 {
+				if chinese := problem.Chinese(err); !strings.HasPrefix(chinese, "没有节点作出应答：") || len(chinese) < 60 {
 					t.Errorf("in Chinese: %q", chinese)
 				}
 				if len(n.callerCerts) > 0 {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // nodeError is a failure of one node. Another node may still be able to answer.
@@ -38,7 +38,7 @@ func (e *noAnswerError) Error() string {
 
 // Chinese returns the Chinese message, including those node errors that have a translation.
 func (e *noAnswerError) Chinese() string {
-	return strings.TrimSuffix(bilingual.Chinese(ErrNoAnswer)+"："+bilingual.Chinese(errors.Join(e.nodeErrors...)), "：")
+	return strings.TrimSuffix(problem.Chinese(ErrNoAnswer)+"："+problem.Chinese(errors.Join(e.nodeErrors...)), "：")
 }
 
 func (e *noAnswerError) Unwrap() []error { return append([]error{ErrNoAnswer}, e.nodeErrors...) }
@@ -61,14 +61,13 @@ func (n *node) transportError(err error) error {
 		return nodeErr
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		return &nodeError{state: unreachable, error: bilingual.Errorf("节点 %s 未在时限内作出应答", "%s did not answer in time", n.address)}
+		return &nodeError{state: unreachable, error: problem.Errorf("%s did not answer in time", n.address)}
 	}
 	explainedErr := identity.ExplainHandshake(n.tlsConfig(), n.client.files.Certificate, n.address, err)
-	if bilingual.Chinese(explainedErr) != "" { // only certificate problems have a translation
+	if !errors.Is(err, explainedErr) { // only certificate problems are reworded
 		return &nodeError{error: explainedErr, state: unreachable, retryAfter: noRetry}
 	}
-	return &nodeError{state: unreachable, error: bilingual.Errorf("节点 %s 未作出应答（%v）：请确认节点正在运行，且该地址为 listen.http 而不是 listen.api",
-		"no answer from %s (%w); check that the node is running and that you are using its listen.http address, not listen.api", n.address, err)}
+	return &nodeError{state: unreachable, error: problem.Errorf("no answer from %s (%w); check that the node is running and that you are using its listen.http address, not listen.api", n.address, err)}
 }
 
 // protocolError is an error response in the Connect RPC protocol.
@@ -110,14 +109,13 @@ func (n *node) responseError(status int, body []byte) error {
 		if status == http.StatusServiceUnavailable { // /readyz responds in plain text
 			return &nodeError{state: unready, error: fmt.Errorf("%s: %s", n.address, strings.TrimSpace(string(body)))}
 		}
-		return &nodeError{state: unready, retryAfter: noRetry, error: bilingual.Errorf("%s 返回了 HTTP %d：请核对 listen.http 地址，并升级旧版本的节点",
-			"%s responded with HTTP %d; check that this is a node's listen.http address, and upgrade the node if it is older than this program", n.address, status)}
+		return &nodeError{state: unready, retryAfter: noRetry, error: problem.Errorf("%s responded with HTTP %d; check that this is a node's listen.http address, and upgrade the node if it is older than this program", n.address, status)}
 	}
 	switch protoErr.Code {
 	case "resource_exhausted":
-		return &nodeError{error: fmt.Errorf("%s is busy: %w", n.address, protoErr), state: ready, retryAfter: protoErr.retryAfter()}
+		return &nodeError{error: problem.Errorf("%s is busy: %w", n.address, protoErr), state: ready, retryAfter: protoErr.retryAfter()}
 	case "unavailable", "deadline_exceeded", "aborted":
-		return &nodeError{error: fmt.Errorf("%s cannot answer: %w", n.address, protoErr), state: unready}
+		return &nodeError{error: problem.Errorf("%s cannot answer: %w", n.address, protoErr), state: unready}
 	}
 	return protoErr
 }

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const (
@@ -139,8 +139,7 @@ func (n *node) send(ctx context.Context, remainingNodes int, method string, requ
 		return false, err
 	}
 	if isAnswerFresh, err = handle(data); err != nil {
-		return false, &nodeError{error: bilingual.Errorf("%s 的应答无法读取（%v）：请核对 listen.http 地址",
-			"failed to parse the response from %s (%w); check that this is a node's listen.http address", n.address, err), state: unready, retryAfter: noRetry}
+		return false, &nodeError{error: problem.Errorf("failed to parse the response from %s (%w); check that this is a node's listen.http address", n.address, err), state: unready, retryAfter: noRetry}
 	}
 	return isAnswerFresh, nil
 }
@@ -163,7 +162,7 @@ func (n *node) waitForSlot(ctx context.Context, remainingNodes int) error {
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	return &nodeError{state: ready, error: bilingual.Errorf("向节点 %s 同时提出的查询过多", "too many concurrent requests to %s", n.address)}
+	return &nodeError{state: ready, error: problem.Errorf("too many concurrent requests to %s", n.address)}
 }
 
 // probeState queries the node's readiness endpoint.

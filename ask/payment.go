@@ -2,9 +2,10 @@ package ask
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 	"unicode/utf8"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Payment describes a payment to be checked. Rules ignore fields that are left empty. See
@@ -92,7 +93,7 @@ func (p *Payment) encode() ([]byte, error) {
 		{"country", p.Country}, {"payer country", p.PayerCountry}, {"phase", p.Phase}, {"purpose", p.Purpose},
 	} {
 		if !utf8.ValidString(field.text) {
-			return nil, fmt.Errorf("%s: %q is not UTF-8; convert the value to UTF-8", field.name, field.text)
+			return nil, problem.Errorf("%s: %q is not UTF-8; convert the value to UTF-8", field.name, field.text)
 		}
 	}
 	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: make([]wireSubject, len(p.Subjects)), NoSubjects: p.NoSubjects}

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/settings"
 )
 
@@ -43,7 +43,7 @@ func Open(path string) (*Client, error) {
 		c, err = New(config)
 	}
 	if err != nil {
-		return nil, bilingual.Errorf("配置文件 %s 有误：%v", "profile %s: %w", path, err)
+		return nil, problem.Errorf("profile %s: %w", path, err)
 	}
 	return c, nil
 }
@@ -51,7 +51,7 @@ func Open(path string) (*Client, error) {
 func readProfile(path string) (Config, error) {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return Config{}, bilingual.Errorf("文件不存在", "there is no such file; specify the path of your institution's profile")
+		return Config{}, problem.Errorf("there is no such file; specify the path of your institution's profile")
 	}
 	if err != nil {
 		return Config{}, err
@@ -61,10 +61,10 @@ func readProfile(path string) (Config, error) {
 		return Config{}, err
 	}
 	if p.HTTP == "" {
-		return Config{}, bilingual.Errorf("缺少 http：请填写节点的 listen.http 地址（主机:端口）", "http: an address is required; use your node's listen.http address (host:port)")
+		return Config{}, problem.Errorf("http: an address is required; use your node's listen.http address (host:port)")
 	}
 	if _, _, err := net.SplitHostPort(p.HTTP); err != nil {
-		return Config{}, bilingual.Errorf("http：%q 有误，请按 主机:端口 填写", "http: %q is not host:port", p.HTTP)
+		return Config{}, problem.Errorf("http: %q is not host:port", p.HTTP)
 	}
 	for _, file := range []*string{&p.CA, &p.Certificate, &p.Key} {
 		if *file != "" && !filepath.IsAbs(*file) {

@@ -2,11 +2,11 @@ package audit
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sort"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -114,7 +114,7 @@ func (l *Log) SizeAt(ctx context.Context, signed *SignedCheckpoint, at time.Time
 // Entry returns the line that describes the leaf at index, verified against signed.
 func (l *Log) Entry(ctx context.Context, signed *SignedCheckpoint, index uint64) (*Line, error) {
 	if index >= signed.Size {
-		return nil, fmt.Errorf("leaf: %d is not in the ledger, which has %d leaves", index, signed.Size)
+		return nil, problem.Errorf("leaf: %d is not in the ledger, which has %d leaves", index, signed.Size)
 	}
 	lines, err := l.readLines(ctx, signed, Span{index, index + 1}, Filter{}, 1)
 	if err != nil {

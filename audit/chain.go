@@ -1,10 +1,10 @@
 package audit
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -85,7 +85,7 @@ func (c *trustChain) completeEvidence(e *Evidence, network risk.Hash, leaf []byt
 	verifier := &evidenceVerifier{Evidence: e, origin: hub.founding.Origin, nodes: (&trustChain{records: records}).nodes(), leaf: leaf}
 	if _, err := verifier.verifyEvidence(); err != nil {
 		if len(records) < len(c.records) {
-			return fmt.Errorf("some node records were added after the hub's keys were replaced, so outsiders cannot verify them; without them the evidence is invalid: %w", err)
+			return problem.Errorf("some node records were added after the hub's keys were replaced, so outsiders cannot verify them; without them the evidence is invalid: %w", err)
 		}
 		return err
 	}

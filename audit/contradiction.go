@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -25,8 +26,13 @@ type ChangedError struct {
 	currentCheckpoint *SignedCheckpoint
 }
 
-func (e *ChangedError) Error() string {
-	return fmt.Sprintf("the ledger does not begin with the %d leaves that were verified before: its history was changed. The signed checkpoints in %s and %s contradict each other; keep both files",
+func (e *ChangedError) Error() string { return e.text().String() }
+
+// Chinese is like Error, but in Chinese.
+func (e *ChangedError) Chinese() string { return e.text().Chinese() }
+
+func (e *ChangedError) text() i18n.Text {
+	return i18n.Textf("the ledger does not begin with the %d leaves that were verified before: its history was changed. The signed checkpoints in %s and %s contradict each other; keep both files",
 		e.Before, filepath.Join(e.dir, checkpointFile), filepath.Join(e.dir, contradictionFile))
 }
 
@@ -34,8 +40,13 @@ func (e *ChangedError) Error() string {
 // node's number of leaves, and Before is the number that the audit verified.
 type ShorterError struct{ Size, Before uint64 }
 
-func (e *ShorterError) Error() string {
-	return fmt.Sprintf("the node has only %d leaves, but %d were verified before; if the node does not catch up, its history was changed", e.Size, e.Before)
+func (e *ShorterError) Error() string { return e.text().String() }
+
+// Chinese is like Error, but in Chinese.
+func (e *ShorterError) Chinese() string { return e.text().Chinese() }
+
+func (e *ShorterError) text() i18n.Text {
+	return i18n.Textf("the node has only %d leaves, but %d were verified before; if the node does not catch up, its history was changed", e.Size, e.Before)
 }
 
 // extendToSigned is like [Replica.Extend] for a signed checkpoint. If the replica is saved without

@@ -3,11 +3,10 @@ package audit
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -89,13 +88,12 @@ const backdatedBy = 30 * time.Second
 func (e *Evidence) Encode() ([]byte, error) {
 	data, err := json.Marshal(e)
 	if err == nil && len(data) >= MaxEvidenceBytes {
-		err = fmt.Errorf("evidence: has %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
+		err = problem.Errorf("evidence: has %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
 	}
 	return append(data, '\n'), err
 }
 
-var errNotEvidence = bilingual.Errorf("该文件不是证据文件，或已损坏：请指定 risknet audit monitor 写出的 .json 文件",
-	"evidence: the file is not an evidence file, or is damaged; specify a .json file written by `risknet audit monitor`")
+var errNotEvidence = problem.Errorf("evidence: the file is not an evidence file, or is damaged; specify a .json file written by `risknet audit monitor`")
 
 // VerifyEvidence checks evidence offline. Leaf is the content of a leaf that did not
 // fit into it, or nil. An error says that it shows nothing.
@@ -110,7 +108,7 @@ func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, erro
 		return nil, errNotEvidence
 	}
 	if e.Network != network.String() {
-		return nil, fmt.Errorf("evidence: is about network %q and not %s; if you trust that network, specify its id with --network", e.Network, network)
+		return nil, problem.Errorf("evidence: is about network %q and not %s; if you trust that network, specify its id with --network", e.Network, network)
 	}
 	c, err := newEvidenceVerifier(e, network)
 	if err != nil {
@@ -135,11 +133,11 @@ func (c *evidenceVerifier) verifyEvidence() (*Finding, error) {
 	find := map[EvidenceKind]func() (*Finding, error){BrokenPromise: c.brokenPromise, TwoRoots: c.twoRoots,
 		TwoHistories: c.twoHistories, Backdated: c.backdated}[c.Kind]
 	if find == nil {
-		return nil, fmt.Errorf("evidence: kind %q is not known", c.Kind)
+		return nil, problem.Errorf("evidence: kind %q is not known", c.Kind)
 	}
 	finding, err := find()
 	if err != nil {
-		return nil, fmt.Errorf("evidence of %s: %w", c.Kind, err)
+		return nil, problem.Errorf("evidence of %s: %w", c.Kind, err)
 	}
 	finding.Kind = c.Kind
 	return finding, nil
@@ -160,7 +158,7 @@ func newEvidenceVerifier(e *Evidence, network risk.Hash) (*evidenceVerifier, err
 		}
 		record, ok := command.Params.(*risk.NodeRecord)
 		if !ok {
-			return nil, fmt.Errorf("nodes[%d]: is a %s command", i, command.Params.Kind())
+			return nil, problem.Errorf("nodes[%d]: is a %s command", i, command.Params.Kind())
 		}
 		c.nodes = append(c.nodes, record)
 	}
@@ -179,12 +177,12 @@ func (c *evidenceVerifier) node(verify func(key ledger.Verifier) error) (*risk.N
 			return n, nil
 		}
 	}
-	return nil, errors.New("is signed by none of the nodes that the evidence names")
+	return nil, problem.Errorf("is signed by none of the nodes that the evidence names")
 }
 
 func (c *evidenceVerifier) head(i int) (head ledger.Checkpoint, by *risk.NodeRecord, err error) {
 	if i < 0 || i >= len(c.Heads) {
-		return head, nil, fmt.Errorf("there is no checkpoint %d", i)
+		return head, nil, problem.Errorf("there is no checkpoint %d", i)
 	}
 	by, err = c.node(func(key ledger.Verifier) error {
 		var err error
@@ -192,7 +190,7 @@ func (c *evidenceVerifier) head(i int) (head ledger.Checkpoint, by *risk.NodeRec
 		return err
 	})
 	if err != nil {
-		return head, nil, fmt.Errorf("checkpoint %d: %w", i, err)
+		return head, nil, problem.Errorf("checkpoint %d: %w", i, err)
 	}
 	return head, by, nil
 }
@@ -218,11 +216,11 @@ func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 		case err != nil:
 			return nil, fmt.Errorf("absence[%d]: %w", i, err)
 		case absence.Command != promise.Command:
-			return nil, fmt.Errorf("absence[%d]: is about another command", i)
+			return nil, problem.Errorf("absence[%d]: is about another command", i)
 		case absence.Promise != promise.Hash():
-			return nil, fmt.Errorf("absence[%d]: denies another promise of the command", i)
+			return nil, problem.Errorf("absence[%d]: denies another promise of the command", i)
 		case absence.Time < promise.By+absenceTolerance.Milliseconds():
-			return nil, fmt.Errorf("absence[%d]: was signed %d ms after the promised time, which is too soon to count", i, absence.Time-promise.By)
+			return nil, problem.Errorf("absence[%d]: was signed %d ms after the promised time, which is too soon to count", i, absence.Time-promise.By)
 		case by.Node == leader.Node:
 			itself = true
 		default:
@@ -236,7 +234,7 @@ func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 	case len(others) >= 2:
 		return &Finding{Accused: []string{leader.Name}, Text: text + fmt.Sprintf("; later %s signed statements that the command is absent", names(others))}, nil
 	}
-	return nil, errors.New("neither the leader itself nor nodes of two other institutions say that the command is absent")
+	return nil, problem.Errorf("neither the leader itself nor nodes of two other institutions say that the command is absent")
 }
 
 // addInstitution counts each institution once, and not the leader's own.
@@ -259,7 +257,7 @@ func (c *evidenceVerifier) twoRoots() (*Finding, error) {
 		return nil, err
 	}
 	if a.Size != b.Size || a.Root == b.Root {
-		return nil, errors.New("the two checkpoints do not contradict each other")
+		return nil, problem.Errorf("the two checkpoints do not contradict each other")
 	}
 	return contradiction(byA, byB, fmt.Sprintf("at %d leaves there are the roots %x and %x", a.Size, a.Root, b.Root)), nil
 }
@@ -274,7 +272,7 @@ func contradiction(a, b *risk.NodeRecord, what string) *Finding {
 
 func (c *evidenceVerifier) twoHistories() (*Finding, error) {
 	if len(c.Leaves) != 2 || c.Leaves[0].Head == c.Leaves[1].Head {
-		return nil, errors.New("needs a leaf in each of two checkpoints")
+		return nil, problem.Errorf("needs a leaf in each of two checkpoints")
 	}
 	var by [2]*risk.NodeRecord
 	for i := range c.Leaves {
@@ -284,7 +282,7 @@ func (c *evidenceVerifier) twoHistories() (*Finding, error) {
 		}
 	}
 	if c.Leaves[0].Index != c.Leaves[1].Index || bytes.Equal(c.Leaves[0].Hash, c.Leaves[1].Hash) {
-		return nil, errors.New("the two leaves do not contradict each other")
+		return nil, problem.Errorf("the two leaves do not contradict each other")
 	}
 	return contradiction(by[0], by[1], fmt.Sprintf("leaf %d has the hashes %x and %x", c.Leaves[0].Index, c.Leaves[0].Hash, c.Leaves[1].Hash)), nil
 }
@@ -300,7 +298,7 @@ func (c *evidenceVerifier) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 		return nil, err
 	}
 	if len(l.Hash) != len(ledger.Hash{}) {
-		return nil, errors.New("leaf hash: is not 32 bytes long")
+		return nil, problem.Errorf("leaf hash: is not 32 bytes long")
 	}
 	return by, ledger.VerifyInclusion(path, head.Size, head.Root, l.Index, ledger.Hash(l.Hash))
 }
@@ -308,7 +306,7 @@ func (c *evidenceVerifier) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 // backdated: Heads are the cosigned checkpoint and the later one; Leaves is the leaf.
 func (c *evidenceVerifier) backdated() (*Finding, error) {
 	if len(c.Heads) != 2 || len(c.Leaves) != 1 || c.Leaves[0].Head != 1 {
-		return nil, errors.New("needs a cosigned checkpoint, a later checkpoint, and a leaf of the later one")
+		return nil, problem.Errorf("needs a cosigned checkpoint, a later checkpoint, and a leaf of the later one")
 	}
 	before, _, err := c.head(0)
 	if err != nil {
@@ -323,7 +321,7 @@ func (c *evidenceVerifier) backdated() (*Finding, error) {
 		data = c.leaf
 	}
 	if ledger.LeafHash(data) != ledger.Hash(one.Hash) {
-		return nil, fmt.Errorf("the leaf's content is not here; give the file of leaf %d with --leaf", one.Index)
+		return nil, problem.Errorf("the leaf's content is not here; give the file of leaf %d with --leaf", one.Index)
 	}
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil {
@@ -331,14 +329,14 @@ func (c *evidenceVerifier) backdated() (*Finding, error) {
 	}
 	leader := c.byID(leaf.Proposer)
 	if leader == nil {
-		return nil, fmt.Errorf("the node %s that timestamped the leaf is not named in the evidence", leaf.Proposer)
+		return nil, problem.Errorf("the node %s that timestamped the leaf is not named in the evidence", leaf.Proposer)
 	}
 	if one.Index < before.Size {
-		return nil, errors.New("the leaf was there before the checkpoint that was cosigned")
+		return nil, problem.Errorf("the leaf was there before the checkpoint that was cosigned")
 	}
 	witnesses, at := c.witnesses(before, leader, time.UnixMilli(leaf.At).Add(backdatedBy))
 	if len(witnesses) < 2 {
-		return nil, fmt.Errorf("nodes of %d other institutions cosigned the checkpoint %s or more after the leaf's timestamp; two are needed", len(witnesses), backdatedBy)
+		return nil, problem.Errorf("nodes of %d other institutions cosigned the checkpoint %s or more after the leaf's timestamp; two are needed", len(witnesses), backdatedBy)
 	}
 	return &Finding{Accused: []string{leader.Name}, Text: fmt.Sprintf("%s stamped leaf %d with %s, and %s had cosigned the ledger without it at %s",
 		leader.Name, one.Index, clock(leaf.At), names(witnesses), clock(at.UnixMilli()))}, nil

@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/ledger"
 )
@@ -220,7 +221,7 @@ func (e *Exchange) RetainCorrespondences(wanted []*Correspondence) {
 }
 
 // ErrChanged means that a file is not the unmodified output of [Exchange.Encode].
-var ErrChanged = errors.New("was not written by `risknet audit messages --out`, or has been changed or truncated")
+var ErrChanged = problem.Errorf("was not written by `risknet audit messages --out`, or has been changed or truncated")
 
 // Encode returns e as JSON whose last field is the SHA-256 of everything before it. The hash only
 // detects accidental changes. The messages' signatures detect forgery.

@@ -2,9 +2,9 @@ package audit
 
 import (
 	"crypto/ed25519"
-	"errors"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -20,10 +20,10 @@ type hub struct {
 // later stays good for what it signed before, so retirements are not asked for.
 func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 	if len(chain) == 0 {
-		return nil, errors.New("keys: the founding command is missing")
+		return nil, problem.Errorf("keys: the founding command is missing")
 	}
 	if risk.CommandID(chain[0].Header) != network {
-		return nil, errors.New("keys[0]: is not the founding command of this network")
+		return nil, problem.Errorf("keys[0]: is not the founding command of this network")
 	}
 	command, err := risk.DecodeCommand(chain[0].Header)
 	if err != nil {
@@ -31,7 +31,7 @@ func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 	}
 	founding, ok := command.Params.(*risk.FoundNetwork)
 	if !ok {
-		return nil, errors.New("keys[0]: founds nothing")
+		return nil, problem.Errorf("keys[0]: founds nothing")
 	}
 	h := &hub{founding: founding, id: command.Author, network: network, keys: map[risk.ID]risk.PublicKey{}}
 	for _, key := range founding.HubKeys {
@@ -44,7 +44,7 @@ func verifyHubKeys(chain []SignedHeader, network risk.Hash) (*hub, error) {
 		}
 		added, ok := command.Params.(*risk.AddKey)
 		if !ok || added.Reporter != h.id {
-			return nil, fmt.Errorf("keys[%d]: adds no key of the hub", i+1)
+			return nil, problem.Errorf("keys[%d]: adds no key of the hub", i+1)
 		}
 		h.keys[added.Key.ID()] = added.Key
 	}
@@ -58,10 +58,10 @@ func (h *hub) signed(s SignedHeader, least int) (*risk.Command, error) {
 		return nil, err
 	}
 	if command.Network != h.network || command.Author != h.id {
-		return nil, errors.New("is not a command of this network's hub")
+		return nil, problem.Errorf("is not a command of this network's hub")
 	}
 	if len(s.Signatures) != len(command.Signers) {
-		return nil, fmt.Errorf("has %d signatures of %d signers", len(s.Signatures), len(command.Signers))
+		return nil, problem.Errorf("has %d signatures of %d signers", len(s.Signatures), len(command.Signers))
 	}
 	good := 0
 	for i, signer := range command.Signers {
@@ -70,12 +70,12 @@ func (h *hub) signed(s SignedHeader, least int) (*risk.Command, error) {
 			continue
 		}
 		if !ed25519.Verify(key.Bytes[:], risk.SigningBytes(s.Header), s.Signatures[i]) {
-			return nil, fmt.Errorf("the signature of key %s does not verify", signer.Key)
+			return nil, problem.Errorf("the signature of key %s does not verify", signer.Key)
 		}
 		good++
 	}
 	if good < least {
-		return nil, fmt.Errorf("is signed by %d keys of the hub, not %d", good, least)
+		return nil, problem.Errorf("is signed by %d keys of the hub, not %d", good, least)
 	}
 	return command, nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -54,7 +55,7 @@ func (r *Replica) isStateOnly() bool { return r.options.Keep != "" && !r.options
 // erased a body, a copy in this directory would survive.
 func openSavedReplica(log *Log, o Options) (r *Replica, err error) {
 	if o.Bodies {
-		return nil, errors.New("cannot keep listing contents in a replica on disk, because the network may have to erase those contents later")
+		return nil, problem.Errorf("cannot keep listing contents in a replica on disk, because the network may have to erase those contents later")
 	}
 	if err := os.MkdirAll(o.Keep, 0o700); err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func openSavedReplica(log *Log, o Options) (r *Replica, err error) {
 	r = &Replica{options: o, log: log, dir: o.Keep}
 	r.lock, err = durable.Lock(o.Keep, 0)
 	if errors.Is(err, durable.ErrLocked) {
-		return nil, fmt.Errorf("%s is in use by another audit; wait for it to finish", o.Keep)
+		return nil, problem.Errorf("%s is in use by another audit; wait for it to finish", o.Keep)
 	}
 	if err != nil {
 		return nil, err

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -44,14 +45,14 @@ type Log struct {
 // the signed-note verifier key format.
 func OpenLog(address, logKey string, config *tls.Config) (*Log, error) {
 	if address == "" {
-		return nil, errors.New("profile: http: an address is required; specify the node's HTTP address")
+		return nil, problem.Errorf("profile: http: an address is required; specify the node's HTTP address")
 	}
 	if logKey == "" {
-		return nil, errors.New("profile: log_key: a key is required; specify the public log key (note verifier key) of the node at the profile's http address")
+		return nil, problem.Errorf("profile: log_key: a key is required; specify the public log key (note verifier key) of the node at the profile's http address")
 	}
 	verifier, err := ledger.ParseVerifier(logKey)
 	if err != nil {
-		return nil, fmt.Errorf("profile: log_key: %q is not a node's log key; `risknet cluster status -o json` shows the log_key of each node", logKey)
+		return nil, problem.Errorf("profile: log_key: %q is not a node's log key; `risknet cluster status -o json` shows the log_key of each node", logKey)
 	}
 	l := newLog(address, verifier, config)
 	l.keyFromProfile = true
@@ -106,7 +107,7 @@ func (l *Log) Checkpoint(ctx context.Context) (*SignedCheckpoint, error) {
 // signature, it lists the likely causes.
 func (l *Log) explainCheckpointError(err error) error {
 	if l.keyFromProfile && errors.Is(err, ledger.ErrOtherKeys) {
-		return fmt.Errorf("profile: log_key: the node at %s signs with a different key. Either log_key belongs to another node, or this node has been replaced; `risknet cluster status -o json` shows the log_key of each node", l.address)
+		return problem.Errorf("profile: log_key: the node at %s signs with a different key. Either log_key belongs to another node, or this node has been replaced; `risknet cluster status -o json` shows the log_key of each node", l.address)
 	}
 	return fmt.Errorf("%s: %w", l.address, err)
 }
@@ -331,12 +332,12 @@ func readRecord(in *bufio.Reader, received uint64) (key, value []byte, err error
 			return nil, nil, wrapEOF(err)
 		}
 		if sent := binary.BigEndian.Uint64(number[:]); sent != received {
-			return nil, nil, fmt.Errorf("received %d records, but the node reports sending %d", received, sent)
+			return nil, nil, problem.Errorf("received %d records, but the node reports sending %d", received, sent)
 		}
 		return nil, nil, io.EOF
 	case 0xffff: // error marker, followed by a message
 		text, _ := io.ReadAll(io.LimitReader(in, 4<<10))
-		return nil, nil, fmt.Errorf("the node reported an error after %d records: %q", received, text)
+		return nil, nil, problem.Errorf("the node reported an error after %d records: %q", received, text)
 	default:
 		key = make([]byte, n)
 	}
@@ -359,7 +360,7 @@ func readRecord(in *bufio.Reader, received uint64) (key, value []byte, err error
 
 func wrapEOF(err error) error {
 	if errors.Is(err, io.EOF) {
-		return errors.New("the stream ended unexpectedly")
+		return problem.Errorf("the stream ended unexpectedly")
 	}
 	return err
 }
@@ -373,7 +374,7 @@ func (l *Log) VerifyItself(ctx context.Context) error {
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	if last := lines[len(lines)-1]; !strings.HasPrefix(last, "ok") {
-		return wrongStateError{fmt.Errorf("%s failed its self-check: %q", l.address, last)}
+		return wrongStateError{problem.Errorf("%s failed its self-check: %q", l.address, last)}
 	}
 	return nil
 }

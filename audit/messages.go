@@ -3,7 +3,6 @@ package audit
 import (
 	"cmp"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -33,7 +33,7 @@ func (d *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 	signed, receipt := stored.GetSigned(), stored.GetReceipt()
 	m := AuditedMessage{Message: partner.Message{PartnerMessage: &apiv1.PartnerMessage{}, Encoded: signed.GetMessage()}, Hash: sha256.Sum256(signed.GetMessage())}
 	if err := m.UnmarshalVT(m.Encoded); err != nil || m.About == "" {
-		m.PartnerMessage, m.Err = &apiv1.PartnerMessage{}, errors.New("this message cannot be read")
+		m.PartnerMessage, m.Err = &apiv1.PartnerMessage{}, problem.Errorf("this message cannot be read")
 		return m
 	}
 	signedAt := m.AtMs
@@ -49,7 +49,7 @@ func (d *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 		return m
 	}
 	if signer.Institution != m.From {
-		m.Err = fmt.Errorf("signature: the signer belongs to %s, but the message is from %s", signer.Institution, m.From)
+		m.Err = problem.Errorf("signature: the signer belongs to %s, but the message is from %s", signer.Institution, m.From)
 		return m
 	}
 	if receipt == nil {
@@ -62,7 +62,7 @@ func (d *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 	case err != nil:
 		m.Err = fmt.Errorf("receipt: %w", err)
 	case signer.Institution != m.To:
-		m.Err = fmt.Errorf("receipt: the signer belongs to %s, but the message is addressed to %s", signer.Institution, m.To)
+		m.Err = problem.Errorf("receipt: the signer belongs to %s, but the message is addressed to %s", signer.Institution, m.To)
 	default:
 		m.Received, m.ReceivedBy = time.UnixMilli(receipt.AtMs), signer.Name
 	}
@@ -121,7 +121,7 @@ func (c *messageCopies) add(d *NodeDirectory, stored *apiv1.KeptMessage, institu
 	}
 	m, oldCopy := d.VerifyMessage(stored), c.AuditedMessage
 	if m.Err != nil && institution != "" {
-		m.Err = fmt.Errorf("%w (in the copy stored by %s)", m.Err, institution)
+		m.Err = problem.Errorf("%w (in the copy stored by %s)", m.Err, institution)
 	}
 	c.hasValidCopy = c.hasValidCopy || m.Err == nil
 	if c.firstCopy == nil || oldCopy.Received.IsZero() && m.Err == nil {

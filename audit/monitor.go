@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -341,7 +342,7 @@ func (m *Monitor) checkOutbox(ctx context.Context, nodes []*risk.NodeRecord) err
 	case errors.Is(err, fs.ErrNotExist) && len(m.ownCommands) == 0:
 		return nil // nothing was ever sent
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("outbox: %w, but the ledger has %d leaves in our name; specify the file in which this institution's programs record the commands they send", err, len(m.ownCommands))
+		return problem.Errorf("outbox: %w, but the ledger has %d leaves in our name; specify the file in which this institution's programs record the commands they send", err, len(m.ownCommands))
 	case err != nil:
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -72,7 +72,7 @@ func Prove(ctx context.Context, log *Log, leaf *uint64, since []byte) ([]byte, e
 
 func (l *Log) proveLeaf(ctx context.Context, checkpoint ledger.Checkpoint, index uint64) (*LeafProof, error) {
 	if index >= checkpoint.Size && checkpoint.Size > 0 {
-		return nil, bilingual.Errorf("账本中没有第 %d 条记录：请填写 0 至 %d 之间的编号", "leaf: the ledger has no entry %d; specify a number from 0 to %d", index, checkpoint.Size-1)
+		return nil, problem.Errorf("leaf: the ledger has no entry %d; specify a number from 0 to %d", index, checkpoint.Size-1)
 	}
 	path, err := ledger.ProveInclusion(checkpoint.Size, index, l.Hashes(ctx, checkpoint))
 	if err != nil {
@@ -92,7 +92,7 @@ func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, sin
 		return nil, fmt.Errorf("since: %w", err)
 	}
 	if old.Size > checkpoint.Size {
-		return nil, fmt.Errorf("since: the node has only %d leaves, but previously signed a checkpoint with %d; if the node does not catch up, its history was changed", checkpoint.Size, old.Size)
+		return nil, problem.Errorf("since: the node has only %d leaves, but previously signed a checkpoint with %d; if the node does not catch up, its history was changed", checkpoint.Size, old.Size)
 	}
 	path, err := ledger.ProveConsistency(old.Size, checkpoint.Size, l.Hashes(ctx, checkpoint))
 	return &Growth{Checkpoint: string(since), Path: hashesToBytes(path)}, err
@@ -104,11 +104,9 @@ func OpenSavedCheckpoint(data []byte, key ledger.Verifier) (ledger.Checkpoint, e
 	checkpoint, _, err := ledger.OpenCheckpoint(data, key.Name(), key)
 	switch {
 	case errors.Is(err, ledger.ErrOtherKeys):
-		err = bilingual.Errorf("该检查点由其他节点签名：请使用保存该检查点时所用的配置文件",
-			"the checkpoint was signed by a different node; use the profile with which it was saved")
+		err = problem.Errorf("the checkpoint was signed by a different node; use the profile with which it was saved")
 	case err != nil:
-		err = bilingual.Errorf("该文件不是检查点，或已被改动：请指定 risknet audit verify --save 写出的文件",
-			"the file is not a checkpoint, or has been changed; specify a file written by `risknet audit verify --save`")
+		err = problem.Errorf("the file is not a checkpoint, or has been changed; specify a file written by `risknet audit verify --save`")
 	}
 	return checkpoint, err
 }
@@ -125,7 +123,7 @@ func parseHashes(list [][]byte) ([]ledger.Hash, error) {
 	all := make([]ledger.Hash, len(list))
 	for i, h := range list {
 		if len(h) != len(all[i]) {
-			return nil, fmt.Errorf("path: hash %d has %d bytes, not %d", i, len(h), len(all[i]))
+			return nil, problem.Errorf("path: hash %d has %d bytes, not %d", i, len(h), len(all[i]))
 		}
 		all[i] = ledger.Hash(h)
 	}
@@ -141,8 +139,7 @@ type Proven struct {
 	Since      *ledger.Checkpoint // nil if the proof has no earlier checkpoint
 }
 
-var errNotProof = bilingual.Errorf("该文件不是证明文件，或已损坏：请指定 risknet audit prove --out 写出的文件",
-	"proof: the file is not a proof, or is damaged; specify a file written by `risknet audit prove --out`")
+var errNotProof = problem.Errorf("proof: the file is not a proof, or is damaged; specify a file written by `risknet audit prove --out`")
 
 // VerifyProof verifies an encoded [Proof] offline. key is the log key of the node that signed the
 // checkpoints.
@@ -157,14 +154,14 @@ func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 		return nil, errNotProof
 	}
 	if p.Leaf == nil && p.Since == nil {
-		return nil, errors.New("proof: the file proves nothing; it must have a \"leaf\" or \"since\" field")
+		return nil, problem.Errorf("proof: the file proves nothing; it must have a \"leaf\" or \"since\" field")
 	}
 	checkpoint, _, err := ledger.OpenCheckpoint([]byte(p.Checkpoint), key.Name(), key)
 	if errors.Is(err, ledger.ErrOtherKeys) {
-		return nil, errors.New("proof: the checkpoint was signed by a different node; use that node's key (--log-key), or the profile that created the proof")
+		return nil, problem.Errorf("proof: the checkpoint was signed by a different node; use that node's key (--log-key), or the profile that created the proof")
 	}
 	if err != nil {
-		return nil, bilingual.Errorf("证明中的检查点已被改动或已损坏：请重新索取证明", "proof: the checkpoint in the proof was changed or is damaged; ask for a new proof")
+		return nil, problem.Errorf("proof: the checkpoint in the proof was changed or is damaged; ask for a new proof")
 	}
 	proven := &Proven{Checkpoint: checkpoint}
 	if p.Leaf != nil {
@@ -186,8 +183,7 @@ func (p *Proven) verifyLeaf(l *LeafProof) error {
 		return err
 	}
 	if err := ledger.VerifyInclusion(path, p.Checkpoint.Size, p.Checkpoint.Root, l.Index, ledger.LeafHash(l.Data)); err != nil {
-		return bilingual.Errorf("该文件不能证明第 %d 条记录在账本中：文件已被改动或已损坏，请重新索取证明",
-			"the file does not prove that leaf %d is in the ledger; it was changed or is damaged, so ask for a new proof", l.Index)
+		return problem.Errorf("the file does not prove that leaf %d is in the ledger; it was changed or is damaged, so ask for a new proof", l.Index)
 	}
 	if p.Leaf, err = risk.DecodeLeaf(l.Data); err != nil {
 		return err
@@ -209,7 +205,7 @@ func (p *Proven) verifyGrowth(g *Growth, key ledger.Verifier) error {
 	p.Since = &old
 	err = ledger.VerifyConsistency(path, old.Size, old.Root, p.Checkpoint.Size, p.Checkpoint.Root)
 	if errors.Is(err, ledger.ErrProof) {
-		return fmt.Errorf("the ledger of %d leaves does not begin with the %d leaves of the earlier checkpoint: either the ledger's history or this proof was changed", p.Checkpoint.Size, old.Size)
+		return problem.Errorf("the ledger of %d leaves does not begin with the %d leaves of the earlier checkpoint: either the ledger's history or this proof was changed", p.Checkpoint.Size, old.Size)
 	}
 	return err
 }

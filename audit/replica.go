@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -184,7 +185,7 @@ func (r *Replica) verifyRoot(ctx context.Context, c ledger.Checkpoint) error {
 	if root == ledger.Hash(head.Root) {
 		return nil
 	}
-	return fmt.Errorf("the %d leaves have root %x, but the checkpoint requires %x", head.Size, head.Root, root)
+	return problem.Errorf("the %d leaves have root %x, but the checkpoint requires %x", head.Size, head.Root, root)
 }
 
 // tileOf returns the tile that contains a leaf's hash, in a tree of the given size.

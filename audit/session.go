@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -109,7 +110,7 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResu
 		result.Nodes, err = replica.States(ctx, s.TLS)
 		if err == nil {
 			if forbidden, ok := errors.AsType[*ForbiddenError](result.Nodes[0].Err); ok {
-				result.Nodes, err = nil, fmt.Errorf("state: %w; use the profile of the auditor or the hub", forbidden)
+				result.Nodes, err = nil, problem.Errorf("state: %w; use the profile of the auditor or the hub", forbidden)
 			}
 		}
 	}

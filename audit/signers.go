@@ -7,13 +7,13 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -200,7 +200,7 @@ func (d *NodeDirectory) CoversExchange(e *Exchange) bool {
 // findSigner returns the record of nodeID whose key passes verify. If that node left the network
 // before signedAt, findSigner returns both the record and an error.
 func (d *NodeDirectory) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
-	err = fmt.Errorf("node %s is not in the ledger", nodeID)
+	err = problem.Errorf("node %s is not in the ledger", nodeID)
 	for _, n := range d.Nodes {
 		if n.ID != nodeID {
 			continue
@@ -219,7 +219,7 @@ func (d *NodeDirectory) findSigner(nodeID string, signedAt int64, verify func(le
 		}
 	}
 	if signer != nil {
-		err = fmt.Errorf("%s of %s signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.FormatMillis(signedAt), apiv1.FormatMillis(signer.LeftMs))
+		err = problem.Errorf("%s of %s signed this at %s, but had left the network at %s", signer.Name, signer.Institution, apiv1.FormatMillis(signedAt), apiv1.FormatMillis(signer.LeftMs))
 	}
 	return signer, err
 }

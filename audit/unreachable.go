@@ -4,12 +4,13 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"syscall"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // unreachableError means that a request to a node failed without an answer.
@@ -21,21 +22,17 @@ type unreachableError struct {
 
 func (e *unreachableError) Unwrap() error { return e.err }
 
-func (e *unreachableError) Error() string {
-	cause, _ := connectionCause(e.err)
-	if e.fromProfile {
-		return fmt.Sprintf("the profile's node at %s cannot be reached (%s); check that it is running, and that \"http\" in the profile is its address", e.address, cause)
-	}
-	return fmt.Sprintf("%s cannot be reached (%s)", e.address, cause)
-}
+func (e *unreachableError) Error() string { return e.text().String() }
 
 // Chinese returns the Chinese text of the error.
-func (e *unreachableError) Chinese() string {
-	_, cause := connectionCause(e.err)
+func (e *unreachableError) Chinese() string { return e.text().Chinese() }
+
+func (e *unreachableError) text() i18n.Text {
+	cause := connectionCause(e.err)
 	if e.fromProfile {
-		return fmt.Sprintf("无法连接配置文件中的节点 %s（%s）：请确认节点正在运行，且配置文件中的 http 是该节点的地址", e.address, cause)
+		return i18n.Textf("the profile's node at %s cannot be reached (%s); check that it is running, and that \"http\" in the profile is its address", e.address, cause)
 	}
-	return fmt.Sprintf("无法连接 %s（%s）", e.address, cause)
+	return i18n.Textf("%s cannot be reached (%s)", e.address, cause)
 }
 
 // explainConnectionError rewords the error of a failed request. It does not change the error if ctx
@@ -49,28 +46,28 @@ func (l *Log) explainConnectionError(ctx context.Context, err error) error {
 
 // connectionCause returns the cause of a failed request in a few words. The console's verification
 // page recognises "connection refused", "connection reset", "no such host" and "no route to host".
-func connectionCause(err error) (english, chinese string) {
+func connectionCause(err error) i18n.Text {
 	dnsErr, isDNSError := errors.AsType[*net.DNSError](err)
 	netErr, isNetError := errors.AsType[net.Error](err)
 	_, isNotTLS := errors.AsType[tls.RecordHeaderError](err)
 	switch {
 	case isDNSError && dnsErr.IsNotFound:
-		return "no such host", "域名不存在"
+		return i18n.Textf("{connection}no such host")
 	case isDNSError:
-		return "the host name could not be looked up", "域名解析失败"
+		return i18n.Textf("{connection}the host name could not be looked up")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "connection refused", "连接被拒绝"
+		return i18n.Textf("{connection}connection refused")
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return "no route to host", "网络不通"
+		return i18n.Textf("{connection}no route to host")
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return "connection reset or closed", "连接被断开"
+		return i18n.Textf("{connection}connection reset or closed")
 	case isNetError && netErr.Timeout():
-		return "no answer in time", "应答超时"
+		return i18n.Textf("{connection}no answer in time")
 	case isNotTLS, errors.Is(err, http.ErrSchemeMismatch):
-		return "the service at that address does not use TLS", "该地址上的服务未使用 TLS"
+		return i18n.Textf("{connection}the service at that address does not use TLS")
 	}
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		err = urlErr.Err // without the method and the URL
 	}
-	return err.Error(), err.Error()
+	return i18n.Textf("%s", err)
 }

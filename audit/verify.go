@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -52,7 +53,7 @@ func Verify(ctx context.Context, log *Log, o Options) (*Replica, *Report, error)
 // VerifyAt is like [Verify], but uses the given checkpoint and stops after size leaves.
 func VerifyAt(ctx context.Context, log *Log, signed *SignedCheckpoint, size uint64, o Options) (*Replica, *Report, error) {
 	if size == 0 || size > signed.Size {
-		return nil, nil, fmt.Errorf("size: %d is out of range for this checkpoint; specify a value from 1 to %d", size, signed.Size)
+		return nil, nil, problem.Errorf("size: %d is out of range for this checkpoint; specify a value from 1 to %d", size, signed.Size)
 	}
 	r, err := NewReplica(log, o)
 	if err != nil {
@@ -90,7 +91,7 @@ func (r *Replica) verify(ctx context.Context, signed *SignedCheckpoint, size uin
 
 // ErrBeforeNodeJoined means that [VerifyAt] stopped before any leaf had registered the node that
 // signed the checkpoint.
-var ErrBeforeNodeJoined = errors.New("the profile's node had not joined the network at that point; choose a later point, or use the profile of an older node")
+var ErrBeforeNodeJoined = problem.Errorf("the profile's node had not joined the network at that point; choose a later point, or use the profile of an older node")
 
 // verifySigners verifies the checkpoint's signatures with the keys in the node records.
 func (r *Replica) verifySigners(signed *SignedCheckpoint, report *Report) error {
@@ -117,7 +118,7 @@ func (r *Replica) verifySigners(signed *SignedCheckpoint, report *Report) error 
 		return ErrBeforeNodeJoined
 	}
 	if own == nil {
-		return fmt.Errorf("log_key: no node with this key is registered in the ledger's first %d leaves; ask the hub to identify the node", report.Size)
+		return problem.Errorf("log_key: no node with this key is registered in the ledger's first %d leaves; ask the hub to identify the node", report.Size)
 	}
 	return nil
 }
@@ -210,9 +211,9 @@ func (r *Replica) verifyState(ctx context.Context, log *Log, report *NodeReport)
 	if want == sum.Digest() {
 		return nil
 	}
-	wrong := error(wrongStateError{fmt.Errorf("at ledger size %d, the node's %d records have digest %s, but leaf %d specifies %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
+	wrong := error(wrongStateError{problem.Errorf("at ledger size %d, the node's %d records have digest %s, but leaf %d specifies %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
 	if r.isStateOnly() {
-		return fmt.Errorf("%w; to find the incorrect record, run an audit that does not keep its state on disk", wrong) // the search needs stored leaves
+		return problem.Errorf("%w; to find the incorrect record, run an audit that does not keep its state on disk", wrong) // the search needs stored leaves
 	}
 	return cmp.Or(r.firstBadRecord(ctx, log), wrong)
 }
@@ -221,7 +222,7 @@ func (r *Replica) verifyState(ctx context.Context, log *Log, report *NodeReport)
 // recorded in the head's last leaf.
 func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, error) {
 	if head.Size == 0 {
-		return risk.Hash{}, errors.New("the node has no state yet")
+		return risk.Hash{}, problem.Errorf("the node has no state yet")
 	}
 	if err := r.extendTo(ctx, head.Size); err != nil {
 		return risk.Hash{}, err
@@ -231,7 +232,7 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 		return risk.Hash{}, err
 	}
 	if root != ledger.Hash(head.Root) {
-		return risk.Hash{}, wrongStateError{fmt.Errorf("at ledger size %d, this node has root %x, but %s has root %x: one of the two ledgers has diverged or is forged", head.Size, head.Root, r.log.address, root)}
+		return risk.Hash{}, wrongStateError{problem.Errorf("at ledger size %d, this node has root %x, but %s has root %x: one of the two ledgers has diverged or is forged", head.Size, head.Root, r.log.address, root)}
 	}
 	leaf, err := r.leafAt(ctx, head.Size-1)
 	if err != nil {
@@ -275,7 +276,7 @@ func (r *Replica) extendTo(ctx context.Context, size uint64) error {
 			continue
 		}
 		if err := wait(ctx, 200*time.Millisecond); err != nil {
-			return fmt.Errorf("waiting for a checkpoint of %d leaves: %w", size, err)
+			return problem.Errorf("waiting for a checkpoint of %d leaves: %w", size, err)
 		}
 	}
 	return nil

@@ -5,12 +5,12 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -47,7 +47,7 @@ func Draft(author *Author, a Admission) (*Application, error) {
 func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error) {
 	app := &Application{}
 	if err := json.Unmarshal(text, app); err != nil {
-		return nil, nil, fmt.Errorf("application: %w; use the file written by `institution apply --draft`", err)
+		return nil, nil, problem.Errorf("application: %w; use the file written by `institution apply --draft`", err)
 	}
 	command, err := risk.DecodeCommand(app.Header)
 	if err != nil {
@@ -55,7 +55,7 @@ func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error
 	}
 	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok || params.Reporter.String() != app.Reporter {
-		return nil, nil, errors.New("application: the file is not an application; use the file written by `institution apply --draft`")
+		return nil, nil, problem.Errorf("application: the file is not an application; use the file written by `institution apply --draft`")
 	}
 	return app, params, nil
 }
@@ -79,7 +79,7 @@ func (a *Application) read() (*risk.Command, *risk.RecordApplication, error) {
 	}
 	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok {
-		return nil, nil, errors.New("application: the file is not an application")
+		return nil, nil, problem.Errorf("application: the file is not an application")
 	}
 	return command, params, nil
 }
@@ -96,15 +96,15 @@ func (a *Application) Cosign(key ed25519.PrivateKey, expected Admission) error {
 	ownKey := publicKey(key.Public().(ed25519.PublicKey))
 	switch last := command.Signers[len(command.Signers)-1]; {
 	case last.Key != ownKey.ID() || last.Reporter != params.Reporter:
-		return fmt.Errorf("key: your key is %s, but the application must be signed with %s", ownKey.ID(), last.Key)
+		return problem.Errorf("key: your key is %s, but the application must be signed with %s", ownKey.ID(), last.Key)
 	case params.Role != expected.Role:
-		return fmt.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft", params.Role, expected.Role)
+		return problem.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft", params.Role, expected.Role)
 	case params.Commitment != risk.CommitInstitution(a.Salt, params.Reporter, expected.Name):
-		return fmt.Errorf("name: the application was not drafted for the name %q; specify the name that the hub used, or ask the hub for a new draft with your exact name", expected.Name)
+		return problem.Errorf("name: the application was not drafted for the name %q; specify the name that the hub used, or ask the hub for a new draft with your exact name", expected.Name)
 	}
 	for _, k := range params.Keys {
 		if k != ownKey && !slices.Contains(expected.Keys, k) {
-			return fmt.Errorf("keys: the application also contains the key %s; if that key is yours, pass its file with --reporter-key; otherwise do not sign", k.ID())
+			return problem.Errorf("keys: the application also contains the key %s; if that key is yours, pass its file with --reporter-key; otherwise do not sign", k.ID())
 		}
 	}
 	a.Signature = ed25519.Sign(key, risk.SigningBytes(a.Header))
@@ -123,7 +123,7 @@ func (a *Application) Network() (risk.Hash, error) {
 // Send adds the hub's signatures to the application and submits it.
 func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt, error) {
 	if len(a.Signature) == 0 {
-		return nil, errors.New("application: the file is not signed by the applicant; ask the applicant to run `institution apply --cosign FILE`")
+		return nil, problem.Errorf("application: the file is not signed by the applicant; ask the applicant to run `institution apply --cosign FILE`")
 	}
 	command, params, err := a.read()
 	if err != nil {
@@ -136,7 +136,7 @@ func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt,
 		}
 	}
 	if ownKeyIDs := author.KeyIDs(); !slices.Equal(draftKeyIDs, ownKeyIDs) {
-		return nil, fmt.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft", joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
+		return nil, problem.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft", joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
 	}
 	signed := &risk.Signed{Header: a.Header}
 	for _, key := range author.Keys {
@@ -167,7 +167,7 @@ func (c *Client) FindInstitution(ctx context.Context, reporter string) (*apiv1.I
 	}
 	index := slices.IndexFunc(list, func(i *apiv1.Institution) bool { return i.Reporter == reporter })
 	if index < 0 {
-		return nil, fmt.Errorf("reporter: no institution %s was found; see institution list", reporter)
+		return nil, problem.Errorf("reporter: no institution %s was found; see institution list", reporter)
 	}
 	return list[index], nil
 }
@@ -181,7 +181,7 @@ func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, nam
 	}
 	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == name })
 	if index < 0 {
-		return nil, fmt.Errorf("node: the network has no node %q; see cluster status", name)
+		return nil, problem.Errorf("node: the network has no node %q; see cluster status", name)
 	}
 	node := network.Nodes[index]
 	list, err := c.Institutions(ctx)
@@ -190,7 +190,7 @@ func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, nam
 	}
 	opening := NamedCommitmentOpening{institution, node.Institution}
 	if !slices.ContainsFunc(list, opening.Matches) {
-		return nil, fmt.Errorf("node: %s is a node of %s, but %s has applied under another name; specify the applicant's own node and salt", node.Name, node.Institution, institution.Reporter)
+		return nil, problem.Errorf("node: %s is a node of %s, but %s has applied under another name; specify the applicant's own node and salt", node.Name, node.Institution, institution.Reporter)
 	}
 	return node, nil
 }
@@ -203,7 +203,7 @@ func (c *Client) KnowsItsReporter(ctx context.Context, name string) error {
 		return err
 	}
 	if slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Name == name && n.ReporterMissing }) {
-		return fmt.Errorf("node: %s does not know its institution's reporting id, so the institution's systems would act on answers before going live; ask the node's operator to set `reporter` in node.yaml and restart the node", name)
+		return problem.Errorf("node: %s does not know its institution's reporting id, so the institution's systems would act on answers before going live; ask the node's operator to set `reporter` in node.yaml and restart the node", name)
 	}
 	return nil
 }
@@ -243,7 +243,7 @@ func (r *Conformance) Text() ([]byte, error) {
 // NodeRecord returns the part of a node's record that an audit needs.
 func NodeRecord(n *apiv1.Node) (*risk.NodeRecord, error) {
 	if len(n.LogKey) != ed25519.PublicKeySize {
-		return nil, fmt.Errorf("node: the record of %s has no log key", n.Name)
+		return nil, problem.Errorf("node: the record of %s has no log key", n.Name)
 	}
 	return &risk.NodeRecord{Name: n.Name, HTTP: n.Http, LogKey: publicKey(n.LogKey)}, nil
 }

@@ -11,7 +11,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -33,11 +34,12 @@ func ParseAmountUnit(name string) (AmountUnit, error) {
 	case "", AmountsFen, AmountsYuan:
 		return a, nil
 	}
-	return "", bilingual.Errorf("没有 %q 这种单位，请使用 yuan 或 fen", "amounts: %q is not known; use yuan or fen", name)
+	return "", problem.Errorf("amounts: %q is not known; use yuan or fen", name)
 }
 
 // errNoUnit is returned if no unit was specified and an amount does not look like minor units.
-var errNoUnit = bilingual.Errorf("可能以元为单位，也可能以分为单位，请使用 --amounts yuan 或 --amounts fen", "so it may be in yuan or in fen; specify --amounts yuan or --amounts fen")
+var errNoUnit = problem.Errorf("so it may be in yuan or in fen; %s",
+	problem.Remedy("specify --amounts yuan or --amounts fen", "give the amount in yuan as amount_decimal"))
 
 // parseMinor parses an amount in unit a and returns it in minor units.
 func (a AmountUnit) parseMinor(text string) (int64, error) {
@@ -49,19 +51,19 @@ func (a AmountUnit) parseMinor(text string) (int64, error) {
 	whole, decimals, ok := splitAmount(trimSurplusZeros(number))
 	switch {
 	case !ok:
-		return 0, bilingual.Errorf("%q %v", "%q %w", text, a.explainInvalid(number))
+		return 0, problem.Errorf("%q %w", text, a.explainInvalid(number))
 	case a == "" && decimals != "":
-		return 0, bilingual.Errorf("%q 有小数，%v", "%q has decimals, %w", text, errNoUnit)
+		return 0, problem.Errorf("%q has decimals, %w", text, errNoUnit)
 	case a == "" && number != normalised:
-		return 0, bilingual.Errorf("%q 带有货币符号，%v", "%q has a currency sign, %w", text, errNoUnit)
+		return 0, problem.Errorf("%q has a currency sign, %w", text, errNoUnit)
 	case strings.Trim(decimals, "0") != "" && a == AmountsFen:
-		return 0, bilingual.Errorf("%q 不是以分为单位的整数", "%q is not a whole number of fen", text)
+		return 0, problem.Errorf("%q is not a whole number of fen", text)
 	case a == AmountsYuan:
 		whole += (decimals + "00")[:2]
 	}
 	n, err := strconv.ParseInt(whole, 10, 64)
 	if err != nil {
-		return 0, bilingual.Errorf("%q 超出金额上限", "%q is too large for an amount", text)
+		return 0, problem.Errorf("%q is too large for an amount", text)
 	}
 	return n, nil
 }
@@ -106,18 +108,18 @@ func (a AmountUnit) explainInvalid(number string) error {
 	_, decimals, _ := strings.Cut(number, ".")
 	switch {
 	case negativeAmount.MatchString(number):
-		return bilingual.Errorf("为负数，金额应为 0 或以上", "is negative; an amount must be 0 or more")
+		return problem.Errorf("is negative; an amount must be 0 or more")
 	case amountWithExponent.MatchString(number):
-		return bilingual.Errorf("为科学计数法，请写出完整金额", "has an exponent; write out the amount in full")
+		return problem.Errorf("has an exponent; write out the amount in full")
 	case a != AmountsYuan:
-		return bilingual.Errorf("不是以分为单位的整数，1 元请填写 100", "is not a whole number of minor units; write 1 yuan as 100")
+		return problem.Errorf("is not a whole number of minor units; write 1 yuan as 100")
 	case isNumber(decimals):
-		return bilingual.Errorf("有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写", "has %d decimals, but yuan amounts have 2; %s", len(decimals), useAmountDecimal)
+		return problem.Errorf("has %d decimals, but yuan amounts have 2; %s", len(decimals), useAmountDecimal)
 	}
-	return bilingual.Errorf("不是有效金额，请填写数字，小数点用“.”，如 1234.50", "is not an amount in yuan; use digits and a decimal point, as in 1234.50")
+	return problem.Errorf("is not an amount in yuan; use digits and a decimal point, as in 1234.50")
 }
 
-const useAmountDecimal = "use amount_decimal, which accepts a decimal amount in any currency"
+var useAmountDecimal = i18n.Textf("use amount_decimal, which accepts a decimal amount in any currency")
 
 // validateCurrency rejects AmountsYuan for a currency that does not have two decimal places.
 func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
@@ -125,8 +127,7 @@ func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
 		return nil
 	}
 	if decimals, ok := risk.Decimals(p.Currency); ok && decimals != 2 { // the node refuses an unknown currency
-		return bilingual.Errorf("金额：%s 有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写",
-			"amount: %s has %d decimals, but yuan amounts have 2; %s", p.Currency, decimals, useAmountDecimal)
+		return problem.Errorf("amount: %s has %d decimals, but yuan amounts have 2; %s", p.Currency, decimals, useAmountDecimal)
 	}
 	return nil
 }
@@ -200,7 +201,7 @@ func findAmbiguousAmount(columns []Column, row *Row) error {
 			continue
 		}
 		if _, err := AmountUnit("").parseMinor(row.Cells[i]); errors.Is(err, errNoUnit) {
-			return bilingual.Errorf("第 %d 行：金额：%v", "line %d: amount: %w", row.Line, err)
+			return problem.Errorf("line %d: amount: %w", row.Line, err)
 		}
 	}
 	return nil
@@ -209,5 +210,5 @@ func findAmbiguousAmount(columns []Column, row *Row) error {
 // ambiguousUnitAfterRowsError wraps the error for an ambiguous amount with a warning that the earlier rows were
 // read as minor units.
 func ambiguousUnitAfterRowsError(line int, err error) error {
-	return bilingual.Errorf("第 %d 行：%v；此前各行的金额按分读取，结果可能有误", "line %d: %w; the amounts before this line were read as fen, so the answers for them may be wrong", line, err)
+	return problem.Errorf("line %d: %w; the amounts before this line were read as fen, so the answers for them may be wrong", line, err)
 }

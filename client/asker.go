@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -165,15 +166,15 @@ func (c AskerConfig) withDefaults() (AskerConfig, error) {
 	c.Hedge.Share = cmp.Or(c.Hedge.Share, defaultHedgeShare)
 	switch {
 	case c.MostNodes < 1 || c.MostNodes > maxAskerNodes || c.Streams < 1 || c.Window < 1 || c.Queue < 1 || c.Timeout < 0 || c.AnswerWithin < 0 || c.MaxAge < 0 || c.Hedge.After < 0:
-		return c, fmt.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct the value, or use zero for the default", maxAskerNodes)
+		return c, problem.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct the value, or use zero for the default", maxAskerNodes)
 	case c.Batch < 1 || c.Batch > maxMessageChecks:
-		return c, fmt.Errorf("asker: batch: %d is out of range; use 1 to %d checks per message", c.Batch, maxMessageChecks)
+		return c, problem.Errorf("asker: batch: %d is out of range; use 1 to %d checks per message", c.Batch, maxMessageChecks)
 	case c.NoAnswer == risk.Allow || c.NoAnswer != 0 && !c.NoAnswer.Valid():
-		return c, fmt.Errorf("asker: no_answer: %v is not permitted; an unanswered check must not pass, so use observe or a stricter advice", c.NoAnswer)
+		return c, problem.Errorf("asker: no_answer: %v is not permitted; an unanswered check must not pass, so use observe or a stricter advice", c.NoAnswer)
 	case c.Stale > StaleRefuse:
 		return c, fmt.Errorf("asker: stale: %d is not a known policy", c.Stale)
 	case c.Hedge.Share < 0 || c.Hedge.Share > 1:
-		return c, fmt.Errorf("asker: hedge share: %g is out of range; use a value from 0 to 1", c.Hedge.Share)
+		return c, problem.Errorf("asker: hedge share: %g is out of range; use a value from 0 to 1", c.Hedge.Share)
 	}
 	return c, c.validateNodes()
 }

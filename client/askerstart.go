@@ -3,12 +3,13 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // start connects to a node. If no node responds, start returns nil and keeps retrying in the
@@ -229,7 +230,7 @@ func (s *pendingCheck) waitForKeys(ctx context.Context) error {
 func (c *AskerConfig) validateNodes() error {
 	for _, address := range c.Nodes {
 		if _, _, err := net.SplitHostPort(address); err != nil {
-			return fmt.Errorf("asker: nodes: %q is not host:port", address)
+			return problem.Errorf("asker: nodes: %q is not host:port", address)
 		}
 	}
 	return nil

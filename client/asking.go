@@ -11,6 +11,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +33,7 @@ const (
 const unknownAgeThreshold = 100 * 365 * 24 * time.Hour
 
 // ErrStale is returned under [StaleRefuse] if no node has sufficiently recent data.
-var ErrStale = errors.New("asker: max_age: every node that answered has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
+var ErrStale = problem.Errorf("asker: max_age: every node that answered has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
 
 // call receives the outcomes of a check from the lanes. It is reused once the check is no longer pending on any
 // lane.
@@ -326,7 +328,7 @@ func (s *pendingCheck) nextWake() time.Duration {
 }
 
 func (s *pendingCheck) timeout() error {
-	return status.Errorf(codes.DeadlineExceeded, "asker: no node has answered within %s; try again, or check the status of the nodes", s.asker.cfg.Timeout)
+	return rpcerror.WithCode(codes.DeadlineExceeded, problem.Errorf("asker: no node has answered within %s; try again, or check the status of the nodes", s.asker.cfg.Timeout))
 }
 
 // giveUp ends a check without a fresh answer. It returns the stale answer if there is one and the configuration allows
@@ -355,6 +357,8 @@ type unansweredError struct{ err, why error }
 func (e *unansweredError) Error() string {
 	return status.Convert(e.err).Message() + "; " + e.why.Error()
 }
+
+func (e *unansweredError) Chinese() string { return problem.Chinese(errors.Join(e.err, e.why)) }
 
 func (e *unansweredError) GRPCStatus() *status.Status { return status.Convert(e.err) }
 

@@ -3,15 +3,13 @@ package client
 import (
 	"context"
 	"crypto/ed25519"
-	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -63,7 +61,7 @@ func NewAuthor(ctx context.Context, c *Client) (*Author, error) {
 		return nil, err
 	}
 	if len(network.NetworkId) != len(risk.Hash{}) {
-		return nil, errors.New("network: the node has not joined a network yet; wait until it has")
+		return nil, problem.Errorf("network: the node has not joined a network yet; wait until it has")
 	}
 	a := &Author{Network: risk.Hash(network.NetworkId), Reporter: reporter, Keys: keys, To: c}
 	a.Outbox, err = c.outbox()
@@ -81,8 +79,7 @@ func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, 
 	}
 	receipt, err := a.Send(ctx, signed)
 	if got := len(receipt.GetOutcomes()); err == nil && len(items) > 0 && got != len(items) {
-		return nil, bilingual.Errorf("命令已写入账本（第 %d 条），但节点为 %[3]d 项内容返回了 %[2]d 个结果：请升级节点，并核对实际结果",
-			"receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d items; update the node, and verify the command's effect", receipt.Leaf, got, len(items))
+		return nil, problem.Errorf("receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d items; update the node, and verify the command's effect", receipt.Leaf, got, len(items))
 	}
 	return receipt, err
 }
@@ -113,7 +110,7 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt, error) {
 	request := &apiv1.SubmitRequest{Signed: signed.Encode()}
 	if len(request.Signed) > risk.MaxEntryBytes {
-		return nil, fmt.Errorf("command: the command is %d bytes long; at most %d are allowed, so send fewer items", len(request.Signed), risk.MaxEntryBytes)
+		return nil, problem.Errorf("command: the command is %d bytes long; at most %d are allowed, so send fewer items", len(request.Signed), risk.MaxEntryBytes)
 	}
 	if err := a.Outbox.recordSending(signed); err != nil {
 		return nil, err
@@ -135,7 +132,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 		case !retryable(err):
 			return nil, err
 		case time.Since(began) >= patience:
-			return nil, fmt.Errorf("the result of this command is still unknown after %s: %w; try again when more nodes are up (nothing will be applied twice)", patience, err)
+			return nil, problem.Errorf("the result of this command is still unknown after %s: %w; try again when more nodes are up (nothing will be applied twice)", patience, err)
 		}
 		if a.Retrying != nil {
 			a.Retrying(err)

@@ -9,13 +9,13 @@ import (
 	"encoding/hex"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -43,7 +43,7 @@ func NewSigningKey(file string) (risk.PublicKey, error) {
 func createPEMFile(path string, block *pem.Block, mode os.FileMode) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s already exists; choose another file name", path)
+		return problem.Errorf("%s already exists; choose another file name", path)
 	}
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func PublicKeyFromPEMFile(path string) (risk.PublicKey, error) {
 func ParsePublicKey(text string) (risk.PublicKey, error) {
 	raw, err := hex.DecodeString(text)
 	if err != nil || len(raw) != ed25519.PublicKeySize {
-		return risk.PublicKey{}, fmt.Errorf("%q is not %d hex digits; use the public key printed by risknet key new", text, 2*ed25519.PublicKeySize)
+		return risk.PublicKey{}, problem.Errorf("%q is not %d hex digits; use the public key printed by risknet key new", text, 2*ed25519.PublicKeySize)
 	}
 	return publicKey(raw), nil
 }
@@ -79,7 +79,7 @@ func (c *Client) AuthorKeys(ctx context.Context, reporter risk.ID) ([]*apiv1.Aut
 			return institution.AuthorKeys, nil
 		}
 	}
-	return nil, fmt.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
+	return nil, problem.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
 }
 
 // sortedKeysSince is the date from which new networks sort the hub's keys; see [SortKeys].

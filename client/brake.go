@@ -3,12 +3,13 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Brake returns the state of the node's brake, a circuit breaker that monitors each new rule set
@@ -33,7 +34,7 @@ func (c *Client) SwitchBrake(ctx context.Context, version uint32, off bool) (*ap
 // explainBrake rewords the error from a node that predates the brake.
 func explainBrake(err error) error {
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return fmt.Errorf("endpoint: the node at %s runs an older release and has no brake; update it, or ask another with --endpoint", callErr.Address)
+		return problem.Errorf("endpoint: the node at %s runs an older release and has no brake; %s", callErr.Address, updateOrAskAnother)
 	}
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -36,8 +36,7 @@ func cardWithoutLuhn(kind risk.Kind, raw string, err error) (token.Subject, bool
 	return token.CardWithoutLuhn(raw)
 }
 
-var errCardsNeedProtocol = bilingual.Errorf("银行卡：校验位不正确；报送此类卡号需要网络协议 9，请联系清算机构升级",
-	"card: fails its check digit (Luhn); to list such a card, ask the hub to raise the network's protocol to 9")
+var errCardsNeedProtocol = problem.Errorf("card: fails its check digit (Luhn); to list such a card, ask the hub to raise the network's protocol to 9")
 
 // refusalOfCardsWithoutLuhn returns the error for a card without a Luhn digit, or nil if the import lists it.
 func (run *importRun) refusalOfCardsWithoutLuhn() error {
@@ -50,8 +49,9 @@ func (run *importRun) refusalOfCardsWithoutLuhn() error {
 	return nil
 }
 
-var errCardNeedsExact = bilingual.Errorf("银行卡：校验位不正确，请核对卡号；确为无校验位的银联卡时，请加 --exact",
-	"card: fails its check digit (Luhn); check the digits, or add --exact if this UnionPay card has no check digit")
+var errCardNeedsExact = problem.Errorf("card: fails its check digit (Luhn); %s",
+	problem.Remedy("check the digits, or add --exact if this UnionPay card has no check digit",
+		"check the digits; if this UnionPay card has no check digit, say so under “Long numbers that end in zeros”"))
 
 // mayBeListed reports whether a node can look up the subject.
 func (s *questionSubject) mayBeListed() bool { return s.subject.Value != "" }

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -20,11 +20,10 @@ const CasesProtocol = 3
 // SourcesProtocol is the first protocol version that records where an imported listing came from.
 const SourcesProtocol = 3
 
-var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留一个，或请清算机构将网络协议升级到 3，此后按一个案件处理",
-	"the record has two identifiers; specify only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), "+
-		"which can report both as one case")
+var errTwoIdentifiers = problem.Errorf("the record has two identifiers; specify only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), " +
+	"which can report both as one case")
 
-var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "all identifier columns of the record are empty; fill in at least one")
+var errNoIdentifier = problem.Errorf("all identifier columns of the record are empty; fill in at least one")
 
 type identifier struct {
 	kind  risk.Kind
@@ -49,8 +48,7 @@ func (r *Report) subjects() ([]token.Subject, error) {
 			continue
 		}
 		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind }) {
-			return nil, bilingual.Errorf("%s：该行有两个，每个案件每种标识只能有一个，请将另一个单独报送",
-				"%s: the record has two identifiers of this kind, but a case allows only one; move the second to a separate record", s.Kind)
+			return nil, problem.Errorf("%s: the record has two identifiers of this kind, but a case allows only one; move the second to a separate record", s.Kind)
 		}
 		subjects = append(subjects, s)
 	}

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -176,7 +176,7 @@ func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan
 			return nil
 		}
 		if readErr != nil {
-			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(Row{}), readErr)
+			return problem.Errorf("read line %d: %w", rows.LineOf(Row{}), readErr)
 		}
 	}
 }
@@ -220,8 +220,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	}
 	for _, pair := range run.sameFieldPairs {
 		if a, b := row.Cells[pair[0]], row.Cells[pair[1]]; a != "" && b != "" && a != b {
-			return q, bilingual.Errorf("%s：列 %[3]q 为 %[2]q，而列 %[5]q 为 %[4]q，请只使用其中一列",
-				"%s: found %q in column %q but %q in column %q; fill in only one of these columns", run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
+			return q, problem.Errorf("%s: found %q in column %q but %q in column %q; fill in only one of these columns", run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
 		}
 	}
 	for i, c := range run.columns {
@@ -229,7 +228,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 			continue
 		}
 		if strings.HasPrefix(c.Field, "amount") && token.IsMissing(row.Cells[i]) {
-			return q, bilingual.Errorf("金额：填写为 %s，无法得知支付金额，请填写", "amount: %s marks a missing value; fill in the amount paid", row.Cells[i])
+			return q, problem.Errorf("amount: %s marks a missing value; fill in the amount paid", row.Cells[i])
 		}
 		if err := q.SetLenient(c.Field, row.Cells[i]); err != nil {
 			return q, err
@@ -295,7 +294,7 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 }
 
 // errNodeBusy means that the node cannot answer the batches of this run in time.
-var errNodeBusy = bilingual.Errorf("节点繁忙，请稍后重试", "the node is too busy to answer the checks in time; try again later")
+var errNodeBusy = problem.Errorf("the node is too busy to answer the checks in time; try again later")
 
 // runStream sends batches over one stream until all are answered or the stream breaks. Afterwards,
 // run.unanswered holds the batches that must be sent again.

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Client calls the nodes of one network with one profile.
@@ -57,7 +57,7 @@ func DialVia(reach Reach, p *Profile, endpoint string) (*Client, error) {
 		endpoint = p.Endpoint
 	}
 	if _, _, err := net.SplitHostPort(endpoint); err != nil {
-		return nil, bilingual.Errorf("节点地址 %q 有误，请按 主机:端口 填写", "endpoint: %q is not host:port", endpoint)
+		return nil, problem.Errorf("endpoint: %q is not host:port", endpoint)
 	}
 	c.useOnlyNode(endpoint)
 	return c, nil

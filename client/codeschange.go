@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -39,8 +39,7 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 	case err != nil:
 		return nil, err
 	case index < 0 && kinds == 0:
-		return nil, bilingual.Errorf("主体类型：未填写。%q 为新机构代码，请说明用于哪类主体：merchant、terminal、store、account",
-			"kind: is missing; %q is a new code, so specify which kinds of identifiers start with this code: merchant, terminal, store, account", names[0])
+		return nil, problem.Errorf("kind: is missing; %q is a new code, so specify which kinds of identifiers start with this code: merchant, terminal, store, account", names[0])
 	case index < 0:
 		index = len(c.After.List)
 		c.After.List = append(c.After.List, risk.InstitutionCodeEntry{})
@@ -113,7 +112,7 @@ func (c *CodesChange) Remove(name string) (*risk.InstitutionCodeEntry, error) {
 
 func normaliseNames(kinds risk.KindSet, texts []string) (names []string, err error) {
 	if len(texts) == 0 {
-		return nil, bilingual.Errorf("请填写机构代码，其后为其他名称", "name: is missing; specify the institution's code, followed by any other names")
+		return nil, problem.Errorf("name: is missing; specify the institution's code, followed by any other names")
 	}
 	for _, text := range texts {
 		name, err := token.NormaliseCode(kinds, text)
@@ -145,7 +144,7 @@ func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
 	for index := range c.After.List {
 		if institution := &c.After.List[index]; institution.Kinds&kinds != 0 && nameIndex(institution, name) >= 0 {
 			if match >= 0 {
-				return -1, bilingual.Errorf("%q 同时属于 %s 和 %s，请填写机构代码", "name: %q belongs to both %s and %s; use the institution code instead", name, c.After.List[match].Code(), institution.Code())
+				return -1, problem.Errorf("name: %q belongs to both %s and %s; use the institution code instead", name, c.After.List[match].Code(), institution.Code())
 			}
 			match = index
 		}
@@ -160,15 +159,15 @@ func (c *CodesChange) findExisting(raw string) (int, error) {
 	}
 	index, err := c.find(0, name)
 	if err == nil && index < 0 {
-		err = bilingual.Errorf("没有代码或名称为 %q 的机构，请查看 risknet institution code list", "name: no institution has the code or name %q; see risknet institution code list", name)
+		err = problem.Errorf("name: no institution has the code or name %q; see risknet institution code list", name)
 	}
 	return index, err
 }
 
 func validateNameCount(institution *risk.InstitutionCodeEntry) error {
 	if len(institution.Names) > risk.MaxInstitutionNames {
-		return bilingual.Errorf("%s 将有 %d 个名称，最多 %d 个，请用 risknet institution code retire --wrong 去掉一个",
-			"name: %s would have %d names; at most %d are allowed, so remove one with risknet institution code retire --wrong", institution.Code(), len(institution.Names), risk.MaxInstitutionNames)
+		return problem.Errorf("name: %s would have %d names; at most %d are allowed, so %s", institution.Code(), len(institution.Names), risk.MaxInstitutionNames,
+			problem.Remedy("remove one with risknet institution code retire --wrong", "remove one of them first"))
 	}
 	return nil
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -83,11 +83,9 @@ func SendActs(ctx context.Context, sender Sender, list ...PreparedAct) (results 
 func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():
-		return bilingual.Errorf("仅名单报送机构可答复，仅申诉提交机构可补充材料或撤回申诉，仅清算机构可作出裁定",
-			"only the reporter of the listing can answer, only the filer can send papers or cancel the complaint, and only the hub can decide")
+		return problem.Errorf("only the reporter of the listing can answer, only the filer can send papers or cancel the complaint, and only the hub can decide")
 	case risk.TooMany.String():
-		return bilingual.Errorf("补充材料仅可要求一次，且须在答复期限之前；申诉内容的共享次数有限",
-			"papers can be requested only once, and only before the answer is due; a complaint can be shared only a limited number of times")
+		return problem.Errorf("papers can be requested only once, and only before the answer is due; a complaint can be shared only a limited number of times")
 	}
 	return nil
 }

@@ -4,13 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -42,13 +41,13 @@ func (r *ComplaintRequest) PreparedActs() (list []PreparedAct, err error) {
 			a.Act, err = risk.ParseComplaintAct(answer.Act)
 		}
 		if err == nil && a.Act != risk.SendPapers && a.Act != risk.Cancel {
-			err = errors.New("act: must be send_papers or cancel")
+			err = problem.Errorf("act: must be send_papers or cancel")
 		}
 		if err == nil {
 			a.Words, err = parseBody(answer.Words, answer.Salt)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("request: answer %d: %w", i+1, err)
+			return nil, problem.Errorf("request: answer %d: %w", i+1, err)
 		}
 		list = append(list, a)
 	}
@@ -63,10 +62,10 @@ func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	case err != nil: // a newer state; let the hub decide
 		return nil
 	case state.Closed():
-		return bilingual.Errorf("该异议申诉已结束，无法再补充材料或撤回", "receipt: the complaint has ended, so you can no longer send papers or cancel it")
+		return problem.Errorf("receipt: the complaint has ended, so you can no longer send papers or cancel it")
 	case act == risk.SendPapers && state != risk.AwaitingDocuments:
-		return bilingual.Errorf("报送机构目前没有要求补充材料，无法提交；请用 risknet complaint show --receipt 查看由谁处理、何时到期",
-			"receipt: the reporter has not asked for papers, so none can be sent; to see who must act next and by when, run risknet complaint show --receipt")
+		return problem.Errorf("receipt: the reporter has not asked for papers, so none can be sent; %s",
+			problem.Remedy("to see who must act next and by when, run risknet complaint show --receipt", "the complaint's page shows who must act next and by when"))
 	}
 	return nil
 }
@@ -75,7 +74,7 @@ func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 	id, err := ParseReceipt(receipt)
 	if err == nil && id.String() != c.Id {
-		err = bilingual.Errorf("受理编号：属于另一件异议申诉，请核对", "receipt: this number belongs to another complaint; check the digits")
+		err = problem.Errorf("receipt: this number belongs to another complaint; check the digits")
 	}
 	return err
 }
@@ -121,13 +120,14 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 	}
 	node, err = c.sendSealedToHub(ctx, network.Hub, text, request)
 	if errors.Is(err, ErrNoHubKey) {
-		err = bilingual.Errorf("%v；请用 --request 写入文件，交给清算机构", "%w; use --request to write a file for the hub instead", err)
+		err = problem.Errorf("%w; %s", err,
+			problem.Remedy("use --request to write a file for the hub instead", "try again when the hub has a key"))
 	}
 	return node, err
 }
 
 // ErrNoHubKey means that the hub has no sealing key, so a request cannot be encrypted for it.
-var ErrNoHubKey = bilingual.Errorf("清算机构尚未登记加密密钥，无法向其发送加密内容", "request: the hub has no sealing key yet, so nothing can be encrypted for it")
+var ErrNoHubKey = problem.Errorf("request: the hub has no sealing key yet, so nothing can be encrypted for it")
 
 // sendSealedToHub encrypts text for the hub, stores it in request, and sends the request.
 func (c *Client) sendSealedToHub(ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest) (node string, err error) {
@@ -199,19 +199,20 @@ func NewComplaintRequest(network risk.Hash, from string, list []PreparedComplain
 func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, []PreparedComplaint, error) {
 	r := &ComplaintRequest{}
 	if err := json.Unmarshal(text, r); err != nil || r.Version != 1 {
-		return nil, nil, errors.New("request: the data is not a complaint request in a supported format; create one with risknet complaint open --request FILE")
+		return nil, nil, problem.Errorf("request: the data is not a complaint request in a supported format; %s",
+			problem.Remedy("create one with risknet complaint open --request FILE", "ask the institution for a new request"))
 	}
 	if r.Network != network.String() {
-		return nil, nil, fmt.Errorf("request: the request is for network %.16s, but this network is %.16s", r.Network, network)
+		return nil, nil, problem.Errorf("request: the request is for network %.16s, but this network is %.16s", r.Network, network)
 	}
 	if n := len(r.Complaints) + len(r.Answers); n == 0 || n > risk.MaxItems {
-		return nil, nil, fmt.Errorf("request: found %d complaints and answers in total; 1 to %d are allowed", n, risk.MaxItems)
+		return nil, nil, problem.Errorf("request: found %d complaints and answers in total; 1 to %d are allowed", n, risk.MaxItems)
 	}
 	var list []PreparedComplaint
 	for i := range r.Complaints {
 		complaint, err := r.Complaints[i].parse()
 		if err != nil {
-			return nil, nil, fmt.Errorf("request: complaint %d: %w", i+1, err)
+			return nil, nil, problem.Errorf("request: complaint %d: %w", i+1, err)
 		}
 		list = append(list, complaint)
 	}
@@ -234,7 +235,7 @@ func (c *ComplaintToOpen) parse() (complaint PreparedComplaint, err error) {
 
 func parseBody(content, salt []byte) (body risk.Body, err error) {
 	if len(salt) != len(body.Salt) || len(content) > risk.MaxSealedTextBytes {
-		return body, errors.New("words: the encrypted text is damaged; ask for the file again")
+		return body, problem.Errorf("words: the encrypted text is damaged; ask for the file again")
 	}
 	return risk.Body{Salt: [16]byte(salt), Data: append([]byte{}, content...)}, nil
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 
@@ -17,6 +16,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,7 +49,7 @@ func (c *Client) ComplaintByReceipt(ctx context.Context, receipt string) (*apiv1
 	}
 	complaint, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.IsNotFound() {
-		return nil, errors.New("receipt: no complaint has this number; either a digit is wrong, the hub has not opened the complaint yet, or it ended more than six months ago")
+		return nil, problem.Errorf("receipt: no complaint has this number; either a digit is wrong, the hub has not opened the complaint yet, or it ended more than six months ago")
 	}
 	if complaint != nil {
 		for _, step := range complaint.Steps {
@@ -141,7 +141,7 @@ func Seal(content ComplaintContent, keys map[string][]byte, readers ...string) (
 		}
 	}
 	if len(publicKeys) == 0 {
-		return body, keyless, errors.New("note: no recipient has a sealing key yet, so the note cannot be sent; omit the note, or ask the hub to run risknet key seal")
+		return body, keyless, problem.Errorf("note: no recipient has a sealing key yet, so the note cannot be sent; omit the note, or ask the hub to run risknet key seal")
 	}
 	text, err := json.Marshal(content)
 	if err != nil {
@@ -225,7 +225,7 @@ func NewSealingKey(file string) (public []byte, err error) {
 
 // errNoSealingKeys means that the profile has no private encryption key. Without a key we cannot
 // tell whether the text was encrypted for us, so the message lists all possible readers.
-var errNoSealingKeys = errors.New("words: the text is encrypted, and this profile has no sealing_keys. The reporter, the hub, the auditor and the institution that filed the complaint can read it. If you are one of them, add your institution's key file to sealing_keys. You can create a key with risknet key seal, but a new key cannot decrypt earlier texts")
+var errNoSealingKeys = problem.Errorf("words: the text is encrypted, and this profile has no sealing_keys. The reporter, the hub, the auditor and the institution that filed the complaint can read it. If you are one of them, add your institution's key file to sealing_keys. You can create a key with risknet key seal, but a new key cannot decrypt earlier texts")
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
 // only if no key can be loaded.
@@ -233,12 +233,12 @@ func (p *Profile) sealingKeys() (keys [][]byte, err error) {
 	for i, path := range p.SealingKeys {
 		text, readErr := os.ReadFile(path)
 		if readErr != nil {
-			err = errors.Join(err, fmt.Errorf("profile: sealing_keys[%d]: %w", i, readErr))
+			err = errors.Join(err, problem.Errorf("profile: sealing_keys[%d]: %w", i, readErr))
 			continue
 		}
 		block, _ := pem.Decode(text)
 		if block == nil || block.Type != sealingBlock {
-			err = errors.Join(err, fmt.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; use a file created by risknet key seal", i, path))
+			err = errors.Join(err, problem.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; use a file created by risknet key seal", i, path))
 			continue
 		}
 		keys = append(keys, block.Bytes)

@@ -3,12 +3,11 @@ package client
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -63,13 +62,13 @@ func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Dec
 func parseComplaintContent(text []byte) (*ComplaintContent, error) {
 	content := &ComplaintContent{}
 	if err := json.Unmarshal(text, content); err != nil {
-		return nil, errors.New("words: the text is in an unknown format; use a newer version of risknet")
+		return nil, problem.Errorf("words: the text is in an unknown format; use a newer version of risknet")
 	}
 	return content, nil
 }
 
 // ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
-var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: none of your profile's sealing_keys can decrypt any text of this complaint")
+var ErrNothingToShare = problem.Errorf("complaint: none of your profile's sealing_keys can decrypt any text of this complaint")
 
 // ShareContent returns the body of a "share" step that lets readers decrypt the complaint. It
 // re-encrypts only the content keys, so the new readers see the original, unaltered texts.

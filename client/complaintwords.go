@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,7 +50,7 @@ type refusalPredictor interface {
 func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID) (*Sealer, error) {
 	keys, reporters, err := node.SealingKeys(ctx, listings...)
 	if err == nil && len(reporters) != len(listings) {
-		err = errors.New("endpoint: the node does not support complaints; update the node")
+		err = problem.Errorf("endpoint: the node does not support complaints; update the node")
 	}
 	if err != nil {
 		return nil, err
@@ -118,7 +119,7 @@ func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, con
 
 // ErrNoListing means that no listing contributed to the decision, so there is nothing to complain
 // about.
-var ErrNoListing = errors.New("decision: no listing contributed to this decision; if the payment was stopped, a rule or one of your exceptions stopped it (see risknet decision show)")
+var ErrNoListing = problem.Errorf("decision: no listing contributed to this decision; if the payment was stopped, a rule or one of your exceptions stopped it (see risknet decision show)")
 
 // ContributingListings returns the listings that contributed to a decision.
 func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
@@ -166,7 +167,7 @@ func ParseReceipt(text string) (risk.ID, error) {
 	digits := strings.ToLower(strings.NewReplacer("-", "", " ", "", "－", "", "—", "", "–", "", "\u00a0", "", "　", "").Replace(strings.TrimSpace(norm.NFKC.String(text))))
 	receipt, err := risk.ParseID(digits)
 	if err != nil {
-		return risk.ID{}, errors.New("receipt: the number must have 32 digits (0-9, a-f) in four groups; copy the whole number")
+		return risk.ID{}, problem.Errorf("receipt: the number must have 32 digits (0-9, a-f) in four groups; copy the whole number")
 	}
 	return risk.ComplaintID(receipt), nil
 }
@@ -224,7 +225,7 @@ func HandleForwardedRequests(ctx context.Context, node ForwardedRequestSource, h
 			err = handle(request)
 		}
 		if err != nil {
-			failures = errors.Join(failures, fmt.Errorf("request %.12s from %s: %w", request.ID, strings.Join(strings.Fields(request.Institution), " "), err))
+			failures = errors.Join(failures, problem.Errorf("request %.12s from %s: %w", request.ID, strings.Join(strings.Fields(request.Institution), " "), err))
 		}
 		if _, isCallError := errors.AsType[*CallError](err); isCallError {
 			break // the request stays for the next call

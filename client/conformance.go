@@ -6,12 +6,12 @@ import (
 	"crypto/sha256"
 	_ "embed" // the vectors
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -111,7 +111,7 @@ type Conformance struct {
 func ProveConformance(text, network []byte, node string, now time.Time) (risk.Hash, error) {
 	var report Conformance
 	if err := json.Unmarshal(text, &report); err != nil || report.Network == "" {
-		return risk.Hash{}, errors.New("the file is not a report from `institution conformance`")
+		return risk.Hash{}, problem.Errorf("the file is not a report from `institution conformance`")
 	}
 	set, err := loadConformanceSet()
 	if err != nil {
@@ -119,17 +119,17 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 	}
 	switch at, err := time.Parse(time.RFC3339, report.Time); {
 	case err != nil || at.After(now.Add(time.Hour)) || at.Before(now.Add(-conformanceLifetime)):
-		return risk.Hash{}, fmt.Errorf("the report is dated %q, which is not within the last 30 days; run the conformance test again", report.Time)
+		return risk.Hash{}, problem.Errorf("the report is dated %q, which is not within the last 30 days; run the conformance test again", report.Time)
 	case report.Node != node:
-		return risk.Hash{}, fmt.Errorf("the report is for node %s, but the applicant's node is %s; run the conformance test on the applicant's node", report.Node, node)
+		return risk.Hash{}, problem.Errorf("the report is for node %s, but the applicant's node is %s; run the conformance test on the applicant's node", report.Node, node)
 	case report.Network != fmt.Sprintf("%x", network):
-		return risk.Hash{}, fmt.Errorf("the report is for another network (%.16s…)", report.Network)
+		return risk.Hash{}, problem.Errorf("the report is for another network (%.16s…)", report.Network)
 	case report.Vectors != VectorsHash():
-		return risk.Hash{}, errors.New("the report used different vectors than this program; run the conformance test again with the hub's version of risknet")
+		return risk.Hash{}, problem.Errorf("the report used different vectors than this program; run the conformance test again with the hub's version of risknet")
 	case len(report.Failures) > 0:
-		return risk.Hash{}, fmt.Errorf("%d of %d probes failed, such as %s; ask the applicant to fix its node and run the conformance test again", len(report.Failures), report.Probes, report.Failures[0])
+		return risk.Hash{}, problem.Errorf("%d of %d probes failed, such as %s; ask the applicant to fix its node and run the conformance test again", len(report.Failures), report.Probes, report.Failures[0])
 	case report.Probes != set.probeCount():
-		return risk.Hash{}, fmt.Errorf("the report has %d probes, but a full run has %d; run the conformance test again and let it finish", report.Probes, set.probeCount())
+		return risk.Hash{}, problem.Errorf("the report has %d probes, but a full run has %d; run the conformance test again and let it finish", report.Probes, set.probeCount())
 	}
 	return sha256.Sum256(text), nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -43,7 +43,7 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
 	if err = errors.Join(err, companyErr); err != nil {
 		if list.Unreadable++; list.Unreadable == 1 { // keep only the first error
-			list.FirstError = fmt.Errorf("line %d: %w", row.Line, asFieldError(err))
+			list.FirstError = problem.Errorf("line %d: %w", row.Line, asFieldError(err))
 		}
 		return
 	}
@@ -104,7 +104,7 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 			return nil, numbers, nil
 		}
 		if err != nil {
-			return questions, numbers, fmt.Errorf("the merchants are now watched, but some credit codes could not be compared with those of reported merchants: %w", err)
+			return questions, numbers, problem.Errorf("the merchants are now watched, but some credit codes could not be compared with those of reported merchants: %w", err)
 		}
 		for _, question := range out.Links {
 			numbers[hex.EncodeToString(question.Merchant.GetToken())] = numbersByToken[string(question.Merchant.GetToken())]

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -28,8 +28,7 @@ func (n IdentifiersByToken) Lookup(e *apiv1.InboxEntry) string {
 // import.
 func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error) {
 	if source := o.Format.Source(); source != "" {
-		return nil, bilingual.Errorf("%s 是公开名单的格式，不用于本机构客户，请使用 values、csv 或 ndjson",
-			"format: %s is for published lists, not for customer lists; use values, csv or ndjson", o.Format)
+		return nil, problem.Errorf("format: %s is for published lists, not for customer lists; use values, csv or ndjson", o.Format)
 	}
 	o.Fields, o.Identity, o.Kind = customerFields(), "value", kind
 	rows, err := NewRowReader(in, o)
@@ -37,8 +36,8 @@ func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error)
 		return nil, err
 	}
 	if subjectColumn(rows, kind) < 0 {
-		return nil, bilingual.Errorf("主体类型：文件中没有%[1]s列，请用 --column 指定该列，或用 --kind 选择其他类型",
-			"kind: the file has no column of kind %s; choose the column with --column NAME=%s, or another kind with --kind", kind, kind)
+		return nil, problem.Errorf("kind: the file has no column of kind %s; %s", kind,
+			problem.Remedy("choose the column with --column NAME=%s, or another kind with --kind", "choose the column with NAME=%s under “Columns”, or another kind under “Kind”", kind.String()))
 	}
 	return rows, nil
 }
@@ -155,7 +154,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 			break
 		}
 		if err != nil {
-			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(row), err)
+			return problem.Errorf("read line %d: %w", rows.LineOf(row), err)
 		}
 		if row.Fault == "" && row.Cells[col] == "" {
 			continue
@@ -167,8 +166,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 			continue
 		}
 		if count++; count > maxSubjects {
-			return bilingual.Errorf("文件：超过 %d 个主体，即节点可关注的上限，请减少",
-				"file: the file has more than %d subjects, the most that a node can watch; use a shorter list", maxSubjects)
+			return problem.Errorf("file: the file has more than %d subjects, the most that a node can watch; use a shorter list", maxSubjects)
 		}
 		visit(run.tokenOf(subject), row)
 		if plain := k.ring.PlainTokens(subject); plain != nil {
@@ -176,7 +174,7 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 		}
 	}
 	if count == 0 && rejectedCount == 0 {
-		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: no %s identifiers were found; provide one identifier per line, or a table with a column of identifiers", kind)
+		return problem.Errorf("file: no %s identifiers were found; provide one identifier per line, or a table with a column of identifiers", kind)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -16,11 +16,10 @@ import (
 // wrong guess would list somebody else.
 
 var (
-	errEscapedLink = bilingual.Errorf("含有 &amp; 等 HTML 转义字符，请将 &amp; 改为 &；如网址确实如此，请使用 --exact",
-		"has an HTML escape such as &amp;, so a browser sends another link; replace &amp; with &, "+
-			"or say --exact if the link is correct")
-	errSeveralInCell = bilingual.Errorf("单元格中有多个标识，请每行填写一个；如确为一个标识，请使用 --exact",
-		"has several identifiers in one cell; write each in a row of its own, or say --exact if it is one identifier")
+	errEscapedLink = problem.Errorf("has an HTML escape such as &amp;, so a browser sends another link; replace &amp; with &, or %s",
+		problem.Remedy("say --exact if the link is correct", "say so under “Long numbers that end in zeros” if the link is correct"))
+	errSeveralInCell = problem.Errorf("has several identifiers in one cell; write each in a row of its own, or %s",
+		problem.Remedy("say --exact if it is one identifier", "say so under “Long numbers that end in zeros” if it is one identifier"))
 )
 
 var (
@@ -157,8 +156,8 @@ func suggestNameColumn(rows *RowReader, report *Report, err error) error {
 	}
 	for _, c := range rows.Columns {
 		if c.Field == report.Kind.String() || c.Field == "value" {
-			return bilingual.Errorf("%v；如该列为名称，请使用 --column '%s=%s_name'",
-				"%w; if the column has names, use --column '%s=%s_name'", err, c.Name, report.Kind.String())
+			return problem.Errorf("%w; %s", err,
+				problem.Remedy("if the column has names, use --column '%s=%s_name'", "if the column has names, use %s=%s_name under “Columns”", c.Name, report.Kind.String()))
 		}
 	}
 	return err

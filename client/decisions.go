@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -56,7 +57,7 @@ func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
 	subjectType, ok := subjectFields[field]
 	if !ok {
-		return nil, fmt.Errorf("%s: unknown kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
+		return nil, problem.Errorf("%s: unknown kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
 	s, err := normaliseListed(subjectType.kind, value)
 	if err != nil {
@@ -79,9 +80,9 @@ func rewordOldNodeError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return fmt.Errorf("endpoint: the node at %s runs an older release and does not store decisions; update it, or ask another with --endpoint", callErr.Address)
-	case ok && callErr.IsInvalidRequest() && strings.Contains(callErr.Status.Message(), "fields that this node does not know"):
-		return fmt.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; update it, or ask another with --endpoint", callErr.Address)
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not store decisions; %s", callErr.Address, updateOrAskAnother)
+	case ok && hasUnknownFields(callErr):
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; %s", callErr.Address, updateOrAskAnother)
 	}
 	return err
 }

@@ -16,9 +16,9 @@ import (
 	"google.golang.org/grpc/mem"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/ownwrites"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // maxReceiveBytes is the maximum size of a response from a node.
@@ -117,7 +117,7 @@ func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address, options...)
 	if err != nil {
-		return nil, bilingual.Errorf("节点地址 %q 有误（%v），请按 主机:端口 填写", "endpoint: %q: %w; use the form host:port", address, err)
+		return nil, problem.Errorf("endpoint: %q: %w; use the form host:port", address, err)
 	}
 	return conn, nil
 }

@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/textform"
 )
@@ -64,7 +63,7 @@ type draftFile struct {
 // messages read as the rest of a sentence that starts with the file name.
 func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if len(text) > maxDraftBytes {
-		return nil, fmt.Errorf("has %d bytes; a draft has at most %d", len(text), maxDraftBytes)
+		return nil, problem.Errorf("has %d bytes; a draft has at most %d", len(text), maxDraftBytes)
 	}
 	text = textform.AsUTF8(text)
 	var header struct {
@@ -73,10 +72,11 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if err := json.Unmarshal(text, &header); err != nil && bytes.Contains(text, []byte("risknet_draft")) {
 		return nil, errChangedDraft
 	} else if err != nil || header.Version == 0 {
-		return nil, errors.New("is not a draft of a command; use a file that was written with --draft")
+		return nil, problem.Errorf("is not a draft of a command; %s",
+			problem.Remedy("use a file that was written with --draft", "choose the file of a draft"))
 	}
 	if header.Version != draftVersion {
-		return nil, fmt.Errorf("has version %d of the draft format, but this program reads version %d; use the program that wrote it", header.Version, draftVersion)
+		return nil, problem.Errorf("has version %d of the draft format, but this program reads version %d; use the program that wrote it", header.Version, draftVersion)
 	}
 	var file draftFile
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -94,7 +94,7 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 		return nil, errChangedDraft
 	}
 	if len(file.Commands) > maxDraftCommands {
-		return nil, fmt.Errorf("contains %d commands; a draft has at most %d", len(file.Commands), maxDraftCommands)
+		return nil, problem.Errorf("contains %d commands; a draft has at most %d", len(file.Commands), maxDraftCommands)
 	}
 	d := &CommandDraft{Comment: file.Comment, Trial: file.Trial}
 	for _, data := range file.Commands {
@@ -113,14 +113,14 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 }
 
 // errChangedDraft has no subject because callers prepend the file name.
-var errChangedDraft = errors.New("was changed after it was written; ask the person who wrote it for a new copy")
+var errChangedDraft = problem.Errorf("was changed after it was written; ask the person who wrote it for a new copy")
 
 // add validates a command and appends it to the draft.
 func (d *CommandDraft) add(signed *risk.Signed) error {
 	command, err := risk.DecodeCommand(signed.Header)
 	switch {
 	case err != nil:
-		return fmt.Errorf("contains a command that this program cannot read (%w); use the version that wrote it", asFieldError(err))
+		return problem.Errorf("contains a command that this program cannot read (%w); use the version that wrote it", asFieldError(err))
 	case len(signed.Signatures) != len(command.Signers) || len(signed.Bodies) != len(command.Items):
 		return errChangedDraft
 	}
@@ -165,9 +165,9 @@ func (d *CommandDraft) Encode() ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case len(d.Comment) > maxDraftComment:
-		return nil, fmt.Errorf("comment: the text has %d bytes; at most %d are allowed", len(d.Comment), maxDraftComment)
+		return nil, problem.Errorf("comment: the text has %d bytes; at most %d are allowed", len(d.Comment), maxDraftComment)
 	case len(text) >= maxDraftBytes:
-		return nil, fmt.Errorf("draft: the file would have %d bytes; at most %d are allowed, so split the change into several drafts", len(text), maxDraftBytes)
+		return nil, problem.Errorf("draft: the file would have %d bytes; at most %d are allowed, so split the change into several drafts", len(text), maxDraftBytes)
 	}
 	return append(text, '\n'), nil
 }
@@ -226,15 +226,15 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(
 	first := d.commands[0]
 	switch {
 	case first.Network != network:
-		return fmt.Errorf("is for network %.16s, but this profile is for %.16s; use a profile of that network", first.Network, network)
+		return problem.Errorf("is for network %.16s, but this profile is for %.16s; use a profile of that network", first.Network, network)
 	case now.After(d.EndsAt()):
-		return fmt.Errorf("expired at %s, because a draft is valid for 24 hours; ask for a new draft", d.EndsAt().UTC().Format(time.RFC3339))
+		return problem.Errorf("expired at %s, because a draft is valid for 24 hours; ask for a new draft", d.EndsAt().UTC().Format(time.RFC3339))
 	}
 	for i, command := range d.commands {
 		for k, signer := range command.Signers {
 			key, inUse := signerKey(command, signer, lookupKeys(signer.Reporter), now)
 			if !inUse {
-				return fmt.Errorf("requires key %s, which is not in use; see risknet key list, and ask for a new draft with another key", signer.Key)
+				return problem.Errorf("requires key %s, which is not in use; see risknet key list, and ask for a new draft with another key", signer.Key)
 			}
 			if d.hasSigned(i, k) && !ed25519.Verify(key, risk.SigningBytes(d.signed[i].Header), d.signed[i].Signatures[k]) {
 				return errChangedDraft
@@ -242,7 +242,7 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(
 		}
 	}
 	if signed, _ := d.Signers(); len(signed) == 0 {
-		return errors.New("has no signature; ask the person who wrote it for a new copy")
+		return problem.Errorf("has no signature; ask the person who wrote it for a new copy")
 	}
 	return nil
 }
@@ -289,7 +289,8 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	signed, missing := d.Signers()
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }
 	if !slices.ContainsFunc(signed, isGiven) && !slices.ContainsFunc(missing, isGiven) {
-		return false, fmt.Errorf("must be signed by key %s, not by %s; use a profile with the required key, or ask for a new draft with a different --cosigner", joinIDs(missing), joinIDs(keys))
+		return false, problem.Errorf("must be signed by key %s, not by %s; %s", joinIDs(missing), joinIDs(keys),
+			problem.Remedy("use a profile with the required key, or ask for a new draft with a different --cosigner", "ask the holder of the required key to sign, or ask for a new draft with another second signer"))
 	}
 	return slices.ContainsFunc(missing, isGiven), nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -90,7 +91,7 @@ func (a *Author) addToDraft(signed *risk.Signed) error {
 	a.draftWriter.mu.Lock()
 	defer a.draftWriter.mu.Unlock()
 	if len(a.draftWriter.draft.signed) == maxDraftCommands {
-		return fmt.Errorf("draft: the change needs more than %d commands; split it into several drafts", maxDraftCommands)
+		return problem.Errorf("draft: the change needs more than %d commands; split it into several drafts", maxDraftCommands)
 	}
 	if err := a.draftWriter.draft.add(signed); err != nil {
 		return err
@@ -189,15 +190,20 @@ func (a *Author) Cosign(d *CommandDraft) error {
 // SentBeforeError means that the draft was already sent.
 type SentBeforeError struct{ Receipt *apiv1.Receipt }
 
-func (e *SentBeforeError) Error() string {
-	return fmt.Sprintf("was sent before and is recorded as leaf %d of the ledger; there is nothing left to do", e.Receipt.Leaf)
+func (e *SentBeforeError) Error() string { return e.message().Error() }
+
+// Chinese is like Error, but in Chinese.
+func (e *SentBeforeError) Chinese() string { return problem.Chinese(e.message()) }
+
+func (e *SentBeforeError) message() error {
+	return problem.Errorf("was sent before and is recorded as leaf %d of the ledger; there is nothing left to do", e.Receipt.Leaf)
 }
 
 // Send sends a draft that all keys have signed, and returns a receipt for each command. It returns
 // a [SentBeforeError] if all commands were already sent.
 func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*apiv1.Receipt, err error) {
 	if _, missing := d.Signers(); len(missing) > 0 {
-		return nil, fmt.Errorf("is not signed by key %s yet; the key's holder must run risknet sign", joinIDs(missing))
+		return nil, problem.Errorf("is not signed by key %s yet; the key's holder must run risknet sign", joinIDs(missing))
 	}
 	sender, duplicates := author.WithoutDraft(), 0
 	for _, signed := range d.signed {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -72,11 +72,9 @@ func (e *earlierResults) validate(r *Report) error {
 	isRepeated := e.isUndated && e.nextInspection == r.Body.Review
 	switch {
 	case e.failedAt > inspectedAt.last && !isRepeated:
-		return bilingual.Errorf("时间：该商户此后（%s）另有不合格的巡检结果，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has failed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.failedAt))
+		return problem.Errorf("time: the merchant has failed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.failedAt))
 	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedFailureAt >= inspectedAt.first):
-		return bilingual.Errorf("时间：该商户此后（%s）巡检已合格，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has passed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.passedAt))
+		return problem.Errorf("time: the merchant has passed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.passedAt))
 	}
 	return nil
 }

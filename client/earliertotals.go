@@ -5,14 +5,13 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -101,18 +100,18 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 	case err != nil:
 		return err
 	case node.Profile().Reporter != network.Hub:
-		return bilingual.Errorf("只有清算机构可以录入期初累计数，请使用清算机构的配置文件", "profile: only the hub can enter earlier totals; use the hub's profile")
+		return problem.Errorf("profile: only the hub can enter earlier totals; use the hub's profile")
 	case network.Protocol < risk.FirstProtocolWithEarlierTotals:
-		return bilingual.Errorf("期初累计数需要协议版本 %d，当前为 %d，请先用 risknet cluster protocol --raise %[1]d 升级",
-			"network: earlier totals need protocol %d, but the network uses %d; raise the protocol with risknet cluster protocol --raise %[1]d", risk.FirstProtocolWithEarlierTotals, network.Protocol)
+		return problem.Errorf("network: earlier totals need protocol %d, but the network uses %d; %s", risk.FirstProtocolWithEarlierTotals, network.Protocol,
+			problem.Remedy("raise the protocol with risknet cluster protocol --raise %d", "ask the hub's operator to raise the protocol to %d", risk.FirstProtocolWithEarlierTotals))
 	case len(totals.Figures) == 0:
-		return bilingual.Errorf("文件中没有交易笔数，请按清算渠道和支付方式逐行填写", "file: no payments were found; add a row for each rail and channel")
+		return problem.Errorf("file: no payments were found; add a row for each rail and channel")
 	}
 	if err := totals.Validate(); err != nil {
 		return err
 	}
 	if totals.Until >= now.Format(time.DateOnly) {
-		return bilingual.Errorf("截止日 %s 尚未结束，请填写累计数包含的最后一天", "until: %s is not over yet; specify the last day that the totals include", totals.Until)
+		return problem.Errorf("until: %s is not over yet; specify the last day that the totals include", totals.Until)
 	}
 	return nil
 }
@@ -139,7 +138,7 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 	}
 	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.CommitmentText())}
 	if _, err := sender.Do(ctx, &risk.CloseDays{Days: []risk.DayCommitment{commitment}}, nil, nil); err != nil {
-		return fmt.Errorf("the totals do not count yet, because their hash is not in the ledger: %w; run the command again", err)
+		return problem.Errorf("the totals do not count yet, because their hash is not in the ledger: %w; run the command again", err)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // earlierTotalsTable lists the columns of an earlier-totals file. Such a file covers the payments
@@ -35,8 +35,7 @@ var countMultiplierPattern = regexp.MustCompile(`(?i)[百千万亿萬億]|thousa
 func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error) {
 	for _, c := range rows.Columns {
 		if c.Field == "count" && countMultiplierPattern.MatchString(c.Name) {
-			return nil, bilingual.Errorf("列 %q 的笔数带有倍数单位，请写出完整笔数，并去掉表头中的单位",
-				"column: %q uses a unit such as thousands; write each count in full, and remove the unit from the column title", c.Name)
+			return nil, problem.Errorf("column: %q uses a unit such as thousands; write each count in full, and remove the unit from the column title", c.Name)
 		}
 	}
 	unit, err := s.amountUnit(rows.Columns)
@@ -51,7 +50,7 @@ func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error)
 			return figures.Merge(totals), nil
 		}
 		if err != nil {
-			return nil, bilingual.Errorf("第 %d 行：%v", "line %d: %w", rows.LineOf(Row{}), err)
+			return nil, problem.Errorf("line %d: %w", rows.LineOf(Row{}), err)
 		}
 		if IsTotal(strings.TrimLeft(row.Text, ",;|\t")) || slices.ContainsFunc(row.Cells, IsTotal) { // a subtotal row
 			continue
@@ -60,8 +59,7 @@ func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error)
 		if figure, err := s.readTotal(rows.Columns, &row, unit); err != nil {
 			s.Reject(row.Line, err)
 		} else if isUnlabelledSum(rows.Columns, &row, figure, totals) {
-			s.Reject(row.Line, bilingual.Errorf("笔数：该行未填清算渠道和支付方式，且笔数等于以上各行之和，疑为合计行；请在行首写“合计”，或删除该行",
-				"count: this row looks like a total, because it has no rail or channel and equals the sum of the rows above; start the row with the word total, or remove it"))
+			s.Reject(row.Line, problem.Errorf("count: this row looks like a total, because it has no rail or channel and equals the sum of the rows above; start the row with the word total, or remove it"))
 		} else if figure.Count > 0 {
 			totals = append(totals, figure)
 		}
@@ -109,7 +107,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 		}
 	}
 	if amountText == "" {
-		return figure, bilingual.Errorf("金额：未填写，请填写累计金额", "amount: is missing; enter the total amount of the payments in this row")
+		return figure, problem.Errorf("amount: is missing; enter the total amount of the payments in this row")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return figure, err
@@ -118,7 +116,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 		return figure, err
 	}
 	if figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency; figure.Count == 0 && figure.Amount > 0 {
-		return figure, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: the count is 0, but the amount is not; correct one of them")
+		return figure, problem.Errorf("count: the count is 0, but the amount is not; correct one of them")
 	}
 	isSceneStated := figure.Scene != "" || q.Payment.PayerCountry != ""
 	if err := figure.Fill(q.Payment.PayerCountry, q.Payment.Country); err != nil {
@@ -133,7 +131,7 @@ func parseCount(text string) (int64, error) {
 	whole, decimals, isNumber := splitAmount(strings.TrimSpace(norm.NFKC.String(text)))
 	count, err := strconv.ParseInt(whole, 10, 64)
 	if !isNumber || strings.Trim(decimals, "0") != "" || err != nil {
-		return 0, bilingual.Errorf("笔数：%q 不是整数，请填写如 1250000，不要以万、亿为单位", "count: %q is not a valid number of payments; write a whole number in full, such as 1250000", text)
+		return 0, problem.Errorf("count: %q is not a valid number of payments; write a whole number in full, such as 1250000", text)
 	}
 	return count, nil
 }

@@ -3,16 +3,14 @@ package client
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -27,7 +25,7 @@ func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.
 		return method(apiv1.NewEscrowsClient(conn), ctx, in)
 	})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		err = bilingual.Errorf("该节点不支持资金监管，请升级节点，或用 --endpoint 指定本机构的其他节点", "endpoint: the node does not support escrows; update it, or use another of your nodes")
+		err = problem.Errorf("endpoint: the node does not support escrows; update it, or use another of your nodes")
 	}
 	return out, err
 }
@@ -45,7 +43,7 @@ func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string
 		tokens, _ := keys.makeSubject("", subject, nil)
 		tokens.Acquirer = acquirerPrefix(subject)
 		out, err = call(tokens, keys.version)
-		if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "scopes_version: ") || !time.Now().Before(deadline) || !pause(ctx, wait) {
+		if !hasStaleScopes(err) || !time.Now().Before(deadline) || !pause(ctx, wait) {
 			break
 		}
 		keys, err = c.FreshKeyring(ctx)

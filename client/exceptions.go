@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -40,7 +41,8 @@ func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.
 		return nil, asFieldError(err)
 	}
 	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
-		return nil, fmt.Errorf("%w; or give --anybody if the exception is for everybody who has it", sharedErr)
+		return nil, problem.Errorf("%w; %s", sharedErr,
+			problem.Remedy("or give --anybody if the exception is for everybody who has it", "an exception for it would apply to everybody who has it"))
 	}
 	for tokens := range slices.Chunk(keys.findingTokens(subject), len(keys.ring.Epochs())) {
 		override := &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(tokens), Advice: e.Advice.String(),

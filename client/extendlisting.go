@@ -9,7 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -18,16 +18,15 @@ import (
 // listing's review date has passed, Extend resets it to the default.
 func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
 	if len(listing.Identifiers) > 0 {
-		return nil, bilingual.Errorf("名单记录 %s 属于包含 %d 个标识的案件，请将全部标识重新报送以延期",
-			"listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again", listing.Id, len(listing.Identifiers))
+		return nil, problem.Errorf("listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again", listing.Id, len(listing.Identifiers))
 	}
 	now := wallclock.Now().UnixMilli()
 	if until.UnixMilli() <= listing.ExpiresAtMs {
-		return nil, bilingual.Errorf("截止日：名单记录已有更晚的到期日，请选择更晚的日期", "expires: the listing already lasts that long; choose a later date")
+		return nil, problem.Errorf("expires: the listing already lasts that long; choose a later date")
 	}
 	item, content, err := itemAndBody(listing)
 	if err != nil {
-		return nil, fmt.Errorf("listing %s: %w", listing.Id, err)
+		return nil, problem.Errorf("listing %s: %w", listing.Id, err)
 	}
 	item.Expiry, item.SourceDate = until.UnixMilli(), max(now, listing.SourceDateMs+1)
 	if content.Review != 0 && content.Review <= now {

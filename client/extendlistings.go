@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -199,8 +199,7 @@ func (run *importRun) sendExtension(buffer *importBuffer, command *risk.Extend, 
 		return err
 	}
 	if len(receipt.Outcomes) != len(command.Listings) {
-		return bilingual.Errorf("节点返回了 %d 个结果，而提交了 %d 条名单记录，请重新导入",
-			"import: the node returned %d outcomes for %d listings; run the import again", len(receipt.Outcomes), len(command.Listings))
+		return problem.Errorf("import: the node returned %d outcomes for %d listings; run the import again", len(receipt.Outcomes), len(command.Listings))
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()

@@ -3,12 +3,12 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -87,7 +87,7 @@ func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject)
 		return "", receipt, err
 	}
 	if out := receipt.Outcomes[0]; out.Status == risk.Refused.String() {
-		return "", receipt, errors.New(out.Refusal + ": " + refusalHint(out.Refusal))
+		return "", receipt, refusal(out.Refusal)
 	}
 	return receipt.Outcomes[0].Listing, receipt, nil
 }
@@ -106,7 +106,7 @@ func Unprotect(ctx context.Context, to Sender, note string, ids ...risk.ItemID) 
 	}
 	for i, out := range receipt.Outcomes {
 		if out.Status == risk.Refused.String() {
-			return receipt, fmt.Errorf("protection %s: %s; see protect list", ids[i], out.Refusal)
+			return receipt, problem.Errorf("protection %s: %s; see protect list", ids[i], out.Refusal)
 		}
 	}
 	return receipt, nil

@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -46,7 +47,7 @@ func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (d
 			return apiv1.NewFiguresClient(conn).ListDays(ctx, request)
 		})
 		if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-			return nil, errors.New("endpoint: the node does not support closed days; update the node")
+			return nil, problem.Errorf("endpoint: the node does not support closed days; update the node")
 		}
 		if err != nil {
 			return nil, err
@@ -232,7 +233,7 @@ func previousDays(ctx context.Context, node ClosedDaySource, days []figures.Day)
 	}
 	previousVersions, unreadable, err := DecryptDays(node.Profile(), closedDays)
 	if err == nil && len(unreadable) > 0 {
-		err = fmt.Errorf("profile: none of your sealing_keys can decrypt the closed day %s; add the missing key, and always keep older keys in sealing_keys", unreadable[0].From)
+		err = problem.Errorf("profile: none of your sealing_keys can decrypt the closed day %s; add the missing key, and always keep older keys in sealing_keys", unreadable[0].From)
 	}
 	return previousVersions, err
 }
@@ -263,14 +264,14 @@ const maxDayAge = 750
 
 func validateDays(days []figures.Day, now time.Time) error {
 	if len(days) == 0 {
-		return errors.New("file: no payments were found")
+		return problem.Errorf("file: no payments were found")
 	}
 	first, last := days[0].Date, days[len(days)-1].Date
 	switch {
 	case last >= now.Format(time.DateOnly):
-		return fmt.Errorf("time: %s cannot be closed, because that day is not over yet", last)
+		return problem.Errorf("time: %s cannot be closed, because that day is not over yet", last)
 	case first < now.AddDate(0, 0, -maxDayAge).Format(time.DateOnly):
-		return fmt.Errorf("time: there are payments from %s, more than %d days ago; correct the time column, or remove those payments", first, maxDayAge)
+		return problem.Errorf("time: there are payments from %s, more than %d days ago; correct the time column, or remove those payments", first, maxDayAge)
 	}
 	return nil
 }
@@ -284,7 +285,7 @@ func validateWalletNames(ctx context.Context, node FigureNode, days []figures.Da
 	}
 	network, err := node.Network(ctx)
 	if err == nil && network.Protocol < risk.FirstProtocolWithWalletNames {
-		err = fmt.Errorf("%s: wallet names need protocol %d, but the network uses %d; omit the names, or ask the hub to raise the protocol",
+		err = problem.Errorf("%s: wallet names need protocol %d, but the network uses %d; omit the names, or ask the hub to raise the protocol",
 			days[index].Date, risk.FirstProtocolWithWalletNames, network.Protocol)
 	}
 	return err
@@ -355,9 +356,9 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	reporter := node.Profile().Reporter
 	switch {
 	case keys[reporter] == nil:
-		return nil, errors.New("profile: your institution has no sealing key, which is needed to encrypt its figures; create one with risknet key seal")
+		return nil, problem.Errorf("profile: your institution has no sealing key, which is needed to encrypt its figures; create one with risknet key seal")
 	case keys[network.Hub] == nil:
-		return nil, errors.New("network: the hub has no sealing key yet, so it would be unable to read your figures; ask the hub to run risknet key seal")
+		return nil, problem.Errorf("network: the hub has no sealing key yet, so it would be unable to read your figures; ask the hub to run risknet key seal")
 	}
 	readers := [][]byte{keys[reporter]}
 	if reporter != network.Hub {
@@ -382,7 +383,7 @@ func BuildMonthReport(ctx context.Context, node ClosedDaySource, month string, n
 		return nil, err
 	}
 	if thisMonth := now.Format("2006-01"); month > thisMonth {
-		return nil, fmt.Errorf("month: %s has not begun; specify %s or an earlier month", month, thisMonth)
+		return nil, problem.Errorf("month: %s has not begun; specify %s or an earlier month", month, thisMonth)
 	}
 	closedDays, err := closedDaysUntil(ctx, node, to)
 	if err != nil {
@@ -413,9 +414,10 @@ func ExplainEmptyMonth(report *figures.Month) error {
 	case report.Closed > 0:
 		return nil
 	case report.IsUnreadable():
-		return fmt.Errorf("month: %s has closed days, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or ask the institutions to seal the days again with risknet report close --correct", report.Name)
+		return problem.Errorf("month: %s has closed days, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or %s", report.Name,
+			problem.Remedy("ask the institutions to seal the days again with risknet report close --correct", "ask the institutions to send the days again"))
 	}
-	return fmt.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
+	return problem.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
 }
 
 // addInstitutionsWithoutDays adds the institutions that run nodes but closed no days. It applies

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Find calls visit for each page of matching listings. It stops at the filter's limit, if any. A
@@ -50,8 +50,7 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 // client is not an option, since there may be millions of listings.
 func explainFind(err error) error {
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return bilingual.Errorf("节点 %s 版本过旧，无法筛选名单记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s runs an older release and cannot filter listings; update it, or ask another with --endpoint", callErr.Address)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot filter listings; %s", callErr.Address, updateOrAskAnother)
 	}
 	return err
 }

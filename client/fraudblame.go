@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -265,7 +266,7 @@ func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, e
 	}
 	source, err := b.client.RuleSource(ctx, version)
 	if err != nil {
-		return nil, fmt.Errorf("read rule set %d: %w", version, err)
+		return nil, problem.Errorf("read rule set %d: %w", version, err)
 	}
 	b.amountRules[version] = nil
 	set, err := rules.Parse(source)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -79,11 +79,13 @@ func (f *FraudFinder) Find(ctx context.Context, from, to time.Time) (count int, 
 func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fraud)) error {
 	idColumn := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "transaction_id" })
 	if idColumn < 0 {
-		return bilingual.Errorf("没有交易号列，请用 --column 列名=transaction_id 指定", "column: no column has the transaction id; specify one with --column NAME=transaction_id")
+		return problem.Errorf("column: no column has the transaction id; %s",
+			problem.Remedy("specify one with --column NAME=%s", "specify one with NAME=%s under “Columns”", "transaction_id"))
 	}
 	for _, field := range f.Subjects {
 		if !slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == field }) {
-			return bilingual.Errorf("没有 %s 列，请用 --column 列名=%s 指定", "column: no column has %s; specify one with --column NAME=%s", field, field)
+			return problem.Errorf("column: no column has %s; %s", field,
+				problem.Remedy("specify one with --column NAME=%s", "specify one with NAME=%s under “Columns”", field))
 		}
 	}
 	var matches []*fraudRow
@@ -94,7 +96,7 @@ func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fr
 		case isEOF(err):
 			return f.chooseFromRows(ctx, rows.Columns, matches, byNumber, visit)
 		case err != nil:
-			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(row), err)
+			return problem.Errorf("read line %d: %w", rows.LineOf(row), err)
 		case row.Fault != "":
 			f.Unread++
 			continue

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -43,8 +43,8 @@ func maskListing(body *risk.ListingBody) (firstField string) {
 // personalNumberError returns the error that a strict import reports when field contains a personal
 // number.
 func personalNumberError(field string) error {
-	return bilingual.Errorf("%s：含有个人号码（如手机号、证件号码），所有成员机构都会看到；请去掉，或不使用 --strict 以自动掩码",
-		"%s: the text contains a personal number, such as a phone or ID number, which every member could read; remove the number, or import without --strict to mask it", field)
+	return problem.Errorf("%s: the text contains a personal number, such as a phone or ID number, which every member could read; %s", field,
+		problem.Remedy("remove the number, or import without --strict to mask it", "remove the number"))
 }
 
 // countMasked counts a record whose text was masked, or returns an error in a strict import. A

@@ -4,13 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
-	"strconv"
-	"strings"
 	"sync"
 
 	"google.golang.org/grpc/credentials"
 
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
 )
 
@@ -82,30 +79,13 @@ func ExplainHandshake(config *tls.Config, address string, err error) error {
 // message, so we keep the original error in order to look up its Chinese translation.
 var handshakeErrors sync.Map
 
-// handshakeInChinese returns the Chinese text of the handshake error that has the given English
-// text.
-func handshakeInChinese(text string) (chinese string) {
-	handshakeErrors.Range(func(_, err any) bool {
-		if err := err.(error); err.Error() == text {
-			chinese = bilingual.Chinese(err)
+// findHandshakeError returns the handshake error that has the given English text, or nil.
+func findHandshakeError(text string) (found error) {
+	handshakeErrors.Range(func(_, value any) bool {
+		if err := value.(error); err.Error() == text {
+			found = err
 		}
-		return chinese == ""
+		return found == nil
 	})
-	return chinese
-}
-
-const handshakeFailed = "authentication handshake failed: "
-
-// certificateErrorText extracts one of our certificate errors from a gRPC error message. It returns ""
-// for any other error. Certificate errors need an operator, so they are not worth retrying.
-func certificateErrorText(message string) string {
-	_, desc, _ := strings.Cut(message, "desc = ")
-	if unquoted, err := strconv.Unquote(desc); err == nil {
-		message = unquoted
-	}
-	_, text, _ := strings.Cut(message, handshakeFailed)
-	if strings.HasPrefix(text, "endpoint: ") || strings.HasPrefix(text, "profile: ") {
-		return text
-	}
-	return ""
+	return found
 }

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -80,7 +80,7 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 		return apiv1.NewHoldsClient(conn).AnswerHoldGroup(ctx, in)
 	})
 	if isUnimplemented(err) {
-		err = bilingual.Errorf("该节点不支持批量止付请求，请升级节点或逐笔答复", "endpoint: the node does not support groups of holds; update it, or answer each order separately")
+		err = problem.Errorf("endpoint: the node does not support groups of holds; update it, or answer each order separately")
 	}
 	return out.GetHolds(), err
 }
@@ -99,7 +99,7 @@ func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (o
 		out, err = &apiv1.WithdrawConcededHoldsResponse{}, nil // an institution without a node has no holds
 	}
 	if isUnimplemented(err) {
-		err = bilingual.Errorf("该节点版本较旧，不会自动撤回止付请求", "endpoint: the node runs an older release, which does not withdraw holds automatically")
+		err = problem.Errorf("endpoint: the node runs an older release, which does not withdraw holds automatically")
 	}
 	return out, err
 }

@@ -3,11 +3,11 @@ package client
 import (
 	"context"
 	"crypto/ed25519"
-	"fmt"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -32,7 +32,7 @@ func (c *Client) DraftStore(ctx context.Context, key ed25519.PrivateKey) (*Draft
 		return nil, err
 	}
 	if len(network.NetworkId) != len(risk.Hash{}) {
-		return nil, fmt.Errorf("network: the node has not joined a network yet; try again after it joins")
+		return nil, problem.Errorf("network: the node has not joined a network yet; try again after it joins")
 	}
 	return &DraftStore{client: c, network: risk.Hash(network.NetworkId), key: key}, nil
 }

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -45,9 +45,9 @@ type ImportForecast struct {
 }
 
 var (
-	errHubHasNoPayments = errors.New("the hub's nodes do not check payments")
-	errCannotCompare    = errors.New("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
-	errNoPaymentHistory = errors.New("your nodes have recorded no payments yet")
+	errHubHasNoPayments = problem.Errorf("the hub's nodes do not check payments")
+	errCannotCompare    = problem.Errorf("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
+	errNoPaymentHistory = problem.Errorf("your nodes have recorded no payments yet")
 )
 
 // ForecastImport reads a list as the import would, and looks up the hashes of its subjects in our
@@ -67,7 +67,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	}
 	if s.forecast.Since.IsZero() {
 		if len(s.forecast.NodesWithoutJournal) > 0 {
-			return nil, fmt.Errorf("%s: the journal is disabled; set journal.keep and journal.bytes", strings.Join(s.forecast.NodesWithoutJournal, ", "))
+			return nil, problem.Errorf("%s: the journal is disabled; set journal.keep and journal.bytes", strings.Join(s.forecast.NodesWithoutJournal, ", "))
 		}
 		return nil, errNoPaymentHistory
 	}

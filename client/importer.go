@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -111,6 +111,22 @@ type Reject struct {
 	Input  string // the record as written in the file
 	// InChinese is the Chinese translation of Reason, if any.
 	InChinese string
+
+	// These are Reason and InChinese for the console, if they differ. Strings keep equal rejects equal.
+	consoleReason, consoleChinese string
+}
+
+func newReject(row *Row, reason error) Reject {
+	r := Reject{Line: row.Line, Reason: reason.Error(), InChinese: problem.Chinese(reason), Input: row.Text}
+	if text := problem.ForConsole(r.Reason, reason); text != r.Reason {
+		r.consoleReason, r.consoleChinese = text, problem.ForConsole(r.InChinese, reason)
+	}
+	return r
+}
+
+// InConsole returns Reason and InChinese with remedies that name a form's fields instead of flags.
+func (r Reject) InConsole() (english, chinese string) {
+	return cmp.Or(r.consoleReason, r.Reason), cmp.Or(r.consoleChinese, r.InChinese)
 }
 
 const (
@@ -159,8 +175,8 @@ type importRun struct {
 // drafts the commands instead of sending them, the error is an [AddedToDraftError].
 func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, error) {
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
-		return ImportResult{}, bilingual.Errorf("工作表 %s 未读取，其中的主体将被撤销报送；请使用 --sheet all，如不属于该名单请使用 --yes",
-			"sync: the tables in sheets %s were skipped, so their listings would be lifted; add --sheet all, or add --yes if those sheets are not part of the list", strings.Join(unread, ", "))
+		return ImportResult{}, problem.Errorf("sync: the tables in sheets %s were skipped, so their listings would be lifted; %s", strings.Join(unread, ", "),
+			problem.Remedy("add --sheet all, or add --yes if those sheets are not part of the list", "write all under “Sheet of the workbook”, or remove the sheets that are not part of the list"))
 	}
 	clone := *im
 	im = &clone
@@ -237,7 +253,7 @@ func (run *importRun) readAll(rows *RowReader) error {
 			return err
 		}
 		if err != nil {
-			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(row), err)
+			return problem.Errorf("read line %d: %w", rows.LineOf(row), err)
 		}
 		run.count(&run.result.Read)
 		if err := run.addRow(rows, row); err != nil {

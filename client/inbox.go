@@ -1,9 +1,7 @@
 package client
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -12,6 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -77,10 +77,10 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 		}
 		// A merchant that changes acquirer gets a new number. A link lists that number.
 		if measure != 0 && entry.IsLink {
-			return nil, errors.New("action: the listing is a link, so sharing an action would connect your reporting id to the merchant's number in the ledger; omit the action")
+			return nil, problem.Errorf("action: the listing is a link, so sharing an action would connect your reporting id to the merchant's number in the ledger; omit the action")
 		}
 		if measure != 0 && !IsSharedEntry(entry) {
-			return nil, fmt.Errorf("action: %s; omit the action", cmp.Or(notSharedReasons[entry.What], "the entry is not about another institution's listing"))
+			return nil, problem.Errorf("action: %s; omit the action", whyNotShared(entry))
 		}
 		if _, err := handler.TellOfEntry(ctx, entry, measure, request.Result); err != nil {
 			return nil, err
@@ -90,20 +90,21 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 }
 
 // notSharedReasons explains, by entry type, why a measure cannot be shared with other institutions.
-var notSharedReasons = func() map[string]string {
-	const ownReason, complaintReason, endedReason = "the listing is your institution's own, and actions are shared only for other institutions' listings",
-		"for a complaint, other institutions see the answer, not your action", "the subject is no longer listed, so your action is not shared"
-	const manyReason = "the entry is about many listings; report your actions with risknet feedback"
-	return map[string]string{
+var notSharedReasons = func() map[string]i18n.Text {
+	ownReason := i18n.Textf("the listing is your institution's own, and actions are shared only for other institutions' listings")
+	complaintReason := i18n.Textf("for a complaint, other institutions see the answer, not your action")
+	endedReason := i18n.Textf("the subject is no longer listed, so your action is not shared")
+	manyReason := i18n.Textf("the entry is about many listings; report your actions with risknet feedback")
+	return map[string]i18n.Text{
 		// The keys are values of InboxEntry.What. Some are not obvious:
 		//   - word_lost_weight: our reports now count for less.
 		//   - rules_braked, members_braked: a rule change was reverted automatically.
 		"subject_cleared": endedReason, "report_lifted": ownReason, "report_suspended": ownReason, "report_resumed": ownReason,
 		"complaint_waits": complaintReason, "complaint_late": complaintReason, "complaint_moved": complaintReason, "complaint_ended": complaintReason,
-		"rules_changed": "a change of rules is not about a listing", "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
-		"payments_stopped": "the entry is about many payments", "payments_can_go_on": "the payments were stopped by rules, not by a listing", "listings_doubted": "the entry is about a whole import", "import_hits_payees": ownReason,
-		"rules_braked": "a change of rules is not about a listing", "members_braked": "a change of rules is not about a listing", "rule_refuses_good_customers": "the entry is about a rule, not a listing",
-		"exceptions_unneeded": "exceptions are private to your institution",
+		"rules_changed": i18n.Textf("a change of rules is not about a listing"), "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
+		"payments_stopped": i18n.Textf("the entry is about many payments"), "payments_can_go_on": i18n.Textf("the payments were stopped by rules, not by a listing"), "listings_doubted": i18n.Textf("the entry is about a whole import"), "import_hits_payees": ownReason,
+		"rules_braked": i18n.Textf("a change of rules is not about a listing"), "members_braked": i18n.Textf("a change of rules is not about a listing"), "rule_refuses_good_customers": i18n.Textf("the entry is about a rule, not a listing"),
+		"exceptions_unneeded": i18n.Textf("exceptions are private to your institution"),
 	}
 }()
 
@@ -172,7 +173,7 @@ func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, tokenAt f
 			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{Anew: isFirst, Kind: kind.String(), Tokens: batch, Total: total})
 		})
 		if err != nil && !isFirst {
-			return watched, fmt.Errorf("watch: only %d of %d subjects are watched; submit the whole list again: %w", watched, total, err)
+			return watched, problem.Errorf("watch: only %d of %d subjects are watched; submit the whole list again: %w", watched, total, err)
 		}
 		if err != nil {
 			return watched, fmt.Errorf("watch: %w", err)
@@ -180,4 +181,12 @@ func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, tokenAt f
 		watched = out.Watched
 	}
 	return watched, nil
+}
+
+// whyNotShared says why an action on an entry is not shared.
+func whyNotShared(entry *apiv1.InboxEntry) i18n.Text {
+	if reason, isKnown := notSharedReasons[entry.What]; isKnown {
+		return reason
+	}
+	return i18n.Textf("the entry is not about another institution's listing")
 }

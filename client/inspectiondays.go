@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -40,7 +40,7 @@ func (r *Report) ScanLatestInspections(rows *RowReader) error {
 			break
 		}
 		if err != nil {
-			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(Row{}), err)
+			return problem.Errorf("read line %d: %w", rows.LineOf(Row{}), err)
 		}
 		if s, inspected := readInspection(rows, &row); s.Value != "" {
 			merchants[s.Value], subjects[s.Value] = append(merchants[s.Value], inspected), s
@@ -104,8 +104,7 @@ func (r *Report) setInspectionTime(text string) error {
 		return err
 	}
 	if s.first > r.now.Add(24*time.Hour).UnixMilli() {
-		return bilingual.Errorf("%s 尚未到来，请填写本次巡检的日期；下次巡检日期请另列填写",
-			"%s is in the future; enter the date of this inspection here, and put the next inspection date in the \"next\" column", text)
+		return problem.Errorf("%s is in the future; enter the date of this inspection here, and put the next inspection date in the \"next\" column", text)
 	}
 	if start := time.UnixMilli(s.first).In(r.now.Location()); !s.day && start.Format(time.TimeOnly) == "00:00:00" {
 		s.last = start.AddDate(0, 0, 1).UnixMilli() - 1

@@ -10,7 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -101,7 +101,7 @@ func NewInspectionReport(now time.Time, note string) Report {
 // lifts the merchant's listing.
 func (r *Report) setResult(text string) error {
 	if r.result = listfile.ParseInspectionResult(text); r.result == "" {
-		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is not a result; use passed or failed (合格 or 不合格)", text)
+		return problem.Errorf("%q is not a result; use passed or failed (合格 or 不合格)", text)
 	}
 	if r.result == "passed" {
 		r.Delisted = r.now.UnixMilli()
@@ -130,13 +130,13 @@ func (r *Report) validateInspection() error {
 	case r.inspections == nil || r.result == "passed":
 		return nil
 	case r.result == "":
-		return bilingual.Errorf("巡检结果：未填写，请填写 合格 或 不合格", "result: the inspection result is missing; use passed or failed")
+		return problem.Errorf("result: the inspection result is missing; use passed or failed")
 	case r.Body.Review == 0:
-		return bilingual.Errorf("下次巡检日期：未填写，请按 2027-01-15 填写", "next: the next inspection date is missing; enter a date such as 2027-01-15")
+		return problem.Errorf("next: the next inspection date is missing; enter a date such as 2027-01-15")
 	case r.Item.Expiry-inspectionGrace.Milliseconds() <= r.now.UnixMilli():
-		return bilingual.Errorf("下次巡检日期：日期已过，请填写今后的日期", "next: the date is in the past; enter the date of the next inspection")
+		return problem.Errorf("next: the date is in the past; enter the date of the next inspection")
 	case r.Item.Expiry > r.now.UnixMilli()+risk.MaxListingMillis:
-		return bilingual.Errorf("下次巡检日期：距今超过五年，请核对", "next: the date is more than five years away; check for a typo")
+		return problem.Errorf("next: the date is more than five years away; check for a typo")
 	}
 	return nil
 }
@@ -148,14 +148,11 @@ func (i *inspectionImport) addResult(r *Report, s token.Subject, line int) error
 	hasPassed := r.isDelisted() // a pass delists the merchant
 	switch latest := i.latest[s.Value]; {
 	case latest.conflictingLine != 0:
-		return bilingual.Errorf("巡检结果：同一商户的巡检结果互相矛盾（第 %d 行和第 %d 行），请增加“巡检日期”列，或删除较早的一条",
-			"result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line", latest.line, latest.conflictingLine)
+		return problem.Errorf("result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line", latest.line, latest.conflictingLine)
 	case latest.line != 0 && latest.line != line:
-		return bilingual.Errorf("商户：同一商户另有更晚的巡检结果（第 %d 行），以该结果为准",
-			"merchant: line %d has a later result for the same merchant, which takes precedence", latest.line)
+		return problem.Errorf("merchant: line %d has a later result for the same merchant, which takes precedence", latest.line)
 	case hasResult && previous.hasPassed != hasPassed:
-		return bilingual.Errorf("巡检结果：与同一商户第 %d 行的结果不同，请删除较早的一条",
-			"result: line %d has the opposite result for the same merchant; remove the older result", previous.line)
+		return problem.Errorf("result: line %d has the opposite result for the same merchant; remove the older result", previous.line)
 	}
 	if err := i.earlier[s.Value].validate(r); err != nil {
 		return err
@@ -180,8 +177,8 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 		return err
 	}
 	if im.Source == "" {
-		return bilingual.Errorf("巡检结果须在网络启用协议 %d 后提交，请由清算机构用 risknet cluster protocol --raise 启用",
-			"inspection: inspections require protocol %d, but the network uses an older version; ask the hub to run risknet cluster protocol --raise", SourcesProtocol)
+		return problem.Errorf("inspection: inspections require protocol %d, but the network uses an older version; %s", SourcesProtocol,
+			problem.Remedy("ask the hub to run risknet cluster protocol --raise", "ask the hub to raise the protocol"))
 	}
 	m := &passedMerchantExporter{c, im}
 	im.Standing = m // supplies the current listings
@@ -255,8 +252,8 @@ func RefuseInspectionFile(unusedTitles []string) error {
 	if score < 2 {
 		return nil
 	}
-	return bilingual.Errorf("文件：内容为巡检结果，若作为名单导入，巡检合格的商户也会被列入，请使用 risknet attest add --file",
-		"file: the file contains inspection results, so importing it would also list the merchants that passed; use risknet attest add --file")
+	return problem.Errorf("file: the file contains inspection results, so importing it would also list the merchants that passed; %s",
+		problem.Remedy("use risknet attest add --file", "send it under “Inspections of merchants”"))
 }
 
 // OpenInspections opens a file of inspections.

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/token"
@@ -114,38 +116,45 @@ type UnlistedCode struct {
 }
 
 // Lines describes the most frequent codes, one per line, followed by a count of the rest.
-func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) {
+func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) { return englishLines(u.LineTexts(keys)) }
+
+// LineTexts is like [UnlistedCodes.Lines], but its texts can also be shown in Chinese.
+func (u *UnlistedCodes) LineTexts(keys *Keyring) (lines []i18n.Text) {
 	const maxShown = 5
 	codes := slices.SortedFunc(maps.Keys(u.Records), func(a, b UnlistedCode) int {
 		return cmp.Or(u.Records[b]-u.Records[a], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Code, b.Code))
 	})
 	for _, code := range codes[:min(len(codes), maxShown)] {
-		records := "1 record"
+		records := i18n.Textf("{unlisted codes}1 record")
 		if n := u.Records[code]; n > 1 {
-			records = fmt.Sprintf("%d records", n)
+			records = i18n.Textf("{unlisted codes}%d records", n)
 		}
-		lines = append(lines, fmt.Sprintf("%s: %s (%s); %s", code.Kind, code, records, code.Suggestion(keys.codes)))
+		lines = append(lines, i18n.Textf("{unlisted codes}%s: %s (%s); %s", code.Kind, code.describe(), records, code.suggest(keys.codes)))
 	}
 	if remaining := len(codes) - maxShown; remaining > 0 {
-		lines = append(lines, fmt.Sprintf("%d more institution codes are unknown or retired", remaining))
+		lines = append(lines, i18n.Textf("%d more institution codes are unknown or retired", remaining))
 	}
 	return lines
 }
 
 // String describes what is wrong with the code.
-func (u UnlistedCode) String() string {
+func (u UnlistedCode) String() string { return u.describe().String() }
+
+func (u UnlistedCode) describe() i18n.Text {
 	if u.Retired {
-		return fmt.Sprintf("the institution code %q is retired", u.Code)
+		return i18n.Textf("the institution code %q is retired", u.Code)
 	}
-	return fmt.Sprintf("no institution has the code %q", u.Code)
+	return i18n.Textf("no institution has the code %q", u.Code)
 }
 
 // Suggestion returns a hint for the user: the replacement code, or else how to find a valid code.
-func (u UnlistedCode) Suggestion(codes *token.Codes) string {
+func (u UnlistedCode) Suggestion(codes *token.Codes) string { return u.suggest(codes).String() }
+
+func (u UnlistedCode) suggest(codes *token.Codes) i18n.Text {
 	if current := codes.Current(u.Kind, u.Code); current != "" {
-		return "use " + current
+		return i18n.Textf("{unlisted codes}use %s", current)
 	}
-	return "see risknet institution code list" + rules.Suggest(u.Code, codes.InUse(u.Kind))
+	return i18n.Textf("see risknet institution code list%s", rules.Suggest(u.Code, codes.InUse(u.Kind)))
 }
 
 // countInstitutionCode counts a record whose institution code is unknown or retired. It returns
@@ -160,11 +169,20 @@ func (run *importRun) countInstitutionCode(s token.Subject) error {
 	}
 	unlisted := UnlistedCode{Kind: s.Kind, Code: code, Retired: state == token.CodeRetired}
 	if run.Keys.codes.IsComplete() && run.Keys.codes.Current(s.Kind, code) == "" {
-		return fmt.Errorf("%s: %s; %s", s.Kind, unlisted, unlisted.Suggestion(run.Keys.codes))
+		return unlisted.refuse(run.Keys.codes)
 	}
 	if run.result.Unlisted == nil {
 		run.result.Unlisted = &UnlistedCodes{Records: map[UnlistedCode]int{}}
 	}
 	run.result.Unlisted.Records[unlisted]++
 	return nil
+}
+
+// refuse returns the error for a record with a code that has no replacement.
+func (u UnlistedCode) refuse(codes *token.Codes) error {
+	similar := rules.Suggest(u.Code, codes.InUse(u.Kind))
+	if u.Retired {
+		return problem.Errorf("%s: the institution code %q is retired; see risknet institution code list%s", u.Kind, u.Code, similar)
+	}
+	return problem.Errorf("%s: no institution has the code %q; see risknet institution code list%s", u.Kind, u.Code, similar)
 }

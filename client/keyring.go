@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -38,7 +38,7 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {
-			return nil, fmt.Errorf("keyring: the key for epoch %d has %d bytes instead of 32; check the node's token_keys setting", key.Epoch, len(key.Secret))
+			return nil, problem.Errorf("keyring: the key for epoch %d has %d bytes instead of 32; check the node's token_keys setting", key.Epoch, len(key.Secret))
 		}
 		keys = append(keys, token.NewKey(risk.Epoch(key.Epoch), [32]byte(key.Secret)))
 	}
@@ -117,7 +117,7 @@ func explainNoFailover(err error) error {
 		return err
 	}
 	callErr.Alone = true // there is no other node to try
-	return fmt.Errorf("token key: only your institution's own node can supply the key: %w", err)
+	return problem.Errorf("token key: only your institution's own node can supply the key: %w", err)
 }
 
 // tokensForCheck returns the tokens that a check looks up for an identifier. It reuses buffer.
@@ -218,7 +218,7 @@ func (e *invalidFieldError) Error() string { return e.refusal.Field + ": " + e.r
 
 // Chinese returns the refusal's Chinese text, or else the generic text for that kind of refusal.
 func (e *invalidFieldError) Chinese() string {
-	return cmp.Or(e.refusal.Chinese(), refusalsInChinese[e.refusal.Kind])
+	return cmp.Or(e.refusal.Chinese(), problem.Chinese(refusalHints[e.refusal.Kind]))
 }
 
 // widerTokens returns the additional tokens that a check looks up, such as those of enclosing IP prefixes.

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -66,7 +67,7 @@ func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, 
 			run.result.Lifted++
 		case outcome.Refusal == risk.Ended.String() || outcome.Refusal == risk.NotFound.String():
 		default:
-			return fmt.Errorf("lift: listing %s: %s: %s", ids[min(i, len(ids)-1)], outcome.Refusal, refusalHint(outcome.Refusal))
+			return problem.Errorf("lift: listing %s: %w", ids[min(i, len(ids)-1)], refusal(outcome.Refusal))
 		}
 	}
 	run.result.includeLedgerIndex(receipt.Leaf)

@@ -3,13 +3,12 @@ package client
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -87,15 +86,14 @@ func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink,
 		return nil, err
 	}
 	if len(links) != 1 || links[0].Institution == "" {
-		return nil, bilingual.Errorf("这不是收单机构的申请；仅清算机构可登记关联，收单机构请用 risknet link yes 答复",
-			"id: this is not a request from an acquirer; only the hub can enter links (as an acquirer, use risknet link yes)")
+		return nil, problem.Errorf("id: this is not a request from an acquirer; only the hub can enter links (as an acquirer, use risknet link yes)")
 	}
 	request := links[0]
 	if request.State == "entered" {
 		return request, nil
 	}
 	if request.State != "yes" {
-		return nil, bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），须由收单机构重新确认", "id: the request is not awaiting the hub's decision (its state is %s); the acquirer must confirm the merchant again", request.State)
+		return nil, problem.Errorf("id: the request is not awaiting the hub's decision (its state is %s); the acquirer must confirm the merchant again", request.State)
 	}
 	item, body, err := c.newLinkItem(ctx, request)
 	if err != nil {
@@ -138,7 +136,7 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 	item, sourceBody, err := itemAndBody(source)
 	sourceID, idErr := risk.ParseItemID(source.Id)
 	if err = cmp.Or(err, idErr); err != nil {
-		return item, body, fmt.Errorf("listing %s: %w", source.Id, err)
+		return item, body, problem.Errorf("listing %s: %w", source.Id, err)
 	}
 	content := risk.ListingBody{Epoch: risk.Epoch(request.Merchant.GetEpoch()), Part: sourceBody.Part, Action: risk.StepUp, Phases: sourceBody.Phases, Purposes: sourceBody.Purposes,
 		OccurredFrom: sourceBody.OccurredFrom, OccurredTo: sourceBody.OccurredTo, Effective: sourceBody.Effective, Tier: sourceBody.Tier,
@@ -158,13 +156,13 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	switch refusal {
 	case risk.Ended.String(), risk.NotFound.String(), risk.BadExpiry.String():
-		return bilingual.Errorf("名单记录 %s 的案件已结束或已暂停，不能关联", "id: the case of listing %s has ended or is suspended, so nothing can be linked to it", request.CaseListing)
+		return problem.Errorf("id: the case of listing %s has ended or is suspended, so nothing can be linked to it", request.CaseListing)
 	case risk.Cleared.String():
-		return bilingual.Errorf("同一关联此前已作为误报解除；请驳回该申请", "id: the same link was previously lifted as a mistake; refuse the request")
+		return problem.Errorf("id: the same link was previously lifted as a mistake; refuse the request")
 	case risk.TooMany.String():
-		return bilingual.Errorf("该案件或该商户的关联过多；请驳回该申请，由收单机构自行报送", "id: the case or the merchant has too many links; refuse the request, and let the acquirer report the merchant")
+		return problem.Errorf("id: the case or the merchant has too many links; refuse the request, and let the acquirer report the merchant")
 	case risk.EpochClosed.String():
-		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse the request, and ask the acquirer to submit its merchant list again")
+		return problem.Errorf("id: the request's token key is no longer in use; refuse the request, and ask the acquirer to submit its merchant list again")
 	}
-	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network refused the link (%s); a link must be signed by the hub, and the network must use protocol %d", refusal, risk.LinkProtocol)
+	return problem.Errorf("id: the network refused the link (%s); a link must be signed by the hub, and the network must use protocol %d", refusal, risk.LinkProtocol)
 }

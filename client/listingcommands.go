@@ -7,7 +7,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -44,7 +44,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 		}
 		if len(receipt.GetOutcomes()) != len(batch) {
 			if err == nil {
-				err = bilingual.Errorf("节点未返回每条名单记录的结果，请升级节点", "the node did not return an outcome for each listing; upgrade the node")
+				err = problem.Errorf("the node did not return an outcome for each listing; upgrade the node")
 			}
 			return result, err
 		}
@@ -65,7 +65,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 }
 
 func refusalOf(id risk.ListingID, outcome *apiv1.Outcome) error {
-	return bilingual.Errorf("网络拒绝了对名单记录 %s 的操作：%v", "listing %s: %w", id, refusal(outcome.Refusal))
+	return problem.Errorf("listing %s: %w", id, refusal(outcome.Refusal))
 }
 
 // maxReporterWait is how long LookupReporters waits for a new listing to replicate.

@@ -3,8 +3,9 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math/rand/v2"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const (
@@ -27,7 +28,7 @@ func (l Load) defaultCallers(withoutRate int) int {
 // and decodes the answers during the test, as a payment system does.
 func (c *Client) runAskerLoadTest(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Raw || l.Address != "" {
-		return LoadResult{}, errors.New("load: the raw and address options are not supported in client mode, which hashes identifiers locally and uses the client's nodes")
+		return LoadResult{}, problem.Errorf("load: the raw and address options are not supported in client mode, which hashes identifiers locally and uses the client's nodes")
 	}
 	l.Asker.Streams = cmp.Or(l.Asker.Streams, l.Streams)
 	a, err := NewAsker(ctx, c, l.Asker)

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // metricsTimeout bounds one reading of a node's metrics.
@@ -62,15 +64,15 @@ func (c *Client) metrics(ctx context.Context) ([]byte, error) {
 	defer transport.CloseIdleConnections()
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("http: no metrics from %s: %w", address, err)
+		return nil, problem.Errorf("http: no metrics from %s: %w", address, err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("http: %s/metrics answers %s", address, response.Status)
+		return nil, problem.Errorf("http: %s/metrics answers %s", address, response.Status)
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxMetricsBytes))
 	if err != nil {
-		return nil, fmt.Errorf("http: metrics from %s: %w", address, err)
+		return nil, problem.Errorf("http: metrics from %s: %w", address, err)
 	}
 	return text, nil
 }
@@ -89,7 +91,7 @@ func (c *Client) metricsAddress(ctx context.Context) (string, error) {
 			return n.Http, nil
 		}
 	}
-	return "", fmt.Errorf("http: the address of %s is not known; ask it by the address in its node record", c.Endpoint())
+	return "", problem.Errorf("http: the address of %s is not known; ask it by the address in its node record", c.Endpoint())
 }
 
 // sumMetric adds up a counter over all its labels (Prometheus text format).
@@ -117,7 +119,7 @@ func sumMetric(text io.Reader, name string) (float64, error) {
 		return 0, fmt.Errorf("metrics: %w", err)
 	}
 	if !found {
-		return 0, fmt.Errorf("metrics: the node shows no %s", name)
+		return 0, problem.Errorf("metrics: the node shows no %s", name)
 	}
 	return sum, nil
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -15,10 +15,8 @@ import (
 // gets the advice "allow".
 
 var (
-	errNoSubject = bilingual.Errorf("请填写主体标识；如该交易确实不涉及任何主体，请使用 --no-subjects",
-		"subject: the subject is missing; fill in an identifier, or use --no-subjects if the payment has no subjects")
-	errNoPayee = bilingual.Errorf("请填写收款方的一个标识；如该交易确实不涉及任何主体，请使用 --no-subjects",
-		"payee: the payee is missing; fill in a payee identifier, or use --no-subjects if the payment has no subjects")
+	errNoSubject = problem.Errorf("subject: the subject is missing; fill in an identifier, or %s", sayNoSubjects)
+	errNoPayee   = problem.Errorf("payee: the payee is missing; fill in a payee identifier, or %s", sayNoSubjects)
 )
 
 func isPayeeColumn(c Column) bool { return strings.HasPrefix(c.Field, risk.RolePayee.String()+".") }
@@ -31,3 +29,5 @@ func (q *Question) hasPayee() bool {
 func isPaymentAllowed(answer *apiv1.CheckResponse) bool {
 	return answer.Error == "" && (answer.Advice == risk.Allow.String() || answer.Advice == risk.Observe.String())
 }
+
+var sayNoSubjects = problem.Remedy("use --no-subjects if the payment has no subjects", "check the box if the payment has no subjects")

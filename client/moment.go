@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // ParseDuration parses a Go duration (168h, 90m) or a duration with days (30d, 1.5d, 1d12h).
@@ -39,7 +39,7 @@ func ParseDuration(text string) (time.Duration, error) {
 }
 
 func badDuration(text string) error {
-	return bilingual.Errorf("%q 不是有效时长，请按 720h、30d 或 90m 填写", "%q is not a duration; use a value such as 720h, 30d or 90m", text)
+	return problem.Errorf("%q is not a duration; use a value such as 720h, 30d or 90m", text)
 }
 
 // ParseTime parses a time and returns it in Unix milliseconds. An empty text yields zero. The

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +31,7 @@ func CurrencyCode(text string) (string, error) {
 	}
 	code, ok := risk.Currencies.Canonical(normalised)
 	if !ok {
-		return "", bilingual.Errorf("币种：%q 无法识别，请填写三位币种代码，如 CNY", "currency: %q is not a currency code; use a three-letter code such as CNY", text)
+		return "", problem.Errorf("currency: %q is not a currency code; use a three-letter code such as CNY", text)
 	}
 	return code, nil
 }
@@ -79,13 +79,12 @@ func validateCurrencySymbol(amount, currency string) error {
 	amount = norm.NFKC.String(amount)
 	for sign, currencies := range currencySigns {
 		if strings.Contains(amount, sign) && !slices.Contains(currencies, currency) {
-			return bilingual.Errorf("币种：该处为 %s，而金额带有符号 %s，请填写正确的币种",
-				"currency: the currency is %s, but the amount has the symbol %s; specify the correct currency", currency, sign)
+			return problem.Errorf("currency: the currency is %s, but the amount has the symbol %s; specify the correct currency", currency, sign)
 		}
 	}
 	for _, word := range currencyWord.FindAllString(amount, -1) {
 		if code, ok := risk.Currencies.Canonical(word); ok && code != currency {
-			return bilingual.Errorf("币种：该处为 %s，而金额注明为 %s，请填写正确的币种", "currency: the currency is %s, but the amount is in %s; specify the correct currency", currency, word)
+			return problem.Errorf("currency: the currency is %s, but the amount is in %s; specify the correct currency", currency, word)
 		}
 	}
 	return nil
@@ -94,8 +93,7 @@ func validateCurrencySymbol(amount, currency string) error {
 // ValidateTitleCurrency returns an error if an amount column's title specifies a different currency.
 func ValidateTitleCurrency(title, currency string) error {
 	if codes := listfile.FindCurrencies(title); len(codes) > 0 && !slices.Contains(codes, currency) {
-		return bilingual.Errorf("币种：该处为 %s，而表头 %q 注明为 %s，请填写正确的币种",
-			"currency: the currency is %s, but the column title %q indicates %s; specify the correct currency", currency, title, strings.Join(codes, ", "))
+		return problem.Errorf("currency: the currency is %s, but the column title %q indicates %s; specify the correct currency", currency, title, strings.Join(codes, ", "))
 	}
 	return nil
 }

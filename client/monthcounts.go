@@ -7,7 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -43,7 +43,7 @@ func RiskStatistics(ctx context.Context, node RiskNode, month string) ([]figures
 func riskStatistics(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.RiskStatistic, error) {
 	start, err := time.ParseInLocation("2006-01", month, time.Local)
 	if err != nil {
-		return nil, bilingual.Errorf("月份请按 2026-12 填写", "month: expected a year and month, such as 2026-12")
+		return nil, problem.Errorf("month: expected a year and month, such as 2026-12")
 	}
 	counter := &monthCounter{node: node, from: start.UnixMilli(), to: start.AddDate(0, 1, 0).UnixMilli()}
 	countFuncs := []func(context.Context) error{counter.countListings, counter.countComplaints}

@@ -2,14 +2,14 @@ package client
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +27,7 @@ type NoticeSection struct {
 }
 
 // ErrNoticeForbidden means that the law forbids a notice to the subject.
-var ErrNoticeForbidden = errors.New("decision: all reasons for this decision concern money laundering, and the law forbids disclosing such reports to the subject")
+var ErrNoticeForbidden = problem.Errorf("decision: all reasons for this decision concern money laundering, and the law forbids disclosing such reports to the subject")
 
 // DisclosableListings returns the listings behind a decision that may be disclosed to the subject. It
 // returns [ErrNoticeForbidden] if all of them are secret by law.
@@ -51,7 +51,7 @@ func DisclosableListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese bool) (*Notice, error) {
 	answer := d.Answer
 	if advice, err := risk.ParseAdvice(answer.GetAdvice()); err != nil || advice <= risk.Observe && answer.GetSettlement() == "" {
-		return nil, errors.New("decision: the payment was allowed, so no notice is needed")
+		return nil, problem.Errorf("decision: the payment was allowed, so no notice is needed")
 	}
 	var reasons []apiv1.AnswerReason
 	hasSecret := false
@@ -69,29 +69,27 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 		return nil, ErrNoticeForbidden
 	}
 	w := noticeWriter{chinese: chinese}
-	n := &Notice{Title: w.choose("Notice about a payment that was not processed as requested", "交易风险处置告知书")}
-	n.add(w.choose("What was done", "一、处置措施"), w.describeMeasure(d))
-	n.add(w.choose("Why", "二、处置理由"), w.describeReasons(reasons)...)
-	n.add(w.choose("Who is responsible", "三、责任机构"), w.choose(
-		fmt.Sprintf("%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.", cmp.Or(institution, "The institution that gave you this notice")),
-		fmt.Sprintf("本次处置由%s作出，依据为清算机构依法组织共享的风险信息；清算机构对信息共享负责。", cmp.Or(institution, "向您出示本告知书的机构"))))
-	n.add(w.choose("If you object", "四、异议申诉"), w.describeObjection(reasons)...)
-	n.add(w.choose("Human review", "五、人工复核"), w.choose(
-		"You can ask for a person to review this decision, and you can state your point of view. This is free of charge.",
-		"您有权要求由工作人员进行复核并陈述意见，不收取任何费用。"))
+	n := &Notice{Title: w.text(i18n.Textf("{notice}Notice about a payment that was not processed as requested"))}
+	n.add(w.text(i18n.Textf("{notice}What was done")), w.describeMeasure(d))
+	n.add(w.text(i18n.Textf("{notice}Why")), w.describeReasons(reasons)...)
+	n.add(w.text(i18n.Textf("{notice}Who is responsible")), w.text(i18n.Textf("{notice}%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.",
+		cmp.Or(institution, w.text(i18n.Textf("{notice}The institution that gave you this notice"))))))
+	n.add(w.text(objectionHeading), w.describeObjection(reasons)...)
+	n.add(w.text(i18n.Textf("{notice}Human review")), w.text(i18n.Textf("{notice}You can ask for a person to review this decision, and you can state your point of view. This is free of charge.")))
 	if len(receipts) > 0 {
-		n.add(w.choose("Your receipt", "六、申诉受理编号"), append(slices.Clone(receipts), w.choose(
-			"With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.",
-			"凭此编号可在任一成员机构查询申诉进度。请勿向他人出示。"))...)
+		n.add(w.text(i18n.Textf("{notice}Your receipt")), append(slices.Clone(receipts), w.text(i18n.Textf("{notice}With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.")))...)
 	}
 	return n, nil
 }
 
+var objectionHeading = i18n.Textf("{notice}If you object")
+
 // AddContact adds the address at which the person can object.
 func (n *Notice) AddContact(contact string, chinese bool) {
+	w := noticeWriter{chinese}
 	for i := range n.Sections {
-		if heading := n.Sections[i].Heading; heading == "If you object" || heading == "四、异议申诉" {
-			n.Sections[i].Lines = append(n.Sections[i].Lines, noticeWriter{chinese}.choose("You can object here: ", "异议受理地点和联系方式：")+contact)
+		if heading := n.Sections[i].Heading; heading == objectionHeading.String() || heading == objectionHeading.Chinese() {
+			n.Sections[i].Lines = append(n.Sections[i].Lines, w.text(i18n.Textf("{notice}You can object here: %s", contact)))
 		}
 	}
 }
@@ -115,6 +113,9 @@ func (n *Notice) String() string {
 
 type noticeWriter struct{ chinese bool }
 
+func (w noticeWriter) text(t i18n.Text) string { return t.In(w.chinese, nil) }
+
+// choose selects one of two texts that come from a node or a code table.
 func (w noticeWriter) choose(english, chinese string) string {
 	if w.chinese {
 		return chinese
@@ -145,24 +146,16 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	if d.Payment.GetAmount() != 0 {
 		amount = AmountText(d.Payment.Amount, d.Payment.Currency)
 	}
-	if w.chinese {
-		text := timestamp + " 的交易"
-		if amount != "" {
-			text += "，金额 " + amount
-		}
-		if transactionID != "" {
-			text += "，交易号 " + transactionID
-		}
-		return text + "：" + strings.Join(adviceTexts(d.Answer, measuresInChinese), "，并") + "。"
+	measures := w.choose(strings.Join(adviceTexts(d.Answer, measuresInEnglish), ", and "), strings.Join(adviceTexts(d.Answer, measuresInChinese), "，并"))
+	switch {
+	case amount != "" && transactionID != "":
+		return w.text(i18n.Textf("{notice}The payment on %s for %s (%s): %s.", timestamp, amount, transactionID, measures))
+	case amount != "":
+		return w.text(i18n.Textf("{notice}The payment on %s for %s: %s.", timestamp, amount, measures))
+	case transactionID != "":
+		return w.text(i18n.Textf("{notice}The payment on %s (%s): %s.", timestamp, transactionID, measures))
 	}
-	text := "The payment on " + timestamp
-	if amount != "" {
-		text += " for " + amount
-	}
-	if transactionID != "" {
-		text += " (" + transactionID + ")"
-	}
-	return text + ": " + strings.Join(adviceTexts(d.Answer, measuresInEnglish), ", and ") + "."
+	return w.text(i18n.Textf("{notice}The payment on %s: %s.", timestamp, measures))
 }
 
 // describeReasons returns one line per distinct reason. A rule is described by its own text, and a
@@ -172,11 +165,10 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 		line := w.choose(r.Text, cmp.Or(r.TextZH, r.Text))
 		if r.Listing != "" {
 			riskType, ok := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
-			line = w.choose("Risk information is on record", "存在风险信息记录")
+			line = w.text(i18n.Textf("{notice}Risk information is on record (record %s).", r.Listing))
 			if ok {
-				line += w.choose(": "+riskType.English, "："+riskType.Chinese)
+				line = w.text(i18n.Textf("{notice}Risk information is on record: %s (record %s).", w.choose(riskType.English, riskType.Chinese), r.Listing))
 			}
-			line += w.choose(" (record "+r.Listing+").", "（记录编号 "+r.Listing+"）。")
 		}
 		if !slices.Contains(lines, line) {
 			lines = append(lines, line)
@@ -195,22 +187,19 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		if w.chinese {
 			exit = ExitInChinese(exit)
 		}
-		for _, line := range []string{exit.How, w.choose("Documents: ", "所需材料：") + exit.Papers} {
+		for _, line := range []string{exit.How, w.text(i18n.Textf("{notice}Documents: %s", exit.Papers))} {
 			if line != "" && !slices.Contains(lines, line) {
 				lines = append(lines, line)
 			}
 		}
 	}
 	if len(lines) == 0 {
-		lines = []string{w.choose("Explain your objection to the institution that gave you this notice, and bring an identity document.", "请向出示本告知书的机构说明异议内容，并携带身份证明文件。")}
+		lines = []string{w.text(i18n.Textf("{notice}Explain your objection to the institution that gave you this notice, and bring an identity document."))}
 	}
-	if instruction := w.choose("Submit your objection to the institution that gave you this notice, which will forward it.", "请向出示本告知书的机构提出异议，由其转交办理。"); !slices.Contains(lines, instruction) {
+	if instruction := w.text(i18n.Textf("{notice}Submit your objection to the institution that gave you this notice, which will forward it.")); !slices.Contains(lines, instruction) {
 		lines = append([]string{instruction}, lines...)
 	}
-	lines = append(lines, w.choose(
-		"Your statement can be read by the institution that receives it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.",
-		"您的申诉内容可由受理机构、报送机构、清算机构以及对清算机构实施监督的审计机构查看。"))
-	return append(lines, w.choose(
-		fmt.Sprintf("The institution that reported the risk answers within %d days. If it upholds its report, the clearing institution decides within %d more days. Incorrect information is removed immediately.", risk.AnswerDays, risk.DecisionDays),
-		fmt.Sprintf("报送机构应在 %d 日内答复；如维持原报送信息，由清算机构在其后 %d 日内作出决定。经核实有误的，立即解除。", risk.AnswerDays, risk.DecisionDays)))
+	lines = append(lines, w.text(i18n.Textf("{notice}Your statement can be read by the institution that receives it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.")))
+	return append(lines, w.text(i18n.Textf("{notice}The institution that reported the risk answers within %d days. If it upholds its report, the clearing institution decides within %d more days. Incorrect information is removed immediately.",
+		risk.AnswerDays, risk.DecisionDays)))
 }

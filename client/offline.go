@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // RunOffline checks every record in a file without contacting a node. It calls ask for one record at a time,
@@ -24,7 +24,7 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 			return answered, nil
 		}
 		if err != nil {
-			return answered, bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(Row{}), err)
+			return answered, problem.Errorf("read line %d: %w", rows.LineOf(Row{}), err)
 		}
 		answer := Answer{Line: row.Line, Error: row.Fault}
 		if row.Fault == "" {

@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +32,7 @@ func LoadOpenings(path string) (openings []NamedCommitmentOpening, err error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("openings: %w; make sure that the file is readable", err)
+		return nil, problem.Errorf("openings: %w; make sure that the file is readable", err)
 	}
 	scanner := bufio.NewScanner(bytes.NewReader(text))
 	for lineNumber := 1; scanner.Scan(); lineNumber++ {
@@ -41,7 +42,7 @@ func LoadOpenings(path string) (openings []NamedCommitmentOpening, err error) {
 		}
 		opening, ok := parseOpening(line)
 		if !ok {
-			return nil, fmt.Errorf("openings: %s:%d: expected REPORTER SALT NAME, as printed by `institution admit`", path, lineNumber)
+			return nil, problem.Errorf("openings: %s:%d: expected REPORTER SALT NAME, as printed by `institution admit`", path, lineNumber)
 		}
 		openings = append(openings, opening)
 	}
@@ -99,7 +100,7 @@ func InstitutionName(openings []NamedCommitmentOpening, institution *apiv1.Insti
 func AddOpening(path string, opening NamedCommitmentOpening) error {
 	opening.Name = strings.TrimSpace(opening.Name)
 	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {
-		return errors.New("name: the institution's name is missing or is not a single line of text")
+		return problem.Errorf("name: the institution's name is missing or is not a single line of text")
 	}
 	openings, err := LoadOpenings(path)
 	if err != nil || slices.Contains(openings, opening) {
@@ -107,7 +108,7 @@ func AddOpening(path string, opening NamedCommitmentOpening) error {
 	}
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("openings: %w; make sure that the file is readable", err)
+		return problem.Errorf("openings: %w; make sure that the file is readable", err)
 	}
 	line := opening.String() + "\n"
 	if len(text) > 0 && text[len(text)-1] != '\n' {
@@ -115,7 +116,7 @@ func AddOpening(path string, opening NamedCommitmentOpening) error {
 	}
 	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("openings: %w; add this line to the file manually: %s", err, strings.TrimSpace(line))
+		return problem.Errorf("openings: %w; add this line to the file manually: %s", err, strings.TrimSpace(line))
 	}
 	_, err = file.WriteString(line)
 	return errors.Join(err, file.Sync(), file.Close())

@@ -7,7 +7,7 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -18,7 +18,7 @@ var scientificNotationPattern = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]
 func parseOrderNumber(text string) (string, error) {
 	number := listfile.NormaliseOrderNumber(text)
 	if isRounded(number) {
-		return "", bilingual.Errorf("交易号 %q 已被表格软件舍入，请将该列设为文本后重新保存", "transaction_id: %q was rounded by a spreadsheet; save the column as text", text)
+		return "", problem.Errorf("transaction_id: %q was rounded by a spreadsheet; save the column as text", text)
 	}
 	return number, nil
 }
@@ -39,8 +39,7 @@ func isRounded(number string) bool {
 func RefusePersonalOrderNumber(order string) error {
 	found := mask.Find(order)
 	if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
-		return bilingual.Errorf("订单号看起来是个人信息（%s），不能发送给其他机构，请填写订单号",
-			"order: the value looks like personal data (%s), which cannot be sent to other institutions; enter the order number", found[0].Kind)
+		return problem.Errorf("order: the value looks like personal data (%s), which cannot be sent to other institutions; enter the order number", found[0].Kind)
 	}
 	return nil
 }

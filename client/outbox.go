@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -48,7 +49,7 @@ func OpenOutbox(path string) (*Outbox, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("outbox: %w; specify a writable file", err)
+		return nil, problem.Errorf("outbox: %w; specify a writable file", err)
 	}
 	return &Outbox{file: file}, nil
 }
@@ -95,7 +96,7 @@ func (o *Outbox) recordSending(signed *risk.Signed) error {
 	}
 	// If a sent command is missing from the outbox, an audit reports it as signed with a stolen key.
 	if err := o.file.Sync(); err != nil {
-		return fmt.Errorf("outbox: %w; the command was not sent, because it could not be recorded", err)
+		return problem.Errorf("outbox: %w; the command was not sent, because it could not be recorded", err)
 	}
 	return nil
 }
@@ -133,7 +134,7 @@ func (o *Outbox) write(line OutboxLine) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, err := o.file.Write(append(text, '\n')); err != nil {
-		return fmt.Errorf("outbox: %w; sending has stopped, because the outbox cannot be written", err)
+		return problem.Errorf("outbox: %w; sending has stopped, because the outbox cannot be written", err)
 	}
 	return nil
 }
@@ -157,12 +158,12 @@ func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 		text, err := lines.ReadSlice('\n')
 		if errors.Is(err, io.EOF) {
 			if skipped > 0 && len(sent) == 0 {
-				return nil, fmt.Errorf("outbox: none of the file's %d lines is an outbox record; specify the file where this institution's programs record the commands they send", skipped)
+				return nil, problem.Errorf("outbox: none of the file's %d lines is an outbox record; specify the file where this institution's programs record the commands they send", skipped)
 			}
 			return sent, nil
 		}
 		if errors.Is(err, bufio.ErrBufferFull) || len(text) > maxOutboxLine {
-			return nil, fmt.Errorf("outbox: line %d has more than %d bytes, which is too long for an outbox record; specify the file where this institution's programs record the commands they send", n, maxOutboxLine)
+			return nil, problem.Errorf("outbox: line %d has more than %d bytes, which is too long for an outbox record; specify the file where this institution's programs record the commands they send", n, maxOutboxLine)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("outbox: %w", err)
@@ -174,7 +175,7 @@ func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 		}
 		id, err := hex.DecodeString(line.Command)
 		if err != nil || len(id) != len(risk.Hash{}) {
-			return nil, fmt.Errorf("outbox: line %d: command: %q is not a valid id", n, line.Command)
+			return nil, problem.Errorf("outbox: line %d: command: %q is not a valid id", n, line.Command)
 		}
 		record := sent[risk.Hash(id)]
 		if record == nil {

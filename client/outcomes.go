@@ -13,7 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -42,8 +42,7 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 			return apiv1.NewDecisionsClient(conn).ReportOutcomes(ctx, request)
 		})
 		if err == nil && len(response.Results) != len(batch) {
-			err = bilingual.Errorf("节点只处理了 %[2]d 条中的 %[1]d 条，请核对客户端与节点的版本是否一致",
-				"outcomes: the node returned %d results for %d outcomes; use the same version for client and node", len(response.Results), len(batch))
+			err = problem.Errorf("outcomes: the node returned %d results for %d outcomes; use the same version for client and node", len(response.Results), len(batch))
 		}
 		if err != nil {
 			return results, rewordOldNodeError(err)
@@ -142,7 +141,7 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	default:
 		f, ok := subjectFields[field]
 		if !ok {
-			return bilingual.Errorf("交易结果没有 %q 这个字段", "%s: unknown outcome field", field)
+			return problem.Errorf("%s: unknown outcome field", field)
 		}
 		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
 		if subject.Unread = f.parse(text).invalidReason; subject.Unread != "" {
@@ -173,7 +172,7 @@ var PaymentResults = []string{"approved", "declined", "charged_back", "confirmed
 func parseResult(text string) (string, error) {
 	result := listfile.ParsePaymentResult(text)
 	if !slices.Contains(PaymentResults, result) {
-		return "", bilingual.Errorf("%q 无法识别，请使用 %s", "%q is not known; use one of %s", text, strings.Join(PaymentResults, ", "))
+		return "", problem.Errorf("%q is not known; use one of %s", text, strings.Join(PaymentResults, ", "))
 	}
 	return result, nil
 }

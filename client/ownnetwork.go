@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -11,8 +11,7 @@ import (
 // name and CA would not be enough, because two networks can share them.
 func (c *Client) VerifyNetworkID(id risk.Hash) error {
 	if p := c.profile; p.Network != "" && p.Network != id.String() {
-		return bilingual.Errorf("该地址不是本网络的节点（%s 属于 %.16s…，配置文件属于 %.16s…）：请更正地址，或改用对应网络的配置文件（--profile）",
-			"profile: %s is a node of another network (%.16s…), but this profile is for network %.16s…; correct the address, or use the other network's profile", c.Endpoint(), id, p.Network)
+		return problem.Errorf("profile: %s is a node of another network (%.16s…), but this profile is for network %.16s…; correct the address, or use the other network's profile", c.Endpoint(), id, p.Network)
 	}
 	return nil
 }

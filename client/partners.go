@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // callPartnerService runs an RPC about holds or order warnings. If the node is too old to support
@@ -17,7 +17,7 @@ import (
 func callPartnerService[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
 	response, err := query(ctx, c, call)
 	if isUnimplemented(err) {
-		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node does not support holds and warnings; upgrade the node")
+		err = problem.Errorf("endpoint: the node does not support holds and warnings; upgrade the node")
 	}
 	return response, err
 }
@@ -28,11 +28,11 @@ func OrderNumber(text string) (string, error) {
 	number, err := parseOrderNumber(text)
 	switch trimmed := strings.TrimSpace(text); {
 	case trimmed != "" && strings.Trim(trimmed, "#") == "":
-		return "", bilingual.Errorf("%q 是表格列宽不足时的显示，请加宽该列后重新复制订单号", "order: %q is how a spreadsheet shows a number in a narrow column; widen the column and copy the number again", text)
+		return "", problem.Errorf("order: %q is how a spreadsheet shows a number in a narrow column; widen the column and copy the number again", text)
 	case err != nil:
-		return "", bilingual.Errorf("订单号 %q 已被表格软件舍入，请从原始交易记录复制完整订单号", "order: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
+		return "", problem.Errorf("order: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
 	case number == "":
-		return "", bilingual.Errorf("请填写订单号", "order: is missing; give the number of the order")
+		return "", problem.Errorf("order: is missing; give the number of the order")
 	}
 	return number, nil
 }

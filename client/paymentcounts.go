@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // CountPayments returns how many payments our nodes have checked since the given time, by hour and
@@ -20,7 +20,7 @@ func (c *Client) CountPayments(ctx context.Context, since time.Time) (*apiv1.Cou
 		return apiv1.NewCountsClient(conn).CountPayments(ctx, in)
 	})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, bilingual.Errorf("节点版本过旧，没有交易笔数统计；请升级节点", "endpoint: the node is too old to count payments; upgrade it")
+		return nil, problem.Errorf("endpoint: the node is too old to count payments; upgrade it")
 	}
 	return out, err
 }

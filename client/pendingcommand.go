@@ -2,7 +2,7 @@ package client
 
 import (
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -88,8 +88,7 @@ func (run *importRun) finishCommand(command *pendingCommand) {
 
 func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(command.items) {
-		return bilingual.Errorf("节点返回了 %d 个结果，而提交了 %d 行，请重新导入",
-			"import: the node returned %d outcomes for %d lines; run the import again", len(receipt.Outcomes), len(command.items))
+		return problem.Errorf("import: the node returned %d outcomes for %d lines; run the import again", len(receipt.Outcomes), len(command.items))
 	}
 	lines, outcomes := command.outcomesByRecord(receipt.Outcomes)
 	for i, outcome := range outcomes {
@@ -132,7 +131,7 @@ func (run *importRun) reject(row Row, reason error) error {
 	if run.Reject == nil {
 		return nil
 	}
-	return run.Reject(Reject{Line: row.Line, Reason: reason.Error(), InChinese: bilingual.Chinese(reason), Input: row.Text})
+	return run.Reject(newReject(&row, reason))
 }
 
 func newPendingCommand() *pendingCommand {

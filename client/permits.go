@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -84,11 +84,11 @@ func acquirerPrefix(s token.Subject) string {
 func FindAcquirer(directory *risk.InstitutionCodes, name string) (string, error) {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, name)
 	if err != nil {
-		return "", bilingual.Errorf("收单机构代码或名称有误：%v", "acquirer: %w", asFieldError(err))
+		return "", problem.Errorf("acquirer: %w", asFieldError(err))
 	}
 	index := directory.Find(1<<risk.KindMerchant, code)
 	if index < 0 {
-		return "", bilingual.Errorf("机构代码表中没有收单机构 %q，请用 risknet institution code list 查询", "acquirer: no institution has the code or name %q as an acquirer; see risknet institution code list", code)
+		return "", problem.Errorf("acquirer: no institution has the code or name %q as an acquirer; see risknet institution code list", code)
 	}
 	return directory.List[index].Code(), nil
 }
@@ -163,7 +163,7 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 		return "", err
 	}
 	if network.Protocol < PermitsProtocol {
-		return "", bilingual.Errorf("网络协议升级到版本 %d 后才能开通产品，当前为版本 %d；由清算机构升级", "protocol: products require protocol %d, but the network uses protocol %d; ask the hub to raise the protocol version", PermitsProtocol, network.Protocol)
+		return "", problem.Errorf("protocol: products require protocol %d, but the network uses protocol %d; ask the hub to raise the protocol version", PermitsProtocol, network.Protocol)
 	}
 	if _, err := c.Permits(ctx, product, acquirer); err != nil { // fails for an unknown product
 		return "", err
@@ -174,7 +174,7 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	}
 	node, err = c.sendSealedToHub(ctx, network.Hub, text, &apiv1.PassToHubRequest{About: topicPermit, Product: product, Acquirer: acquirer})
 	if errors.Is(err, ErrNoHubKey) {
-		err = bilingual.Errorf("%v；请清算机构执行 risknet key seal", "%w; ask the hub to run risknet key seal", err)
+		err = problem.Errorf("%w; ask the hub to run risknet key seal", err)
 	}
 	return node, err
 }
@@ -215,7 +215,7 @@ func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list
 			permit.Err = json.Unmarshal(request.Text, &permit.PermitRequest)
 		}
 		if permit.Err == nil && permit.Version != 1 {
-			permit.Err = errors.New("request: the request is in a newer format; upgrade this program")
+			permit.Err = problem.Errorf("request: the request is in a newer format; upgrade this program")
 		}
 		list = append(list, permit)
 	}
@@ -237,7 +237,7 @@ func ChangePermits(ctx context.Context, c *Client, sender Sender, changes ...ris
 func (c *Client) DropAnswered(ctx context.Context, changes []risk.PermitChange) error {
 	waiting, err := c.WaitingPermits(ctx)
 	if err != nil {
-		return fmt.Errorf("the permits were changed, but their requests may still be shown as waiting: %w", err)
+		return problem.Errorf("the permits were changed, but their requests may still be shown as waiting: %w", err)
 	}
 	var answeredIDs []string
 	for _, permit := range waiting {

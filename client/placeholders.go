@@ -31,3 +31,17 @@ func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 		}
 	}
 }
+
+// placeholderHint tells the user, in both languages, what to do about a value that matches too many
+// subjects, such as a placeholder.
+type placeholderHint token.NonIdentifyingReason
+
+func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
+func (c placeholderHint) Chinese() string {
+	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
+}
+
+var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
+	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
+	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
+}

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -91,7 +91,7 @@ func WritePolicy(p *risk.Policy) PolicyText {
 func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	text, err := settings.Read(in, settings.MaxBytes)
 	if err != nil {
-		return nil, fmt.Errorf("policy: %w; start from the output of policy show", err)
+		return nil, problem.Errorf("policy: %w; start from the output of policy show", err)
 	}
 	given, err := settings.Keys(text)
 	if err != nil {
@@ -104,13 +104,13 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	}
 	var t PolicyText
 	if err := settings.Decode(text, &t); err != nil {
-		return nil, fmt.Errorf("policy: %w; start from the output of policy show", err)
+		return nil, problem.Errorf("policy: %w; start from the output of policy show", err)
 	}
 	if err := settings.EachEmptyKey(text, rejectEmptyKey); err != nil {
 		return nil, err
 	}
 	if len(t.Tiers) != len(risk.Policy{}.Tiers) {
-		return nil, fmt.Errorf("tiers: found %d values, but %d are required, for tiers 0 to %d", len(t.Tiers), len(risk.Policy{}.Tiers), risk.MaxTier)
+		return nil, problem.Errorf("tiers: found %d values, but %d are required, for tiers 0 to %d", len(t.Tiers), len(risk.Policy{}.Tiers), risk.MaxTier)
 	}
 	p := &risk.Policy{Version: t.Version, Tiers: [risk.MaxTier + 1]uint16(t.Tiers), Copied: t.Copied, Name: t.Name, Fade: t.FadeDays,
 		Trust: t.Trust, Penalty: t.Penalty, Least: t.Least, StepUp: t.StepUp, Hold: t.Hold, Deny: t.Deny, RestThreshold: t.RestThreshold}
@@ -142,6 +142,5 @@ func rejectEmptyKey(key, written string) error {
 }
 
 func missingPolicyKeyError(key string) error {
-	return bilingual.Errorf("共享策略文件缺少 %s 的值，该项会按 0 计算；请以 risknet policy show 的输出为基础修改",
-		"%s: the value is missing and would count as 0; start from the output of policy show", key)
+	return problem.Errorf("%s: the value is missing and would count as 0; start from the output of policy show", key)
 }

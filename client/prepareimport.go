@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -47,14 +48,14 @@ type LifetimeError struct {
 	Days int // the maximum lifetime
 }
 
-func (e *LifetimeError) Error() string {
-	return fmt.Sprintf("expires: a listing with code %d can last at most %d days in this network; specify %dd or less", e.Code, e.Days, e.Days)
+func (e *LifetimeError) Error() string { return e.message().Error() }
+
+func (e *LifetimeError) message() error {
+	return problem.Errorf("expires: a listing with code %d can last at most %d days in this network; specify %dd or less", e.Code, e.Days, e.Days)
 }
 
 // Chinese returns the error in Chinese.
-func (e *LifetimeError) Chinese() string {
-	return fmt.Sprintf("截止日：风险类型 %d 的名单记录在本网络最长为 %d 天，请填写 %dd 或更短", e.Code, e.Days, e.Days)
-}
+func (e *LifetimeError) Chinese() string { return problem.Chinese(e.message()) }
 
 // FitLife enforces the network's maximum lifetime for the report's risk code. If the expiry is too
 // late, FitLife moves it earlier. If isRequested is set, the user chose the expiry, so FitLife

@@ -1,10 +1,10 @@
 package client
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -12,6 +12,12 @@ import (
 // PreviewRows describes up to limit rows for a dry run, showing the recognised fields with personal
 // numbers masked. It does not consume the rows.
 func PreviewRows(rows *RowReader, limit int) (lines []string) {
+	return englishLines(PreviewRowTexts(rows, limit))
+}
+
+// PreviewRowTexts is like [PreviewRows], but its texts can also be shown in Chinese. Field names are
+// not translated, because users type them in column mappings.
+func PreviewRowTexts(rows *RowReader, limit int) (lines []i18n.Text) {
 	for _, row := range rows.Peek() {
 		if len(lines) == limit {
 			break
@@ -25,7 +31,14 @@ func PreviewRows(rows *RowReader, limit int) (lines []string) {
 				cells = append(cells, maskCell(c.Field, token.TrimQuotationMarks(row.Cells[i])))
 			}
 		}
-		lines = append(lines, fmt.Sprintf("line %d: %s", row.Line, strings.Join(cells, ", ")))
+		lines = append(lines, i18n.Textf("{preview}line %d: %s", row.Line, strings.Join(cells, ", ")))
+	}
+	return lines
+}
+
+func englishLines(texts []i18n.Text) (lines []string) {
+	for _, text := range texts {
+		lines = append(lines, text.String())
 	}
 	return lines
 }

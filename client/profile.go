@@ -10,8 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -60,18 +61,18 @@ type Profile struct {
 func LoadProfile(path string) (*Profile, error) {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, bilingual.Errorf("配置文件不存在：请用 --profile 或环境变量 %[2]s 指定", "profile: file %s does not exist; specify a profile with --profile or %s", path, ProfileEnv)
+		return nil, problem.Errorf("profile: file %s does not exist; specify a profile with --profile or %s", path, ProfileEnv)
 	}
 	if err != nil {
-		return nil, bilingual.Errorf("配置文件 %s 无法读取：%v", "profile %s: %w; specify a readable profile", path, err)
+		return nil, problem.Errorf("profile %s: %w; specify a readable profile", path, err)
 	}
 	p := &Profile{}
 	if err := settings.Decode(text, p); err != nil {
-		return nil, fmt.Errorf("profile %s: %w", path, err)
+		return nil, problem.Errorf("profile %s: %w", path, err)
 	}
 	p.resolvePaths(filepath.Dir(path))
 	if err := p.validate(); err != nil {
-		return nil, fmt.Errorf("profile %s: %w", path, err)
+		return nil, problem.Errorf("profile %s: %w", path, err)
 	}
 	return p, nil
 }
@@ -92,43 +93,45 @@ func (p *Profile) resolvePaths(dir string) {
 }
 
 func (p *Profile) validate() error {
-	for _, f := range []struct{ key, value, hint string }{
-		{"endpoint", p.Endpoint, "specify the node's gRPC address as host:port"},
-		{"ca", p.CA, "specify the path of the network's CA certificate"},
-		{"certificate", p.Certificate, "specify the path of this client's certificate"},
-		{"key", p.Key, "specify the path of the certificate's private key"},
+	for _, f := range []struct {
+		key, value string
+		hint       i18n.Text
+	}{
+		{"endpoint", p.Endpoint, i18n.Textf("specify the node's gRPC address as host:port")},
+		{"ca", p.CA, i18n.Textf("specify the path of the network's CA certificate")},
+		{"certificate", p.Certificate, i18n.Textf("specify the path of this client's certificate")},
+		{"key", p.Key, i18n.Textf("specify the path of the certificate's private key")},
 	} {
 		if f.value == "" {
-			return fmt.Errorf("%s: this setting is missing; %s", f.key, f.hint)
+			return problem.Errorf("%s: this setting is missing; %s", f.key, f.hint)
 		}
 	}
 	for key, address := range map[string]string{"endpoint": p.Endpoint, "http": p.HTTP} {
 		if _, _, err := net.SplitHostPort(address); address != "" && err != nil {
-			return bilingual.Errorf("%s：%q 有误，请按 主机:端口 填写", "%s: %q is not host:port", key, address)
+			return problem.Errorf("%s: %q is not host:port", key, address)
 		}
 	}
 	if p.Reporter != "" {
 		if _, err := risk.ParseID(p.Reporter); err != nil {
-			return bilingual.Errorf("reporter 有误（%v），请填写清算机构准入的报送机构编号", "reporter: %w; use the reporting id under which the hub admitted your institution", err)
+			return problem.Errorf("reporter: %w; use the reporting id under which the hub admitted your institution", err)
 		}
 	}
 	if p.Network != "" {
 		if _, err := risk.ParseHash(p.Network); err != nil {
-			return bilingual.Errorf("network 有误（%v），请填写网络创立命令的编号", "network: %w; use the id of the command that founded the network", err)
+			return problem.Errorf("network: %w; use the id of the command that founded the network", err)
 		}
 	}
 	if p.SigningKey != "" && p.Reporter == "" {
-		return bilingual.Errorf("缺少 reporter：使用 signing_key 签名须填写报送机构编号", "reporter: this setting is missing; a profile with a signing_key needs a reporting id")
+		return problem.Errorf("reporter: this setting is missing; a profile with a signing_key needs a reporting id")
 	}
 	if p.SigningKey == "" && len(p.CosigningKeys) > 0 {
-		return bilingual.Errorf("缺少 signing_key：cosigning_keys 只能与其共同签名", "signing_key: this setting is missing; cosigning_keys require a signing_key")
+		return problem.Errorf("signing_key: this setting is missing; cosigning_keys require a signing_key")
 	}
 	return nil
 }
 
 // ErrNoSigningKey means that a profile has no signing key, so it cannot send commands.
-var ErrNoSigningKey = bilingual.Errorf("没有签名密钥，不能报送或签署；请换用有签名密钥的配置文件",
-	"profile: signing_key: this setting is missing; use a profile that can sign this command")
+var ErrNoSigningKey = problem.Errorf("profile: signing_key: this setting is missing; use a profile that can sign this command")
 
 // Signers returns the reporter id and loads its signing keys. It skips keys that cannot be read,
 // because many commands need only one signature. It fails if no key can be read.

@@ -2,7 +2,6 @@ package client
 
 import (
 	"errors"
-	"fmt"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/risk"
@@ -27,7 +26,7 @@ func ValidatePurposes(change *risk.SetPurposes, institution *apiv1.Institution) 
 	}
 	err := change.Validate(&risk.Institution{Role: role, Stage: stage, Purposes: purposes})
 	if refusal, ok := errors.AsType[*risk.Error](err); ok {
-		return fmt.Errorf("%s: %s", refusal.Field, refusal.Text)
+		return &invalidFieldError{refusal}
 	}
 	return err
 }

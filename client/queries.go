@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -167,7 +167,7 @@ func firstRefusal(receipt *apiv1.Receipt, ids []risk.ItemID) error {
 // Lift ends the listings with the given ids before they expire.
 func Lift(ctx context.Context, to Sender, reason risk.LiftReason, note string, ids ...risk.ListingID) (*apiv1.Receipt, error) {
 	if len(ids) == 0 {
-		return nil, errors.New("lift: no listing was specified; use an id from the output of list get")
+		return nil, problem.Errorf("lift: no listing was specified; use an id from the output of list get")
 	}
 	items, bodies := liftItems(reason, note, ids)
 	receipt, err := sendItems(ctx, to, items, bodies)
@@ -198,7 +198,8 @@ func (c *Client) Revocations(ctx context.Context) ([]*apiv1.Revocation, error) {
 		return apiv1.NewRegistryClient(conn).Revocations(ctx, &apiv1.RevocationsRequest{})
 	})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, fmt.Errorf("endpoint: the node runs an older release and does not list revoked certificates; upgrade it, or ask another with --endpoint (%w)", errors.ErrUnsupported)
+		return nil, problem.Errorf("endpoint: the node runs an older release and does not list revoked certificates; %s (%w)",
+			problem.Remedy("upgrade it, or ask another with --endpoint", "ask its operator to update it"), errors.ErrUnsupported)
 	}
 	return out.GetRevocations(), err
 }

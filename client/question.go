@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -82,9 +82,9 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 
 // These errors describe malformed ISO codes.
 var (
-	errCurrency = bilingual.Errorf("不是三位币种代码，例如 CNY", "is not three capital letters (ISO 4217), such as CNY")
-	errMCC      = bilingual.Errorf("不是四位商户类别码，例如 5411", "is not four digits (ISO 18245), such as 5411")
-	errCountry  = bilingual.Errorf("不是两位国家或地区代码，例如 CN", "is not two capital letters (ISO 3166), such as CN")
+	errCurrency = problem.Errorf("is not three capital letters (ISO 4217), such as CNY")
+	errMCC      = problem.Errorf("is not four digits (ISO 18245), such as 5411")
+	errCountry  = problem.Errorf("is not two capital letters (ISO 3166), such as CN")
 )
 
 // setISOCode normalises text to a code in capital letters, and stores the code in *into. If isValid
@@ -95,7 +95,7 @@ func setISOCode(into *string, text string, isValid func(string) bool, errInvalid
 		code = "CNY"
 	}
 	if !isValid(code) {
-		return bilingual.Errorf("%q %v", "%q %w", text, errInvalid)
+		return problem.Errorf("%q %w", text, errInvalid)
 	}
 	*into = code
 	return nil
@@ -178,8 +178,7 @@ func (q *Question) Set(field, text string) error {
 	}
 	set := paymentFields[field]
 	if set == nil {
-		return bilingual.Errorf("查询没有 %q 这个字段，请使用主体类型（如 ip）或 角色.类型（如 payee.account）",
-			"%s: unknown check field; use a kind such as ip, or ROLE.KIND such as payee.account", field)
+		return problem.Errorf("%s: unknown check field; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
 	if q.Payment == nil {
 		q.Payment = &apiv1.Payment{}
@@ -202,9 +201,9 @@ func (q *Question) Validate() error {
 	mayBeListed := func(s questionSubject) bool { return s.mayBeListed() }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
-		return bilingual.Errorf("请至少填写一个主体标识", "subject: is missing; specify at least one identifier")
+		return problem.Errorf("subject: is missing; specify at least one identifier")
 	case len(q.subjects) > risk.MaxSubjects:
-		return bilingual.Errorf("共有 %d 个主体标识，每次查询最多 %d 个", "subject: the check has %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
+		return problem.Errorf("subject: the check has %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, mayBeListed):
 		return q.subjects[0].parseError()
 	}

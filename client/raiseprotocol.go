@@ -2,9 +2,9 @@ package client
 
 import (
 	"context"
-	"fmt"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -44,7 +44,7 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 		}
 		switch {
 		case err != nil && !isAddedToDraft(err):
-			return nil, fmt.Errorf("protocol %d is in force, but the record that stops old programs (protocols 1 and 2) may be missing; run the same command again: %w", protocol, err)
+			return nil, problem.Errorf("protocol %d is in force, but the record that stops old programs (protocols 1 and 2) may be missing; run the same command again: %w", protocol, err)
 		case receipt != nil || err != nil:
 			return receipt, err
 		}

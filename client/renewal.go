@@ -1,10 +1,10 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -63,7 +63,8 @@ func (r *Report) isStale() bool {
 	return r.hasFileDate() && r.fileTime != 0 && r.Item.Origin.Kind == risk.OriginCopy && now-r.fileTime > r.Item.Expiry-now
 }
 
-var errStale = errors.New("expires: the listing has ended, and this copy of the list is older than the lifetime of its listings; fetch the list again, or use --source-date if this copy is up to date")
+var errStale = problem.Errorf("expires: the listing has ended, and this copy of the list is older than the lifetime of its listings; %s",
+	problem.Remedy("fetch the list again, or use --source-date if this copy is up to date", "fetch the list again"))
 
 // hasEnded reports whether a listing was imported earlier and has since ended. Only imports of this
 // copy or a newer copy count. A stale copy must not revive such a listing.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -80,7 +80,7 @@ func (r *Report) Set(field, text string) error {
 		set = inspectionFields[field]
 	}
 	if set == nil {
-		return bilingual.Errorf("名单记录没有 %q 这个字段", "%s: unknown listing field", field)
+		return problem.Errorf("%s: unknown listing field", field)
 	}
 	if err := set(r, text); err != nil {
 		return listfile.AddFieldName(field, err)
@@ -185,11 +185,9 @@ func (r *Report) parseUntil(text string) (int64, error) {
 	at, err := r.parseEnd(text)
 	switch {
 	case err != nil:
-		return 0, bilingual.Errorf("%q 不是有效日期，请按 2026-12-31 填写，或填写 30d、3个月、永久",
-			"%q is neither a duration nor a time; write 30d, 3 months, 2026-12-31 or permanent", text)
+		return 0, problem.Errorf("%q is neither a duration nor a time; write 30d, 3 months, 2026-12-31 or permanent", text)
 	case at <= r.now.UnixMilli():
-		return 0, bilingual.Errorf("日期已过（%[2]s），请填写今后的日期",
-			"%q is %s, which is in the past; write 720h, 30d or a future date", text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
+		return 0, problem.Errorf("%q is %s, which is in the past; write 720h, 30d or a future date", text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
 	}
 	return at, nil
 }
@@ -203,7 +201,7 @@ func (r *Report) setListed(text string) error {
 	case err != nil:
 		return err
 	case at > r.now.Add(24*time.Hour).UnixMilli():
-		return bilingual.Errorf("%s 尚未到来，请核对该列是否为列入日期", "%s is in the future; check that the column contains the date of listing", text)
+		return problem.Errorf("%s is in the future; check that the column contains the date of listing", text)
 	case at <= r.now.UnixMilli():
 		r.Body.OccurredFrom, r.Body.Effective = at, at
 	}
@@ -228,7 +226,7 @@ func (r *Report) isDelisted() bool { return r.Delisted != 0 && r.Delisted <= r.n
 // setLevel parses a risk level, written as a number or as a word such as "high".
 func (r *Report) setLevel(text string) error {
 	if err := setNumber(&r.Item.Level, listfile.NormaliseLevel(text), 1, 3); err != nil {
-		return bilingual.Errorf("%v：1 为高，2 为中，3 为低", "%w; write 1 for high (高), 2 for medium (中) or 3 for low (低)", err)
+		return problem.Errorf("%w; write 1 for high (高), 2 for medium (中) or 3 for low (低)", err)
 	}
 	return nil
 }
@@ -236,7 +234,7 @@ func (r *Report) setLevel(text string) error {
 func setNumber[N ~uint8 | ~uint16](into *N, text string, low, high int) error {
 	n, err := strconv.Atoi(strings.TrimSuffix(text, ".0")) // some programs write 2 as 2.0
 	if err != nil || n < low || n > high {
-		return bilingual.Errorf("%q 不是 %d 至 %d 的整数", "%q is not a whole number from %d to %d", text, low, high)
+		return problem.Errorf("%q is not a whole number from %d to %d", text, low, high)
 	}
 	*into = N(n)
 	return nil
@@ -252,7 +250,7 @@ func parseInto[V any](into *V, text string, parse func(string) (V, error)) error
 
 func setText(into *string, text string, limit int) error {
 	if len(text) > limit {
-		return bilingual.Errorf("过长：共 %d 字节，最多 %d 字节（一个汉字为 3 字节）", "has %d bytes; at most %d are allowed", len(text), limit)
+		return problem.Errorf("has %d bytes; at most %d are allowed", len(text), limit)
 	}
 	*into = text
 	return nil
@@ -264,12 +262,11 @@ func parseOrigin(text string) (risk.Origin, error) {
 	kind, err := risk.ParseOriginKind(name)
 	switch {
 	case err != nil || kind == risk.OriginLink:
-		return risk.Origin{}, bilingual.Errorf("没有 %q 这种来源，请使用 own、own:名称、authority:名称 或 copy:名称",
-			"%q is not known; use own, own:NAME, authority:NAME or copy:NAME", text)
+		return risk.Origin{}, problem.Errorf("%q is not known; use own, own:NAME, authority:NAME or copy:NAME", text)
 	case text == name && kind == risk.OriginOwn:
 		return risk.Origin{Kind: kind}, nil
 	case strings.TrimSpace(source) == "":
-		return risk.Origin{}, bilingual.Errorf("%s 须写明来源名称，请按 %s:名称 填写", "%s needs the name of the source; write %s:NAME", name, name)
+		return risk.Origin{}, problem.Errorf("%s needs the name of the source; write %s:NAME", name, name)
 	}
 	return risk.OriginNamed(kind, strings.TrimSpace(source)), nil
 }
@@ -308,15 +305,15 @@ func splitList(text string) []string {
 func (r *Report) subject() (token.Subject, error) {
 	switch {
 	case r.Kind == 0:
-		return token.Subject{}, bilingual.Errorf("主体类型：未填写，请用 --kind 指定，或将某一列对应到主体类型",
-			"kind: no identifier kind was specified; name it with --kind, or map a column to a kind")
+		return token.Subject{}, problem.Errorf("kind: no identifier kind was specified; %s, or map a column to a kind",
+			problem.Remedy("name it with --kind", "choose it under “Kind”"))
 	case r.Value == "":
-		return token.Subject{}, bilingual.Errorf("%s：为空，请填写", "%s: is empty; enter a value", r.Kind)
+		return token.Subject{}, problem.Errorf("%s: is empty; enter a value", r.Kind)
 	}
 	value := r.Value
 	if r.chain != "" {
 		if r.Kind != risk.KindWallet {
-			return token.Subject{}, bilingual.Errorf("链名称仅用于钱包，不用于%s，请去掉", "chain: applies only to wallets, not to the kind %s; omit the chain", r.Kind)
+			return token.Subject{}, problem.Errorf("chain: applies only to wallets, not to the kind %s; omit the chain", r.Kind)
 		}
 		value = r.chain + ":" + value
 	}
@@ -339,10 +336,9 @@ func refuseBroadIdentifier(s token.Subject) error {
 	why := token.WhyNonIdentifying(s)
 	switch {
 	case why != token.Identifying:
-		return bilingual.Errorf("%s：%s，%s", "%s: %s; %s", s.Kind, why, placeholderHint(why))
+		return problem.Errorf("%s: %s; %s", s.Kind, why, placeholderHint(why))
 	case s.Scope.Broad(): // an IP range; the case above handles top-level domains
-		return bilingual.Errorf("%s：网段过大，涉及众多机构和家庭，请报送更小的网段（/%d 及以上，IPv6 为 /%d 及以上）",
-			"%s: the range covers many institutions and households; list smaller ranges, with a prefix of /%d or longer (IPv6: /%d)", s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)
+		return problem.Errorf("%s: the range covers many institutions and households; list smaller ranges, with a prefix of /%d or longer (IPv6: /%d)", s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)
 	}
 	return nil
 }

@@ -3,9 +3,9 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -37,7 +37,7 @@ func Republish(ctx context.Context, author *Author, lost []LostCommand) (Republi
 	run := republishRun{commands: map[uint64]*risk.Command{}, lifted: map[risk.ListingID]bool{}}
 	for i, lostCommand := range lost {
 		if err := run.add(author, lostCommand); err != nil {
-			return result, fmt.Errorf("command %d: %w", i+1, err)
+			return result, problem.Errorf("command %d: %w", i+1, err)
 		}
 	}
 	for _, lostCommand := range lost {
@@ -88,10 +88,10 @@ func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
 		return err
 	}
 	if command.Author != author.Reporter {
-		return fmt.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of the command's author", command.Author, author.Reporter)
+		return problem.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of the command's author", command.Author, author.Reporter)
 	}
 	if len(lostCommand.Signed.Bodies) != len(command.Items) {
-		return fmt.Errorf("has %d bodies for %d items", len(lostCommand.Signed.Bodies), len(command.Items))
+		return problem.Errorf("has %d bodies for %d items", len(lostCommand.Signed.Bodies), len(command.Items))
 	}
 	r.recordCommand(lostCommand.Leaf, command)
 	return nil

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -51,7 +52,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, fmt.Errorf("network: %w", err)
 	}
 	if len(keys) < int(network.Threshold) {
-		return nil, fmt.Errorf("key: too few keys (%d); %d of the hub's keys must sign together, so specify at least that many, plus a spare in case one is lost", len(keys), network.Threshold)
+		return nil, problem.Errorf("key: too few keys (%d); %d of the hub's keys must sign together, so specify at least that many, plus a spare in case one is lost", len(keys), network.Threshold)
 	}
 	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueValidityDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
@@ -100,7 +101,7 @@ func ParseRescue(text []byte) (*Rescue, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(r); err != nil {
-		return nil, fmt.Errorf("is not a request to replace the hub's keys: %w", err)
+		return nil, problem.Errorf("is not a request to replace the hub's keys: %w", err)
 	}
 	if _, err := r.command(); err != nil {
 		return nil, err
@@ -126,7 +127,7 @@ func (r *Rescue) command() (*risk.ReplaceHubKeys, error) {
 		params.Ended = append(params.Ended, id)
 	}
 	if len(params.Keys) == 0 || len(params.Ended) == 0 || len(r.Nodes) == 0 {
-		return nil, errors.New("keys, ended_keys, nodes: at least one of these fields is empty; ask the hub for a new request")
+		return nil, problem.Errorf("keys, ended_keys, nodes: at least one of these fields is empty; ask the hub for a new request")
 	}
 	for _, n := range r.Nodes {
 		id, err := risk.ParseID(n.ID)
@@ -180,13 +181,13 @@ func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) er
 	case err != nil:
 		return err
 	case r.Network != network.String():
-		return fmt.Errorf("network: the request is for network %s, but this node is in %s", r.Network, network)
+		return problem.Errorf("network: the request is for network %s, but this node is in %s", r.Network, network)
 	case index < 0:
-		return errors.New("this node has no vote in the network; only voting nodes sign")
+		return problem.Errorf("this node has no vote in the network; only voting nodes sign")
 	case r.Nodes[index].Spared:
-		return errors.New("this node belongs to the hub; only member nodes need to sign")
+		return problem.Errorf("this node belongs to the hub; only member nodes need to sign")
 	case wallclock.Now().After(r.Until):
-		return fmt.Errorf("until: the request expired on %s; ask the hub for a new one", r.Until.Format(time.RFC3339))
+		return problem.Errorf("until: the request expired on %s; ask the hub for a new one", r.Until.Format(time.RFC3339))
 	}
 	r.Nodes[index].Signature = ed25519.Sign(key, message)
 	return nil
@@ -200,7 +201,7 @@ func (r *Rescue) MergeSignatures(other *Rescue) error {
 		return err
 	}
 	if otherCode, err := other.Code(); err != nil || otherCode != ownCode {
-		return errors.Join(errors.New("belongs to a different request; send only copies of the same request"), err)
+		return errors.Join(problem.Errorf("belongs to a different request; send only copies of the same request"), err)
 	}
 	// The fingerprint excludes the list of signing nodes, so that list may differ between copies.
 	merged := slices.Clone(r.Nodes)
@@ -210,7 +211,7 @@ func (r *Rescue) MergeSignatures(other *Rescue) error {
 		}
 		index := slices.IndexFunc(merged, func(n RescueNode) bool { return n.ID == signer.ID })
 		if index < 0 {
-			return fmt.Errorf("nodes: %q has signed this copy, but the first copy does not list that node; send only unedited copies of the request", signer.Name)
+			return problem.Errorf("nodes: %q has signed this copy, but the first copy does not list that node; send only unedited copies of the request", signer.Name)
 		}
 		merged[index].Signature = signer.Signature
 	}
@@ -258,7 +259,7 @@ func (r *Rescue) Draft(ctx context.Context, c *Client, keys []ed25519.PrivateKey
 
 func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.PrivateKey, cosigners []risk.ID) (*apiv1.Receipt, error) {
 	if missing := r.MissingSigners(); len(missing) > 0 {
-		return nil, fmt.Errorf("not signed yet by %s", strings.Join(missing, ", "))
+		return nil, problem.Errorf("not signed yet by %s", strings.Join(missing, ", "))
 	}
 	params, err := r.command()
 	if err != nil {
@@ -274,7 +275,7 @@ func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.Priv
 	}
 	threshold := int(network.Threshold)
 	if len(keys)+len(cosigners) < threshold {
-		return nil, fmt.Errorf("key: too few keys (%d); %d of the new keys must sign; if other people hold the remaining keys, add --draft FILE", len(keys), threshold)
+		return nil, problem.Errorf("key: too few keys (%d); %d of the new keys must sign; if other people hold the remaining keys, add --draft FILE", len(keys), threshold)
 	}
 	author := &Author{Network: risk.Hash(network.NetworkId), Reporter: hub, Keys: keys[:min(len(keys), threshold)], To: c}
 	if len(cosigners) > 0 {

@@ -2,11 +2,11 @@ package client
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,19 +19,17 @@ import (
 // not chosen one.
 type AmbiguousTypeError struct{ Code uint16 }
 
-func (e *AmbiguousTypeError) Error() string {
+func (e *AmbiguousTypeError) Error() string { return e.message().Error() }
+
+func (e *AmbiguousTypeError) message() error {
 	merchant, _ := risk.RiskTypeOf(e.Code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + e.Code)
-	return fmt.Sprintf("code: %02d is %s (%s) for merchants, and %s (%s) for persons; specify whether the list uses merchant or person risk types",
+	return problem.Errorf("code: %02d is %s (%s) for merchants, and %s (%s) for persons; specify whether the list uses merchant or person risk types",
 		e.Code, merchant.English, merchant.Chinese, person.English, person.Chinese)
 }
 
 // Chinese returns the error in Chinese.
-func (e *AmbiguousTypeError) Chinese() string {
-	merchant, _ := risk.RiskTypeOf(e.Code)
-	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + e.Code)
-	return fmt.Sprintf("风险类型编号 %02d 在商户风险类型中为“%s”，在个人风险类型中为“%s”，请说明适用哪一种", e.Code, merchant.Chinese, person.Chinese)
-}
+func (e *AmbiguousTypeError) Chinese() string { return problem.Chinese(e.message()) }
 
 // personKinds usually identify persons, and merchantKinds usually identify merchants.
 const (
@@ -91,8 +89,7 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 	}
 	if r.hasRole && body.Part != risk.CaseRoleVictim {
 		riskType, _ := risk.RiskTypeOf(r.Item.Code)
-		return bilingual.Errorf("涉案角色：填写为 %[1]s，而风险类型 %[2]d（%[4]s）为受害人类型，请去掉涉案角色，或改用嫌疑人类型",
-			"role: is %s, but risk type %d describes victims: %s (%s); omit the role, or use a risk type for suspects",
+		return problem.Errorf("role: is %s, but risk type %d describes victims: %s (%s); omit the role, or use a risk type for suspects",
 			body.Part, r.Item.Code, riskType.English, riskType.Chinese)
 	}
 	body.Part, body.Action = risk.CaseRoleVictim, min(body.Action, risk.StepUp)
@@ -175,12 +172,11 @@ func validateCodeProtocol(code uint16, protocol uint32) error {
 	if code <= risk.PersonCodeOffset || protocol == 0 || protocol >= risk.ProtocolOfPersonTypes {
 		return nil
 	}
-	alternative := "code 99"
+	alternative := i18n.Textf("{alternative}code 99")
 	if risk.IsVictimType(code) {
-		alternative = "code 99 and the role victim"
+		alternative = i18n.Textf("code 99 and the role victim")
 	}
-	return bilingual.Errorf("风险类型：%d 为个人风险类型，网络启用协议 %d 后才能使用（目前为协议 %d）；在此之前请使用类型 99",
-		"code: %d is a risk type for persons, which needs protocol %d, but the network uses protocol %d; ask the hub to raise the protocol (risknet cluster protocol), or use %s until then",
+	return problem.Errorf("code: %d is a risk type for persons, which needs protocol %d, but the network uses protocol %d; ask the hub to raise the protocol (risknet cluster protocol), or use %s until then",
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 

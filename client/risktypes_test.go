@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -98,7 +98,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		got, listings := importWithRiskTypes(t, newNetwork(t), c.table, c.answer, c.text, c.fields...)
 		errText, chinese := "", ""
 		if got.err != nil {
-			errText, chinese = got.err.Error(), bilingual.Chinese(got.err)
+			errText, chinese = got.err.Error(), problem.Chinese(got.err)
 		} else if len(got.rejects) > 0 {
 			errText, chinese = got.rejects[0].Reason, got.rejects[0].InChinese
 		}

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -19,8 +19,8 @@ const sheetDigits = 15
 // minRoundedToRefuse is how many numbers must look rounded before the whole file can be rejected.
 const minRoundedToRefuse = 10
 
-var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表格软件舍入，请将该列设为文本后重新导出；如确为真实号码，请使用 --exact",
-	"ends in zeros after its 15th digit, so a spreadsheet may have rounded it; export the list again with the column as text, or say --exact if the numbers are correct")
+var errRounded = problem.Errorf("ends in zeros after its 15th digit, so a spreadsheet may have rounded it; export the list again with the column as text, or %s",
+	problem.Remedy("say --exact if the numbers are correct", "say so under “Long numbers that end in zeros” if the numbers are correct"))
 
 // longNumberKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
 var longNumberKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
@@ -76,8 +76,8 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 	if run.Exact || roundedCount < minRoundedToRefuse || 2*roundedCount < longCount {
 		return nil
 	}
-	return bilingual.Errorf("文件：前 %[2]d 个长号码中有 %[1]d 个第 15 位之后均为零，可能已被表格软件舍入。如确为真实号码，请使用 --exact；否则请将该列设为文本后重新导出",
-		"file: %d of its first %d long numbers end in zeros after the 15th digit, so a spreadsheet may have rounded them; if the numbers are correct, say --exact; otherwise export the list again with the column as text", roundedCount, longCount)
+	return problem.Errorf("file: %d of its first %d long numbers end in zeros after the 15th digit, so a spreadsheet may have rounded them; %s; otherwise export the list again with the column as text", roundedCount, longCount,
+		problem.Remedy("if the numbers are correct, say --exact", "if the numbers are correct, say so under “Long numbers that end in zeros”"))
 }
 
 func (run *importRun) mayBeRounded(c Column) bool {

@@ -5,13 +5,12 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -54,7 +53,7 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 			return version, nil
 		}
 		if !time.Now().Before(deadline) || !pause(ctx, wait) {
-			return 0, errors.New("rules: the set was published, but the node does not show it yet; run risknet rules history to check")
+			return 0, problem.Errorf("rules: the set was published, but the node does not show it yet; run risknet rules history to check")
 		}
 	}
 }
@@ -113,7 +112,7 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, base
 }
 
 func activeSetChangedError(activeVersion, baseVersion uint32) error {
-	return fmt.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on the active set", activeVersion, baseVersion)
+	return problem.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on the active set", activeVersion, baseVersion)
 }
 
 // RollbackRules reactivates the previous rule set. It returns the version that was deactivated.
@@ -123,7 +122,7 @@ func (c *Client) RollbackRules(ctx context.Context, author *Author) (from uint32
 		return 0, err
 	}
 	if sets.Active == 0 {
-		return 0, fmt.Errorf("rules: no rule set is in force; publish and activate one")
+		return 0, problem.Errorf("rules: no rule set is in force; publish and activate one")
 	}
 	_, err = author.Do(ctx, &risk.RollbackRules{From: sets.Active}, nil, nil)
 	return sets.Active, err

@@ -5,8 +5,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -14,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -109,9 +108,9 @@ func rewordTrialError(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
-		return fmt.Errorf("endpoint: the node at %s runs an older release and cannot try rules; update it, or ask another with --endpoint", call.Address)
-	case ok && call.IsInvalidRequest() && strings.Contains(call.Status.Message(), "TryRulesRequest has") && strings.Contains(call.Status.Message(), "fields that this node does not know"):
-		return fmt.Errorf("endpoint: the node at %s runs an older release and cannot try policies; update it, or ask another with --endpoint", call.Address)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try rules; %s", call.Address, updateOrAskAnother)
+	case ok && lacksPolicyTrials(call):
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try policies; %s", call.Address, updateOrAskAnother)
 	}
 	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -58,7 +59,7 @@ func publicSealingKey(file string) ([]byte, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != sealingBlock {
-		return nil, errors.New("the file contains no sealing key")
+		return nil, problem.Errorf("the file contains no sealing key")
 	}
 	return sealed.Public(block.Bytes)
 }
@@ -83,7 +84,7 @@ func addKeyToProfile(path, keyFile string) error {
 		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(path, newText)
 	}
 	if err != nil {
-		return fmt.Errorf("profile: cannot be written, so no sealing key was created: %w", err)
+		return problem.Errorf("profile: cannot be written, so no sealing key was created: %w", err)
 	}
 	return nil
 }
@@ -123,7 +124,7 @@ func withSealingKey(text []byte, keyFile string) ([]byte, error) {
 	want := *before
 	want.SealingKeys = append([]string{keyFile}, before.SealingKeys...)
 	if err := settings.Decode(out, after); err != nil || !reflect.DeepEqual(&want, after) {
-		return nil, fmt.Errorf("profile: this program cannot edit the profile's YAML layout; run risknet key seal --out %s, and add the key file to sealing_keys yourself", keyFile)
+		return nil, problem.Errorf("profile: this program cannot edit the profile's YAML layout; run risknet key seal --out %s, and add the key file to sealing_keys yourself", keyFile)
 	}
 	return out, nil
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -42,7 +42,7 @@ func ParseSearch(text string) (queries []SearchText, err error) {
 			continue
 		}
 		if len(queries) == MaxSearchLines {
-			return nil, bilingual.Errorf("一次最多查找 %d 行，请减少后重试", "q: the search has more than %d lines; enter fewer lines", MaxSearchLines)
+			return nil, problem.Errorf("q: the search has more than %d lines; enter fewer lines", MaxSearchLines)
 		}
 		query, hasLabel := parseLabelledQuery(line)
 		if !hasLabel {
@@ -53,7 +53,7 @@ func ParseSearch(text string) (queries []SearchText, err error) {
 		queries = append(queries, query)
 	}
 	if queries == nil {
-		return nil, bilingual.Errorf("请输入编号、主体标识或机构名称", "q: the search is empty; enter a number, an identifier or a name")
+		return nil, problem.Errorf("q: the search is empty; enter a number, an identifier or a name")
 	}
 	return queries, nil
 }
@@ -110,7 +110,7 @@ func parseSearchLine(text string) (s SearchText, err error) {
 		return s, nil
 	}
 	if s.Order, err = parseOrderNumber(stripGroupSeparators(text)); err != nil {
-		return s, bilingual.Errorf("%q 已被表格软件取整，请从原交易复制完整编号", "q: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
+		return s, problem.Errorf("q: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
 	}
 	s.NeedsConfirmation = len(s.Kinds) > 0 && formatLooseness(s.Kinds[0]) < 2 || len(mask.Find(s.Text)) > 0 || len(mask.Find(s.Order)) > 0
 	return s, nil

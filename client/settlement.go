@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -67,12 +67,14 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 	}
 	switch {
 	case !hasColumn["time"] && !hasColumn["transaction_date"]:
-		return bilingual.Errorf("没有交易时间列，请用 --column 列名=time 指定", "column: no column has the time of the payments; select one with --column NAME=time")
+		return problem.Errorf("column: no column has the time of the payments; %s",
+			problem.Remedy("select one with --column NAME=%s", "select one with NAME=%s under “Columns”", "time"))
 	case !hasColumn["amount"] && !hasColumn["amount_decimal"]:
-		return bilingual.Errorf("没有金额列，请用 --column 列名=amount 指定", "column: no column has the amounts; select one with --column NAME=amount")
+		return problem.Errorf("column: no column has the amounts; %s",
+			problem.Remedy("select one with --column NAME=%s", "select one with NAME=%s under “Columns”", "amount"))
 	case s.Several && !hasColumn["transaction_id"]:
-		return bilingual.Errorf("没有交易号列，同一交易在两个文件中会重复计算，请用 --column 列名=transaction_id 指定",
-			"column: no column has the payment numbers, so a payment that appears in two files would count twice; select the column with --column NAME=transaction_id")
+		return problem.Errorf("column: no column has the payment numbers, so a payment that appears in two files would count twice; %s",
+			problem.Remedy("select the column with --column NAME=%s", "select the column with NAME=%s under “Columns”", "transaction_id"))
 	}
 	s.zone = rows.Zone()
 	unit, err := s.amountUnit(rows.Columns)
@@ -87,7 +89,7 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 			return nil
 		}
 		if err != nil {
-			return bilingual.Errorf("第 %d 行：%v", "line %d: %w", rows.LineOf(Row{}), err)
+			return problem.Errorf("line %d: %w", rows.LineOf(Row{}), err)
 		}
 		if isTotalsRow(rows.Columns, &row) {
 			continue
@@ -121,8 +123,8 @@ func (s *SettlementReader) amountUnit(columns []Column) (AmountUnit, error) {
 	case titleHas("元", "yuan"):
 		return AmountsYuan, nil
 	}
-	return "", bilingual.Errorf("金额：列 %q 未注明以元还是以分为单位，请使用 --amounts yuan 或 --amounts fen",
-		"amount: the column %q does not say whether it is in yuan or in fen; use --amounts yuan or --amounts fen", columns[index].Name)
+	return "", problem.Errorf("amount: the column %q does not say whether it is in yuan or in fen; %s", columns[index].Name,
+		problem.Remedy("use --amounts yuan or --amounts fen", "add yuan or fen to the title of the column"))
 }
 
 func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) error {
@@ -169,12 +171,11 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 		s.Declined++
 		return nil
 	case payment.TimeMs == 0:
-		return bilingual.Errorf("时间：未填写，请填写交易时间", "time: is missing; enter the time of the payment")
+		return problem.Errorf("time: is missing; enter the time of the payment")
 	case !hasAmount:
-		return bilingual.Errorf("金额：未填写；如未付款请填 0", "amount: is missing; write 0 if nothing was paid")
+		return problem.Errorf("amount: is missing; write 0 if nothing was paid")
 	case s.Several && payment.TransactionId == "":
-		return bilingual.Errorf("交易号：未填写，同一交易在两个文件中会重复计算，请填写",
-			"transaction_id: is missing; enter it so that a payment that appears in two files is not counted twice")
+		return problem.Errorf("transaction_id: is missing; enter it so that a payment that appears in two files is not counted twice")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return err
@@ -212,8 +213,8 @@ func suggestLeavingOut(c Column, err error) error {
 	if !slices.Contains([]string{"rail", "channel", "scene", "result", "country", "payer_country"}, c.Field) {
 		return err
 	}
-	return bilingual.Errorf("%[1]v；如列 %[2]q 另有含义，请加 --column '%[2]s=-'",
-		"%[1]w; if the column %[2]q means something else, leave it out with --column '%[2]s=-'", err, c.Name)
+	return problem.Errorf("%w; %s", err,
+		problem.Remedy("if the column %[1]q means something else, leave it out with --column '%[1]s=-'", "if the column %[1]q means something else, leave it out with %[1]s=- under “Columns”", c.Name))
 }
 
 // setCategory parses text into the named field of dimensions. The rail is the clearing network, and
@@ -242,11 +243,11 @@ func (s *SettlementReader) setAmount(q *Question) error {
 	if payment.AmountDecimal != "" {
 		amount, err := risk.ParseAmount(payment.AmountDecimal, payment.Currency)
 		if err != nil {
-			return bilingual.Errorf("金额：%v", "amount_decimal: %w", err)
+			return problem.Errorf("amount_decimal: %w", err)
 		}
 		if payment.Amount != 0 && payment.Amount != amount {
-			return bilingual.Errorf("两个金额列不一致，请用 --column 指定正确的一列",
-				"amount_decimal: the two amount columns disagree; select the correct column with --column")
+			return problem.Errorf("amount_decimal: the two amount columns disagree; %s",
+				problem.Remedy("select the correct column with --column", "select the correct column under “Columns”"))
 		}
 		payment.Amount = amount
 	}
@@ -263,7 +264,7 @@ func parseSettlementResult(text string) (string, error) {
 	}
 	result, err := parseResult(text)
 	if err != nil {
-		return "", bilingual.Errorf("结果：%v", "result: %w", err)
+		return "", problem.Errorf("result: %w", err)
 	}
 	return result, nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
 )
@@ -44,12 +45,23 @@ func (d *settlementDefaults) recordWallet(columns []Column, row *Row, f *figures
 
 // Warnings describes the cells that were not understood in the rows that were counted. Each warning
 // names a column and its most frequent values, with count and sum. Personal numbers are masked.
-func (s *SettlementReader) Warnings() []string {
+func (s *SettlementReader) Warnings() []string { return englishLines(s.WarningTexts()) }
+
+// WarningTexts is like [SettlementReader.Warnings], but its texts can also be shown in Chinese.
+func (s *SettlementReader) WarningTexts() []i18n.Text {
 	return slices.Concat(
-		s.defaults.types.Describe("rows of these unknown types count as payments; remove them if they are not"),
-		s.defaults.domesticWallets.Describe("these unknown wallets count as domestic; "+
-			"if they are foreign, add a column scene (业务方向) or payer_country (钱包国家)"),
-		s.defaults.namelessWallets.Describe("these are not names of wallets, so their payments have no wallet"))
+		describeValues(&s.defaults.types, i18n.Textf("rows of these unknown types count as payments; remove them if they are not")),
+		describeValues(&s.defaults.domesticWallets, i18n.Textf("these unknown wallets count as domestic; "+
+			"if they are foreign, add a column scene (业务方向) or payer_country (钱包国家)")),
+		describeValues(&s.defaults.namelessWallets, i18n.Textf("these are not names of wallets, so their payments have no wallet")))
+}
+
+// describeValues returns a text for each column: the effect on its rows, then its most frequent values.
+func describeValues(values *tally.Values, effect i18n.Text) (texts []i18n.Text) {
+	for _, line := range values.Describe("") {
+		texts = append(texts, i18n.Textf("{unknown values}%s: %s", effect, strings.TrimPrefix(line, ": ")))
+	}
+	return texts
 }
 
 func (s *SettlementReader) recordZonedTime(paidAt time.Time) {

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -208,19 +208,23 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 }
 
 // Warning describes the names that Rename dropped or did not recognise, or returns "".
-func (n *WalletNamer) Warning() string {
+func (n *WalletNamer) Warning() string { return n.WarningText().String() }
+
+// WarningText is like [WalletNamer.Warning], but its text can also be shown in Chinese.
+func (n *WalletNamer) WarningText() i18n.Text {
 	const maxShown = 10
 	if n.droppedNames {
-		return fmt.Sprintf("wallet names are omitted, because they need protocol %d and the network uses protocol %d; wallet payments are counted only by country",
+		return i18n.Textf("wallet names are omitted, because they need protocol %d and the network uses protocol %d; wallet payments are counted only by country",
 			risk.FirstProtocolWithWalletNames, n.protocol)
 	}
 	names := slices.Sorted(maps.Keys(n.unknown))
 	if len(names) == 0 {
-		return ""
+		return i18n.Text{}
 	}
+	var shown any = strings.Join(names[:min(len(names), maxShown)], ", ")
 	if len(names) > maxShown {
-		names = append(names[:maxShown], fmt.Sprintf("and %d more", len(names)-maxShown))
+		shown = i18n.Textf("{wallets}%s, and %d more", shown, len(names)-maxShown)
 	}
-	return "these names are unknown and are grouped as other wallets: " + strings.Join(names, ", ") +
-		"; correct the names, or ask the hub to add them with risknet institution code add CODE NAME --kind wallet"
+	return i18n.Textf("these names are unknown and are grouped as other wallets: %s; "+
+		"correct the names, or ask the hub to add them with risknet institution code add CODE NAME --kind wallet", shown)
 }

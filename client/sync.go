@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -42,20 +43,25 @@ type ShrunkError struct {
 	Unnamed, HasName bool
 }
 
-func (e *ShrunkError) Error() string {
+func (e *ShrunkError) Error() string { return e.message().Error() }
+
+// Chinese is like Error, but in Chinese.
+func (e *ShrunkError) Chinese() string { return problem.Chinese(e.message()) }
+
+func (e *ShrunkError) message() error {
 	if e.Unnamed && !e.HasName {
-		return fmt.Sprintf("sync: the input lacks %d of your listings, which may belong to another list, because lists from a pipe have no name; they were not lifted; give each list its own name with --source NAME",
+		return problem.Errorf("sync: the input lacks %d of your listings, which may belong to another list, because lists from a pipe have no name; they were not lifted; give each list its own name with --source NAME",
 			e.Dropped)
 	}
 	if e.Unnamed && !e.Other {
-		return fmt.Sprintf("sync: the file lacks %d of your %d current listings; they were not lifted; some have no list name, so if they came from a pipe, first import that list again with --source NAME; if they belong to this list and the file is complete, add --yes",
+		return problem.Errorf("sync: the file lacks %d of your %d current listings; they were not lifted; some have no list name, so if they came from a pipe, first import that list again with --source NAME; if they belong to this list and the file is complete, add --yes",
 			e.Dropped, e.Stood)
 	}
 	if e.Other {
-		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --yes and then importing this file again",
+		return problem.Errorf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --yes and then importing this file again",
 			e.Dropped)
 	}
-	return fmt.Sprintf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off; the %d missing listings were not lifted; if the file is complete, add --yes",
+	return problem.Errorf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off; the %d missing listings were not lifted; if the file is complete, add --yes",
 		e.Held, e.Stood, e.Dropped)
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -93,14 +92,25 @@ type NothingChangedError struct {
 
 // Error describes the range. The messages call From and To ledger sizes, because they equal the
 // size of the ledger before and after the changes.
-func (e *NothingChangedError) Error() string {
+func (e *NothingChangedError) Error() string { return e.message().Error() }
+
+// Chinese is like Error, but in Chinese.
+func (e *NothingChangedError) Chinese() string { return problem.Chinese(e.message()) }
+
+// ProblemParts returns the field and the remedies. It is for this module's use.
+func (e *NothingChangedError) ProblemParts() problem.Parts { return problem.PartsOf(e.message()) }
+
+func (e *NothingChangedError) message() error {
 	if e.Since.IsZero() && !e.OtherReporter.IsZero() {
-		return fmt.Sprintf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; that institution can undo them, or the hub can do so with --reporter %[3]s", e.From, e.To, e.OtherReporter)
+		return problem.Errorf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; %s", e.From, e.To, e.OtherReporter,
+			problem.Remedy("that institution can undo them, or the hub can do so with --reporter %s", "that institution can undo them, or the hub can do so for reporter %s", e.OtherReporter))
 	}
 	if !e.Since.IsZero() {
-		return fmt.Sprintf("since: reporter %s has changed no listing since %s; see risknet list find --changed-since", e.Reporter, e.Since.Format(time.DateTime+" -07:00"))
+		return problem.Errorf("since: reporter %s has changed no listing since %s; %s", e.Reporter, e.Since.Format(time.DateTime+" -07:00"),
+			problem.Remedy("see risknet list find --changed-since", "choose an earlier time"))
 	}
-	return fmt.Sprintf("range: reporter %s has changed no listing between the ledger sizes %d and %d; use the range printed by risknet list import, or use --since", e.Reporter, e.From, e.To)
+	return problem.Errorf("range: reporter %s has changed no listing between the ledger sizes %d and %d; %s", e.Reporter, e.From, e.To,
+		problem.Remedy("use the range printed by risknet list import, or use --since", "check that this is the range of the import"))
 }
 
 // maxPlanTries limits how often PlanUndo restarts after a node fails mid-stream.
@@ -183,10 +193,9 @@ func rewordListChangesError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return bilingual.Errorf("节点 %s 版本过旧，无法查询导入变更了哪些记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s runs an older release and cannot list an import's changes; update it, or ask another with --endpoint", callErr.Address)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot list an import's changes; %s", callErr.Address, updateOrAskAnother)
 	case ok && callErr.Status.Code() == codes.OutOfRange:
-		return bilingual.Errorf("该范围超出节点的账本，请核对是否与导入时给出的范围一致", "range: %s", strings.TrimPrefix(callErr.Status.Message(), "to: "))
+		return problem.Errorf("{beyond the ledger}range: %s", strings.TrimPrefix(callErr.Status.Message(), "to: "))
 	}
 	return err
 }

@@ -3,13 +3,13 @@ package client
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -223,7 +223,7 @@ func (u *UndoRun) countUnanswered(n int) {
 
 func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(ids) {
-		return fmt.Errorf("undo: the node returned %d outcomes for %d listings; run the same command again", len(receipt.Outcomes), len(ids))
+		return problem.Errorf("undo: the node returned %d outcomes for %d listings; run the same command again", len(receipt.Outcomes), len(ids))
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()

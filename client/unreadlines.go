@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -20,12 +22,18 @@ type UnreadableLinesError struct {
 	Dropped int // listings missing from the file, but kept
 }
 
-func (e *UnreadableLinesError) Error() string {
-	lines := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(e.Lines)), ", "), "[]")
+func (e *UnreadableLinesError) Error() string { return e.message().Error() }
+
+// Chinese is like Error, but in Chinese.
+func (e *UnreadableLinesError) Chinese() string { return problem.Chinese(e.message()) }
+
+func (e *UnreadableLinesError) message() error {
+	numbers := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(e.Lines)), ", "), "[]")
+	var lines any = numbers
 	if e.Count > len(e.Lines) {
-		lines += fmt.Sprintf(" and %d more", e.Count-len(e.Lines))
+		lines = i18n.Textf("{lines}%s and %d more", numbers, e.Count-len(e.Lines))
 	}
-	return fmt.Sprintf("sync: nothing was lifted, because unreadable lines may contain listed subjects (line numbers: %s). The readable lines lack %d of the current listings; correct the unreadable lines and import the list again", lines, e.Dropped)
+	return problem.Errorf("sync: nothing was lifted, because unreadable lines may contain listed subjects (line numbers: %s). The readable lines lack %d of the current listings; correct the unreadable lines and import the list again", lines, e.Dropped)
 }
 
 // maxShownLines limits the line numbers in the error.

@@ -11,7 +11,7 @@ import (
 	"math"
 	"os"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -127,6 +127,5 @@ func (w *waitingRecords) close() {
 }
 
 func temporaryFileError(err error) error {
-	return bilingual.Errorf("导入所用的临时文件出错：%v；请释放空间，或用 TMPDIR 指定其他目录",
-		"import: cannot use the temporary file: %w; free some space, or set TMPDIR to another directory", err)
+	return problem.Errorf("import: cannot use the temporary file: %w; free some space, or set TMPDIR to another directory", err)
 }

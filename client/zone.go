@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // ParseZone parses a time zone: a name such as Asia/Shanghai, a UTC offset such as +08:00, or
@@ -22,8 +22,7 @@ func ParseZone(text string) (*time.Location, error) {
 	}
 	zone, err := time.LoadLocation(text)
 	if err != nil || text == "" {
-		return nil, bilingual.Errorf("%q 不是时区，请填写名称（如 Asia/Shanghai）或偏移量（如 +08:00）",
-			"%q is not a time zone; write a name such as Asia/Shanghai, or an offset such as +08:00", text)
+		return nil, problem.Errorf("%q is not a time zone; write a name such as Asia/Shanghai, or an offset such as +08:00", text)
 	}
 	return zone, nil
 }

@@ -44,9 +44,9 @@ func (c *Console) admitInstitution(pc *pageContext) error {
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	switch {
 	case name == "":
-		err = errors.New(pc.translate("name: is missing; give the name under which the institution applies. The auditor sees this name too"))
+		err = newPageError("name: is missing; give the name under which the institution applies. The auditor sees this name too")
 	case len(text) == 0:
-		err = errors.New(pc.translate("file: is missing; choose the file that the institution has sent"))
+		err = newPageError("file: is missing; choose the file that the institution has sent")
 	case pc.PostForm.Get("do") == "send":
 		err = c.sendApplication(pc, name, text)
 	default:
@@ -110,7 +110,7 @@ func (c *Console) sendApplication(pc *pageContext, name string, text []byte) err
 		return err
 	}
 	if !application.CommitsToName(name) {
-		return errors.New(pc.translate("name: the application is not one of %q; give the name under which it was written", name))
+		return newPageError("name: the application is not one of %q; give the name under which it was written", name)
 	}
 	author, err := pc.author()
 	if err != nil {

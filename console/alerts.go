@@ -69,7 +69,7 @@ func (pc *pageContext) newAlertView(g *alertGroup, maxPayments int) alertView {
 	view := alertView{ID: g.id(), Title: pc.subjectLabel("", newestAlert.Kind) + ", " + cmp.Or(pc.riskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))), Level: strconv.Itoa(int(newestAlert.Level)),
 		Advice: newestAlert.AdviceNow, AlertState: g.state(), AtMS: newestAlert.AtMs, PaymentCount: len(g.payments)}
 	if newestAlert.What == paymentReleased {
-		view.Title, view.ReleaseText = pc.localize("Payments that can now proceed", "可继续的交易"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
+		view.Title, view.ReleaseText = pc.translate("Payments that can now proceed"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
 	}
 	if newestAlert.Token != nil {
 		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
@@ -168,7 +168,7 @@ func (c *Console) findAlertGroup(pc *pageContext) (*alertGroup, error) {
 	groups := groupAlerts(alerts)
 	index := slices.IndexFunc(groups, func(g *alertGroup) bool { return g.id() == pc.PathValue("listing") })
 	if index < 0 {
-		return nil, newPageError("节点已不再保留该名单记录的提醒，请在“决策记录”中查找相关交易", "listing: the node no longer has alerts for this listing; search for the payments on the Decisions page")
+		return nil, newPageError("listing: the node no longer has alerts for this listing; search for the payments on the Decisions page")
 	}
 	return groups[index], nil
 }
@@ -215,7 +215,7 @@ func (c *Console) handleAlert(pc *pageContext) error {
 
 func (c *Console) reportAction(pc *pageContext, listing string) (confirmation string, err error) {
 	if pc.PostForm.Get("action") == "" {
-		return "", newPageError("请选择本机构采取的处置", "action: is missing; select the action that your institution took")
+		return "", newPageError("action: is missing; select the action that your institution took")
 	}
 	action, err := risk.ParseAdvice(pc.PostForm.Get("action"))
 	if err != nil {
@@ -246,7 +246,7 @@ func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, err
 		outcomes = append(outcomes, outcome)
 	}
 	if result == "" || len(outcomes) == 0 {
-		return "", newPageError("请勾选交易，并选择交易结果", "result: select at least one payment and an outcome")
+		return "", newPageError("result: select at least one payment and an outcome")
 	}
 	results, err := c.node.ReportOutcomes(pc.Context(), outcomes)
 	if err != nil {
@@ -283,7 +283,7 @@ func (c *Console) disambiguateDecision(ctx context.Context, group *alertGroup, t
 		})
 	})
 	if len(matching) == 0 || !apiv1.AreOnePayment(matching) {
-		return nil, errors.New("transaction: several payments have this number; open the right one, and note the outcome there")
+		return nil, newPageError("transaction: several payments have this number; open the right one, and note the outcome there")
 	}
 	return matching[0], nil
 }
@@ -296,7 +296,7 @@ func (c *Console) alertsCSV(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.translate("Time"), pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("What happened"), pc.translate("Transaction id"), pc.translate("Checked"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Advice then"), pc.translate("Advice now"), pc.localize("Rules that stopped the payment", "当时拦截的规则")}}
+	table := [][]string{{pc.translate("Time"), pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("What happened"), pc.translate("Transaction id"), pc.translate("Checked"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Advice then"), pc.translate("Advice now"), pc.translate("Rules that stopped the payment")}}
 	for _, a := range slices.Backward(alerts) {
 		amount, currency := "", a.Currency
 		if a.Amount != 0 {

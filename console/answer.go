@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -117,7 +118,7 @@ func (l locale) settlementText(response *apiv1.CheckResponse) string {
 	if response.SettlementUntilMs != 0 { // show the full date, because the answer may be old
 		until = time.UnixMilli(response.SettlementUntilMs).Format("2006-01-02 15:04 -07:00")
 	}
-	return l.format(explain.Textf("Settlement: %[1]s.", "资金结算：%[1]s。", explain.Settlement(response.Settlement, until)))
+	return l.format(i18n.Textf("Settlement: %[1]s.", explain.Settlement(response.Settlement, until)))
 }
 
 // ruleRank orders rules for display: first the rules that had an error, then those that matched,

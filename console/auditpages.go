@@ -6,11 +6,11 @@ import (
 	"io/fs"
 	"net/url"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // auditNode is the part of the node API that the auditor's pages use.
@@ -52,11 +52,14 @@ func (c *Console) auditPages() routeTable {
 	return handlers
 }
 
-// explainAuditError explains an error from package audit. That package reports errors in English
-// only, so explainAuditError adds a Chinese hint on Chinese pages.
-func (l locale) explainAuditError(err error) *errorView {
+// explainAuditError explains an error from package audit, with a hint that says what to do.
+func (pc *pageContext) explainAuditError(err error) *errorView {
+	return pc.withLabels(pc.auditErrorView(err))
+}
+
+func (l locale) auditErrorView(err error) *errorView {
 	if isPageError(err) {
-		return l.explainError(err)
+		return l.errorView(err)
 	}
 	view := l.baseErrorView(err)
 	if view == nil || view.Hint != "" {
@@ -76,13 +79,15 @@ func (l locale) explainAuditError(err error) *errorView {
 	_, failedVerification := problemFromError(err)
 	switch {
 	case isForbidden:
-		view.Hint = "节点不向该证书提供这些内容：请使用审计机构或清算机构的配置文件"
+		view.Hint = l.translate("The node does not show this to your certificate. Use the profile of an auditor or of the hub.")
 	case failedVerification:
-		view.Hint = "账本未通过核验，详情如下。请先在“核验”页面完整核验后再下结论"
-	case strings.HasPrefix(err.Error(), tokenKeyErrorPrefix):
-		view.Hint = "当时使用的令牌密钥现已停用：请向清算机构索取密钥文件，并按以下路径保存"
-	case strings.HasPrefix(err.Error(), "profile: "):
-		view.Hint = "配置文件缺少或填错了读取账本所需的内容（http、log_key），请向清算机构核实"
+		view.Hint = l.translate("The ledger has failed a verification. Verify all of it under “Verify” before you draw conclusions.")
+	case problem.FieldOf(err) == tokenKeysField:
+		view.Hint = l.translate("The token key of that time is retired. Get its file from the hub, and save it under the path below.")
+	case problem.FieldOf(err) == "profile":
+		view.Hint = l.translate("The settings http and log_key of your profile are missing or wrong. Ask the hub for them.")
+	default:
+		view.Hint = problem.ForConsole(problem.Chinese(err), err)
 	}
 	return view
 }

@@ -11,76 +11,58 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
-var (
-	templateTextPattern = regexp.MustCompile(`\bt "([^"]+)"`)
-	codeTextPattern     = regexp.MustCompile(`(?:\.translate\(|Label: |Title: |\t\{"[a-z/]+", )"([^"]+)"`)
-	codeErrorPattern    = regexp.MustCompile(`errors\.New\("([a-z]+: [^"]+)"`) // errors of the console
-	pageTitlePattern    = regexp.MustCompile(`"[a-z]+\.html", "([^"]+)"`)
-)
+// laterTextPatterns match texts that the code keeps in English and translates later. Package i18n
+// tests the texts that are translated in place.
+var laterTextPatterns = []*regexp.Regexp{
+	regexp.MustCompile(`(?:Label: |Title: |\t\{"[a-z/]+", )"([^"]+)"`),
+	regexp.MustCompile(`errors\.New\("([a-z]+: [^"]+)"`),
+	regexp.MustCompile(`"[a-z]+\.html", "([^"]+)"`), // titles of pages
+}
 
-// usedTexts returns every text of the pages that needs a translation.
-func usedTexts(t *testing.T) (texts []string) {
+func laterTextsOfSource(t *testing.T) (texts []string) {
 	t.Helper()
-	collect := func(file []byte, err error, patterns ...*regexp.Regexp) {
+	sources, _ := fs.Glob(os.DirFS("."), "*.go")
+	for _, name := range sources {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		source, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, pattern := range patterns {
-			for _, match := range pattern.FindAllSubmatch(file, -1) {
+		for _, pattern := range laterTextPatterns {
+			for _, match := range pattern.FindAllSubmatch(source, -1) {
 				texts = append(texts, string(match[1]))
 			}
 		}
 	}
-	pages, _ := fs.Glob(embeddedFiles, "templates/*.html")
-	for _, name := range pages {
-		file, err := embeddedFiles.ReadFile(name)
-		collect(file, err, templateTextPattern)
+	return texts
+}
+
+func TestTextsThatAreTranslatedLaterAreInTheCatalogue(t *testing.T) {
+	texts := laterTextsOfSource(t)
+	for _, labels := range []map[string]string{
+		fields.Hold.Labels(), fields.Warning.Labels(),
+		fields.HoldRequestForm.Labels(), fields.WarningRequestForm.Labels(), fields.AcceptanceForm.Labels(),
+	} {
+		texts = slices.AppendSeq(texts, maps.Keys(labels))
 	}
-	sources, _ := fs.Glob(os.DirFS("."), "*.go")
-	for _, name := range sources {
-		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "catalogue") {
-			file, err := os.ReadFile(name)
-			collect(file, err, codeTextPattern, codeErrorPattern, pageTitlePattern)
-		}
+	for _, labels := range labelsByPage {
+		texts = slices.AppendSeq(texts, maps.Values(labels))
 	}
-	texts = slices.AppendSeq(texts, maps.Keys(mergeMaps(tableLabels...)))
+	texts = slices.AppendSeq(texts, maps.Values(searchHints))
+	for _, filter := range holdFilters {
+		texts = append(texts, filter.title)
+	}
 	slices.Sort(texts)
-	return slices.Compact(texts)
-}
-
-func TestEachTextIsTranslated(t *testing.T) {
-	texts := usedTexts(t)
-	for _, text := range texts {
-		if pageTextsInChinese[text] == "" {
+	for _, text := range slices.Compact(texts) {
+		if !i18n.KeyOf(text).IsTranslated() {
 			t.Errorf("%q is missing in the catalogue", text)
-		}
-	}
-	for text := range pageTextsInChinese {
-		if !slices.Contains(texts, text) {
-			t.Errorf("%q is in the catalogue, and no page uses it", text)
-		}
-	}
-}
-
-// If a text had two translations, one would replace the other on all pages.
-func TestNoTextHasTwoTranslations(t *testing.T) {
-	seen := map[string]bool{}
-	for _, part := range []map[string]string{sharedTextsInChinese, riskInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese} {
-		for text := range part {
-			if seen[text] {
-				t.Errorf("%q is in two catalogues", text)
-			}
-			seen[text] = true
-		}
-	}
-	for _, part := range tableLabels {
-		for text, chinese := range part {
-			if pageTextsInChinese[text] != chinese {
-				t.Errorf("the translation of %q is %q in package fields, and %q in the catalogue", text, chinese, pageTextsInChinese[text])
-			}
 		}
 	}
 }
@@ -113,37 +95,21 @@ func TestEachProtocolTermIsTranslated(t *testing.T) {
 // listing's contents have since been lost. The page must then explain the cause of the loss.
 func TestReasonsForUnknownPastAnswersAreTranslated(t *testing.T) {
 	for _, loss := range []audit.LossCause{audit.LossByLift, audit.LossByUndo, audit.LossByRestore, audit.LossByErasure, audit.LossByRevision, audit.LossUnexplained} {
-		if auditPhrasesInChinese[loss.Sentence()] == "" {
+		if !i18n.KeyOf(loss.Sentence()).IsTranslated() {
 			t.Errorf("%q is missing", loss.Sentence())
 		}
 	}
-	if auditPhrasesInChinese[audit.UnidentifiedFormat] == "" {
+	if !i18n.KeyOf(audit.UnidentifiedFormat).IsTranslated() {
 		t.Errorf("%q is missing", audit.UnidentifiedFormat)
-	}
-}
-
-// Errors of package client recommend the flag --column. The page replaces the flag by the name of
-// the form field "Columns".
-func TestColumnFlagIsReplacedByNameOfField(t *testing.T) {
-	for text, want := range map[string]string{
-		"没有金额列，请用 --column 列名=amount 指定":                            "没有金额列，请在“列对应关系”中指定",
-		"请用 --column 指定该列":                                          "请在“列对应关系”中指定该列",
-		"请使用 --column 'my date=until'":                              "请在“列对应关系”中填写 my date=until",
-		"请用 --column 'x=amount' 指定，或删除该列":                           "请在“列对应关系”中填写 x=amount，或删除该列",
-		"请用 --column 'x=payer.ip' 或 --column 'x=payee.ip' 指明，均不是则用": "请在“列对应关系”中填写 x=payer.ip 或在“列对应关系”中填写 x=payee.ip，均不是则用",
-	} {
-		if got := (locale{chinese: true}).replaceFlags(text); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
 	}
 }
 
 func TestFormErrorsOnChinesePagesAreOnlyInChinese(t *testing.T) {
 	l := locale{chinese: true}
-	if got := l.explainError(errors.Join(errNoReason, errNoOrderAmount)); *got != (errorView{Text: "请选择原因；请核实并填写订单总金额"}) {
+	if got := l.errorView(errors.Join(errNoReason, errNoOrderAmount)); *got != (errorView{Text: "请选择原因；请核实并填写订单总金额"}) {
 		t.Errorf("the page shows two errors of the console as %q", got)
 	}
-	if got := l.explainError(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "reason: is missing; choose one\ndisk full" {
+	if got := l.errorView(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "reason: is missing; choose one\ndisk full" {
 		t.Errorf("the page hides an error that does not come from the console: %q", got)
 	}
 }

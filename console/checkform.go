@@ -102,10 +102,10 @@ func (f *checkForm) toCheckRequest() (*client.Question, error) {
 		}
 	}
 	if values["amount_decimal"] != "" && values["currency"] == "" {
-		return nil, newPageError("币种：填写金额时必须填写币种，如 CNY", "currency: is missing; an amount requires a currency, such as CNY")
+		return nil, newPageError("currency: is missing; an amount requires a currency, such as CNY")
 	}
 	if len(f.filledRows()) == 0 && !f.NoSubjects {
-		return nil, newPageError("请至少填写一个主体标识；如该交易确实不涉及任何主体，请勾选相应选项。按交易号查找以往的查询，请打开“决策记录”", "subject: is missing; enter at least one identifier, or check the box if the payment has no subjects. To find an earlier answer by transaction id, open the Decisions page")
+		return nil, newPageError("subject: is missing; enter at least one identifier, or check the box if the payment has no subjects. To find an earlier answer by transaction id, open the Decisions page")
 	}
 	for _, s := range f.filledRows() {
 		if err := question.SetLenient(s.fieldName(), s.Value); err != nil {
@@ -178,7 +178,7 @@ func (c *Console) checkPayment(pc *pageContext) error {
 	return pc.redirect("ask/" + strconv.Itoa(c.recentChecks.add(check)))
 }
 
-var errUnreadableForm = newPageError("表单无法读取，请返回原页面缩短内容后重新提交", "form: cannot be read; go back, shorten the text and submit it again")
+var errUnreadableForm = newPageError("form: cannot be read; go back, shorten the text and submit it again")
 
 func (c *Console) answerPage(pc *pageContext) error {
 	number, err := strconv.Atoi(pc.PathValue("number"))
@@ -207,4 +207,4 @@ func (c *Console) answerPage(pc *pageContext) error {
 	return pc.showCheckForm(http.StatusOK, check.form, permalink, answer, nil)
 }
 
-var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this answer is no longer stored in the console; search for it on the Decisions page")
+var errCheckExpired = newPageError("path: this answer is no longer stored in the console; search for it on the Decisions page")

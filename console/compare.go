@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -104,7 +103,7 @@ func (c *Console) readRuleSet(pc *pageContext, version uint32) ([]byte, *rules.S
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, nil, errors.New(pc.translate("version: rule set %d is written for a newer program; update risknet", version))
+		return nil, nil, newPageError("version: rule set %d is written for a newer program; update risknet", version)
 	}
 	return source, set, nil
 }
@@ -114,7 +113,7 @@ func (c *Console) readRuleSet(pc *pageContext, version uint32) ([]byte, *rules.S
 func (pc *pageContext) parseVersion(fieldName, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
-		return 0, errors.New(pc.translate("%s: there is no rule set %q; choose one from the history", fieldName, text))
+		return 0, newPageError("%s: there is no rule set %q; choose one from the history", fieldName, text)
 	}
 	return uint32(number), nil
 }
@@ -127,7 +126,7 @@ func (c *Console) readComparison(pc *pageContext) (*compareView, error) {
 		return nil, err
 	}
 	if len(sets.RuleSets) == 0 {
-		return nil, errors.New(pc.translate("version: no rule set was published yet"))
+		return nil, newPageError("version: no rule set was published yet")
 	}
 	view := &compareView{From: field{Name: "from", Label: "From rule set"}, To: field{Name: "to", Label: "To rule set"}}
 	query := pc.URL.Query()

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -149,7 +148,7 @@ func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Compl
 		case decrypted[i].Err != nil && len(profile.SealingKeys) == 0:
 			step.DecryptionNote = pc.translate("This text is sealed, and your profile has no key for it.")
 		case decrypted[i].Err != nil:
-			step.DecryptionNote = pc.localize("This text is encrypted, and only other institutions can read it.", "内容已加密，仅限其他有关机构查看。")
+			step.DecryptionNote = pc.translate("This text is encrypted, and only other institutions can read it.")
 		case decrypted[i].Words != nil:
 			step.Text, step.Papers = decrypted[i].Words.Text, decrypted[i].Words.Papers
 		}
@@ -160,8 +159,7 @@ func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Compl
 
 // accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
 func (l locale) accessRequestText(complaint *apiv1.Complaint) string {
-	return fmt.Sprintf(l.localize("Only the hub can share the sealed texts. Contact the hub about complaint %s. Ask its staff to open the complaint in their console, select your institution under “Let another institution read this”, and press “Let them read it”. The texts will then appear on this page.",
-		"加密内容仅可由清算机构授权查看。请致电清算机构并提供申诉编号 %s，由其在控制台打开该申诉，在“允许其他机构查看以上内容”中选择贵机构，并点击“允许查看”。授权后，内容将显示在本页。"), complaint.Id)
+	return l.translate("Only the hub can share the sealed texts. Contact the hub about complaint %s. Ask its staff to open the complaint in their console, select your institution under “Let another institution read this”, and press “Let them read it”. The texts will then appear on this page.", complaint.Id)
 }
 
 // missingAnswerText explains what happens if nobody answers the complaint.
@@ -231,7 +229,7 @@ func (p *complaintView) NeedsReceipt() bool {
 func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) {
 	name, detail, _ := strings.Cut(text, " ")
 	if name == "" {
-		return answer, newPageError("请选择答复方式", "act: an answer is required; select one")
+		return answer, newPageError("act: an answer is required; select one")
 	}
 	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.ConfirmListing {
 		answer.Basis, err = risk.ParseBasis(detail)

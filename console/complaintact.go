@@ -7,10 +7,9 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -65,7 +64,7 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	}
 	index := slices.IndexFunc(answerOptions, func(o option) bool { return o.Value == form.Get("act") })
 	if err == nil && index < 0 {
-		err = errors.New(pc.translate("act: the complaint has changed since you opened the page; choose again"))
+		err = newPageError("act: the complaint has changed since you opened the page; choose again")
 	}
 	if err == nil && needsReceipt(form.Get("act")) {
 		err = client.VerifyReceipt(complaint, form.Get("receipt"))
@@ -157,7 +156,7 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 		return err
 	}
 	if shownState := form.Get("seen"); shownState != "" && shownState != complaint.State { // a colleague has answered in the meantime
-		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, errors.New(pc.translate("act: the complaint has changed since you opened the page; choose again")))
+		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, newPageError("act: the complaint has changed since you opened the page; choose again"))
 	}
 	sealer, err := client.NewSealer(pc.Context(), h.node)
 	if err != nil {
@@ -169,7 +168,7 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 	}
 	if needsReceipt(form.Get("act")) {
 		if err := h.forwardAnswer(pc, complaint, sealer, author, answer.Act, message); err != nil {
-			return h.confirmAnswer(pc, form, explainMissingReaderKey(pc, err))
+			return h.confirmAnswer(pc, form, explainMissingReaderKey(err))
 		}
 		return nil
 	}
@@ -184,7 +183,7 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 	}
 	encryptedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, message)
 	if err != nil {
-		return h.confirmAnswer(pc, form, explainMissingReaderKey(pc, err))
+		return h.confirmAnswer(pc, form, explainMissingReaderKey(err))
 	}
 	if needsAuditor {
 		return h.draftDecision(pc, author, encryptedAnswer)
@@ -198,9 +197,9 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 
 // explainMissingReaderKey rewrites the error that occurs when none of the intended readers has an
 // encryption key. Other errors are returned unchanged.
-func explainMissingReaderKey(pc *pageContext, err error) error {
-	if strings.HasPrefix(err.Error(), "note: ") {
-		return errors.New(pc.translate("note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers"))
+func explainMissingReaderKey(err error) error {
+	if problem.FieldOf(err) == "note" {
+		return newPageError("note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers")
 	}
 	return err
 }
@@ -229,7 +228,7 @@ func (l locale) complaintRefusalText(refusal string) string {
 // answerRefusalText explains why the network refused an answer to a complaint.
 func (l locale) answerRefusalText(refusal string) string {
 	if err := client.ExplainActRefusal(refusal); err != nil {
-		return l.localize(err.Error(), bilingual.Chinese(err))
+		return l.errorText(err)
 	}
 	return l.complaintRefusalText(refusal)
 }
@@ -265,7 +264,7 @@ func (h *complaintHandlers) withAuditor(pc *pageContext, author *client.Author) 
 	}
 	if len(keys) != 1 {
 		pc.PostForm.Del("cosigner")
-		return nil, errors.New(pc.translate("cosigner: choose the auditor who signs; if there is none, the hub has to take one in first"))
+		return nil, newPageError("cosigner: choose the auditor who signs; if there is none, the hub has to take one in first")
 	}
 	return author.DraftingWith(keys...), nil
 }
@@ -357,7 +356,7 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 		return nil, errUnreadableForm
 	}
 	if len(text) == 0 {
-		return nil, errors.New(pc.translate("file: is missing; choose the draft that you were given"))
+		return nil, newPageError("file: is missing; choose the draft that you were given")
 	}
 	draft, err := client.ParseCommandDraft(text)
 	if err != nil {

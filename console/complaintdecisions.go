@@ -31,5 +31,5 @@ func (l locale) decisionsText(params *risk.AnswerComplaints) string {
 			texts = append(texts, text)
 		}
 	}
-	return l.localize("Complaint: ", "异议申诉：") + strings.Join(texts, l.localize("; ", "；"))
+	return l.translate("Complaint: ") + strings.Join(texts, l.translate("; "))
 }

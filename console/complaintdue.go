@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -68,10 +67,10 @@ func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, hol
 	}
 	due, isUpperBound := lastDeadline(complaint, holidays)
 	if r.DueMS, r.Due = due, formatTime(due); isUpperBound {
-		r.Due = fmt.Sprintf(l.localize("%s at the latest", "最迟 %s"), r.Due)
+		r.Due = l.translate("%s at the latest", r.Due)
 	}
 	if r.IsLate = closedAt >= due; r.IsLate {
-		r.TimeLeft = l.withCount(phrase{"was late by %d days", "曾逾期 %d 天"}, daysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
+		r.TimeLeft = l.withCount(phrase("was late by %d days"), daysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
 	}
 }
 

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"net/url"
 	"strings"
 
@@ -40,8 +39,7 @@ func (h *complaintHandlers) missingKeyNotice(pc *pageContext, form string) (*key
 }
 
 // errNoHubKey replaces [client.ErrNoHubKey], whose message is written for the command line.
-var errNoHubKey = newPageError("清算机构尚未登记加密密钥，暂时无法接收异议；请联系清算机构在其控制台“异议申诉”页面生成密钥，然后重试",
-	"the hub has no sealing key yet, so it cannot receive objections; ask the hub to create a key on the Complaints page of its console, then try again")
+var errNoHubKey = newPageError("the hub has no sealing key yet, so it cannot receive objections; ask the hub to create a key on the Complaints page of its console, then try again")
 
 // checkHubKey checks that the hub has the sealing key that it needs to receive objections. If the
 // key is missing, keyErr is errNoHubKey. If the lookup itself fails, err is set.
@@ -94,7 +92,7 @@ func (h *complaintHandlers) addKey(pc *pageContext) error {
 		return err
 	}
 	if h.profilePath == "" {
-		return errors.New(pc.translate("profile: this console does not know the path of its file; make the key with the command `risknet key seal`"))
+		return newPageError("profile: this console does not know the path of its file; make the key with the command `risknet key seal`")
 	}
 	h.keysMu.Lock()
 	defer h.keysMu.Unlock()

@@ -37,7 +37,7 @@ func (h *complaintHandlers) searchListing(pc *pageContext) error {
 			return foundURL, nil
 		}
 		if err == nil {
-			err = errors.New(lang.translate("listing: the network has none with this id"))
+			err = newPageError("listing: the network has none with this id")
 		}
 		return "", err
 	})

@@ -59,7 +59,7 @@ func (s *objectionStore) get(numberText string) (*objection, error) {
 	return s.recentObjections[number%maxObjections], nil
 }
 
-var errObjectionExpired = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this objection is no longer stored in the console; search for its receipt on the Complaints page")
+var errObjectionExpired = newPageError("path: this objection is no longer stored in the console; search for its receipt on the Complaints page")
 
 // addForwardingResults stores r and returns the URL of its page.
 func (s *objectionStore) addForwardingResults(r *forwardingResults) string {
@@ -156,7 +156,7 @@ func isEmpty(text string) bool { return text == "" }
 // stored check result) instead, it returns the listings that caused that decision.
 func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
 	if h.role() == roleAuditor {
-		return nil, nil, errors.New(pc.translate("profile: an auditor cannot take objections; the institution that has stopped the payment can"))
+		return nil, nil, newPageError("profile: an auditor cannot take objections; the institution that has stopped the payment can")
 	}
 	if form.Get("listing") != "" {
 		for _, text := range form["listing"] {
@@ -169,7 +169,7 @@ func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (
 		return ids, nil, nil
 	}
 	if form.Get("decision") == "" {
-		return nil, nil, errors.New(pc.translate("decision: is missing; search for the payment, and start from its page"))
+		return nil, nil, newPageError("decision: is missing; search for the payment, and start from its page")
 	}
 	decision, err := h.node.Decision(pc.Context(), form.Get("decision"))
 	if err != nil {
@@ -178,9 +178,9 @@ func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (
 	ids, err = client.DisclosableListings(decision)
 	switch {
 	case errors.Is(err, client.ErrNoticeForbidden):
-		err = errors.New(pc.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so you cannot give a receipt for an objection either; ask your compliance officer"))
+		err = newPageError("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so you cannot give a receipt for an objection either; ask your compliance officer")
 	case errors.Is(err, client.ErrNoListing):
-		err = errors.New(pc.translate("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection"))
+		err = newPageError("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection")
 	}
 	return ids, decision.Answer, err
 }
@@ -196,7 +196,7 @@ func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) e
 		return h.showObjectionForm(pc, form, err)
 	}
 	if form.Get("ground") == "" {
-		return h.showObjectionForm(pc, form, errors.New(pc.translate("ground: is missing; choose what is wrong")))
+		return h.showObjectionForm(pc, form, newPageError("ground: is missing; choose what is wrong"))
 	}
 	ground, err := risk.ParseGround(form.Get("ground"))
 	if err != nil {
@@ -210,7 +210,7 @@ func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) e
 	var keylessReporters []string
 	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
 	if err != nil {
-		return h.showObjectionForm(pc, form, explainMissingReaderKey(pc, err))
+		return h.showObjectionForm(pc, form, explainMissingReaderKey(err))
 	}
 	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
 		return h.showObjectionForm(pc, form, errors.New(pc.complaintRefusalText(obj.complaints[0].Refusal)))

@@ -3,7 +3,6 @@ package console
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -53,7 +52,7 @@ func parseHiddenPapers(form url.Values) (papers []client.DocumentInfo, err error
 		papers = append(papers, p)
 	}
 	if len(papers) > maxPaperCount {
-		return nil, fmt.Errorf("paper: %d files are attached; at most %d are allowed", len(papers), maxPaperCount)
+		return nil, newPageError("paper: %d files are attached; at most %d are allowed", len(papers), maxPaperCount)
 	}
 	return papers, nil
 }
@@ -97,7 +96,7 @@ func readFormWithAttachments(pc *pageContext, holder string) (form url.Values, e
 
 func explainPapersError(err error) error {
 	if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
-		return fmt.Errorf("paper: the files exceed %d MiB in total; choose fewer files", maxPapersSize>>20)
+		return newPageError("paper: the files exceed %d MiB in total; choose fewer files", maxPapersSize>>20)
 	}
 	return errUnreadableForm
 }
@@ -117,7 +116,7 @@ func cleanFileName(name string) string {
 func readNoteAndAttachments(form url.Values) (message client.ComplaintContent, err error) {
 	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
 	if len(message.Text) > maxNoteSize {
-		return message, fmt.Errorf("note: the text is too long (%d bytes, but at most %d are allowed); attach the rest as a file", len(message.Text), maxNoteSize)
+		return message, newPageError("note: the text is too long (%d bytes, but at most %d are allowed); attach the rest as a file", len(message.Text), maxNoteSize)
 	}
 	message.Text = mask.Text(message.Text)
 	message.Papers, err = parseHiddenPapers(form)

@@ -125,11 +125,11 @@ func (l locale) daysLeftText(timeLeft time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case timeLeft < 0:
-		return l.withCount(phrase{"late by %d days", "逾期 %d 天"}, daysLate(timeLeft))
+		return l.withCount(phrase("late by %d days"), daysLate(timeLeft))
 	case timeLeft < day:
 		return l.translate("today")
 	}
-	return l.withCount(phrase{"%d days left", "剩余 %d 天"}, int(timeLeft/day))
+	return l.withCount(phrase("%d days left"), int(timeLeft/day))
 }
 
 // daysLate returns the delay in whole days, but at least 1.
@@ -202,7 +202,7 @@ func (h *complaintHandlers) role() string {
 
 func (h *complaintHandlers) complaintFilterLinks(pc *pageContext) (links []viewLink) {
 	current := pc.URL.Query().Get("view")
-	for _, view := range []struct{ name, title string }{{"", pc.translate("Open")}, {"all", pc.translate("Open at all institutions")}, {viewClosed, pc.translate("Closed")}, {viewLate, pc.localize("Late", "逾期")}} {
+	for _, view := range []struct{ name, title string }{{"", pc.translate("Open")}, {"all", pc.translate("Open at all institutions")}, {viewClosed, pc.translate("Closed")}, {viewLate, pc.translate("{complaints}Late")}} {
 		if view.name == "all" && h.role() != roleMember {
 			continue // for the hub and auditors, "Open" already shows all
 		}
@@ -250,10 +250,10 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 	case viewLate: // open complaints first, then closed ones
 		filters = []*apiv1.ListComplaintsRequest{{}, {States: closedStates()}}
 	default:
-		return nil, false, newPageError("没有这种筛选方式，请在页面上选择", "view: must be all, ended or late, or be omitted")
+		return nil, false, newPageError("view: must be all, ended or late, or be omitted")
 	}
 	if isMember && ownReporter == "" && pc.URL.Query().Get("view") != "all" {
-		return nil, false, newPageError("当前配置文件没有报送机构编号，因此没有我方名单记录；请换用报送人员的配置文件打开控制台", "profile: your profile has no reporting id, so your institution's listings cannot be identified; use the profile of a colleague who submits reports")
+		return nil, false, newPageError("profile: your profile has no reporting id, so your institution's listings cannot be identified; use the profile of a colleague who submits reports")
 	}
 	if isMember && showsClosedComplaints(pc) {
 		for _, filter := range filters {
@@ -345,7 +345,7 @@ func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
 // Temporary failures and other errors are returned unchanged.
 func (l locale) receiptError(err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
-		return errors.New(l.translate("receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago"))
+		return newPageError("receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago")
 	}
 	return err
 }

@@ -68,7 +68,7 @@ func (h *complaintHandlers) shareTexts(pc *pageContext) error {
 
 func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Complaint, reader string) (ledgerSize uint64, err error) {
 	if reader == "" {
-		return 0, errors.New(pc.translate("reader: is missing; choose an institution"))
+		return 0, newPageError("reader: is missing; choose an institution")
 	}
 	readers, err := h.possibleReaders(pc, complaint, h.node.Profile().Reporter)
 	if err == nil {
@@ -88,7 +88,7 @@ func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Com
 	shareStep, err := sealer.PrepareShare(h.node.Profile(), complaint, reader)
 	h.keysMu.RUnlock()
 	if errors.Is(err, client.ErrNothingToShare) {
-		err = errors.New(pc.translate("complaint: has no text that the sealing_keys of your profile can open"))
+		err = newPageError("complaint: has no text that the sealing_keys of your profile can open")
 	}
 	if err != nil {
 		return 0, err

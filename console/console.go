@@ -55,7 +55,6 @@ type Console struct {
 	language             atomic.Pointer[locale] // nil means the browser's preference
 	theme                atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
 	userName             atomic.Pointer[string] // the user's name; nil if unknown
-	fieldLabels          fieldLabels
 	recentChecks         recentChecks
 	reports              reportStore
 	alerts               alertCache

@@ -154,6 +154,10 @@ func (web *webClient) readBody(wantStatus int, response *http.Response, err erro
 	if err != nil || response.StatusCode != wantStatus {
 		web.t.Fatalf("%s: %s (%v), want %d\n%s", response.Request.URL.Path, response.Status, err, wantStatus, text)
 	}
+	if strings.HasPrefix(response.Header.Get("Content-Type"), "text/html") {
+		wantNoFlagInFaults(web.t, string(text))
+		wantNoContext(web.t, string(text))
+	}
 	return string(text)
 }
 

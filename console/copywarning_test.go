@@ -43,7 +43,7 @@ func (n nodeWithoutCopy) HandleEntry(ctx context.Context, req *apiv1.HandleEntry
 }
 
 func TestPageAfterAWriteWarnsOnceThatNoOtherNodeHasIt(t *testing.T) {
-	for language, warning := range map[string]string{"en": ownwrites.Warning, "zh-CN": ownwrites.WarningInChinese} {
+	for language, warning := range map[string]string{"en": ownwrites.Warning, "zh-CN": "更改已保存，但本机构的其他节点尚未确认收到副本。"} {
 		warning = warning[:60]
 		node := busyNode(time.Now())
 		node.inbox = []*apiv1.InboxEntry{{Id: "e-1", What: "rules_changed", State: "new", AtMs: time.Now().UnixMilli()}}

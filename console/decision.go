@@ -71,7 +71,7 @@ func (c *Console) recordOutcome(pc *pageContext) error {
 	note := strings.TrimSpace(pc.PostForm.Get("note"))
 	err = errors.Join(client.SetOutcome(outcome, "result", pc.PostForm.Get("result")), client.SetOutcome(outcome, "note", note))
 	if err == nil && outcome.Result == "" {
-		err = newPageError("请选择交易结果", "result: an outcome is required; select how the payment ended")
+		err = newPageError("result: an outcome is required; select how the payment ended")
 	}
 	if err == nil {
 		err = c.saveOutcome(pc.Context(), decision, outcome)

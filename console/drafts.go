@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -95,7 +96,7 @@ func (c *Console) profileKeyIDs() ([]risk.ID, error) {
 func (c *Console) newDraftRow(pc *pageContext, draft client.StoredDraft, ownKeys []risk.ID) draftRow {
 	row := draftRow{ID: draft.ID}
 	if draft.Err != nil {
-		row.Error = draft.Err.Error()
+		row.Error = pc.errorText(draft.Err)
 		return row
 	}
 	row.addSigners(pc, draft.Draft, ownKeys)
@@ -105,7 +106,7 @@ func (c *Console) newDraftRow(pc *pageContext, draft client.StoredDraft, ownKeys
 		effects, err = explainer.Draft(pc.Context(), draft.Draft)
 	}
 	if err != nil {
-		row.Error = err.Error()
+		row.Error = pc.errorText(err)
 		return row
 	}
 	row.Author = pc.format(explainer.NameInstitution(draft.Draft.Author()))
@@ -270,7 +271,7 @@ func (c *Console) explainDraft(pc *pageContext, draft *client.CommandDraft, subj
 
 // draftError prefixes err with the field name "draft", unless err already starts with a field name.
 func draftError(err error) error {
-	if firstWord, _, _ := strings.Cut(err.Error(), " "); strings.HasSuffix(firstWord, ":") {
+	if problem.FieldOf(err) != "" {
 		return err
 	}
 	return fmt.Errorf("draft: it %w", err)
@@ -284,7 +285,7 @@ func (c *Console) findDraft(pc *pageContext) (*client.CommandDraft, error) {
 	index := slices.IndexFunc(drafts, func(d client.StoredDraft) bool { return d.ID == pc.PathValue("id") })
 	switch {
 	case index < 0:
-		return nil, errors.New(pc.translate("draft: the node does not have it any more; it was sent or removed, or it has expired"))
+		return nil, newPageError("draft: the node does not have it any more; it was sent or removed, or it has expired")
 	case drafts[index].Err != nil:
 		return nil, fmt.Errorf("draft: it %w", drafts[index].Err)
 	}
@@ -316,7 +317,7 @@ func (c *Console) handleDraft(pc *pageContext) error {
 		return err
 	}
 	if pc.PostForm.Get("read") != hashCommands(draft) { // "read" is the hash of the commands that the user saw
-		return c.showDraft(pc, errors.New(pc.translate("draft: it has changed since you read it; read it again before you sign it")), subject)
+		return c.showDraft(pc, newPageError("draft: it has changed since you read it; read it again before you sign it"), subject)
 	}
 	if action == "remove" {
 		if err := c.node.RemoveDraft(pc.Context(), draft.ID().String()); err != nil {
@@ -378,7 +379,7 @@ func (c *Console) signOrSendDraft(pc *pageContext, draft *client.CommandDraft, s
 		return size, err
 	}
 	if refusal != "" {
-		return size, errors.New(pc.translate("draft: it was sent, and the network refused a part of it: %s", pc.refusalText(refusal)))
+		return size, newPageError("draft: it was sent, and the network refused a part of it: %s", pc.refusalText(refusal))
 	}
 	return size, nil
 }
@@ -387,7 +388,7 @@ func (c *Console) signOrSendDraft(pc *pageContext, draft *client.CommandDraft, s
 func (c *Console) uploadDraft(pc *pageContext) error {
 	text, _, err := pc.readFormFile("file", maxFormBytes)
 	if err == nil && len(text) == 0 {
-		err = errors.New(pc.translate("file: is missing; choose the draft that you were given"))
+		err = newPageError("file: is missing; choose the draft that you were given")
 	}
 	var draft *client.CommandDraft
 	if err == nil {

@@ -224,7 +224,7 @@ func taskResult[T any](c *Console, pc *pageContext, pathVar, title string) (resu
 	}
 	t := c.tasks.get(number)
 	if t == nil {
-		return result, errors.New(pc.translate("path: this console no longer has this result; start again"))
+		return result, newPageError("path: this console no longer has this result; start again")
 	}
 	select {
 	case <-t.done:

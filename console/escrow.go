@@ -41,10 +41,10 @@ type escrowView struct {
 const escrowOrdersPerPage = 100
 
 var (
-	errNoEscrow         = newPageError("没有该资金监管记录；全部记录见 risknet escrow list", "id: there is no such escrow; run `risknet escrow list` to see all escrows")
-	errNoEscrowDecision = newPageError("请选择决定", "decision: a decision is required; select one")
-	errEscrowDate       = newPageError("请填写下次决定的日期，如 2027-12-31", "until: enter the date when the next decision is due, such as 2027-12-31")
-	errEscrowChanged    = newPageError("监管中的订单刚刚发生变化，请重新查看后再决定", "orders: the orders in escrow have just changed; review them again before you decide")
+	errNoEscrow         = newPageError("id: there is no such escrow; run `risknet escrow list` to see all escrows")
+	errNoEscrowDecision = newPageError("decision: a decision is required; select one")
+	errEscrowDate       = newPageError("until: enter the date when the next decision is due, such as 2027-12-31")
+	errEscrowChanged    = newPageError("orders: the orders in escrow have just changed; review them again before you decide")
 )
 
 func (c *Console) escrowFromURL(pc *pageContext) (escrowNode, *apiv1.Escrow, error) {
@@ -76,7 +76,7 @@ func (c *Console) showEscrow(pc *pageContext, formErr error) error {
 	now := pc.now().UnixMilli()
 	page := &escrowView{Escrow: record, Form: pc.PostForm, Error: pc.explainError(formErr), CanDecide: c.canWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
 		HasExcess: slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 })}
-	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{Id: record.Id, Language: pc.localize("en", "zh")}); err != nil {
+	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{Id: record.Id, Language: pc.translate("en")}); err != nil {
 		return err
 	}
 	path := "escrows/" + record.Id

@@ -187,7 +187,7 @@ func (c *Console) addException(pc *pageContext) error {
 	exception.Until, errs[2] = endOfDay(pc.PostForm.Get("until"))
 	err := errors.Join(errs[:]...)
 	if err == nil && exception.Comment == "" {
-		err = newPageError("请填写原因，供查看查询结果的同事参考", "comment: is missing; enter a reason, which will be shown with the check result")
+		err = newPageError("comment: is missing; enter a reason, which will be shown with the check result")
 	}
 	if err == nil {
 		_, err = c.node.PutOverride(pc.Context(), exception)
@@ -210,7 +210,7 @@ func (c *Console) exceptionFromURL(pc *pageContext) (*apiv1.Override, error) {
 	}
 	index := slices.IndexFunc(exceptions, func(o *apiv1.Override) bool { return exceptionSubject(o) == subject })
 	if index < 0 {
-		return nil, newPageError("该例外已到期，无需操作", "exception: this exception has already ended; no action is needed")
+		return nil, newPageError("exception: this exception has already ended; no action is needed")
 	}
 	return exceptions[index], nil
 }
@@ -238,7 +238,7 @@ func (c *Console) extendException(pc *pageContext) error {
 	}
 	until, err := endOfDay(pc.PostForm.Get("until"))
 	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
-		err = newPageError("该例外的到期日已不早于所选日期，请选择更晚的日期", "until: the exception already lasts that long; choose a later date")
+		err = newPageError("until: the exception already lasts that long; choose a later date")
 	}
 	if err == nil {
 		exception.ExpiresAtMs = until.UnixMilli()

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
@@ -23,7 +22,7 @@ type expiry struct {
 func (c *Console) findExpiries(pc *pageContext, nodes []nodeView) (expiries []expiry, err error) {
 	for _, n := range nodes {
 		if n.CertificateExpiresAtMs != 0 {
-			expiries = append(expiries, expiry{fmt.Sprintf(pc.localize("Certificate of %s (%s)", "节点 %s（%s）的证书"), n.Name, n.Institution), n.CertificateExpiresAtMs, n.CertExpiresSoon})
+			expiries = append(expiries, expiry{pc.translate("Certificate of %s (%s)", n.Name, n.Institution), n.CertificateExpiresAtMs, n.CertExpiresSoon})
 		}
 	}
 	institutions, err := c.node.Institutions(pc.Context())
@@ -38,7 +37,7 @@ func (c *Console) findExpiries(pc *pageContext, nodes []nodeView) (expiries []ex
 	for _, institution := range institutions {
 		for _, key := range institution.AuthorKeys {
 			if key.RetiredAtMs > now.UnixMilli() {
-				expiries = append(expiries, expiry{fmt.Sprintf(pc.localize("Signing key %.8s… of %s", "签名密钥 %.8s…（%s）"), key.Id, reporterNames.displayName(institution.Reporter)), key.RetiredAtMs, time.UnixMilli(key.RetiredAtMs).Sub(now) < renewalPeriod})
+				expiries = append(expiries, expiry{pc.translate("Signing key %.8s… of %s", key.Id, reporterNames.displayName(institution.Reporter)), key.RetiredAtMs, time.UnixMilli(key.RetiredAtMs).Sub(now) < renewalPeriod})
 			}
 		}
 	}

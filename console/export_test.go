@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/alarmtext"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Aliases that let external tests fake the ledger.
@@ -22,8 +24,8 @@ func UseAuditLedger(t *testing.T, ledger AuditLedger) {
 // ExplainedAlarms lists the alarms that have a Chinese explanation. Each alarm is represented by a
 // fragment of its English message.
 func ExplainedAlarms() (fragments []string) {
-	for _, kind := range alarmsInChinese {
-		fragments = append(fragments, kind.words)
+	for _, kind := range alarmtext.Kinds {
+		fragments = append(fragments, i18n.KeyOf(kind).English)
 	}
 	return fragments
 }

@@ -67,7 +67,7 @@ func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []field
 		f.Value = t.Format(inputTimeLayout)
 	}
 	if request.FromMs != 0 && request.ToMs != 0 && request.ToMs <= request.FromMs {
-		errs = append(errs, newPageError("结束时间应晚于开始时间，请对调", "to: must be later than the start time; swap the two times"))
+		errs = append(errs, newPageError("to: must be later than the start time; swap the two times"))
 	}
 	var err error
 	if request.Subject, err = parseSubject(query.Get("subject")); err != nil {
@@ -117,4 +117,4 @@ func parseSubject(text string) (*apiv1.Subject, error) {
 	return s, nil
 }
 
-var errInvalidSubject = newPageError("该地址中的主体标识不完整，请在表单中重新填写", "subject: the URL contains an invalid subject; enter the identifier in the form again")
+var errInvalidSubject = newPageError("subject: the URL contains an invalid subject; enter the identifier in the form again")

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -28,8 +27,8 @@ func (c *Console) findForwardedObjection(ctx context.Context, complaintID string
 
 // showWaitingObjection shows an objection that the hub has not opened yet.
 func (pc *pageContext) showWaitingObjection(e *apiv1.InboxEntry) error {
-	page := &verdict{Badge: pc.localize("with the hub", "待清算机构受理"), Tone: "info", Text: pc.localize("The hub has received the objection but has not opened the complaint yet.", "清算机构已收到该异议，尚未受理。"),
-		Explanation: fmt.Sprintf(pc.localize("The objection concerns listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
+	page := &verdict{Badge: pc.translate("with the hub"), Tone: "info", Text: pc.translate("The hub has received the objection but has not opened the complaint yet."),
+		Explanation: pc.translate("The objection concerns listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", e.Listing)}
 	return pc.render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }
 

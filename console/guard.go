@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // guard admits only the browser that opened one of the console's one-time links.
@@ -49,7 +52,7 @@ func (c *Console) Link(page string) string {
 func ParsePage(text string) (string, error) {
 	u, err := url.Parse(strings.TrimPrefix(text, "/"))
 	if err != nil || u.IsAbs() || u.Host != "" || strings.HasPrefix(u.Path, "/") {
-		return "", fmt.Errorf("path: %q is not a valid page path; copy the path from the footer of a page (for example, decisions?advice=deny)", text)
+		return "", problem.Errorf("path: %q is not a valid page path; copy the path from the footer of a page (for example, decisions?advice=deny)", text)
 	}
 	pageNames := []string{"about"}
 	for _, s := range sections {
@@ -58,7 +61,7 @@ func ParsePage(text string) (string, error) {
 		}
 	}
 	if name := firstSegment(u.Path); name != "" && !slices.Contains(pageNames, name) {
-		return "", fmt.Errorf("path: unknown page %q; the path must begin with one of: %s", name, strings.Join(pageNames, ", "))
+		return "", problem.Errorf("path: unknown page %q; the path must begin with one of: %s", name, strings.Join(pageNames, ", "))
 	}
 	return u.String(), nil
 }
@@ -136,8 +139,9 @@ func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 }
 
 func respondForbidden(w http.ResponseWriter) {
-	http.Error(w, "Access denied. Only the browser that first opened a console link can use this console, and each link works once. To get a new link, run risknet console again (or risknet demo, if the link came from the demo).\n"+
-		"If someone else may have used your link, stop the console with Ctrl-C.\n\n"+
-		"控制台仅允许打开过其链接的浏览器访问，每个链接只能使用一次。请重新运行 risknet console 获取新链接；演示中的链接，请重新运行 risknet demo。\n"+
-		"如怀疑链接已被他人使用，请按 Ctrl-C 结束控制台。", http.StatusForbidden)
+	text := i18n.Textf("Access denied. Only the browser that first opened a console link can use this console, " +
+		"and each link works once. To get a new link, run risknet console again " +
+		"(or risknet demo, if the link came from the demo).\n" +
+		"If someone else may have used your link, stop the console with Ctrl-C.")
+	http.Error(w, text.String()+"\n\n"+text.Chinese(), http.StatusForbidden)
 }

@@ -26,13 +26,13 @@ func (l locale) newHeadline(usualIntro, unusualIntro string, unusualParts, usual
 		line.Text, line.IsUnusual = unusualIntro, true
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
-		switch p.Separator = l.localize(", ", "，"); {
+		switch p.Separator = l.translate(", "); {
 		case i == len(unusualParts) && line.IsUnusual:
-			p.Separator = l.localize(". Other news: ", "。其他情况：")
+			p.Separator = l.translate(". Other news: ")
 		case i == len(unusualParts):
-			p.Separator = l.localize("; ", "；")
+			p.Separator = l.translate("; ")
 		case i == 0:
-			p.Separator = l.localize(": ", "：")
+			p.Separator = l.translate(": ")
 		}
 		line.Parts = append(line.Parts, p)
 	}
@@ -80,14 +80,14 @@ func (pc *pageContext) partForCount(n int, text phrase, page string) []headlineP
 // unusualEntryParts describes the entries that an auditor or the hub should review.
 func (pc *pageContext) unusualEntryParts(n *entryCounts) []headlinePart {
 	return slices.Concat(
-		pc.partForCount(n.undone, phrase{"%d imports undone", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
-		pc.partForCount(n.rollbacks, phrase{"%d rollbacks of the rule set", "规则集回退 %d 次"}, "rules"),
-		pc.partForCount(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
+		pc.partForCount(n.undone, phrase("%d imports undone"), "ledger?kind="+risk.KindUndo.String()),
+		pc.partForCount(n.rollbacks, phrase("%d rollbacks of the rule set"), "rules"),
+		pc.partForCount(n.refused, phrase("%d commands refused"), refusedEntriesURL))
 }
 
 // refusedEntriesURL is the URL of the list of refused commands.
 const refusedEntriesURL = "ledger?result=refused"
 
 func (pc *pageContext) ruleChangeParts(n *entryCounts) []headlinePart {
-	return pc.partForCount(n.ruleChangeCount, phrase{"the rules changed %d times", "规则变更 %d 次"}, "rules")
+	return pc.partForCount(n.ruleChangeCount, phrase("the rules changed %d times"), "rules")
 }

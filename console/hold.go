@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -85,7 +84,7 @@ func (c *Console) partnerSteps(pc *pageContext, id string) (steps []partnerStep,
 	return steps, err
 }
 
-var errNoPartnerRecord = newPageError("未找到该记录；办结半年后记录即被删除", "id: record not found; records are deleted six months after they are closed")
+var errNoPartnerRecord = newPageError("id: record not found; records are deleted six months after they are closed")
 
 func (c *Console) holdByID(pc *pageContext, id string) (hold *apiv1.Hold, err error) {
 	err = c.node.Holds(pc.Context(), &apiv1.ListHoldsRequest{Id: id}, func(h *apiv1.Hold) error {
@@ -119,9 +118,9 @@ func (c *Console) showHold(pc *pageContext, values url.Values, formErr error) er
 
 func (c *Console) newHoldView(pc *pageContext, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
 	page = &holdView{holdRow: pc.newHoldRow(hold), RequestedAmount: pc.formatMoney(hold.Amount, hold.Currency), DeliveryProblem: pc.undeliveredReason(hold), HasNotice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, ExpandedForm: values.Get("act")}
-	page.Summary = fmt.Sprintf(pc.localize("You have asked %s to hold the funds for this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
+	page.Summary = pc.translate("You have asked %s to hold the funds for this order.", hold.Partner)
 	if hold.Received {
-		page.Summary = fmt.Sprintf(pc.localize("%s asks you to hold the funds for this order.", "%s请求止付该订单资金。"), hold.Partner)
+		page.Summary = pc.translate("%s asks you to hold the funds for this order.", hold.Partner)
 	}
 	if page.Steps, err = c.partnerSteps(pc, hold.Id); err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
@@ -63,9 +62,9 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 }
 
 func (l locale) allowForm(hold *apiv1.Hold) holdForm {
-	durationText := fmt.Sprintf(l.localize("for %d hours at most", "最长 %d 小时"), hold.Hours)
+	durationText := l.translate("for %d hours at most", hold.Hours)
 	if hold.WantedUntilMs != 0 {
-		durationText = l.localize("until ", "止付至 ") + formatTime(hold.WantedUntilMs)
+		durationText = l.translate("{hold}until %s", formatTime(hold.WantedUntilMs))
 	}
 	f := holdForm{Action: partner.Allow, Title: l.translate("Allow"), Button: l.translate("Allow it"),
 		Explanation: l.translate("If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
@@ -169,12 +168,11 @@ func (c *Console) answerHold(pc *pageContext, hold *apiv1.Hold, act string, form
 // Errors for invalid form input. The page replaces each prefix with the field's label, so that
 // "reason: is missing" reads as a sentence.
 var (
-	errInvalidDate              = newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
-	errNoReason                 = newPageError("请选择原因", "reason: is missing; choose one")
-	errNoOrderAmount            = newPageError("请核实并填写订单总金额", "whole: is missing; enter the order's total amount")
-	errNoPayer                  = newPageError("请核实付款人是哪家机构的客户", "payer: is missing; look up the order and select the payer's institution")
-	errPayerNotPartnersCustomer = newPageError("该订单不是由请求机构的客户支付，不得止付：请解除止付，并以该原因拒绝",
-		"payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
+	errInvalidDate              = newPageError("until: invalid date; use the format 2026-12-31")
+	errNoReason                 = newPageError("reason: is missing; choose one")
+	errNoOrderAmount            = newPageError("whole: is missing; enter the order's total amount")
+	errNoPayer                  = newPageError("payer: is missing; look up the order and select the payer's institution")
+	errPayerNotPartnersCustomer = newPageError("payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
 )
 
 func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
@@ -188,8 +186,7 @@ func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *api
 		return err
 	}
 	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
-		return newPageError("止付金额须大于 0，且不超过 %s（请求金额与订单金额中的较小者）",
-			"amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
+		return newPageError("amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
 	}
 	switch formValue("payer") {
 	case "theirs": // the payer is the partner's customer

@@ -121,10 +121,10 @@ func TestChineseErrorsOfNodeAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := fmt.Errorf("order 7: %w", &client.CallError{Status: nodeStatus})
-	if got := (locale{chinese: true}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "新的说法" {
+	if got := (locale{chinese: true}).errorView(refused); got.Text != "order 7: id: new words" || got.Hint != "新的说法" {
 		t.Errorf("Chinese page: got %q, want the node's Chinese text as the hint", got)
 	}
-	if got := (locale{}).explainError(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
+	if got := (locale{}).errorView(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
 		t.Errorf("English page: got %q, want no hint", got)
 	}
 	hold := &apiv1.Hold{Waits: "new words", WaitsInChinese: "新的说法"} // Waits: why the hold was not delivered

@@ -146,13 +146,13 @@ func holdRank(h *apiv1.Hold) int {
 // holdFilters lists the quick filters for open holds. name is the value of the "kind" query
 // parameter.
 var holdFilters = []struct {
-	english, chinese, name string
-	matches                func(*apiv1.Hold) bool
+	title, name string
+	matches     func(*apiv1.Hold) bool
 }{
-	{"All open", "全部未结", "", func(*apiv1.Hold) bool { return true }},
-	{"Waiting for you", "待本机构处理", "ours", func(h *apiv1.Hold) bool { return holdRank(h) < 2 }},
-	{"Waiting for the partner", "待对方答复", "partners", func(h *apiv1.Hold) bool { return holdRank(h) == 2 && h.State == partner.Asked }},
-	{"Money held", "止付中", "held", fields.IsHeld},
+	{"{hold filter}All open", "", func(*apiv1.Hold) bool { return true }},
+	{"{hold filter}Waiting for you", "ours", func(h *apiv1.Hold) bool { return holdRank(h) < 2 }},
+	{"{hold filter}Waiting for the partner", "partners", func(h *apiv1.Hold) bool { return holdRank(h) == 2 && h.State == partner.Asked }},
+	{"{hold filter}Money held", "held", fields.IsHeld},
 }
 
 // filterLink is a link to a filtered list, with the number of matching rows.
@@ -184,7 +184,7 @@ func (pc *pageContext) filterHolds(holds []*apiv1.Hold) (choices []filterLink, s
 		if filter.name != "" {
 			query.Set("kind", filter.name)
 		}
-		choices = append(choices, filterLink{pc.localize(filter.english, filter.chinese), pageURL("holds", query), explain.FormatNumber(len(matching)), filter.name == filterName})
+		choices = append(choices, filterLink{pc.translate(filter.title), pageURL("holds", query), explain.FormatNumber(len(matching)), filter.name == filterName})
 		if filter.name == filterName {
 			selected, err = matching, nil
 		}
@@ -192,7 +192,7 @@ func (pc *pageContext) filterHolds(holds []*apiv1.Hold) (choices []filterLink, s
 	return choices, selected, err
 }
 
-var errUnknownHoldFilter = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be omitted")
+var errUnknownHoldFilter = newPageError("kind: must be ours, partners or held, or be omitted")
 
 func (c *Console) holdsPage(pc *pageContext) error { return c.showHolds(pc, url.Values{}, nil) }
 

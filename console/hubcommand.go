@@ -73,7 +73,7 @@ func (cmd *hubCommand) url() string {
 	return pageURL(cmd.formURL, values)
 }
 
-var errFieldsChanged = errors.New("fields: were changed, so nothing is signed yet; read what the command does now, then sign it")
+var errFieldsChanged = newPageError("fields: were changed, so nothing is signed yet; read what the command does now, then sign it")
 
 // effectView describes the effects of a command.
 type effectView struct {
@@ -259,7 +259,7 @@ func (c *Console) findCosignerSet(pc *pageContext, author *client.Author) (set c
 	set.defaultKeys = client.FirstSigners(institutionKeys, ownKeys, int(network.Threshold), now)
 	set.eligibleKeys = slices.DeleteFunc(validKeys, func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
 	if set.missingCount = int(network.Threshold) - len(ownKeys); set.missingCount > len(set.eligibleKeys) {
-		return cosignerSet{}, errors.New(pc.translate("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)", set.missingCount, len(set.eligibleKeys)))
+		return cosignerSet{}, newPageError("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)", set.missingCount, len(set.eligibleKeys))
 	}
 	return set, nil
 }
@@ -285,7 +285,7 @@ func (c *Console) selectedCosigners(pc *pageContext, author *client.Author) ([]r
 		selected = cosignerKeys.defaultKeys
 	}
 	if len(selected) != cosignerKeys.missingCount {
-		return nil, errors.New(pc.translate("cosigner: choose who signs next: %d of the keys", cosignerKeys.missingCount))
+		return nil, newPageError("cosigner: choose who signs next: %d of the keys", cosignerKeys.missingCount)
 	}
 	return selected, nil
 }

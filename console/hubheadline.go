@@ -17,14 +17,14 @@ func (pc *pageContext) outageParts(nodes []nodeView, since int64) (parts []headl
 		parts = append(parts, headlinePart{Text: fmt.Sprintf(format, args...), Link: pc.absoluteURL("network")})
 	}
 	if down := downNodes(nodes); len(down) == 1 {
-		add(pc.localize("%s does not answer", "节点 %s无应答"), pc.formatNode(nodeIdentity{Name: down[0].Name, Institution: down[0].Institution}))
+		add(pc.translate("%s does not answer"), pc.formatNode(nodeIdentity{Name: down[0].Name, Institution: down[0].Institution}))
 	} else if len(down) > 1 {
-		add(pc.localize("%s nodes are not answering", "%s 个节点无应答"), explain.FormatNumber(len(down)))
+		add(pc.translate("%s nodes are not answering"), explain.FormatNumber(len(down)))
 	}
 	if recovered, lastDownMs := pc.console.outages.recoveredSince(since, nodes); len(recovered) == 1 {
-		add(pc.localize("%s did not answer at %s", "节点 %s在 %s 无应答"), pc.formatNode(nodeIdentity{Name: recovered[0].Name, Institution: recovered[0].Institution}), formatTimeOfDay(lastDownMs))
+		add(pc.translate("%s did not answer at %s"), pc.formatNode(nodeIdentity{Name: recovered[0].Name, Institution: recovered[0].Institution}), formatTimeOfDay(lastDownMs))
 	} else if len(recovered) > 1 {
-		add(pc.localize("%s nodes were temporarily unreachable, most recently at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.FormatNumber(len(recovered)), formatTimeOfDay(lastDownMs))
+		add(pc.translate("%s nodes were temporarily unreachable, most recently at %s"), explain.FormatNumber(len(recovered)), formatTimeOfDay(lastDownMs))
 	}
 	return parts
 }
@@ -86,16 +86,16 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 	}
 	outageParts, usualParts := pc.outageParts(page.nodes, since), pc.ruleChangeParts(entryKindCounts)
 	if len(outageParts) == 0 { // the console may have missed earlier outages, so describe only the present
-		usualParts = slices.Insert(usualParts, 0, headlinePart{Text: pc.localize("all nodes are answering now", "目前所有节点均正常应答"), Link: pc.absoluteURL("network")})
+		usualParts = slices.Insert(usualParts, 0, headlinePart{Text: pc.translate("all nodes are answering now"), Link: pc.absoluteURL("network")})
 	}
 	unusualParts := slices.Concat(outageParts, pc.largeReportParts(lastDay),
-		pc.partForCount(suspectImportCount, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), pc.unusualEntryParts(entryKindCounts))
+		pc.partForCount(suspectImportCount, phrase("%d hints that new listings may be wrong"), "inbox?what=listings_doubted"), pc.unusualEntryParts(entryKindCounts))
 	if yesterday != nil && len(yesterday.institutions) > 0 {
 		if missing := pc.institutionsWithoutFigures(yesterday.institutions, page.nodes); len(missing) == 1 {
-			usualParts = append(usualParts, headlinePart{Text: fmt.Sprintf(pc.localize("%s has not yet submitted the previous day's figures", "%s尚未报送昨日交易"), pc.padForChinese(missing[0])), Link: pc.absoluteURL(yesterdaysMonthURL(now))})
+			usualParts = append(usualParts, headlinePart{Text: pc.translate("%s has not yet submitted the previous day's figures", pc.padForChinese(missing[0])), Link: pc.absoluteURL(yesterdaysMonthURL(now))})
 		} else {
-			usualParts = append(usualParts, pc.partForCount(len(missing), phrase{"%d institutions have not yet submitted the previous day's figures", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
+			usualParts = append(usualParts, pc.partForCount(len(missing), phrase("%d institutions have not yet submitted the previous day's figures"), yesterdaysMonthURL(now))...)
 		}
 	}
-	return pc.newHeadline(pc.localize("The last 24 hours were normal", "最近 24 小时运行正常"), pc.localize("Unusual events in the last 24 hours", "最近 24 小时有异常"), unusualParts, usualParts)
+	return pc.newHeadline(pc.translate("The last 24 hours were normal"), pc.translate("Unusual events in the last 24 hours"), unusualParts, usualParts)
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -107,29 +106,29 @@ const restartPeriod = 2 * time.Minute
 // hubTodoRows returns the start page rows for todos.
 func (pc *pageContext) hubTodoRows(todos *hubTodos) (rows []todoRow) {
 	if down := todos.downNodes; len(down) > 0 {
-		row := todo{Kind: pc.localize("Node", "节点"), DueText: pc.localize("now", "立即"), Link: pc.absoluteURL("network"), ButtonText: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.localize("Contact the node's operator", "请联系其运维")}}
+		row := todo{Kind: pc.translate("Node"), DueText: pc.translate("now"), Link: pc.absoluteURL("network"), ButtonText: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.translate("Contact the node's operator")}}
 		if since := down[0].DownSinceMS; since == 0 || pc.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
-			row.Details[1] = pc.localize("The node may be restarting", "可能正在重启")
+			row.Details[1] = pc.translate("The node may be restarting")
 		}
 		if since := pc.downSinceText(&down[0]); since != "" {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
-		if row.Text = fmt.Sprintf(pc.localize("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
-			row.Text = fmt.Sprintf(pc.localize("%s nodes are not answering, including a node of %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
+		if row.Text = pc.translate("The node of %s does not answer", down[0].Institution); len(down) > 1 {
+			row.Text = pc.translate("%s nodes are not answering, including a node of %s", explain.FormatNumber(len(down)), down[0].Institution)
 		}
 		rows = append(rows, todoRow{todo: row})
 	}
-	draftTodo := todo{Kind: pc.localize("Second signature", "待授权"), Link: pc.absoluteURL("drafts"), ButtonText: pc.localize("Review", "审阅")}
+	draftTodo := todo{Kind: pc.translate("Second signature"), Link: pc.absoluteURL("drafts"), ButtonText: pc.translate("Review")}
 	for _, d := range todos.drafts {
 		row := draftTodo
-		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Summary), pc.localize("Unreadable command", "无法读取的指令")), d.ExpiresMS, pc.absoluteURL("drafts/"+d.ID)
+		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Summary), pc.translate("Unreadable command")), d.ExpiresMS, pc.absoluteURL("drafts/"+d.ID)
 		if d.Author != "" {
-			row.Details = []string{fmt.Sprintf(pc.localize("on behalf of %s", "以%s名义"), d.Author)}
+			row.Details = []string{pc.translate("on behalf of %s", d.Author)}
 		}
 		rows = append(rows, todoRow{row, d.ExpiresMS, 0})
 	}
 	if otherDrafts := todos.draftCount - len(todos.drafts); otherDrafts > 0 {
-		draftTodo.Text, draftTodo.DueMS, draftTodo.ButtonText = pc.withCount(phrase{"%d more commands awaiting a signature", "其他：%d 条指令待授权"}, otherDrafts), todos.drafts[len(todos.drafts)-1].ExpiresMS, pc.localize("All", "全部")
+		draftTodo.Text, draftTodo.DueMS, draftTodo.ButtonText = pc.withCount(phrase("%d more commands awaiting a signature"), otherDrafts), todos.drafts[len(todos.drafts)-1].ExpiresMS, pc.translate("All")
 		rows = append(rows, todoRow{draftTodo, draftTodo.DueMS, 1})
 	}
 	return rows
@@ -147,20 +146,20 @@ func capitalize(text string) string {
 // hubFigures returns the key figures of the hub's start page. The payment count includes only
 // institutions that have closed the day.
 func (pc *pageContext) hubFigures(page *todayView, yesterday *dayTotals) []stat {
-	payments := stat{Label: pc.localize("Settled payments, yesterday", "昨日结算交易"), Number: "–", Note: pc.localize("no institution has submitted figures yet", "尚无机构报送")}
+	payments := stat{Label: pc.translate("Settled payments, yesterday"), Number: "–", Note: pc.translate("no institution has submitted figures yet")}
 	if yesterday == nil {
-		payments.Note, page.isLoading = pc.localize("loading", "正在读取"), true
+		payments.Note, page.isLoading = pc.translate("loading"), true
 	} else if len(yesterday.institutions) > 0 {
 		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), pc.reportingSummary(yesterday.institutions, page.nodes)
 		payments.Link = pc.absoluteURL(yesterdaysMonthURL(pc.now()))
 	}
-	since := fmt.Sprintf(pc.localize("since %s", "%s以来"), pc.formatDay(time.UnixMilli(page.SinceMS), pc.now()))
-	stats := []stat{payments, {Label: pc.localize("New listings", "新增名单"), Number: explain.FormatNumber(page.Created), Note: since},
-		{Label: pc.localize("Listings that ended", "解除名单"), Number: explain.FormatNumber(page.Lifted), Note: since},
-		{Label: pc.localize("Refused commands", "被拒指令"), Number: explain.FormatNumber(page.RefusedCount), Note: since}}
+	since := pc.translate("{hubstart}since %s", pc.formatDay(time.UnixMilli(page.SinceMS), pc.now()))
+	stats := []stat{payments, {Label: pc.translate("{hubstart}New listings"), Number: explain.FormatNumber(page.Created), Note: since},
+		{Label: pc.translate("Listings that ended"), Number: explain.FormatNumber(page.Lifted), Note: since},
+		{Label: pc.translate("Refused commands"), Number: explain.FormatNumber(page.RefusedCount), Note: since}}
 	if page.isPartial() {
 		for i := range stats[1:] {
-			stats[i+1].Number, stats[i+1].Note = "–", pc.localize("the ledger is being read", "正在读取账本")
+			stats[i+1].Number, stats[i+1].Note = "–", pc.translate("the ledger is being read")
 		}
 	}
 	if yesterday != nil && yesterday.readFailed {
@@ -192,12 +191,12 @@ func (pc *pageContext) institutionsWithoutFigures(reported []string, nodes []nod
 // reportingSummary states how many institutions have closed the day, and names some that have not.
 func (pc *pageContext) reportingSummary(reported []string, nodes []nodeView) string {
 	missing := pc.institutionsWithoutFigures(reported, nodes)
-	note := fmt.Sprintf(pc.localize("%d of %d institutions have submitted figures", "已报送机构 %d 家，共 %d 家"), len(reported), len(reported)+len(missing))
+	note := pc.translate("%d of %d institutions have submitted figures", len(reported), len(reported)+len(missing))
 	if len(missing) > 0 {
-		note += pc.localize("; missing: ", "；未报送：") + strings.Join(missing[:min(len(missing), maxNamedInstitutions)], pc.localize(", ", "、"))
+		note += pc.translate("; missing: ") + strings.Join(missing[:min(len(missing), maxNamedInstitutions)], pc.translate("{cases}, "))
 	}
 	if unnamedCount := len(missing) - maxNamedInstitutions; unnamedCount > 0 {
-		note += pc.withCount(phrase{" and %d others", "，另有 %d 家"}, unnamedCount)
+		note += pc.withCount(phrase(" and %d others"), unnamedCount)
 	}
 	return note
 }

@@ -252,7 +252,7 @@ func (c *Console) handleEntry(pc *pageContext) error {
 	return pc.redirect(pageURL("inbox", query))
 }
 
-var errInvalidCustomerLines = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
+var errInvalidCustomerLines = newPageError("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
 
 // watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
 // gets an entry whenever a listing of a watched customer begins or ends.
@@ -286,13 +286,13 @@ func (c *Console) watchCustomers(pc *pageContext) error {
 // readCustomers parses the customer list in the form. Invalid lines are an error unless the user
 // chose to skip them, because a silently shortened list would look complete.
 func (c *Console) readCustomers(pc *pageContext, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
-	var lineErrors []string
+	var lineErrors []error
 	// NameSubjects parses the identifiers and converts them to keyed hashes, called tokens.
 	identifiers, tokens, err := c.node.NameSubjects(pc.Context(), kind, strings.NewReader(pc.PostForm.Get("values")), func(line int, err error) {
-		lineErrors = append(lineErrors, "line "+strconv.Itoa(line)+": "+err.Error())
+		lineErrors = append(lineErrors, newPageError("{console}line %d: %w", line, err))
 	})
 	if err == nil && len(lineErrors) > 0 && (pc.PostForm.Get("partial") == "" || len(tokens) == 0) {
-		err = errors.Join(errInvalidCustomerLines, errors.New(strings.Join(lineErrors[:min(len(lineErrors), 5)], "\n")))
+		err = errors.Join(errInvalidCustomerLines, errors.Join(lineErrors[:min(len(lineErrors), 5)]...))
 	}
 	return identifiers, tokens, err
 }
@@ -302,7 +302,7 @@ func (c *Console) inboxCSV(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.translate("Time"), pc.translate("What"), pc.translate("State"), pc.translate("Taken by"), pc.translate("About"), pc.translate("Listing"), pc.translate("Advice"), pc.translate("Complaint"), pc.translate("Due"), pc.localize("Result", "处理结果"), pc.translate("How the complaint ended"), pc.translate("Partner"), pc.translate("Order"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Hold request"), pc.translate("Warning")}}
+	table := [][]string{{pc.translate("Time"), pc.translate("What"), pc.translate("State"), pc.translate("Taken by"), pc.translate("About"), pc.translate("Listing"), pc.translate("Advice"), pc.translate("Complaint"), pc.translate("Due"), pc.translate("{inbox}Result"), pc.translate("How the complaint ended"), pc.translate("Partner"), pc.translate("Order"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Hold request"), pc.translate("Warning")}}
 	for _, e := range entries {
 		amount := ""
 		if e.Amount != 0 {

@@ -40,7 +40,7 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 			selected = append(selected, entry)
 		}
 	}
-	choices = []filterLink{{pc.localize("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), filter == ""}}
+	choices = []filterLink{{pc.translate("All"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
 			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name}) // the badge has no %d, so the count is ignored
@@ -48,7 +48,7 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 		}
 	}
 	if noticeCount > 0 {
-		choices = append(choices, filterLink{pc.localize("Good to know", "进展通知"), link(showAll, noticeFilter), explain.FormatNumber(noticeCount), filter == noticeFilter})
+		choices = append(choices, filterLink{pc.translate("Good to know"), link(showAll, noticeFilter), explain.FormatNumber(noticeCount), filter == noticeFilter})
 	}
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
 		page.SelectedKind = pc.withCount(k.plural, len(selected))

@@ -57,17 +57,17 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 	case entry.Warning == "" && entry.Group == "" && entry.Count != 0:
 		about = append(about, l.translate("requests: %d", entry.Count))
 	}
-	entry.Summary = strings.Join(about, l.localize(", ", "，"))
+	entry.Summary = strings.Join(about, l.translate(", "))
 	switch {
 	case entry.Hold != "", entry.Group != "" && entry.Outcome != "":
 		if entry.OutcomeText = l.format(fields.HoldStates.Text(entry.Outcome)); isPendingHoldRequest(entry.InboxEntry) && entry.What == "hold_allowed" {
 			entry.OutcomeText = l.format(fields.AllowedHoldState)
 		}
 		if entry.Reason != "" {
-			entry.OutcomeText += l.localize(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
+			entry.OutcomeText += l.translate(": ") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer holds the answer to an extension request
-			entry.OutcomeText += l.localize(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
+			entry.OutcomeText += l.translate(", ") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
 		}
 	case entry.Warning != "":
 		entry.OutcomeText = l.format(fields.WarningStates.Text(entry.Outcome))

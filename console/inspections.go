@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -82,18 +82,19 @@ func (pc *pageContext) inspectionRows(inspection client.Inspection, file []byte)
 		return nil, err
 	}
 	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: pc.PostForm.Get(sheetField.Name)})
-	switch {
-	case err == nil:
-		rows.Peek() // detects whether dates are day-first or month-first
-	case strings.HasPrefix(err.Error(), "column: no column contains "):
-		err = newPageError("文件缺少商户号或巡检结果列，请将各列命名为：商户号、巡检结果、下次巡检日期、备注，或在“列对应关系”中注明", "column: the merchant or result column is missing; use the headers merchant, result, next and note, or map your own headers in the Columns field")
+	if problem.FieldOf(err) == "column" {
+		return nil, newPageError("%w. A file of inspections has the headers merchant, result, next and note", err)
 	}
-	return rows, err
+	if err != nil {
+		return nil, err
+	}
+	rows.Peek() // detects whether dates are day-first or month-first
+	return rows, nil
 }
 
 func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file []byte) error {
 	if len(file) == 0 && page.Merchant == "" {
-		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file or enter a merchant number")
+		return newPageError("file: is missing; choose a file or enter a merchant number")
 	}
 	baseReport := client.NewInspectionReport(wallclock.Now(), page.Note)
 	firstPassRows, err := pc.inspectionRows(page.Inspection, file)
@@ -120,7 +121,7 @@ func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file [
 		return err
 	}
 	if len(file) > 0 {
-		result.Preview = client.PreviewRows(rows, previewRowCount)
+		result.Preview = pc.previewRows(rows)
 	}
 	result.ImportResult, err = importer.Run(pc.Context(), rows)
 	if err != nil && !errors.Is(err, io.EOF) {

@@ -36,5 +36,5 @@ func TestFirstErrorsOfInspectionFileAreShown(t *testing.T) {
 	}
 	page = web.postFile(200, "inspections", "r.csv", []byte("店铺,结论,备注\n0102/4711,better,x\n"), "columns", "店铺=merchant; 结论=result")
 	wantTexts(t, page, "understood as: line 2: merchant 0102/4711, result better, note x.", `value="店铺=merchant; 结论=result"`)
-	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "map your own headers in the Columns field")
+	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "select one with NAME=merchant under “Columns”", "has the headers merchant, result, next and note")
 }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -56,7 +55,7 @@ func (c *Console) showInstitution(pc *pageContext, formErr error) error {
 	reporter := pc.PathValue("reporter")
 	index := slices.IndexFunc(rows, func(r institutionRow) bool { return r.Reporter == reporter })
 	if index < 0 {
-		return errors.New(pc.translate("reporter: there is no such institution; choose one from the list"))
+		return newPageError("reporter: there is no such institution; choose one from the list")
 	}
 	stage, _ := risk.ParseStage(rows[index].Stage)
 	hasNode := len(rows[index].Nodes) > 0
@@ -89,7 +88,7 @@ func (c *Console) showInstitution(pc *pageContext, formErr error) error {
 		if _, err := os.Stat(c.conformanceReportPath(reporter)); err == nil {
 			page.ReportPath = c.conformanceReportPath(reporter)
 			if _, err := c.conformanceProof(pc, reporter); err != nil {
-				page.ReportProblem = err.Error()
+				page.ReportProblem = pc.errorText(err)
 			}
 		}
 	}
@@ -110,7 +109,7 @@ func (c *Console) precisionText(pc *pageContext, institution *apiv1.Institution)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf(pc.localize("Confirmed reports: %s. Every institution also starts with a credit of %d confirmed reports. A false report counts %d times as much as a confirmed report.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
+	return pc.translate("Confirmed reports: %s. Every institution also starts with a credit of %d confirmed reports. A false report counts %d times as much as a confirmed report.",
 		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
@@ -130,7 +129,7 @@ func (c *Console) findOpening(pc *pageContext, reporter string) (client.NamedCom
 	}
 	index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Reporter.String() == reporter })
 	if index < 0 {
-		return client.NamedCommitmentOpening{}, errors.New(pc.translate("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in"))
+		return client.NamedCommitmentOpening{}, newPageError("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in")
 	}
 	return openings[index], nil
 }
@@ -147,7 +146,7 @@ func (c *Console) findInstitutionNode(pc *pageContext, reporter string) (*apiv1.
 	}
 	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Institution == opening.Name })
 	if index < 0 {
-		return nil, errors.New(pc.translate("node: %s has no node in the network yet; ask an operator to invite one (risknet node invite)", opening.Name))
+		return nil, newPageError("node: %s has no node in the network yet; ask an operator to invite one (risknet node invite)", opening.Name)
 	}
 	return c.node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name) // verifies that the node belongs to the institution
 }
@@ -164,7 +163,7 @@ func (c *Console) conformanceProof(pc *pageContext, reporter string) (proof risk
 	}
 	text, err := os.ReadFile(c.conformanceReportPath(reporter))
 	if err != nil {
-		return proof, errors.New(pc.translate("proof: is missing; run the conformance test first"))
+		return proof, newPageError("proof: is missing; run the conformance test first")
 	}
 	if proof, err = c.node.ProveNode(pc.Context(), node, text); err != nil {
 		err = fmt.Errorf("proof: %w", err)
@@ -318,7 +317,7 @@ func (c *Console) runConformance(ctx context.Context, t *task, l locale, author 
 			break
 		}
 		if time.Since(start) > conformanceTimeout {
-			return nil, errors.New(l.translate("node: %s has not caught up; see Network, and run the test again later", node.Name))
+			return nil, newPageError("node: %s has not caught up; see Network, and run the test again later", node.Name)
 		}
 		select {
 		case <-ctx.Done():

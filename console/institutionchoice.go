@@ -90,11 +90,11 @@ func resolveInstitution(fieldName string, choices []institutionChoice, input str
 	}
 	switch len(matches) {
 	case 0:
-		return "", newPageError("没有名称包含“%[2]s”的机构，请重新输入，并从提示中选择", "%s: no institution has %q in its name; type another part of the name and choose from the suggestions", fieldName, input)
+		return "", newPageError("%s: no institution has %q in its name; type another part of the name and choose from the suggestions", fieldName, input)
 	case 1:
 		return matches[0].Value, nil
 	}
-	return "", newPageError("有 %[2]d 家机构的名称包含“%[3]s”，请写明是哪一家，例如“%[4]s”或“%[5]s”", "%s: %d institutions have %q in their name; enter a full name, such as %q or %q", fieldName, len(matches), input, matches[0].Name, matches[1].Name)
+	return "", newPageError("%s: %d institutions have %q in their name; enter a full name, such as %q or %q", fieldName, len(matches), input, matches[0].Name, matches[1].Name)
 }
 
 // partners returns the institutions with which this one can exchange holds and warnings. The list

@@ -57,15 +57,15 @@ func (pc *pageContext) describeLargeReports(newest *newestEntries, reporterNames
 		if count <= 2*maxEarlier {
 			continue
 		}
-		comparison := fmt.Sprintf(pc.localize("usually at most %s", "平时至多 %s 条"), explain.FormatNumber(maxEarlier))
+		comparison := pc.translate("usually at most %s", explain.FormatNumber(maxEarlier))
 		if maxEarlier == 0 {
-			comparison = pc.localize("no earlier report for comparison", "此前无报送可供比较")
+			comparison = pc.translate("no earlier report for comparison")
 		}
-		text := fmt.Sprintf(pc.localize("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), pc.padForChinese(reporterNames.displayName(line.Author.String())), explain.FormatNumber(count), comparison)
+		text := pc.translate("%s entered %s listings at once (%s)", pc.padForChinese(reporterNames.displayName(line.Author.String())), explain.FormatNumber(count), comparison)
 		parts = append(parts, headlinePart{Text: text, Link: pc.absoluteURL(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}
 	if unnamedCount := len(parts) - maxNamedInstitutions; unnamedCount > 0 {
-		parts = append(parts[:maxNamedInstitutions], pc.partForCount(unnamedCount, phrase{"%d more large reports", "另有 %d 次大批量报送"}, "ledger?kind="+risk.KindListings.String())...)
+		parts = append(parts[:maxNamedInstitutions], pc.partForCount(unnamedCount, phrase("%d more large reports"), "ledger?kind="+risk.KindListings.String())...)
 	}
 	return parts
 }

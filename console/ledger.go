@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -105,7 +106,7 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []field, err
 		f.Value = t.Format(inputTimeLayout)
 	}
 	if search.from != 0 && search.to != 0 && search.to <= search.from {
-		addError("to", errors.New("must be later than the start time; swap the two times"))
+		errs = append(errs, newPageError("to: must be later than the start time; swap the two times"))
 	}
 	search.filter = audit.Filter{Kind: query.Get("kind"), Refused: query.Get("result") == "refused", Accepted: query.Get("result") == "accepted"}
 	if search.group = findCommandGroup(search.filter.Kind); search.group != nil {
@@ -177,7 +178,7 @@ func (h *auditHandlers) ledgerPage(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	page := &ledgerView{InstitutionFilter: field{Name: "institution", Value: query.Get("institution"), Example: pc.localize("All institutions", "全部机构")}, CommandFilter: pc.commandChoices(query.Get("kind"))}
+	page := &ledgerView{InstitutionFilter: field{Name: "institution", Value: query.Get("institution"), Example: pc.translate("All institutions")}, CommandFilter: pc.commandChoices(query.Get("kind"))}
 	if page.InstitutionFilter.Institutions, err = pc.reporterChoices(reporterNames); err != nil {
 		return err
 	}
@@ -259,15 +260,15 @@ func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSi
 	if counts.reachedOldest || ledgerSize <= 2*leavesPerBundle {
 		counts = h.dailyCounter.waitForCounts(since, slowDataTimeout)
 	}
-	result = &chart{Label: pc.localize("Entries of the last 30 days", "近 30 天每日账本记录数"), Height: 56, HasScale: true}
+	result = &chart{Label: pc.translate("Entries of the last 30 days"), Height: 56, HasScale: true}
 	for i := range activityDays {
 		day := today.AddDate(0, 0, i-activityDays+1)
 		dayCount := counts.days[day.UnixMilli()]
 		label := ""
 		if i%7 == 0 {
-			label = day.Format(pc.localize("2 Jan", "1/2"))
+			label = day.Format(pc.translate("2 Jan"))
 		}
-		result.Columns = append(result.Columns, column{AxisLabel: label, Tooltip: fmt.Sprintf(pc.localize("%s: %d accepted, %d refused", "%s：接受 %d 条，拒绝 %d 条"), pc.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
+		result.Columns = append(result.Columns, column{AxisLabel: label, Tooltip: pc.translate("%s: %d accepted, %d refused", pc.formatDay(day, today), dayCount.Accepted, dayCount.Refused),
 			Parts: []columnPart{{"stop", dayCount.Refused}, {"all", dayCount.Accepted}}})
 	}
 	return result, counts.reachedOldest && counts.reachedNewest || counts.err != nil
@@ -315,7 +316,7 @@ func (l locale) formatPhrase(p audit.Phrase, reporterNames namesByReporter) stri
 			args[i] = arg
 		}
 	}
-	return fmt.Sprintf(l.localize(p.Format, auditPhrasesInChinese[p.Format]), args...)
+	return i18n.Format(l.translate(p.Format), args)
 }
 
 // resultText describes the result of a command.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -115,9 +114,9 @@ func (h *auditHandlers) readNewestEntries(ctx context.Context, verifiedCount uin
 // verified. It also returns nil if the last verification found problems, because the page already
 // shows those at the top.
 func (pc *pageContext) verificationTodo(lastReport *verificationReport, size uint64) *todo {
-	task := &todo{Kind: pc.localize("Ledger", "账本"), DueText: pc.localize("no deadline", "无期限"), ButtonText: pc.localize("Verify", "核验")}
+	task := &todo{Kind: pc.translate("Ledger"), DueText: pc.translate("no deadline"), ButtonText: pc.translate("Verify")}
 	if lastReport == nil {
-		task.Text = pc.withCount(phrase{"Verify the ledger for the first time: %d entries", "首次核验账本：共 %d 条记录"}, int(size))
+		task.Text = pc.withCount(phrase("Verify the ledger for the first time: %d entries"), int(size))
 		return task
 	}
 	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.UnreadableNodes()
@@ -125,16 +124,16 @@ func (pc *pageContext) verificationTodo(lastReport *verificationReport, size uin
 	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil
 	case unverifiedCount > 0:
-		task.Text = pc.withCount(phrase{"Verify %d new entries in the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
+		task.Text = pc.withCount(phrase("Verify %d new entries in the ledger"), int(unverifiedCount))
 	case len(missing) > 0:
-		task.Kind, task.Text = pc.localize("Node", "节点"), fmt.Sprintf(pc.localize("Verify %s again: its copy of the ledger could not be read", "重新核验 %s：上次未能读取其副本"), pc.formatNodes(missing[:1]))
+		task.Kind, task.Text = pc.translate("Node"), pc.translate("Verify %s again: its copy of the ledger could not be read", pc.formatNodes(missing[:1]))
 		if len(missing) > 1 {
-			task.Text = pc.withCount(phrase{"Verify %d nodes again: their copies of the ledger could not be read", "重新核验 %d 个节点：上次未能读取其副本"}, len(missing))
+			task.Text = pc.withCount(phrase("Verify %d nodes again: their copies of the ledger could not be read"), len(missing))
 		}
 	default:
 		return nil
 	}
-	task.Details = []string{fmt.Sprintf(pc.localize("last verification: %s", "上次核验：%s"), pc.formatRelativeTime(time.UnixMilli(lastReport.EndedMS), pc.now()))}
+	task.Details = []string{pc.translate("last verification: %s", pc.formatRelativeTime(time.UnixMilli(lastReport.EndedMS), pc.now()))}
 	return task
 }
 
@@ -145,17 +144,17 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 		return nil
 	}
 	now := pc.now()
-	period := pc.localize("in the last 24 hours", "最近 24 小时")
+	period := pc.translate("in the last 24 hours")
 	if newest.isTruncated {
 		from := newest.lines[len(newest.lines)-1].At
-		period = fmt.Sprintf(pc.localize("since %s", "%s 以来"), pc.formatDay(from, now)+" "+from.Format("15:04"))
+		period = pc.translate("{ledgerheadline}since %s", pc.formatDay(from, now)+" "+from.Format("15:04"))
 	} else if _, endedMS := lastReport.lastVerifiedBeforeSession(now); endedMS != 0 {
 		endedAt := time.UnixMilli(endedMS)
 		switch age := now.Sub(endedAt); {
 		case age > 24*time.Hour:
-			period = fmt.Sprintf(pc.localize("since the last verification (%s)", "上次核验（%s）以来"), pc.formatRelativeTime(endedAt, now))
+			period = pc.translate("since the last verification (%s)", pc.formatRelativeTime(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += fmt.Sprintf(pc.localize(", including the time since the last verification (%s)", "（包括上次核验 %s 以来）"), pc.formatRelativeTime(endedAt, now))
+			period += pc.translate(", including the time since the last verification (%s)", pc.formatRelativeTime(endedAt, now))
 		}
 	}
 	categories := &entryCounts{}
@@ -163,8 +162,8 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 		categories.add(line.Kind, line.Refusal != "")
 	}
 	usualParts := slices.Concat(pc.ruleChangeParts(categories),
-		pc.partForCount(categories.admissionChangeCount, phrase{"%d changes in admission status", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
-		pc.partForCount(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
-	return pc.newHeadline(fmt.Sprintf(pc.localize("Ledger activity was normal %s", "%s账本情况正常"), period),
-		fmt.Sprintf(pc.localize("Ledger activity was unusual %s", "%s账本有异常"), period), slices.Concat(pc.describeLargeReports(newest, reporterNames), pc.unusualEntryParts(categories)), usualParts)
+		pc.partForCount(categories.admissionChangeCount, phrase("%d changes in admission status"), "ledger?kind=institutions"),
+		pc.partForCount(categories.other, phrase("other entries: %d"), "ledger"))
+	return pc.newHeadline(pc.translate("Ledger activity was normal %s", period),
+		pc.translate("Ledger activity was unusual %s", period), slices.Concat(pc.describeLargeReports(newest, reporterNames), pc.unusualEntryParts(categories)), usualParts)
 }

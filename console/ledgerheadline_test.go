@@ -38,7 +38,7 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	ledger.lines = append([]*audit.Line{newEntryAt(3, "listings", time.Minute), refused}, ledger.lines...)
 	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new entries in the ledger", "last verification: just now", "no deadline",
 		"Ledger activity was unusual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
-	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待你处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒指令 1 条", "其他记录 1 条")
+	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待您处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒命令 1 条", "其他记录 1 条")
 }
 
 func TestUnusuallyLargeReportIsShown(t *testing.T) {

@@ -29,14 +29,14 @@ type commandGroup struct {
 const otherCommandsGroup = "others"
 
 var commandGroups = []commandGroup{
-	{name: "rules", title: phrase{"Rules", "规则"}, kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindSetRulesStage, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
-	{name: "reports", title: phrase{"Listings", "名单记录"}, kinds: []risk.CommandKind{risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
-	{name: "complaints", title: phrase{"Complaints", "异议申诉"}, kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays}},
-	{name: "institutions", title: phrase{"Institutions", "机构"}, kinds: []risk.CommandKind{risk.KindRecordApplication, risk.KindAdmit, risk.KindChangeStage, risk.KindSetPurposes, risk.KindStrikeErrors, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
-	{name: "products", title: phrase{"Products", "产品"}, kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},
-	{name: "policy", title: phrase{"Policy", "共享策略"}, kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes}},
-	{name: "keys", title: phrase{"Keys and certificates", "密钥和证书"}, kinds: []risk.CommandKind{risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate, risk.KindOpenEpoch, risk.KindCloseEpoch}},
-	{name: otherCommandsGroup, title: phrase{"Nodes and network", "节点和网络"}},
+	{name: "rules", title: phrase("{entrykinds}Rules"), kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindSetRulesStage, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
+	{name: "reports", title: phrase("Listings"), kinds: []risk.CommandKind{risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
+	{name: "complaints", title: phrase("Complaints"), kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays}},
+	{name: "institutions", title: phrase("Institutions"), kinds: []risk.CommandKind{risk.KindRecordApplication, risk.KindAdmit, risk.KindChangeStage, risk.KindSetPurposes, risk.KindStrikeErrors, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
+	{name: "products", title: phrase("{entrykinds}Products"), kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},
+	{name: "policy", title: phrase("Policy"), kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes}},
+	{name: "keys", title: phrase("Keys and certificates"), kinds: []risk.CommandKind{risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate, risk.KindOpenEpoch, risk.KindCloseEpoch}},
+	{name: otherCommandsGroup, title: phrase("Nodes and network")},
 }
 
 // findCommandGroup returns the group with the given name, or nil.
@@ -111,7 +111,7 @@ func (l locale) commandChoices(chosen string) []commandGroup {
 	for i := range groups {
 		g := &groups[i]
 		g.Title = l.withCount(g.title, 0) // the title has no %d, so the count is ignored
-		g.Choices = []selectChoice{{g.name, l.localize("All: ", "全部") + g.Title, g.name == chosen}}
+		g.Choices = []selectChoice{{g.name, l.translate("All: ") + g.Title, g.name == chosen}}
 		for _, k := range allCommandKinds() {
 			if kind := k.String(); g.contains(kind) {
 				g.Choices = append(g.Choices, selectChoice{kind, l.commandText(kind), kind == chosen})

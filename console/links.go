@@ -31,18 +31,18 @@ var _ linkNode = (*client.Client)(nil)
 
 // linkChoices returns the decision buttons for a link's inbox entry.
 func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
-	yes, no := option{"yes", l.localize("Yes, it belongs to the case", "是，属于该案件")}, option{"no", l.localize("No, it does not", "否，不属于该案件")}
+	yes, no := option{"yes", l.translate("Yes, it belongs to the case")}, option{"no", l.translate("No, it does not")}
 	switch state := link.GetState(); {
 	case link.GetInstitution() != "" && state == "yes": // only the hub's copy names the requesting institution
-		choices = []option{{"enter", l.localize("Enter the link", "登记关联")}}
+		choices = []option{{"enter", l.translate("Enter the link")}}
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
-			choices = append(choices, option{reason, l.localize("Refuse: ", "驳回：") + l.format(explain.LinkReason(reason))})
+			choices = append(choices, option{reason, l.translate("Refuse: ") + l.format(explain.LinkReason(reason))})
 		}
 	case link.GetInstitution() != "": // the hub has nothing to decide
 	case state == "asked":
 		choices = []option{yes, no}
 	case state == "yes":
-		choices = []option{{"no", l.localize("Withdraw the answer", "撤回答复")}}
+		choices = []option{{"no", l.translate("Withdraw the answer")}}
 	case state == "no" || state == "refused":
 		choices = []option{yes}
 	}
@@ -95,7 +95,7 @@ func (c *Console) watchCreditCodes(pc *pageContext, page *inboxView) error {
 	}
 	// list.Unreadable is the number of credit codes that could not be parsed.
 	if page.Error = pc.explainError(err); err == nil && list.Unreadable > 0 {
-		page.Confirmation += " " + pc.withCount(phrase{"Invalid credit codes (not checked against fraud cases): %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unreadable)
+		page.Confirmation += " " + pc.withCount(phrase("Invalid credit codes (not checked against fraud cases): %d."), list.Unreadable)
 	}
 	return c.showInbox(pc, http.StatusOK, page)
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -46,7 +45,7 @@ func (c *Console) listingFromURL(pc *pageContext) (*apiv1.Listing, error) {
 	}
 	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == pc.PathValue("id") })
 	if index < 0 {
-		return nil, newPageError("该名单记录已不存在：名单记录终止半年后即被清除", "listing: this listing no longer exists; listings are deleted half a year after they end")
+		return nil, newPageError("listing: this listing no longer exists; listings are deleted half a year after they end")
 	}
 	return listings[index], nil
 }
@@ -96,7 +95,7 @@ func (c *Console) listingPage(pc *pageContext) error {
 func (c *Console) redirectToListing(pc *pageContext) error {
 	id := pc.PathValue("id")
 	if _, err := risk.ParseItemID(id); err != nil {
-		return newPageError("名单记录编号有误，应类似 131.0", "listing: must be a number like 131.0")
+		return newPageError("listing: must be a number like 131.0")
 	}
 	listing, err := c.listingByID(pc.Context(), id)
 	if err != nil {
@@ -104,7 +103,7 @@ func (c *Console) redirectToListing(pc *pageContext) error {
 	}
 	if listing == nil {
 		reason := cmp.Or(c.missingListingReason(pc, id), "the listing no longer exists")
-		return newPageError("没有该编号的名单记录：%s", "listing: not found: %s", reason)
+		return newPageError("listing: not found: %s", reason)
 	}
 	return pc.redirect(listingURL(listing))
 }
@@ -113,11 +112,11 @@ func (c *Console) redirectToListing(pc *pageContext) error {
 func (c *Console) withdrawalMessage(pc *pageContext, listing *apiv1.Listing) string {
 	switch listing.State {
 	case risk.Withdrawn.String():
-		return pc.localize("Taken back: the listing is no longer in force at any institution.", "已撤销：各机构不再据此处理交易。")
+		return pc.translate("Taken back: the listing is no longer in force at any institution.")
 	case risk.LiftedError.String():
-		text := pc.localize("Taken back as an error: the listing is no longer in force at any institution.", "已作误报撤销：各机构不再据此处理交易。")
+		text := pc.translate("Taken back as an error: the listing is no longer in force at any institution.")
 		if weight, _ := c.ownReportWeight(pc); weight != "" {
-			text += pc.localize(" The weight of your reports is now "+weight+".", "本机构报送的权重现为 "+weight+"。")
+			text += pc.translate(" The weight of your reports is now %s.", weight)
 		}
 		return text
 	}
@@ -223,7 +222,7 @@ func (c *Console) extendListing(pc *pageContext) error {
 func endOfDay(text string) (time.Time, error) {
 	day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
 	if err != nil {
-		return day, newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
+		return day, newPageError("until: invalid date; use the format 2026-12-31")
 	}
 	return day.AddDate(0, 0, 1).Add(-time.Millisecond), nil
 }
@@ -244,13 +243,13 @@ func (c *Console) showWithdraw(pc *pageContext, formErr error) error {
 	} else {
 		texts = append(texts, pc.translate("If you take the listing back, it ends at all institutions. That cannot be undone, but the subject can be reported again."))
 	}
-	weightText := pc.localize("the weight of your reports falls", "本机构报送的权重随之降低")
+	weightText := pc.translate("the weight of your reports falls")
 	if currentWeight, reducedWeight := c.ownReportWeight(pc); reducedWeight != "" {
-		weightText += fmt.Sprintf(pc.localize(" from %s to about %s", "，由 %s 降至约 %s"), currentWeight, reducedWeight)
+		weightText = pc.translate("the weight of your reports falls from %s to about %s", currentWeight, reducedWeight)
 	} else if currentWeight != "" {
-		weightText += fmt.Sprintf(pc.localize(" (currently %s)", "，当前为 %s"), currentWeight)
+		weightText = pc.translate("the weight of your reports falls (currently %s)", currentWeight)
 	}
-	texts = append(texts, pc.localize("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence. In addition, "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
+	texts = append(texts, pc.translate("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence. In addition, %s.", weightText),
 		pc.translate("If you choose “the case is over” and later import a file that still names the subject, the subject is listed again."))
 	if otherIdentifiers := pc.otherIdentifiers(listing); otherIdentifiers != "" {
 		texts = append(texts, pc.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))

@@ -96,7 +96,7 @@ func listingSubject(l *apiv1.Listing) string {
 var currentListingStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
 
 func (pc *pageContext) listingViews(current string) (links []viewLink) {
-	for _, view := range []struct{ name, title string }{{"ending", pc.translate("Ending within 7 days")}, {"newest", pc.localize("Newest reports", "最新报送")}, {"review", pc.translate("Review due")}, {"suspended", pc.translate("Suspended")}, {"all", pc.translate("All current listings")}} {
+	for _, view := range []struct{ name, title string }{{"ending", pc.translate("Ending within 7 days")}, {"newest", pc.translate("Newest reports")}, {"review", pc.translate("Review due")}, {"suspended", pc.translate("Suspended")}, {"all", pc.translate("All current listings")}} {
 		query := url.Values{"view": {view.name}}
 		if reporter := pc.URL.Query().Get("reporter"); reporter != "" {
 			query.Set("reporter", reporter)
@@ -124,23 +124,23 @@ func (c *Console) listingFilter(pc *pageContext) (*apiv1.FindListingsRequest, []
 	case "all", "newest":
 		request.States = currentListingStates
 	default:
-		return request, form, newPageError("没有这种筛选方式，请在页面上选择", "view: must be ending, newest, review, suspended or all")
+		return request, form, newPageError("view: must be ending, newest, review, suspended or all")
 	}
 	if text := query.Get("code"); text != "" {
 		code, err := strconv.ParseUint(text, 10, 16)
 		if err != nil {
-			return request, form, newPageError("风险类型应填写代码，如 12", "code: must be the number of a risk type, such as 12")
+			return request, form, newPageError("code: must be the number of a risk type, such as 12")
 		}
 		request.Code = new(uint32(code))
 	}
 	if reporter := query.Get("reporter"); reporter != "" && c.role == roleHub {
 		if _, err := risk.ParseID(reporter); err != nil {
-			return request, form, newPageError("机构的报送编号有误，请从机构页面打开其报送记录", "reporter: invalid reporting id; open the reports from the institution's page")
+			return request, form, newPageError("reporter: invalid reporting id; open the reports from the institution's page")
 		}
 		request.Reporter = reporter
 	}
 	if request.Reporter == "" {
-		return request, form, newPageError("当前配置文件没有报送机构编号，因此没有我方名单；请换用报送人员的配置文件打开控制台", "profile: your profile has no reporting id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
+		return request, form, newPageError("profile: your profile has no reporting id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
 	}
 	return request, form, nil
 }
@@ -236,9 +236,9 @@ func (c *Console) currentCountLabel(pc *pageContext, request *apiv1.FindListings
 	}
 	count := strconv.Itoa(len(listings))
 	if next != "" {
-		count = pc.localize("more than ", "超过 ") + count
+		count = pc.translate("more than ") + count
 	}
-	return pc.translate("All current listings") + pc.localize(": ", "：") + count
+	return pc.translate("All current listings") + pc.translate(": ") + count
 }
 
 func (pc *pageContext) showListings(page *listingsView, err error) error {
@@ -253,7 +253,7 @@ func (pc *pageContext) showListings(page *listingsView, err error) error {
 		title, page.IsHub = hubListingsTab.Title, page.OtherName == ""
 	}
 	if page.OtherName != "" {
-		title = pc.localize("Reports by ", "报送机构：") + page.OtherName
+		title = pc.translate("Reports by ") + page.OtherName
 	}
 	return pc.render(status, "listings.html", title, pageURL("listings", pc.URL.Query()), page)
 }
@@ -293,7 +293,7 @@ func (c *Console) searchListings(pc *pageContext) error {
 	row := subjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
 	kind, err := risk.ParseKind(row.Kind)
 	if err == nil && row.Value == "" {
-		err = newPageError("请填写要查找的主体标识", "value: is missing; enter the identifier to search for")
+		err = newPageError("value: is missing; enter the identifier to search for")
 	}
 	var s *apiv1.Subject
 	if err == nil {

@@ -69,7 +69,7 @@ func (c *Console) searchResult(pc *pageContext) (*listingSearchResult, *task, er
 }
 
 // errListingSearchExpired means that the console has no search with the number in the URL path.
-var errListingSearchExpired = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: these search results have expired; search again on the “Our listings” page")
+var errListingSearchExpired = newPageError("path: these search results have expired; search again on the “Our listings” page")
 
 func (c *Console) searchResultPage(pc *pageContext) error {
 	result, t, err := c.searchResult(pc)
@@ -95,7 +95,7 @@ func (c *Console) searchResultPage(pc *pageContext) error {
 func (c *Console) searchResultCSV(pc *pageContext) error {
 	result, _, err := c.searchResult(pc)
 	if err == nil && result == nil {
-		err = newPageError("仍在查找，请在完成后重试", "path: the search is still running; download the file after the search finishes")
+		err = newPageError("path: the search is still running; download the file after the search finishes")
 	}
 	if err != nil {
 		return err

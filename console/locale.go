@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"html/template"
 	"strings"
 	"sync"
@@ -9,6 +8,7 @@ import (
 
 	"golang.org/x/text/language"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -36,14 +36,7 @@ func (l locale) otherLanguage() locale { return locale{!l.chinese} }
 // translate looks up an English text in the catalogue and returns it in the page's language,
 // formatted with args.
 func (l locale) translate(english string, args ...any) string {
-	text := english
-	if l.chinese && pageTextsInChinese[english] != "" {
-		text = pageTextsInChinese[english]
-	}
-	if len(args) > 0 {
-		return fmt.Sprintf(text, args...)
-	}
-	return text
+	return i18n.Textf(english, args...).In(l.chinese, nil)
 }
 
 // plainEnglishTerms maps protocol terms to plainer English.
@@ -66,7 +59,8 @@ func (l locale) literalTerm(name string) string {
 	return strings.ReplaceAll(name, "_", " ")
 }
 
-// localize returns the text in the page's language. It falls back to English if chinese is empty.
+// localize chooses from a pair of texts that a node or a code table provides. It falls back to English
+// if chinese is empty.
 func (l locale) localize(english, chinese string) string {
 	if l.chinese && chinese != "" {
 		return chinese

@@ -45,16 +45,16 @@ var sectionByFirstSegment = map[string]string{"found": "listings"}
 
 // menuEntry is a top-level menu item. Its pages appear as tabs.
 type menuEntry struct {
-	Title, Chinese string
-	Icon           string
-	Tabs           []section
+	Title string
+	Icon  string
+	Tabs  []section
 }
 
 // Path returns the page that the entry opens, which is its first tab.
 func (e menuEntry) Path() string { return e.Tabs[0].Path }
 
-func newMenuEntry(title, chinese, icon, paths string) menuEntry {
-	e := menuEntry{Title: title, Chinese: chinese, Icon: icon}
+func newMenuEntry(title, icon, paths string) menuEntry {
+	e := menuEntry{Title: title, Icon: icon}
 	for path := range strings.FieldsSeq(paths) {
 		index := slices.IndexFunc(sections, func(s section) bool { return s.Path == path })
 		e.Tabs = append(e.Tabs, sections[index])
@@ -76,25 +76,25 @@ func (e menuEntry) withTab(tab section) menuEntry {
 // menus holds the menu of each role. The first tab of the first entry is the start page.
 var menus = map[string][]menuEntry{
 	roleMember: {
-		newMenuEntry("Today", "今日", "home", "inbox"),
-		newMenuEntry("Payments", "交易", "payments", "decisions ask alerts"),
-		newMenuEntry("Requests", "机构协查", "talk", "holds warnings complaints holds/partners"),
-		newMenuEntry("Lists", "名单", "list", "listings report inspections exceptions"),
-		newMenuEntry("Network", "全网", "network", "rules network month permits"),
+		newMenuEntry("Today", "home", "inbox"),
+		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts"),
+		newMenuEntry("Requests", "talk", "holds warnings complaints holds/partners"),
+		newMenuEntry("Lists", "list", "listings report inspections exceptions"),
+		newMenuEntry("{menu}Network", "network", "rules network month permits"),
 	},
 	roleHub: {
-		newMenuEntry("Today", "今日", "home", "today inbox drafts"),
-		newMenuEntry("Rules", "规则", "rules", "rules rules/edit"),
-		newMenuEntry("Institutions", "机构", "institutions", "institutions permits month"),
-		newMenuEntry("Cases", "案件", "scales", "complaints listings report inspections holds warnings").withTab(hubListingsTab),
-		newMenuEntry("Nodes", "节点", "network", "network ask decisions exceptions"),
+		newMenuEntry("Today", "home", "today inbox drafts"),
+		newMenuEntry("{entrykinds}Rules", "rules", "rules rules/edit"),
+		newMenuEntry("Institutions", "institutions", "institutions permits month"),
+		newMenuEntry("Cases", "scales", "complaints listings report inspections holds warnings").withTab(hubListingsTab),
+		newMenuEntry("{menu}Nodes", "network", "network ask decisions exceptions"),
 	},
 	roleAuditor: {
-		newMenuEntry("Verify", "核验", "shield", "verify"),
-		newMenuEntry("Ledger", "账本", "book", "ledger"),
-		newMenuEntry("Past answers", "历史回查", "history", "then ask"),
-		newMenuEntry("Supervision", "监管资料", "list", "complaints rules permits month"),
-		newMenuEntry("Nodes", "节点", "network", "network"),
+		newMenuEntry("Verify", "shield", "verify"),
+		newMenuEntry("Ledger", "book", "ledger"),
+		newMenuEntry("{menu}Past answers", "history", "then ask"),
+		newMenuEntry("Supervision", "list", "complaints rules permits month"),
+		newMenuEntry("{menu}Nodes", "network", "network"),
 	},
 }
 
@@ -128,8 +128,8 @@ func firstSegment(path string) string {
 }
 
 // searchHints holds the placeholder text of the search field for each role.
-var searchHints = map[string]struct{ english, chinese string }{
-	roleMember:  {"Order, merchant, phone, listing or decision", "订单号、商户号、手机号、名单或决策编号"},
-	roleHub:     {"Institution, merchant, listing, rule or complaint", "机构、商户号、名单、规则或申诉编号"},
-	roleAuditor: {"Entry, institution, listing or complaint", "账本序号、机构、名单编号或申诉编号"},
+var searchHints = map[string]string{
+	roleMember:  "Order, merchant, phone, listing or decision",
+	roleHub:     "Institution, merchant, listing, rule or complaint",
+	roleAuditor: "Entry, institution, listing or complaint",
 }

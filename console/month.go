@@ -22,9 +22,9 @@ import (
 // institutions can submit figures.
 const maxSelectableMonths = 24
 
-var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: the daily figures are encrypted, and your profile has no key to read them; create a sealing key on the Complaints page or run `risknet key seal`")
+var errNoDecryptionKey = newPageError("profile: the daily figures are encrypted, and your profile has no key to read them; create a sealing key on the Complaints page or run `risknet key seal`")
 
-var errFiguresUndecryptable = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to re-encrypt the figures with `risknet report close --correct`")
+var errFiguresUndecryptable = newPageError("month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to send the figures again as a correction with `risknet report close`")
 
 type monthView struct {
 	Month     string

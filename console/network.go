@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -110,7 +109,7 @@ func (l locale) nodeNotices(n *nodeView) (notices []string) {
 	if n.IsDown {
 		text := l.translate("%s (%s) does not answer.", n.Name, n.Institution)
 		if since := l.downSinceText(n); since != "" {
-			text = strings.TrimRight(text, ".。") + l.localize(", "+since+".", "（"+since+"）。")
+			text = l.translate("%s (%s) does not answer, %s.", n.Name, n.Institution, since)
 		}
 		return []string{text}
 	}

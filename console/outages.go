@@ -94,9 +94,9 @@ func (l locale) downSinceText(n *nodeView) string {
 		return ""
 	}
 	if n.WasAlreadyDown {
-		return l.localize("since "+l.formatDayTimeMillis(n.DownSinceMS)+" or earlier", "自 "+l.formatDayTimeMillis(n.DownSinceMS)+" 或更早")
+		return l.translate("{outage}since %s or earlier", l.formatDayTimeMillis(n.DownSinceMS))
 	}
-	return l.localize("since ", "自 ") + l.formatDayTimeMillis(n.DownSinceMS)
+	return l.translate("{outage}since %s", l.formatDayTimeMillis(n.DownSinceMS))
 }
 
 // describePastOutages returns a sentence about the latest outage of each node that has recovered.
@@ -108,9 +108,9 @@ func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentenc
 		if latest.recoveredMs == 0 {
 			continue
 		}
-		format := l.localize("%s (%s) did not answer from %s to %s (%s).", "%s（%s）自 %s 至 %s 无应答，持续%s。")
+		format := l.translate("%s (%s) did not answer from %s to %s (%s).")
 		if latest.wasDownAtFirstPoll {
-			format = l.localize("%s (%s) was already down at %s and came back at %s. The observed outage lasted %s.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
+			format = l.translate("%s (%s) was already down at %s and came back at %s. The observed outage lasted %s.")
 		}
 		duration := time.Duration(latest.recoveredMs-latest.firstFailureMs) * time.Millisecond
 		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.formatDayTimeMillis(latest.firstFailureMs), l.formatDayTimeMillis(latest.recoveredMs), l.formatRoughDuration(duration)))
@@ -122,11 +122,11 @@ func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentenc
 func (l locale) formatRoughDuration(d time.Duration) string {
 	switch {
 	case d < time.Minute:
-		return l.localize("less than a minute", "不到 1 分钟")
+		return l.translate("less than a minute")
 	case d < 2*time.Hour:
-		return l.withCount(phrase{"about %d minutes", "约 %d 分钟"}, int(d.Round(time.Minute).Minutes()))
+		return l.withCount(phrase("about %d minutes"), int(d.Round(time.Minute).Minutes()))
 	}
-	return l.withCount(phrase{"about %d hours", "约 %d 小时"}, int(d.Round(time.Hour).Hours()))
+	return l.withCount(phrase("about %d hours"), int(d.Round(time.Hour).Hours()))
 }
 
 // watchNodes polls the nodes until ctx is done.

@@ -21,7 +21,7 @@ import (
 //go:embed templates console.css old.css icon.svg live.js
 var embeddedFiles embed.FS
 
-var errPageNotFound = newPageError("没有该页面，请从菜单中选择", "path: there is no such page; choose one from the menu")
+var errPageNotFound = newPageError("path: there is no such page; choose one from the menu")
 
 // requestTimeout limits how long a page waits for nodes.
 const requestTimeout = 30 * time.Second
@@ -136,14 +136,13 @@ func (pc *pageContext) render(status int, name, title, sharedURL string, page an
 	pageFrame.RelatedEntry = c.findRelatedEntry(pc, pageFrame.path)
 	// A progress page reloads itself, so a warning on it would vanish.
 	if name != "progress.html" && c.writes.Wait(pc.Context()) {
-		pageFrame.CopyWarning = pc.localize(ownwrites.Warning, ownwrites.WarningInChinese)
+		pageFrame.CopyWarning = pc.translate(ownwrites.Warning)
 	}
 	if theme := c.theme.Load(); theme != nil {
 		pageFrame.Theme = *theme
 	}
 	if c.hasSearch {
-		hint := searchHints[c.role]
-		pageFrame.SearchHint = pc.localize(hint.english, hint.chinese)
+		pageFrame.SearchHint = pc.translate(searchHints[c.role])
 	}
 	var out bytes.Buffer
 	if err := pc.template(name).ExecuteTemplate(&out, "layout.html", pageFrame); err != nil {
@@ -151,7 +150,7 @@ func (pc *pageContext) render(status int, name, title, sharedURL string, page an
 	}
 	pc.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	pc.w.WriteHeader(status)
-	_, _ = pc.w.Write(escapeControls(pc.replaceFieldNames(out.Bytes()))) // fails only if the browser disconnected
+	_, _ = pc.w.Write(escapeControls(out.Bytes())) // fails only if the browser disconnected
 	return nil
 }
 

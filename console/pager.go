@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"net/url"
 	"strconv"
 
@@ -28,7 +27,7 @@ func (pc *pageContext) newPager(path string, totalRows, pageSize int) (pager, er
 	if text := query.Get("page"); text != "" {
 		number, err := strconv.Atoi(text)
 		if err != nil || number < 1 || number > p.PageCount {
-			return p, errors.New(pc.translate("page: there are pages 1 to %d", p.PageCount))
+			return p, newPageError("page: there are pages 1 to %d", p.PageCount)
 		}
 		p.Page = number
 	}

@@ -13,7 +13,7 @@ var pageTopics = []struct {
 	text     phrase
 	page     string
 }{
-	{"certificates keys expiry 证书到期 密钥到期", phrase{"Certificates and keys: what ends next", "证书和密钥：即将到期"}, "network#ends"},
+	{"certificates keys expiry 证书到期 密钥到期", phrase("Certificates and keys: what ends next"), "network#ends"},
 }
 
 // minASCIIQueryLength is the minimum length of an ASCII query. Other queries need only two
@@ -28,7 +28,7 @@ func (h *searchHandlers) findPages(pc *pageContext, s *client.SearchText) (hits 
 	}
 	add := func(keywords, text, page string) {
 		if len(hits) < maxHits && strings.Contains(strings.ToLower(keywords), query) {
-			hits = append(hits, searchHit{Badge: pc.localize("page", "页面"), BadgeClass: "badge", Text: text, URL: page})
+			hits = append(hits, searchHit{Badge: pc.translate("page"), BadgeClass: "badge", Text: text, URL: page})
 		}
 	}
 	for _, entry := range h.menu {
@@ -39,7 +39,7 @@ func (h *searchHandlers) findPages(pc *pageContext, s *client.SearchText) (hits 
 	}
 	for _, t := range pageTopics {
 		if _, tab := h.findMenuEntry(strings.Split(t.page, "#")[0]); tab != "" {
-			add(t.keywords, pc.localize(t.text[0], t.text[1]), t.page)
+			add(t.keywords, pc.translate(string(t.text)), t.page)
 		}
 	}
 	return hits, nil
@@ -58,7 +58,7 @@ func (h *searchHandlers) findRules(pc *pageContext, s *client.SearchText) (hits 
 	query := strings.ToLower(s.Text)
 	for _, rule := range set.Rules {
 		if len(hits) < maxHits && strings.Contains(strings.ToLower(rule.ID+" "+rule.ReasonEN+" "+rule.ReasonZH), query) {
-			hits = append(hits, searchHit{Badge: pc.localize("rule", "规则"), BadgeClass: "badge", Text: rule.ID, Details: pc.localize(rule.ReasonEN, rule.ReasonZH), URL: "rules#rule-" + rule.ID})
+			hits = append(hits, searchHit{Badge: pc.translate("rule"), BadgeClass: "badge", Text: rule.ID, Details: pc.localize(rule.ReasonEN, rule.ReasonZH), URL: "rules#rule-" + rule.ID})
 		}
 	}
 	return hits, nil

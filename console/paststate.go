@@ -17,6 +17,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -39,19 +41,19 @@ func parseMoment(form []field) (m moment, err error) {
 	size, timeText := form[0].Value, form[1].Value
 	switch {
 	case size == "" && timeText == "":
-		return m, newPageError("请填写账本大小或时间，以确定按何时的数据应答", "size: is missing; enter a ledger size or a time")
+		return m, newPageError("size: is missing; enter a ledger size or a time")
 	case size != "" && timeText != "":
-		return m, newPageError("账本大小和时间只能二选一，请去掉其中一项", "size: enter either a ledger size or a time, not both")
+		return m, newPageError("size: enter either a ledger size or a time, not both")
 	case size != "":
 		if m.Size, err = strconv.ParseUint(size, 10, 64); err != nil || m.Size == 0 {
-			err = fmt.Errorf("size: %q is not a valid ledger size; enter a number, such as 1200", size)
+			err = newPageError("size: %q is not a valid ledger size; enter a number, such as 1200", size)
 		}
 		return m, err
 	}
 	if m.AtMS, _, err = client.ParseLocalTime(timeText); err != nil {
 		err = fmt.Errorf("time: %w", err)
 	} else if m.AtMS > wallclock.Now().UnixMilli() {
-		err = newPageError("该时间尚未到来，请填写过去的时间", "time: this time is in the future; enter a past time")
+		err = newPageError("time: this time is in the future; enter a past time")
 	}
 	return m, err
 }
@@ -201,18 +203,18 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 		}
 		if state.size = m.Size; m.Size == 0 {
 			if state.size, err = ledger.SizeAt(ctx, checkpoint, time.UnixMilli(m.AtMS)); err == nil && state.size == 0 {
-				err = newPageError("该时间早于网络创立时间，请填写更晚的时间", "time: the network did not exist yet at this time; enter a later time")
+				err = newPageError("time: the network did not exist yet at this time; enter a later time")
 			}
 		}
 		if err == nil && state.size > checkpoint.Size {
-			err = fmt.Errorf("size: the ledger has only %d entries, but size %d was requested", checkpoint.Size, state.size)
+			err = newPageError("size: the ledger has only %d entries, but size %d was requested", checkpoint.Size, state.size)
 		}
 		if err != nil {
 			return nil, 0, err
 		}
 		// The ledger.Then method rebuilds the state that the network had at that moment.
 		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(), showProgress); err != nil {
-			if state.restored = nil; strings.HasPrefix(err.Error(), tokenKeyErrorPrefix) && h.resultsDir != "" {
+			if state.restored = nil; problem.FieldOf(err) == tokenKeysField && h.resultsDir != "" {
 				err = fmt.Errorf("%w, and save it as %s", err, h.retiredKeysPath())
 			}
 			return nil, 0, err
@@ -233,8 +235,8 @@ func (h *auditHandlers) retiredKeysPath() string {
 	return filepath.Join(filepath.Dir(h.resultsDir), "token.keys")
 }
 
-// tokenKeyErrorPrefix is the prefix of errors about token keys.
-const tokenKeyErrorPrefix = "token_keys: "
+// tokenKeysField is the field of errors about token keys.
+const tokenKeysField = "token_keys"
 
 // closeOnShutdown arranges for the rebuilt state to be deleted when the console shuts down.
 func (h *auditHandlers) closeOnShutdown() {
@@ -282,7 +284,7 @@ func (l locale) describeUnknownAnswer(e *audit.UnknownAnswerError) (reasons []st
 		return nil
 	}
 	addReason := func(format string, args ...any) {
-		reasons = append(reasons, fmt.Sprintf(l.localize(format, auditPhrasesInChinese[format]), args...))
+		reasons = append(reasons, i18n.Format(l.translate(format), args))
 	}
 	for _, listing := range e.Listings {
 		if listing.At.IsZero() {
@@ -297,4 +299,4 @@ func (l locale) describeUnknownAnswer(e *audit.UnknownAnswerError) (reasons []st
 	return reasons
 }
 
-var errPastCheckExpired = newPageError("控制台已不再保留该次查询，请在“历史”中重新查询", "path: this answer has expired; repeat the check on the “Past answers” page")
+var errPastCheckExpired = newPageError("path: this answer has expired; repeat the check on the “Past answers” page")

@@ -143,7 +143,7 @@ func (c *Console) paymentParties(pc *pageContext, decision *apiv1.Decision, name
 			}
 		}
 		if listings > 0 {
-			row.ListingsText = fmt.Sprintf(pc.localize("listings: %d", "名单记录 %d 条"), listings)
+			row.ListingsText = pc.translate("listings: %d", listings)
 		}
 		parties = append(parties, row)
 	}
@@ -281,34 +281,30 @@ func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verd
 // reportersText returns a text such as "2 institutions have reported the merchant: Gambling,
 // High-risk merchant."
 func (l locale) reportersText(institutions int, subjectName string, types []string) string {
+	typeList := strings.Join(types, l.translate("{enumeration}, "))
 	switch {
-	case l.chinese && len(types) == 0:
-		return fmt.Sprintf("%s已被 %d 家机构报送。", subjectName, institutions)
-	case l.chinese:
-		return fmt.Sprintf("%s已被 %d 家机构报送：%s。", subjectName, institutions, strings.Join(types, "、"))
+	case institutions == 1 && len(types) == 0:
+		return l.translate("One institution has reported %s.", subjectName)
+	case institutions == 1:
+		return l.translate("One institution has reported %s: %s.", subjectName, typeList)
+	case len(types) == 0:
+		return l.translate("%d institutions have reported %s.", institutions, subjectName)
 	}
-	text := fmt.Sprintf("%d institutions have reported %s", institutions, subjectName)
-	if institutions == 1 {
-		text = "One institution has reported " + subjectName
-	}
-	if len(types) > 0 {
-		text += ": " + strings.Join(types, ", ")
-	}
-	return text + "."
+	return l.translate("%d institutions have reported %s: %s.", institutions, subjectName, typeList)
 }
 
 // adviceLimitText explains how strict the advice can be, given the number of independent reports about a
 // subject. A single report justifies only mild advice.
 func (l locale) adviceLimitText(w *apiv1.AnswerWeight) string {
-	text := fmt.Sprintf(l.localize("With %d independent reports, the strictest possible advice is: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
+	text := l.translate("With %d independent reports, the strictest possible advice is: %s.", w.Origins, l.termLabel(w.AtMost))
 	if w.Origins == 1 {
-		text = fmt.Sprintf(l.localize("With only one report, the strictest possible advice is: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
+		text = l.translate("With only one report, the strictest possible advice is: %s.", l.termLabel(w.AtMost))
 	}
 	if w.Authority {
-		text += l.localize(" An authority is among the reporters.", "其中包括主管机关。")
+		text += l.translate(" An authority is among the reporters.")
 	}
 	if w.ReviewDue {
-		text += l.localize(" A case is awaiting review.", "有案件待复核。")
+		text += l.translate(" A case is awaiting review.")
 	}
 	return text
 }
@@ -322,7 +318,7 @@ func (c *Console) newCustomerGuidance(pc *pageContext, decision *apiv1.Decision,
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	info := &customerGuidance{Text: pc.localize("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), CanObject: len(a.Appeals) > 0}
+	info := &customerGuidance{Text: pc.translate("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule."), CanObject: len(a.Appeals) > 0}
 	if !info.CanObject {
 		return info
 	}
@@ -331,8 +327,7 @@ func (c *Console) newCustomerGuidance(pc *pageContext, decision *apiv1.Decision,
 	if pc.chinese {
 		info.Appeal = &appeal.ZH
 	}
-	info.Text = fmt.Sprintf(pc.localize("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get an answer within %d days.",
-		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Appeal.Days)
+	info.Text = pc.translate("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get an answer within %d days.", info.Appeal.Days)
 	return info
 }
 
@@ -349,10 +344,10 @@ func (l locale) paymentTimeline(decision *apiv1.Decision, related []*apiv1.Decis
 		}
 		events = append(events, e)
 	}
-	addAnswer(decision, l.localize("Answer: ", "查询结果："))
+	addAnswer(decision, l.translate("Answer: "))
 	for _, answer := range related {
 		if answer.Id != decision.Id && len(events) < 20 {
-			addAnswer(answer, l.localize("Another check of the same order: ", "同一订单再次查询："))
+			addAnswer(answer, l.translate("Another check of the same order: "))
 		}
 	}
 	slices.SortStableFunc(events, func(a, b timelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })

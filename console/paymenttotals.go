@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"net/url"
 	"time"
 
@@ -25,24 +24,24 @@ func (c *Console) stoppedTotals(pc *pageContext) (totals []stat) {
 	if err != nil || counts.GetSinceMs() == 0 { // the page works without totals
 		return nil
 	}
-	monthName := func(t time.Time) string { return t.Format(pc.localize("January", "1 月")) }
+	monthName := func(t time.Time) string { return t.Format(pc.translate("January")) }
 	for _, period := range []struct {
 		label    string
 		from, to time.Time
 	}{
-		{pc.localize("Stopped or sent for verification yesterday", "昨日拦截或核身"), today.AddDate(0, 0, -1), today},
-		{fmt.Sprintf(pc.localize("In %s so far", "%s截至目前"), monthName(month)), month, now},
-		{fmt.Sprintf(pc.localize("In %s", "%s"), monthName(lastMonth)), lastMonth, month},
+		{pc.translate("Stopped or sent for verification yesterday"), today.AddDate(0, 0, -1), today},
+		{pc.translate("In %s so far", monthName(month)), month, now},
+		{pc.translate("In %s", monthName(lastMonth)), lastMonth, month},
 	} {
 		since := time.UnixMilli(counts.SinceMs)
 		if !since.Before(period.to) {
-			totals = append(totals, stat{Label: period.label, Number: "–", Note: fmt.Sprintf(pc.localize("not counted; counting began %s", "未统计，自 %s起才有统计"), pc.formatDay(since, now))})
+			totals = append(totals, stat{Label: period.label, Number: "–", Note: pc.translate("not counted; counting began %s", pc.formatDay(since, now))})
 			continue
 		}
 		stopped, refused, checked := sumCountsBetween(counts, period.from, period.to)
-		total := stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: fmt.Sprintf(pc.localize("including %s refused; %s payments checked in total", "其中拒绝 %s 笔；共查询 %s 笔"), explain.FormatNumber(refused), explain.FormatNumber(checked))}
+		total := stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: pc.translate("including %s refused; %s payments checked in total", explain.FormatNumber(refused), explain.FormatNumber(checked))}
 		if since.After(period.from) {
-			total.Note += fmt.Sprintf(pc.localize(", counted since %s", "，自 %s起统计"), pc.formatDay(since, now))
+			total.Note += pc.translate(", counted since %s", pc.formatDay(since, now))
 		}
 		total.Link = pc.absoluteURL(pageURL("decisions", url.Values{"advice": {risk.StepUp.String()}, "from": {period.from.Format(time.RFC3339)}, "to": {period.to.Format(time.RFC3339)}}))
 		totals = append(totals, total)

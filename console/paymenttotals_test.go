@@ -22,8 +22,8 @@ func TestDecisionsPageShowsStoppedTotals(t *testing.T) {
 	if midnight.Day() > 1 {
 		wantInOrder(t, page, " so far</dt><dd>10</dd>", "<dd>1,234</dd>", "; 8,234 payments checked in total")
 	}
-	wantTexts(t, web.get(200, "decisions?lang=zh-CN"), "昨日拦截或核身", month.Format("1 月")+"截至目前")
-	if strings.Contains(web.get(200, "decisions?advice=deny"), "昨日拦截或核身") {
+	wantTexts(t, web.get(200, "decisions?lang=zh-CN"), "昨日拦截或远程核身", month.Format("1 月")+"截至目前")
+	if strings.Contains(web.get(200, "decisions?advice=deny"), "昨日拦截或远程核身") {
 		t.Error("filtered list shows the unfiltered totals")
 	}
 }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -277,9 +276,9 @@ func (c *Console) parseAcquirer(pc *pageContext, values url.Values) (string, err
 	code, err := client.FindAcquirer(directory, name)
 	switch {
 	case name == "":
-		return "", errors.New(pc.translate("acquirer: is missing; give its code, such as 0102"))
+		return "", newPageError("acquirer: is missing; give its code, such as 0102")
 	case err != nil:
-		return "", errors.New(pc.translate("acquirer: no institution has the code or name %q for its merchants; the hub enters it with the command `risknet institution code add`", name))
+		return "", newPageError("acquirer: no institution has the code or name %q for its merchants; the hub enters it with the command `risknet institution code add`", name)
 	}
 	return code, nil
 }
@@ -300,10 +299,10 @@ func (pc *pageContext) lastDayField(cmd *hubCommand, change *risk.PermitChange, 
 	now := pc.now().UnixMilli()
 	switch {
 	case err != nil || until <= now || until > now+risk.MaxPermitMillis:
-		cmd.err = errors.New(pc.translate("until: must be a future day, within three years; write it as 2027-12-31"))
+		cmd.err = newPageError("until: must be a future day, within three years; write it as 2027-12-31")
 		return input
 	case until == currentExpiry:
-		cmd.err = errors.New(pc.translate("until: %s is the last day already; choose another one", input.Value))
+		cmd.err = newPageError("until: %s is the last day already; choose another one", input.Value)
 		return input
 	case until < currentExpiry:
 		cmd.extraWarnings = append(cmd.extraWarnings, pc.translate("This shortens the permission, which currently lasts until %s.", formatLastDay(currentExpiry)))
@@ -325,7 +324,7 @@ func (pc *pageContext) permitReasonField(cmd *hubCommand, change *risk.PermitCha
 	if err == nil {
 		change.Reason = reason
 	} else if text != "" || pc.Method == http.MethodPost {
-		cmd.err = errors.New(pc.translate("reason: choose what the acquirer has to do"))
+		cmd.err = newPageError("reason: choose what the acquirer has to do")
 	}
 	return input
 }

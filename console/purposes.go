@@ -58,7 +58,7 @@ func (c *Console) buildPurposesCommand(pc *pageContext, values url.Values) (*hub
 		return nil, err
 	}
 	if minProtocol := risk.KindSetPurposes.Protocol(); network.Protocol < minProtocol {
-		return nil, newPageError("变更数据用途需要协议 %d，请先升级协议（risknet cluster protocol）", "protocol: changing purposes requires protocol %d; upgrade the network first with `risknet cluster protocol`", minProtocol)
+		return nil, newPageError("protocol: changing purposes requires protocol %d; upgrade the network first with `risknet cluster protocol`", minProtocol)
 	}
 	params, chosen := &risk.SetPurposes{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}, values["purposes"]
 	if !values.Has("comment") && len(chosen) == 0 { // the form has not been submitted yet
@@ -76,7 +76,7 @@ func (c *Console) buildPurposesCommand(pc *pageContext, values url.Values) (*hub
 	cmd.editableFields = append(cmd.editableFields, field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
 	switch {
 	case len(chosen) == 0:
-		cmd.err = newPageError("请至少保留一种用途；如需停止该机构使用数据，请暂停该机构", "purposes: at least one must remain; to stop the institution from using any data, suspend it")
+		cmd.err = newPageError("purposes: at least one must remain; to stop the institution from using any data, suspend it")
 	case params.To != 0 && params.To != params.From:
 		cmd.params = params
 	}
@@ -89,5 +89,5 @@ func (l locale) purposesText(purposes risk.Purpose) string {
 	for name := range strings.SplitSeq(purposes.String(), "+") {
 		words = append(words, l.termLabel(name))
 	}
-	return strings.Join(words, l.localize(", ", "、"))
+	return strings.Join(words, l.translate("{cases}, "))
 }

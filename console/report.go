@@ -117,9 +117,9 @@ func (c *Console) reportPage(pc *pageContext) error {
 	return pc.showReportForm(c.subjectFromURL(pc.URL.Query()), nil, "", nil)
 }
 
-var errNoRecords = newPageError("文件中没有任何记录，请核对是否选对文件、是否已保存", "file: the file has no records; check that you chose the right file and saved your changes")
+var errNoRecords = newPageError("file: the file has no records; check that you chose the right file and saved your changes")
 
-var errNoFile = newPageError("请选择文件，或填写单个标识", "file: no file was selected; choose a file or enter a single identifier")
+var errNoFile = newPageError("file: no file was selected; choose a file or enter a single identifier")
 
 // startReportDryRun starts a dry run of the submitted report.
 func (c *Console) startReportDryRun(pc *pageContext) error {
@@ -130,14 +130,14 @@ func (c *Console) startReportDryRun(pc *pageContext) error {
 	previousNumber := values.Get("again")
 	if previous := c.reports.get(previousNumber); previous != nil && file == nil && previous.file != nil && values.Get("value") == "" {
 		if file, err = newUpload(previous.file.Name, previous.file.open()); err != nil {
-			return pc.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: the earlier upload is no longer available; choose the file again"))
+			return pc.showReportForm(values, nil, "", newPageError("file: the earlier upload is no longer available; choose the file again"))
 		}
 	}
 	r := &report{submittedReport: submittedReport{values, file}}
 	if file == nil && values.Get("value") == "" {
 		err = errNoFile
 	} else if file != nil && values.Get("value") != "" {
-		err = newPageError("文件和单个标识只能二选一，请去掉其中一项", "value: both an identifier and a file were provided; remove one of them")
+		err = newPageError("value: both an identifier and a file were provided; remove one of them")
 	} else {
 		_, _, err = r.recordDefaults(wallclock.Now())
 	}
@@ -167,7 +167,7 @@ func (c *Console) sendReport(pc *pageContext) error {
 }
 
 // errReportExpired means that the report with the number in the URL path was evicted.
-var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this report is no longer available in the console; fill in the report form again")
+var errReportExpired = newPageError("path: this report is no longer available in the console; fill in the report form again")
 
 // newestTask returns the import's task or, if the import has not started, the dry run's task.
 func (c *Console) newestTask(r *report) (t *task, isSent bool) {
@@ -241,7 +241,7 @@ func (c *Console) rejectsCSV(pc *pageContext) error {
 		result, _ = t.result.(*importResult)
 	}
 	if result == nil {
-		return newPageError("文件仍在读取，请在完成后重试", "path: the uploaded file is still being read; try the download again when reading has finished")
+		return newPageError("path: the uploaded file is still being read; try the download again when reading has finished")
 	}
 	table := [][]string{{pc.translate("Line"), pc.translate("What is wrong"), pc.translate("Text in the file")}}
 	for _, reject := range result.Rejects {

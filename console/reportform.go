@@ -87,8 +87,8 @@ func (l locale) riskTypeOptions() (options []option) {
 // optionGroup is a group of options in a drop-down list. English and Chinese hold the group's
 // title, which is empty in short lists.
 type optionGroup struct {
-	English, Chinese string
-	Options          []option
+	Label   string
+	Options []option
 }
 
 // deceptiveRiskTypes are the risk types for merchants that deceive their customers.
@@ -103,8 +103,8 @@ func (f field) Groups() (groups []optionGroup) {
 	if f.Name != "code" {
 		return []optionGroup{{Options: f.Options}}
 	}
-	allGroups := []optionGroup{{}, {English: "Customer deception or involvement in fraud", Chinese: "欺骗消费者或参与欺诈"},
-		{English: "Other merchant risks", Chinese: "其他商户风险"}, {English: "Persons", Chinese: "个人风险"}}
+	allGroups := []optionGroup{{}, {Label: "{risk types}Customer deception or involvement in fraud"},
+		{Label: "{risk types}Other merchant risks"}, {Label: "{risk types}Persons"}}
 	for _, o := range f.Options {
 		index := 2
 		if o.Value == "" {
@@ -228,7 +228,7 @@ func formatOrigin(kind, source string, format client.Format) (string, error) {
 	case kind == "":
 		return "own:" + source, nil
 	case source == "":
-		return "", newPageError("请填写该有权机构或名单的名称", "source: no source was entered; enter the name of the authority or list that supplied the information")
+		return "", newPageError("source: no source was entered; enter the name of the authority or list that supplied the information")
 	}
 	return kind + ":" + source, nil
 }

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -25,7 +25,7 @@ const maxRejects = 100_000
 type importResult struct {
 	client.ImportResult
 	Rejects         []client.Reject // the first maxRejects, sorted by line
-	FileFormat      string          // detected format
+	FileFormat      i18n.Text       // detected format
 	UnusedColumns   []string
 	SkippedByReason map[string]int  // number of rows skipped, for each reason
 	Item            risk.Item       // default values from the form
@@ -33,7 +33,7 @@ type importResult struct {
 	Columns         []client.Column // mapping of the file's columns to fields
 	SkippedSheets   []string
 	UnknownStates   []string // unrecognized values in the state column
-	Preview         []string // the first parsed rows
+	Preview         []string // the first parsed rows, in the user's language
 }
 
 // previewRowCount is the number of rows that a dry run shows.
@@ -67,7 +67,7 @@ func (c *Console) importTask(r *report, l locale, isDryRun bool) func(context.Co
 			}
 		}
 		if isDryRun && r.file != nil && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
-			result.Preview = client.PreviewRows(rows, previewRowCount)
+			result.Preview = l.previewRows(rows)
 		}
 		result.ImportResult, err = importer.Run(ctx, rows)
 		result.Item, result.Tier = importer.Template.Item, importer.Template.Body.Tier
@@ -90,7 +90,7 @@ func (c *Console) rememberReportedIdentifier(ctx context.Context, kind risk.Kind
 // recordFormat records how the file was interpreted. Call it after the file has been read.
 func (r *importResult) recordFormat(rows *client.RowReader) {
 	r.SkippedSheets, r.UnknownStates = rows.OtherSheets, rows.UnknownStatusValues
-	r.FileFormat, r.UnusedColumns, r.SkippedByReason, r.Columns = rows.DescribeLayout(), rows.Unused, rows.SkippedByReason(), rows.Columns
+	r.FileFormat, r.UnusedColumns, r.SkippedByReason, r.Columns = rows.LayoutText(), rows.Unused, rows.SkippedByReason(), rows.Columns
 	slices.SortFunc(r.Rejects, func(a, b client.Reject) int { return cmp.Compare(a.Line, b.Line) })
 }
 
@@ -109,7 +109,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	if template.Kind == 0 && (rows.Format() == client.FormatValues || rows.Format() == client.FormatIPsum) {
-		return nil, nil, newPageError("文件每行为一个标识，请选择其主体类型", "kind: no kind was selected; the input contains only identifiers, so choose the kind in the form")
+		return nil, nil, newPageError("kind: no kind was selected; the input contains only identifiers, so choose the kind in the form")
 	}
 	if err := client.RefuseInspectionFile(rows.Unused); err != nil { // merchant inspection results have their own page
 		return nil, nil, err
@@ -170,8 +170,8 @@ func (l locale) describeCommonValues(r *importResult) string {
 
 // importNotes returns remarks on an import, such as which columns were ignored.
 func (l locale) importNotes(result *importResult) (notes []string) {
-	if result.FileFormat != "" {
-		notes = append(notes, l.translate("Read as: %s.", l.describeFormat(result.FileFormat)))
+	if result.FileFormat.String() != "" {
+		notes = append(notes, l.translate("Read as: %s.", result.FileFormat))
 	}
 	if len(result.UnusedColumns) > 0 {
 		notes = append(notes, l.translate("Columns that are not used: %s. To use one, assign it to a field under “Columns”, such as %s=note.", strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
@@ -183,7 +183,7 @@ func (l locale) importNotes(result *importResult) (notes []string) {
 		notes = append(notes, l.translate("The file has states that were not recognised: %s. Rows with these states are not left out.", strings.Join(result.UnknownStates, ", ")))
 	}
 	if len(result.Preview) > 0 {
-		notes = append(notes, l.translate("The first rows are understood as: %s.", l.formatPreview(result.Preview)))
+		notes = append(notes, l.translate("The first rows are understood as: %s.", strings.Join(result.Preview, l.translate("; "))))
 	}
 	if result.Zone != "" {
 		notes = append(notes, l.translate("Dates are read in the time zone %s.", result.Zone))
@@ -208,39 +208,12 @@ func (l locale) importNotes(result *importResult) (notes []string) {
 	return notes
 }
 
-var lineNumberPrefix = regexp.MustCompile(`^line (\d+): `)
-
-// formatPreview joins the lines from [client.PreviewRows]. Field names are not translated, because
-// users type them in column mappings.
-func (l locale) formatPreview(lines []string) string {
-	if !l.chinese {
-		return strings.Join(lines, "; ")
+// previewRows describes the first rows of a file, and does not consume them.
+func (l locale) previewRows(rows *client.RowReader) (lines []string) {
+	for _, text := range client.PreviewRowTexts(rows, previewRowCount) {
+		lines = append(lines, text.In(l.chinese, nil))
 	}
-	texts := make([]string, len(lines))
-	for i, line := range lines {
-		texts[i] = lineNumberPrefix.ReplaceAllString(line, "第 $1 行：")
-	}
-	return strings.Join(texts, "；")
-}
-
-// formatPattern matches the translatable parts of [client.RowReader.DescribeLayout].
-var formatPattern = regexp.MustCompile(`^the sheet "(.*)" of a workbook|header in line (\d+)$|semicolons|tabs|bars`)
-
-// describeFormat translates the description of a file's format.
-func (l locale) describeFormat(text string) string {
-	if !l.chinese {
-		return text
-	}
-	return formatPattern.ReplaceAllStringFunc(text, func(part string) string {
-		match := formatPattern.FindStringSubmatch(part)
-		switch {
-		case match[1] != "":
-			return "工作表“" + match[1] + "”"
-		case match[2] != "":
-			return "表头在第 " + match[2] + " 行"
-		}
-		return map[string]string{"semicolons": "以分号分隔", "tabs": "以制表符分隔", "bars": "以竖线分隔"}[part]
-	})
+	return lines
 }
 
 // wait blocks until the task ends or maxWait has passed. Callers use it to skip the progress page

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/risknet/risknet/risk"
@@ -53,12 +52,12 @@ func (c *Console) reportsByWeek(pc *pageContext, reporter risk.ID) (result *char
 		week := counts.weeks[reporterWeek{reporter, weekStart.UnixMilli()}]
 		reported, falseReports = reported+week.Reported, falseReports+week.Errors
 		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}}, // "stop" and "all" are CSS classes
-			Tooltip: fmt.Sprintf(pc.localize("week of %s: %d reported, %d withdrawn as false reports", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
+			Tooltip: pc.translate("week of %s: %d reported, %d withdrawn as false reports", pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
 		if i%3 == 0 {
-			weekColumn.AxisLabel = weekStart.Format(pc.localize("2 Jan", "1/2"))
+			weekColumn.AxisLabel = weekStart.Format(pc.translate("2 Jan"))
 		}
 		result.Columns = append(result.Columns, weekColumn)
 	}
-	result.Label = fmt.Sprintf(pc.localize("Last 12 weeks: %d reported, %d withdrawn as false reports", "近 12 周报送 %d 条，因误报撤销 %d 条"), reported, falseReports)
+	result.Label = pc.translate("Last 12 weeks: %d reported, %d withdrawn as false reports", reported, falseReports)
 	return result, counts.reachedOldest && counts.reachedNewest
 }

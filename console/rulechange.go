@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -52,7 +51,7 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	}
 	active := strconv.FormatUint(uint64(sets.Active), 10)
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
-		return nil, errors.New(pc.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
+		return nil, newPageError("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active)
 	}
 	// The form field "quorate" means that a second signature is required. signHubCommand sets it
 	// after the network refuses a command with only one signature.
@@ -64,7 +63,7 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 		return cmd, c.prepareActivation(pc, cmd, values, network, sets)
 	case "off", "on":
 		if network.Protocol < minProtocolForApproval {
-			return nil, errors.New(pc.translate("protocol: turning off a single rule needs protocol %d; publish a rule set without the rule", minProtocolForApproval))
+			return nil, newPageError("protocol: turning off a single rule needs protocol %d; publish a rule set without the rule", minProtocolForApproval)
 		}
 		return cmd, c.prepareRuleSwitch(pc, cmd, values, sets)
 	}
@@ -79,7 +78,7 @@ func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url
 		return err
 	}
 	if version == sets.Active {
-		return errors.New(pc.translate("version: rule set %d is in force already", version))
+		return newPageError("version: rule set %d is in force already", version)
 	}
 	cmd.hiddenFields = append(cmd.hiddenFields, field{Name: "version", Value: fmt.Sprint(version)})
 	source, err := c.node.RuleSource(pc.Context(), version)
@@ -109,7 +108,7 @@ func (c *Console) prepareRuleSwitch(pc *pageContext, cmd *hubCommand, values url
 	cmd.resultURL = "rules#rule-" + url.PathEscape(rule) // scrolls to the rule's row
 	if values.Get("do") == "on" {
 		if !slices.ContainsFunc(sets.Off, func(off *apiv1.RuleOff) bool { return off.Rule == rule }) {
-			return errors.New(pc.translate("rule: %s is not off", rule))
+			return newPageError("rule: %s is not off", rule)
 		}
 		cmd.params = &risk.SwitchRule{Version: sets.Active, Rule: rule}
 		return nil
@@ -118,7 +117,7 @@ func (c *Console) prepareRuleSwitch(pc *pageContext, cmd *hubCommand, values url
 	if text := values.Get("hours"); text != "" {
 		var err error
 		if hours, err = strconv.Atoi(text); err != nil || hours < 1 || hours > maxHoursDisabled {
-			return errors.New(pc.translate("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxHoursDisabled))
+			return newPageError("hours: must be 1 to %d; to turn a rule off for longer, publish a rule set without it", maxHoursDisabled)
 		}
 	}
 	cmd.editableFields = []field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}

@@ -101,7 +101,7 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 	if text := pc.URL.Query().Get("version"); text != "" {
 		number, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			return nil, newPageError("没有该编号的规则集，请从历史版本中选择", "version: invalid rule set number; choose a rule set from the history")
+			return nil, newPageError("version: invalid rule set number; choose a rule set from the history")
 		}
 		page.Version = uint32(number)
 	}
@@ -123,7 +123,7 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, newPageError("该规则集需要更新版本的 risknet，请先升级程序", "version: this rule set requires a newer version of risknet; update the program")
+		return nil, newPageError("version: this rule set requires a newer version of risknet; update the program")
 	}
 	offUntil := map[string]int64{}
 	if page.IsActive {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,15 +67,15 @@ func (h *searchHandlers) searchText(pc *pageContext, s *client.SearchText, isCon
 		}
 		if group.Hits = append(group.Hits, results[i]...); errs[i] != nil && !isNotFound(errs[i]) {
 			errView := pc.explainError(errs[i])
-			group.Failures = append(group.Failures, pc.localize(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+errView.Hint+errView.Text)
+			group.Failures = append(group.Failures, pc.translate("%s cannot be searched now. ", source.name)+errView.Hint+errView.Text)
 		}
 	}
-	group.SearchedKinds = strings.Join(names, pc.localize(", ", "、"))
+	group.SearchedKinds = strings.Join(names, pc.translate("{cases}, "))
 	switch {
 	case len(group.Hits) > 0:
 	case s.Listing != "":
 		group.MissingReason = h.missingListingReason(pc, s.Listing)
-	case slices.Contains(names, pc.localize("the ledger", "账本")):
+	case slices.Contains(names, pc.translate("the ledger")):
 		group.MissingReason = h.ledgerEndHint(pc, s.Entry)
 	}
 	return group
@@ -105,7 +104,7 @@ func (h *searchHandlers) ledgerEndHint(pc *pageContext, entry string) string {
 }
 
 func (l locale) lastEntryText(size uint64) string {
-	return fmt.Sprintf(l.localize("The last entry of the ledger is %d.", "账本的最后一条记录为第 %d 条。"), size-1)
+	return l.translate("The last entry of the ledger is %d.", size-1)
 }
 
 // missingListingReason explains why there is no listing with the given id. It returns "" if the
@@ -132,49 +131,49 @@ func (c *Console) missingListingReason(pc *pageContext, text string) string {
 	case err != nil:
 		return ""
 	case int(id.Item) < len(bodies) && bodies[id.Item].Erased():
-		return pc.localize("The text of this listing is deleted. Either the listing was withdrawn, or it ended at least six months ago. Search for its subject to see the remaining information. If this number belongs to a renewal, search for the number of the original listing instead.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
+		return pc.translate("The text of this listing is deleted. Either the listing was withdrawn, or it ended at least six months ago. Search for its subject to see the remaining information. If this number belongs to a renewal, search for the number of the original listing instead.")
 	}
-	return fmt.Sprintf(pc.localize("Entry %d of the ledger has no listing with this number.", "账本第 %d 条中没有该编号的名单记录。"), id.Leaf)
+	return pc.translate("Entry %d of the ledger has no listing with this number.", id.Leaf)
 }
 
 // searchSources returns the kinds of records to search for s. It skips kinds that s cannot match
 // and kinds that the user is not allowed to see.
 func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, isConfirmedOrderNumber bool) (sources []searchSource) {
-	addSource := func(english, chinese string, find func(*pageContext, *client.SearchText) ([]searchHit, error)) {
-		sources = append(sources, searchSource{pc.localize(english, chinese), find})
+	addSource := func(english string, find func(*pageContext, *client.SearchText) ([]searchHit, error)) {
+		sources = append(sources, searchSource{pc.translate(english), find})
 	}
 	canSeePayments := h.canSeePayments()
 	if canSeePayments && s.Order != "" && (isConfirmedOrderNumber || !s.NeedsConfirmation) {
-		addSource("payments", "交易", h.findPayments)
-		addSource("hold requests", "止付请求", h.findHoldsByOrder)
-		addSource("warnings", "风险提醒", h.findWarnings)
+		addSource("payments", h.findPayments)
+		addSource("hold requests", h.findHoldsByOrder)
+		addSource("warnings", h.findWarnings)
 	}
 	if isConfirmedOrderNumber {
 		return sources
 	}
 	if s.Listing != "" {
-		addSource("listings", "名单记录", h.findListing)
+		addSource("listings", h.findListing)
 	}
 	if s.ID != "" {
 		if canSeePayments {
-			addSource("payments", "交易", h.findDecision)
-			addSource("hold requests", "止付请求", h.findHoldByID)
+			addSource("payments", h.findDecision)
+			addSource("hold requests", h.findHoldByID)
 		}
-		addSource("complaints", "申诉", h.findComplaint)
+		addSource("complaints", h.findComplaint)
 	}
 	if s.Entry != "" && !canSeePayments {
-		addSource("the ledger", "账本", h.findEntry)
+		addSource("the ledger", h.findEntry)
 	}
 	for i, kind := range s.Kinds {
 		isLikely := i == 0 && (s.IsIdentifier || s.NeedsConfirmation)
-		addSource("listings", "名单记录", func(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
+		addSource("listings", func(pc *pageContext, s *client.SearchText) ([]searchHit, error) {
 			return h.findSubject(pc, s.Text, kind, isLikely)
 		})
 	}
 	if s.ID != "" || strings.ContainsFunc(s.Text, unicode.IsLetter) {
-		addSource("institutions", "机构", h.findInstitutions)
-		addSource("rules", "规则", h.findRules)
-		addSource("pages", "页面", h.findPages)
+		addSource("institutions", h.findInstitutions)
+		addSource("{searchfind}rules", h.findRules)
+		addSource("pages", h.findPages)
 	}
 	return sources
 }
@@ -206,7 +205,7 @@ func (pc *pageContext) paymentHit(d *apiv1.Decision) searchHit {
 	default:
 		badgeClass = "badge warn"
 	}
-	return searchHit{Badge: pc.termLabel(r.Advice), BadgeClass: badgeClass, Text: strings.TrimSpace(pc.localize("Payment ", "交易 ") + r.Transaction),
+	return searchHit{Badge: pc.termLabel(r.Advice), BadgeClass: badgeClass, Text: strings.TrimSpace(pc.translate("Payment ") + r.Transaction),
 		AtMS: r.AtMS, Details: pc.paymentAmount(d), URL: "decisions/" + r.ID}
 }
 
@@ -240,7 +239,7 @@ func (h *searchHandlers) holdHits(pc *pageContext, request *apiv1.ListHoldsReque
 			return errLimitReached
 		}
 		row := pc.newHoldRow(hold)
-		hits = append(hits, searchHit{Badge: pc.localize("hold", "止付"), BadgeClass: "badge", Text: row.StateText, Details: hold.Partner + pc.localize(", ", "，") + pc.formatMoney(hold.Amount, hold.Currency), URL: "holds/" + hold.Id})
+		hits = append(hits, searchHit{Badge: pc.translate("hold"), BadgeClass: "badge", Text: row.StateText, Details: hold.Partner + pc.translate(", ") + pc.formatMoney(hold.Amount, hold.Currency), URL: "holds/" + hold.Id})
 		return nil
 	})
 	if errors.Is(err, errLimitReached) {
@@ -258,7 +257,7 @@ func (h *searchHandlers) findWarnings(pc *pageContext, s *client.SearchText) (hi
 		}
 		if slices.Contains(warning.Orders, s.Order) {
 			row := pc.newWarningRow(warning)
-			hits = append(hits, searchHit{Badge: pc.localize("warning", "提醒"), BadgeClass: "badge", Text: row.StateText, Details: warning.Partner + pc.localize(", ", "，") + row.RiskType, URL: "warnings/" + warning.Id})
+			hits = append(hits, searchHit{Badge: pc.translate("warning"), BadgeClass: "badge", Text: row.StateText, Details: warning.Partner + pc.translate(", ") + row.RiskType, URL: "warnings/" + warning.Id})
 		}
 		return nil
 	})
@@ -276,13 +275,13 @@ func (h *searchHandlers) findComplaint(pc *pageContext, s *client.SearchText) ([
 	}
 	if isNotFound(err) {
 		if e := h.findForwardedObjection(pc.Context(), s.Complaint); e != nil {
-			return []searchHit{{Badge: pc.localize("complaint", "申诉"), BadgeClass: "badge", Text: pc.localize("Waiting for the hub to open a case", "待清算机构受理"), Details: pc.translate("listing %s", e.Listing), URL: "complaints/" + e.Complaint}}, nil
+			return []searchHit{{Badge: pc.translate("complaint"), BadgeClass: "badge", Text: pc.translate("Waiting for the hub to open a case"), Details: pc.translate("listing %s", e.Listing), URL: "complaints/" + e.Complaint}}, nil
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: pc.localize("complaint", "申诉"), BadgeClass: "badge", Text: pc.lookupLabel(stateLabels, complaint.State), Details: pc.translate("listing %s", complaint.Listing), URL: "complaints/" + complaint.Id}}, nil
+	return []searchHit{{Badge: pc.translate("complaint"), BadgeClass: "badge", Text: pc.lookupLabel(stateLabels, complaint.State), Details: pc.translate("listing %s", complaint.Listing), URL: "complaints/" + complaint.Id}}, nil
 }
 
 // findListing finds a listing by its id. Nodes index listings only by subject, so the subject is
@@ -292,7 +291,7 @@ func (h *searchHandlers) findListing(pc *pageContext, s *client.SearchText) ([]s
 	if err != nil || l == nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: pc.localize("listing", "名单"), BadgeClass: "badge", Text: pc.kindTitle(l.Kind) + pc.localize(": ", "：") + pc.riskTypeName(l.Code), Details: pc.termLabel(l.State), URL: listingURL(l)}}, nil
+	return []searchHit{{Badge: pc.translate("listing"), BadgeClass: "badge", Text: pc.kindTitle(l.Kind) + pc.translate(": ") + pc.riskTypeName(l.Code), Details: pc.termLabel(l.State), URL: listingURL(l)}}, nil
 }
 
 // listingByID returns the listing with the given id, or nil if there is none.
@@ -321,7 +320,7 @@ func (h *searchHandlers) findEntry(pc *pageContext, s *client.SearchText) ([]sea
 		return nil, err
 	}
 	entry := strconv.FormatUint(number, 10) // strips leading zeros
-	return []searchHit{{Badge: pc.localize("entry", "账本"), BadgeClass: "badge", Text: pc.localize("Entry "+entry+" of the ledger", "账本第 "+entry+" 条"), URL: "ledger/" + entry}}, nil
+	return []searchHit{{Badge: pc.translate("entry"), BadgeClass: "badge", Text: pc.translate("Entry %s of the ledger", entry), URL: "ledger/" + entry}}, nil
 }
 
 // findSubject looks up text as an identifier of the given kind. isLikely means that text is probably
@@ -343,17 +342,17 @@ func (h *searchHandlers) findSubject(pc *pageContext, text string, kind risk.Kin
 		return nil, nil
 	}
 	h.rememberIdentifier(s, text)
-	result := searchHit{Badge: pc.localize("not listed", "未列入"), BadgeClass: "badge", Text: pc.kindTitle(s.Kind), URL: subjectURL(s)}
+	result := searchHit{Badge: pc.translate("{searchfind}not listed"), BadgeClass: "badge", Text: pc.kindTitle(s.Kind), URL: subjectURL(s)}
 	if current := slices.DeleteFunc(slices.Clone(listings), listingHasEnded); len(current) > 0 {
-		result.Badge, result.BadgeClass = pc.localize("listed", "已列入"), "badge bad"
-		result.Text += pc.localize(": ", "：") + pc.summarizeRiskTypes(current)
+		result.Badge, result.BadgeClass = pc.translate("listed"), "badge bad"
+		result.Text += pc.translate(": ") + pc.summarizeRiskTypes(current)
 	}
 	if stopped > 0 {
 		suffix := ""
 		if hasMore {
 			suffix = "+"
 		}
-		result.Details = fmt.Sprintf(pc.localize("Payments stopped at your institution in the last 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
+		result.Details = pc.translate("Payments stopped at your institution in the last 30 days: %d%s", stopped, suffix)
 	}
 	return []searchHit{result}, nil
 }
@@ -381,9 +380,9 @@ func (l locale) summarizeRiskTypes(listings []*apiv1.Listing) string {
 		}
 	}
 	if unnamedCount := len(types) - maxNamedTypes; unnamedCount > 0 {
-		types = append(types[:maxNamedTypes], fmt.Sprintf(l.localize("%d more", "另有 %d 类"), unnamedCount))
+		types = append(types[:maxNamedTypes], l.translate("%d more", unnamedCount))
 	}
-	return strings.Join(types, l.localize(", ", "、"))
+	return strings.Join(types, l.translate("{cases}, "))
 }
 
 // countStopped counts a subject's stopped payments. It stops after 100 payments or when slowDataTimeout
@@ -416,13 +415,13 @@ func (h *searchHandlers) rememberIdentifier(s *apiv1.Subject, text string) {
 // partners.
 func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
 	query := strings.ToLower(s.Text)
-	badge := pc.localize("institution", "机构")
+	badge := pc.translate("institution")
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), query) }
 	if h.institutionNamesPath == "" { // members have no file of institution names
 		partners, err := h.node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {
-				hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: p.Institution, Details: pc.localize("hold requests to and from this institution", "与该机构往来的止付请求"), URL: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
+				hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: p.Institution, Details: pc.translate("hold requests to and from this institution"), URL: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
 			}
 		}
 		return hits[:min(len(hits), maxHits)], err

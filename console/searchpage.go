@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // searchHandlers serves the search pages and the subject page. It caches recent searches and
@@ -70,7 +70,7 @@ type searchHit struct {
 func (h *searchHandlers) canSeePayments() bool { return h.node.Profile().Role() != roleAuditor }
 
 func (h *searchHandlers) searchPage(pc *pageContext) error {
-	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", &resultsView{CanSeePayments: h.canSeePayments()})
+	return pc.render(http.StatusOK, "search.html", pc.translate("Search"), "", &resultsView{CanSeePayments: h.canSeePayments()})
 }
 
 // search stores the query and redirects to the results. The URL contains only a sequence number,
@@ -82,7 +82,7 @@ func (h *searchHandlers) search(pc *pageContext) error {
 	return pc.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: pc.PostForm.Get("q"), isOrderNumber: pc.PostForm.Get("as") == "order"})))
 }
 
-var errSearchExpired = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this search is no longer available in the console; enter the query again")
+var errSearchExpired = problem.Errorf("path: this search is no longer available in the console; enter the query again")
 
 // resultsPage shows the results of a search. If there is exactly one result, it redirects there,
 // unless part of the search failed or the query might also be an order number.
@@ -99,14 +99,14 @@ func (h *searchHandlers) resultsPage(pc *pageContext) error {
 	lines, err := client.ParseSearch(query.text)
 	if err != nil {
 		page.Error = pc.explainError(err)
-		return pc.render(http.StatusBadRequest, "search.html", pc.localize("Search", "查找"), "", page)
+		return pc.render(http.StatusBadRequest, "search.html", pc.translate("Search"), "", page)
 	}
 	groups, finishedAtMS := h.startSearch(pc, query, lines)(slowDataTimeout)
 	page.Groups, page.IsLoading = groups, finishedAtMS == 0
 	if len(groups) == 1 && len(groups[0].Hits) == 1 && !groups[0].AsksIfOrder && len(groups[0].Failures) == 0 {
 		return pc.redirect(groups[0].Hits[0].URL)
 	}
-	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", page)
+	return pc.render(http.StatusOK, "search.html", pc.translate("Search"), "", page)
 }
 
 // resultsMaxAge is how long results are cached. After that, reloading the page repeats the search.

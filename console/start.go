@@ -15,7 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -58,7 +58,7 @@ type refusalRow struct {
 	AtMS                                     int64
 }
 
-var errCountingUnsupported = bilingual.Errorf("该节点不统计交易笔数", "node: this node does not count payments")
+var errCountingUnsupported = problem.Errorf("node: this node does not count payments")
 
 // countingNode counts payments by hour. It is separate from [Node] so that existing implementations
 // of [Node] keep compiling.
@@ -119,7 +119,7 @@ func (c *Console) startPage(pc *pageContext) error {
 		total := hours.sum(displayedHours, 0)
 		missingReason := pc.missingAnswersReason(summary)
 		if page.Figures = append(page.Figures, summary.figures(pc.locale, total.Deny, missingReason)...); hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
-			page.SampleCaveat = fmt.Sprintf(pc.localize("Based on only %s out of %s payments, because %s.", "共拦截 %[2]s 笔，按其中 %[1]s 笔的应答统计，因为%[3]s。"), explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
+			page.SampleCaveat = pc.translate("Based on only %s out of %s payments, because %s.", explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
 	pc.addStoppedPayments(page, summary, now)
@@ -128,13 +128,13 @@ func (c *Console) startPage(pc *pageContext) error {
 
 // newDaySummary describes the unusual hours in the past day, each with its likely cause.
 func (pc *pageContext) newDaySummary(hours *hourlyPaymentCounts, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
-	result := &daySummary{Text: pc.localize("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
+	result := &daySummary{Text: pc.translate("The last 24 hours were as usual.")}
 	switch {
 	case hours.oldestMs == 0:
-		result.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
+		result.Text = pc.translate("No payments have been checked yet.")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		result.Text = fmt.Sprintf(pc.localize("Starting on %s this page will show whether the last 24 hours were normal. The comparison requires a week of payment history.", "自 %s起，本页将显示最近 24 小时的交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
+		result.Text = pc.translate("Starting on %s this page will show whether the last 24 hours were normal. The comparison requires a week of payment history.", from.Format(pc.translate("Monday, 2 January,")))
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.locale)
@@ -180,9 +180,9 @@ func (pc *pageContext) allowedBeforeListingStat(entries []*apiv1.InboxEntry) sta
 		}
 	}
 	payees := pc.countPayees(lookBackEntries)
-	figure := stat{Label: pc.localize("Allowed before the payee was listed", "通过后列入名单"), Number: explain.FormatNumber(payments), Note: pc.localize("nothing to review", "无未处理事项")}
+	figure := stat{Label: pc.translate("Allowed before the payee was listed"), Number: explain.FormatNumber(payments), Note: pc.translate("nothing to review")}
 	if payees > 0 {
-		figure.Note, figure.Link = pc.withCount(phrase{"%d payees to review", "%d 个收款方待核查"}, payees), pc.absoluteURL("alerts")
+		figure.Note, figure.Link = pc.withCount(phrase("%d payees to review"), payees), pc.absoluteURL("alerts")
 	}
 	return figure
 }
@@ -201,7 +201,7 @@ func (pc *pageContext) addStoppedPayments(page *startView, summary *stoppedSumma
 	for _, decision := range summary.newestRefused {
 		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Reason: pc.reasonText(strictestReason(decision)), LatestOutcome: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
 		if row.Order == "" {
-			row.Order = pc.localize("no order number", "无订单号")
+			row.Order = pc.translate("no order number")
 		}
 		if decision.Payment.GetAmount() != 0 {
 			row.Amount = pc.formatMoney(decision.Payment.Amount, decision.Payment.Currency)

@@ -75,7 +75,7 @@ func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	if strings.Contains(page, "style=") {
 		t.Error("page has an inline style, which the Content-Security-Policy forbids")
 	}
-	wantInOrder(t, web.getWhenLoaded("inbox?lang=zh-CN"), "待你处理", "止付一笔订单资金", "认领", "交易异常", "几乎全部属于同一商户", "平时至多", "收款方在黑名单中")
+	wantInOrder(t, web.getWhenLoaded("inbox?lang=zh-CN"), "待您处理", "止付一笔订单资金", "认领", "交易异常", "几乎全部属于同一商户", "平时至多", "收款方在黑名单中")
 	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "/alerts/41.7")
 	if strings.Contains(web.get(200, "inbox?what=payments_passed"), "complaints/5a") {
 		t.Error("the filtered list has entries of other kinds")

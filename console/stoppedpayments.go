@@ -192,17 +192,17 @@ func (s *stoppedSummary) describeDominantCause(l locale, hourStartMs int64) stri
 	if s == nil || s.unusualHourStart != hourStartMs {
 		return ""
 	}
-	quantifier := l.localize("most", "大多")
+	quantifier := l.translate("most")
 	if s.dominantShare >= 1 {
-		quantifier = l.localize("all", "全部")
+		quantifier = l.translate("all")
 	} else if s.dominantShare >= largeMajority {
-		quantifier = l.localize("nearly all", "几乎全部")
+		quantifier = l.translate("nearly all")
 	}
 	switch {
 	case s.dominantPayeeKind != "":
-		return fmt.Sprintf(l.localize("%s to the same %s", "%s属于同一%s"), quantifier, l.subjectLabel("", s.dominantPayeeKind))
+		return l.translate("%s to the same %s", quantifier, l.subjectLabel("", s.dominantPayeeKind))
 	case s.dominantReason != nil:
-		return fmt.Sprintf(l.localize("%s for one reason: %s", "%s出于同一原因：%s"), quantifier, l.reasonText(s.dominantReason))
+		return l.translate("%s for one reason: %s", quantifier, l.reasonText(s.dominantReason))
 	}
 	return ""
 }
@@ -213,7 +213,7 @@ func (l locale) reasonText(r *apiv1.Reason) string {
 		return ""
 	}
 	if r.Rule == "" {
-		return l.localize("Listed: ", "名单命中：") + cmp.Or(l.riskTypeName(r.Code), fmt.Sprint(r.Code))
+		return l.translate("Listed: ") + cmp.Or(l.riskTypeName(r.Code), fmt.Sprint(r.Code))
 	}
 	return cmp.Or(l.localize(r.Text, r.TextZh), r.Text, r.Rule)
 }
@@ -235,39 +235,39 @@ func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answ
 func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	switch {
 	case !s.isComplete:
-		return pc.localize("this page reads only the newest answers", "本页仅读取最近的应答")
+		return pc.translate("this page reads only the newest answers")
 	case pc.console.isDemo:
-		return pc.localize("the demo stores no details for the other payments", "其余交易在演示中仅虚构了笔数")
+		return pc.translate("the demo stores no details for the other payments")
 	}
-	return pc.localize("the answers for the other payments were not stored or are on an unreachable node", "其余应答未保存，或所在节点无法连接")
+	return pc.translate("the answers for the other payments were not stored or are on an unreachable node")
 }
 
 // figures returns the start page's figures that are computed from individual answers.
 // countedRefusals is the node's own count of refused payments.
 func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason string) []stat {
-	notes := []string{l.withCount(phrase{"%d payments", "%d 笔"}, s.refusedCount)}
+	notes := []string{l.withCount(phrase("%d payments"), s.refusedCount)}
 	if hasMissingAnswers(s.refusedCount, countedRefusals) {
-		notes[0] = fmt.Sprintf(l.localize("covers only %s out of %s refused payments, because %s", "共拒绝 %[2]s 笔，金额按其中 %[1]s 笔统计，因为%[3]s"), explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
+		notes[0] = l.translate("covers only %s out of %s refused payments, because %s", explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
 	}
-	refused := stat{Label: l.localize("Amount refused", "拒绝金额"), Number: placeholderTotal(s.refusedCount)}
+	refused := stat{Label: l.translate("Amount refused"), Number: placeholderTotal(s.refusedCount)}
 	if sums := l.formatTotals(s.amounts); len(sums) > 0 {
 		refused.Number, refused.Unit, _ = strings.Cut(sums[0], " ")
 		notes = append(notes, sums[1:]...)
 	}
 	if !s.isComplete {
-		notes = append(notes, fmt.Sprintf(l.localize("since %s", "%s 以来"), formatTimeOfDay(s.oldestMs)))
+		notes = append(notes, l.translate("{ledgerheadline}since %s", formatTimeOfDay(s.oldestMs)))
 	}
 	refused.Note = strings.Join(notes, " · ")
-	goodCustomers := stat{Label: l.localize("Good customers stopped", "误拦正常客户"), Number: explain.FormatNumber(s.goodCustomers[0])}
+	goodCustomers := stat{Label: l.translate("Good customers stopped"), Number: explain.FormatNumber(s.goodCustomers[0])}
 	switch change := s.goodCustomers[0] - s.goodCustomers[1]; {
 	case change < 0:
-		goodCustomers.Note = l.withCount(phrase{"%d fewer than the day before", "较前一日少 %d 笔"}, -change)
+		goodCustomers.Note = l.withCount(phrase("%d fewer than the day before"), -change)
 	case change > 0:
-		goodCustomers.Note = l.withCount(phrase{"%d more than the day before", "较前一日多 %d 笔"}, change)
+		goodCustomers.Note = l.withCount(phrase("%d more than the day before"), change)
 	case s.goodCustomers[0] > 0:
-		goodCustomers.Note = l.localize("as many as the day before", "与前一日持平")
+		goodCustomers.Note = l.translate("as many as the day before")
 	default:
-		goodCustomers.Note = l.localize("among the payments whose outcome you have recorded", "以本机构登记的交易结果为准")
+		goodCustomers.Note = l.translate("among the payments whose outcome you have recorded")
 	}
 	return []stat{refused, goodCustomers}
 }

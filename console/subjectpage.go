@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"encoding/hex"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -165,11 +164,11 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 	if len(suspectListings) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
-			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("The listing is suspended while the hub investigates.", "清算机构正在调查，名单记录已暂停。"), Explanation: l.localize("It does not stop payments now, but it may be reinstated.", "目前不拦截交易，之后可能恢复。")}
+			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.translate("The listing is suspended while the hub investigates."), Explanation: l.translate("It does not stop payments now, but it may be reinstated.")}
 		case len(listings) > 0:
-			return verdict{Badge: l.localize("ended", "已结束"), Text: l.localize("It is not listed any more.", "目前不在名单中。"), Explanation: l.localize("Its earlier listings have ended.", "此前的名单记录均已结束。")}
+			return verdict{Badge: l.translate("ended"), Text: l.translate("It is not listed any more."), Explanation: l.translate("Its earlier listings have ended.")}
 		}
-		return verdict{Badge: l.localize("not listed", "未列入"), Text: l.localize("It is not listed.", "未列入名单。"), Explanation: l.localize("No institution has reported it in the last six months.", "近半年没有机构报送过。")}
+		return verdict{Badge: l.translate("{searchfind}not listed"), Text: l.translate("It is not listed."), Explanation: l.translate("No institution has reported it in the last six months.")}
 	}
 	var reporters []string
 	lastExpiry := int64(0)
@@ -178,15 +177,15 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 			reporters = append(reporters, listing.Reporter)
 		}
 	}
-	result := verdict{Badge: l.localize("listed", "已列入"), Tone: "bad", Explanation: l.localize("A single report leads at most to payer verification.", "仅一家机构报送时，最多要求对付款人核身。")}
-	if result.Text = l.localize("One institution has reported it: ", "一家机构已报送：") + l.summarizeRiskTypes(suspectListings); len(reporters) > 1 {
-		result.Text = fmt.Sprintf(l.localize("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.summarizeRiskTypes(suspectListings)
-		result.Explanation = l.localize("Your institution is not among them.", "本机构未报送。")
+	result := verdict{Badge: l.translate("listed"), Tone: "bad", Explanation: l.translate("A single report leads at most to payer verification.")}
+	if result.Text = l.translate("One institution has reported it: ") + l.summarizeRiskTypes(suspectListings); len(reporters) > 1 {
+		result.Text = l.translate("%d institutions have reported it: ", len(reporters)) + l.summarizeRiskTypes(suspectListings)
+		result.Explanation = l.translate("Your institution is not among them.")
 		if slices.Contains(reporters, ownReporter) {
-			result.Explanation = l.localize("Your institution is among them.", "其中包括本机构。")
+			result.Explanation = l.translate("Your institution is among them.")
 		}
 	}
-	result.Explanation += l.localize(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.localize(".", "到期。")
+	result.Explanation += l.translate(" The last listing ends on ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.translate("{subjectpage}.")
 	return result
 }
 
@@ -194,13 +193,13 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 func (l locale) listingHistoryEvents(listings []*apiv1.Listing, reporterNames namesByReporter) (events []subjectEvent) {
 	secondReport := findSecondReporterListing(listings)
 	for _, listing := range listings {
-		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: fmt.Sprintf(l.localize("Reported by %s: %s", "%s报送：%s"), reporterNames.displayName(listing.Reporter), l.riskTypeName(listing.Code)), URL: listingURL(listing), Class: "t-warn"}
+		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: l.translate("Reported by %s: %s", reporterNames.displayName(listing.Reporter), l.riskTypeName(listing.Code)), URL: listingURL(listing), Class: "t-warn"}
 		if listing == secondReport {
-			event.Text, event.Class = l.localize("Second report. ", "第二份报送。")+event.Text, "t-bad"
+			event.Text, event.Class = l.translate("Second report. ")+event.Text, "t-bad"
 		}
 		events = append(events, event)
 		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); listingHasEnded(listing) && endedMs != 0 {
-			events = append(events, subjectEvent{AtMS: endedMs, Text: fmt.Sprintf(l.localize("The listing reported by %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.displayName(listing.Reporter), l.termLabel(listing.State)), Class: "t-good"})
+			events = append(events, subjectEvent{AtMS: endedMs, Text: l.translate("The listing reported by %s has ended: %s", reporterNames.displayName(listing.Reporter), l.termLabel(listing.State)), Class: "t-good"})
 		}
 	}
 	return events
@@ -214,7 +213,7 @@ func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
 			notes = append(notes, subjectNote{l.translate("Complaint"), l.translate("listing %s", listing.Id), "complaints/" + listing.Complaint})
 		}
 		if otherIdentifiers := l.otherIdentifiers(listing); otherIdentifiers != "" {
-			notes = append(notes, subjectNote{l.localize("Same case", "同一案件"), otherIdentifiers, listingURL(listing)})
+			notes = append(notes, subjectNote{l.translate("Same case"), otherIdentifiers, listingURL(listing)})
 		}
 	}
 	return notes
@@ -237,21 +236,21 @@ func (h *searchHandlers) addActivity(pc *pageContext, page *subjectPageView, sub
 	if subjectActivity.hasMore {
 		suffix = "+"
 	}
-	page.Figures = []stat{{Label: pc.localize("Stopped at your institution, last 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
-		{Label: pc.localize("Amount stopped", "拦截金额"), Number: placeholderTotal(subjectActivity.stoppedCount)}, {Label: pc.localize("Fraud or charged back", "欺诈或拒付"), Number: explain.FormatNumber(subjectActivity.fraudCount)}}
+	page.Figures = []stat{{Label: pc.translate("Stopped at your institution, last 30 days"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
+		{Label: pc.translate("Amount stopped"), Number: placeholderTotal(subjectActivity.stoppedCount)}, {Label: pc.translate("Fraud or charged back"), Number: explain.FormatNumber(subjectActivity.fraudCount)}}
 	if amounts := pc.formatSums(subjectActivity.stoppedSums); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
-		page.Figures[1].Note = strings.Join(amounts[1:], pc.localize(", ", "，"))
+		page.Figures[1].Note = strings.Join(amounts[1:], pc.translate(", "))
 	}
 	if subjectActivity.fraudCount > 0 {
-		page.Figures[2].Note, page.Figures[2].IsProblem = strings.Join(pc.formatSums(subjectActivity.fraudSums), pc.localize(", ", "，")), true
+		page.Figures[2].Note, page.Figures[2].IsProblem = strings.Join(pc.formatSums(subjectActivity.fraudSums), pc.translate(", ")), true
 	}
 	page.DailyChart = pc.stoppedDaysChart(subjectActivity, findSecondReporterListing(listings))
 	for _, hold := range subjectActivity.holds {
-		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: fmt.Sprintf(pc.localize("Hold request, %s, %s: %s", "止付请求，%s，%s：%s"), pc.formatMoney(hold.Amount, hold.Currency), hold.Partner, pc.format(fields.HoldStates.Text(hold.State))), URL: "holds/" + hold.Id})
+		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: pc.translate("Hold request, %s, %s: %s", pc.formatMoney(hold.Amount, hold.Currency), hold.Partner, pc.format(fields.HoldStates.Text(hold.State))), URL: "holds/" + hold.Id})
 	}
 	for _, exception := range subjectActivity.exceptions {
-		page.Related = append(page.Related, subjectNote{pc.localize("Exception", "例外"), pc.termLabel(exception.Advice) + pc.localize(": ", "：") + exception.Comment, "exceptions"})
+		page.Related = append(page.Related, subjectNote{pc.translate("Exception"), pc.termLabel(exception.Advice) + pc.translate(": ") + exception.Comment, "exceptions"})
 	}
 	return h.addAlerts(pc, page, listings)
 }
@@ -265,7 +264,7 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 	}
 	for _, group := range groups {
 		alert := pc.newAlertView(group, 0)
-		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Earlier payments in a look-back alert: %d", "回溯交易 %d 笔"), alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
+		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: pc.translate("Earlier payments in a look-back alert: %d", alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
 	}
 	if len(groups) > 0 {
 		passedGroup := *groups[0] // a copy without the stopped payments, which are counted separately
@@ -277,9 +276,9 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 			return nil
 		}
 		alert := pc.newAlertView(&passedGroup, 0)
-		figure := stat{Label: pc.localize("Passed before it was listed", "列入名单前已放行"), Number: explain.FormatNumber(alert.PaymentCount), Link: pc.absoluteURL("alerts/" + alert.ID), Note: pc.localize("look-back alert", "回溯预警")}
+		figure := stat{Label: pc.translate("Passed before it was listed"), Number: explain.FormatNumber(alert.PaymentCount), Link: pc.absoluteURL("alerts/" + alert.ID), Note: pc.translate("look-back alert")}
 		if len(alert.Amounts) > 0 {
-			figure.Note = alert.Amounts[0] + pc.localize(", ", "，") + figure.Note
+			figure.Note = alert.Amounts[0] + pc.translate(", ") + figure.Note
 		}
 		page.Figures = append(page.Figures, figure)
 	}
@@ -289,18 +288,18 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 // stoppedDaysChart charts the stopped payments per day. It marks the day on which a second
 // institution reported the subject.
 func (l locale) stoppedDaysChart(subjectActivity *activity, secondReport *apiv1.Listing) *chart {
-	result := &chart{Label: l.localize("Payments stopped in the last 30 days", "近 30 天每日拦截笔数"), Height: 84, HasScale: true}
+	result := &chart{Label: l.translate("Payments stopped in the last 30 days"), Height: 84, HasScale: true}
 	today := startOfDay(wallclock.Now())
 	for i, counts := range subjectActivity.days {
 		day := today.AddDate(0, 0, i-activityDays+1)
 		dayColumn := column{Parts: stoppedColumnParts(counts.stepUp, counts.limited, counts.refused)}
-		dayColumn.Tooltip = fmt.Sprintf(l.localize("%s: %d stopped", "%s：拦截 %d 笔"), l.formatDay(day, today), dayColumn.sum())
+		dayColumn.Tooltip = l.translate("%s: %d stopped", l.formatDay(day, today), dayColumn.sum())
 		if i%7 == 0 {
-			dayColumn.AxisLabel = day.Format(l.localize("2 Jan", "1/2"))
+			dayColumn.AxisLabel = day.Format(l.translate("2 Jan"))
 		}
 		if secondReport != nil && startOfDay(time.UnixMilli(secondReport.ReportedAtMs)).Equal(day) {
-			dayColumn.Annotation = l.localize("second report", "第二份报送")
-			result.Label += fmt.Sprintf(l.localize("; the second report came on %s", "；第二份报送于 %s"), l.formatDay(day, today))
+			dayColumn.Annotation = l.translate("second report")
+			result.Label += l.translate("; the second report came on %s", l.formatDay(day, today))
 		}
 		result.Columns = append(result.Columns, dayColumn)
 	}

@@ -51,7 +51,7 @@ func (l locale) formatRelativeTime(t, now time.Time) string {
 func (l locale) formatTimeLeft(until, now time.Time) (text, urgency string) {
 	switch timeLeft := until.Sub(now); {
 	case timeLeft <= -24*time.Hour:
-		return l.withCount(phrase{"%d days late", "逾期 %d 天"}, daysLate(timeLeft)), "bad"
+		return l.withCount(phrase("%d days late"), daysLate(timeLeft)), "bad"
 	case timeLeft <= 0:
 		return l.translate("overdue"), "bad"
 	case timeLeft < time.Hour:

@@ -2,8 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -107,7 +105,7 @@ func (pc *pageContext) parseSince() (time.Time, error) {
 	if text := pc.URL.Query().Get("since"); text != "" {
 		day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
 		if err != nil || day.After(now) {
-			return day, errors.New(pc.translate("since: must be today or an earlier day; write it as 2026-12-31"))
+			return day, newPageError("since: must be today or an earlier day; write it as 2026-12-31")
 		}
 		return day, nil
 	}
@@ -214,7 +212,7 @@ func (l locale) eventText(params risk.Params, names namesByReporter) string {
 		case risk.RulesInShadow:
 			return l.translate("Rule set %d runs in shadow.", p.Version)
 		case risk.RulesAtSomeInstitutions:
-			return l.translate("Rule set %d was put in force at %s.", p.Version, strings.Join(p.Institutions, l.localize(", ", "、")))
+			return l.translate("Rule set %d was put in force at %s.", p.Version, strings.Join(p.Institutions, l.translate("{cases}, ")))
 		case risk.RulesNotStaged:
 			return l.translate("Rule set %d does not run any more.", p.Version)
 		}
@@ -229,19 +227,19 @@ func (l locale) eventText(params risk.Params, names namesByReporter) string {
 		}
 		return l.translate("Rule %s was turned off for up to %g hours.", p.Rule, (time.Duration(p.Millis) * time.Millisecond).Hours())
 	case *risk.Undo:
-		return fmt.Sprintf(l.localize("An import by %s was undone.", "%s的一次导入已撤回。"), l.padForChinese(names.displayName(p.Reporter.String())))
+		return l.translate("An import by %s was undone.", l.padForChinese(names.displayName(p.Reporter.String())))
 	case *risk.Permits:
 		var texts []string
 		for i := range p.Changes {
 			texts = append(texts, l.format(explain.PermitChange(&p.Changes[i])))
 		}
-		return strings.Join(texts, l.localize("; ", "；"))
+		return strings.Join(texts, l.translate("; "))
 	case *risk.SetProducts:
 		var names []string
 		for _, product := range p.Products {
 			names = append(names, l.localize(product.Name, product.Chinese))
 		}
-		return l.translate("Products that can be opened now: %s", strings.Join(names, l.localize(", ", "、")))
+		return l.translate("Products that can be opened now: %s", strings.Join(names, l.translate("{cases}, ")))
 	}
 	return l.translate("A rule set was published.")
 }
@@ -285,7 +283,7 @@ func (c *Console) todayPage(pc *pageContext) error {
 	if role == roleHub {
 		c.countTasks(entries, todos.count())
 	}
-	page.Subtitle = pc.formatDayAndTime(now) + " · " + fmt.Sprintf(pc.localize("Since %s", "自 %s起"), pc.formatDay(time.UnixMilli(page.SinceMS), now))
+	page.Subtitle = pc.formatDayAndTime(now) + " · " + pc.translate("Since %s", pc.formatDay(time.UnixMilli(page.SinceMS), now))
 	yesterday, _ := waitForPaymentTotals(0)
 	page.Figures = pc.hubFigures(page, yesterday)
 	lastDay, _ := waitForRecentEntries(0)
@@ -299,7 +297,7 @@ func (c *Console) todayCSV(pc *pageContext) error {
 		return err
 	}
 	if page.isPartial() {
-		return errors.New(pc.translate("today: the ledger is still being read, so the file would be incomplete; try again in a moment"))
+		return newPageError("today: the ledger is still being read, so the file would be incomplete; try again in a moment")
 	}
 	table := [][]string{{pc.translate("What"), pc.translate("Time"), pc.translate("Institution"), pc.translate("What has happened"), pc.translate("Risk type"), pc.translate("New listings"), pc.translate("Lifted"), pc.translate("Refused")}}
 	for _, r := range page.Listings {
@@ -309,7 +307,7 @@ func (c *Console) todayCSV(pc *pageContext) error {
 	for _, part := range []struct {
 		title string
 		rows  []eventRow
-	}{{pc.translate("Institutions"), page.StageChanges}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.ComplaintDecisions}, {pc.translate("Refused commands"), page.Refused}, {pc.localize("Imports undone", "撤回的导入"), page.Undone}} {
+	}{{pc.translate("Institutions"), page.StageChanges}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.ComplaintDecisions}, {pc.translate("Refused commands"), page.Refused}, {pc.translate("Imports undone"), page.Undone}} {
 		for _, r := range part.rows {
 			table = append(table, []string{part.title, time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Actor, r.Text, "", "", "", r.RefusalReason})
 		}

@@ -100,11 +100,11 @@ func (l locale) formatWaitingTime(since int64, now time.Time) string {
 	d := now.Sub(time.UnixMilli(since))
 	switch hours := int(d.Hours()); {
 	case hours >= 48:
-		return l.withCount(phrase{"for %d days now", "已 %d 天"}, hours/24)
+		return l.withCount(phrase("for %d days now"), hours/24)
 	case hours >= 1:
-		return l.withCount(phrase{"for %d h now", "已 %d 小时"}, hours)
+		return l.withCount(phrase("for %d h now"), hours)
 	case d >= time.Minute:
-		return l.withCount(phrase{"for %d min now", "已 %d 分钟"}, int(d.Minutes()))
+		return l.withCount(phrase("for %d min now"), int(d.Minutes()))
 	}
 	return l.translate("just now")
 }
@@ -112,9 +112,9 @@ func (l locale) formatWaitingTime(since int64, now time.Time) string {
 // allEntriesText returns the text of the link to the full inbox.
 func (l locale) allEntriesText(openCount int) string {
 	if openCount == 0 {
-		return l.localize("Finished tasks", "已处理事项")
+		return l.translate("Finished tasks")
 	}
-	return l.withCount(phrase{"All tasks: %d open, plus finished ones", "全部 %d 项及已处理"}, openCount)
+	return l.withCount(phrase("All tasks: %d open, plus finished ones"), openCount)
 }
 
 func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now time.Time) todoRow {
@@ -127,10 +127,10 @@ func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now t
 		row.Link = pc.absoluteURL(page)
 	}
 	if entry.State == "taken" {
-		row.Assignee, row.ButtonText = cmp.Or(entry.By, l.localize("A colleague", "同事")), l.withCount(openButton, 0)
+		row.Assignee, row.ButtonText = cmp.Or(entry.By, l.translate("A colleague")), l.withCount(openButton, 0)
 	}
 	if subject := l.joinWords(c.identifiers.lookupEntry(entry), l.riskTypeName(entry.Code)); subject != "" {
-		row.Text += l.localize(": ", "：") + subject
+		row.Text += l.translate(": ") + subject
 	}
 	if sender := strings.Trim(entry.Partner+" · "+entry.Order, " ·"); sender != "" {
 		row.Details = append(row.Details, sender)
@@ -147,7 +147,7 @@ func (c *Console) singleEntryRow(pc *pageContext, entry *apiv1.InboxEntry, now t
 
 // joinWords joins the non-empty words with commas.
 func (l locale) joinWords(words ...string) string {
-	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), l.localize(", ", "，"))
+	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), l.translate(", "))
 }
 
 // groupedEntriesRow returns a single row for several entries of one kind. isRemainder means that
@@ -159,12 +159,12 @@ func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainde
 			n += int(entry.Count) - 1
 		}
 	}
-	row.Text, row.ButtonText = l.withCount(lookupEntryKind(entries[0].What).plural, n), l.localize("All", "全部")
+	row.Text, row.ButtonText = l.withCount(lookupEntryKind(entries[0].What).plural, n), l.translate("All")
 	if entries[0].What == "payments_passed" {
 		row.Text, row.Link = pc.allowedBeforeListingText(entries), pc.absoluteURL("alerts")
 	}
 	if isRemainder {
-		row.Text = l.localize("Others: ", "其他：") + row.Text
+		row.Text = l.translate("Others: ") + row.Text
 	}
 	sums := map[string]int64{}
 	for _, entry := range entries {
@@ -173,13 +173,13 @@ func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainde
 		}
 	}
 	if partner := entries[0].Partner; partner != "" {
-		row.Details = append(row.Details, l.localize("Earliest: ", "最早一项：")+partner)
+		row.Details = append(row.Details, l.translate("Earliest: ")+partner)
 	}
 	if claimText := l.claimSummary(entries); claimText != "" {
 		row.Details = append(row.Details, claimText)
 	}
 	if row.Amount = strings.Join(l.formatTotals(sums), " + "); row.Amount != "" {
-		row.Amount = l.localize("Total ", "合计 ") + row.Amount
+		row.Amount = l.translate("Total ") + row.Amount
 	}
 	return row
 }

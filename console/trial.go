@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -95,7 +94,7 @@ func (c *Console) startPublishedTrial(pc *pageContext) error {
 func (c *Console) startTrial(pc *pageContext, source []byte, signURL string) error {
 	days, err := strconv.Atoi(cmp.Or(pc.PostForm.Get("days"), trialDayOptions[0]))
 	if err != nil || !slices.Contains(trialDayOptions, strconv.Itoa(days)) {
-		return errors.New(pc.translate("days: choose one of %s", strings.Join(trialDayOptions, ", ")))
+		return newPageError("days: choose one of %s", strings.Join(trialDayOptions, ", "))
 	}
 	request := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialTimeoutSeconds, Examples: rowsPerPage}
 	lang := pc.locale
@@ -113,9 +112,9 @@ func (c *Console) startTrial(pc *pageContext, source []byte, signURL string) err
 
 func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: pc.formatAll(explain.Gaps(r.Reach)),
-		Summary: []string{pc.format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.localize("Payments in the last 24 hours", "近 24 小时的交易")}
+		Summary: []string{pc.format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.translate("Payments in the last 24 hours")}
 	if r.days > 1 {
-		view.Period = pc.withCount(phrase{"Payments in the last %d days", "近 %d 天的交易"}, r.days)
+		view.Period = pc.withCount(phrase("Payments in the last %d days"), r.days)
 	}
 	if r.GetReach().GetInstitutions() == 0 {
 		return view

@@ -38,8 +38,8 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	good, total := tally.GetConfirmedGood(), tally.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
 	// "stop", "all" and "main" are CSS classes that set the colors.
-	charts := &trialCharts{Legend: []legendRow{{"stop", l.localize("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
-		{"all", l.localize("outcome unknown: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.localize("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
+	charts := &trialCharts{Legend: []legendRow{{"stop", l.translate("fraud or charged back: ") + l.format(explain.Payments(fraud))},
+		{"all", l.translate("outcome unknown: ") + explain.FormatNumber(unknown)}, {"main", l.translate("good customers: ") + l.format(explain.Payments(good))}}}
 	charts.OutcomeBar = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Legend)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))

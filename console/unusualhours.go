@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"math"
 	"net/url"
 	"slices"
@@ -128,9 +127,9 @@ func formatTimeOfDay(startMs int64) string { return time.UnixMilli(startMs).Form
 func (u *unusualHour) describe(l locale) (actual, baseline string) {
 	timeOfDay, n, usual := formatTimeOfDay(u.startMs), explain.FormatNumber(u.payments), explain.FormatNumber(u.usualPayments)
 	if u.isLowTraffic {
-		return fmt.Sprintf(l.localize("Unusual activity at %s: only %s payments were checked", "%s 交易异常：仅有 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at least %s", "平时至少 %s 笔"), usual)
+		return l.translate("Unusual activity at %s: only %s payments were checked", timeOfDay, n), l.translate("usually at least %s", usual)
 	}
-	return fmt.Sprintf(l.localize("Unusual activity at %s: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at most %s", "平时至多 %s 笔"), usual)
+	return l.translate("Unusual activity at %s: %s payments were stopped", timeOfDay, n), l.translate("{unusualhours}usually at most %s", usual)
 }
 
 // link returns the URL of the hour's stopped payments.
@@ -150,19 +149,19 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 
 // charts returns two hourly charts: stopped payments broken down by advice, and all payments.
 func (p *hourlyPaymentCounts) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
-	stopped, all = &chart{Height: 106, HasScale: true}, &chart{Height: 32, AlignsWithScale: true, Label: l.localize("All payments by hour", "每小时全部交易")}
+	stopped, all = &chart{Height: 106, HasScale: true}, &chart{Height: 32, AlignsWithScale: true, Label: l.translate("All payments by hour")}
 	busiestHour, mostStopped := p.startMs, uint64(0)
 	for i := range int64(displayedHours) {
 		startMs := p.startMs + i*hourMillis
 		h, hour := p.hours[startMs], formatTimeOfDay(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := column{Parts: stoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Tooltip: fmt.Sprintf(l.localize("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
+			Tooltip: l.translate("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
 		if i%6 == 0 {
 			hourColumn.AxisLabel = hour
 		}
 		if len(unusual) > 0 && unusual[0].startMs == startMs && !unusual[0].isLowTraffic {
-			hourColumn.Annotation = l.withCount(phrase{"%d stopped", "拦截 %d 笔"}, int(unusual[0].payments))
+			hourColumn.Annotation = l.withCount(phrase("%d stopped"), int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
 		all.Columns = append(all.Columns, column{Tooltip: hour + " · " + explain.FormatNumber(h.Payments()), Parts: []columnPart{{"all", h.Payments()}}})
@@ -170,9 +169,9 @@ func (p *hourlyPaymentCounts) charts(l locale, unusual []unusualHour) (stopped, 
 			busiestHour, mostStopped = startMs, n
 		}
 	}
-	stopped.Label = l.localize("Payments stopped in the last 24 hours, by advice", "最近 24 小时按处置措施统计的拦截交易")
+	stopped.Label = l.translate("Payments stopped in the last 24 hours, by advice")
 	if mostStopped > 0 {
-		stopped.Label += fmt.Sprintf(l.localize("; the peak was between %s and %s", "；%s 至 %s 最多"), formatTimeOfDay(busiestHour), formatTimeOfDay(busiestHour+hourMillis))
+		stopped.Label += l.translate("; the peak was between %s and %s", formatTimeOfDay(busiestHour), formatTimeOfDay(busiestHour+hourMillis))
 	}
 	return stopped, all
 }
@@ -181,34 +180,34 @@ func (p *hourlyPaymentCounts) charts(l locale, unusual []unusualHour) (stopped, 
 // between 23:00 and midnight, when it starts at 00:00 today.
 func (l locale) periodStartText(startMs int64) string {
 	if formatTimeOfDay(startMs) == "00:00" {
-		return l.localize("00:00 today", "今日 00:00 ")
+		return l.translate("00:00 today")
 	}
-	return fmt.Sprintf(l.localize("%s yesterday", "昨日 %s "), formatTimeOfDay(startMs))
+	return l.translate("%s yesterday", formatTimeOfDay(startMs))
 }
 
 // figures returns the totals of checked and of stopped payments.
 func (p *hourlyPaymentCounts) figures(l locale) []stat {
 	total := p.sum(displayedHours, 0)
-	checked := stat{Label: fmt.Sprintf(l.localize("Payments checked since %s", "%s起查询交易"), l.periodStartText(p.startMs)), Number: explain.FormatNumber(total.Payments())}
+	checked := stat{Label: l.translate("Payments checked since %s", l.periodStartText(p.startMs)), Number: explain.FormatNumber(total.Payments())}
 	weekAgo, completeHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
 	if p.hasBaseline() && weekAgo.Payments() > 0 {
 		change := 100 * (float64(completeHours.Payments())/float64(weekAgo.Payments()) - 1)
-		if checked.Note = fmt.Sprintf(l.localize("%+.0f%% compared with a week ago", "较上周同日 %+.0f%%"), change); math.Abs(change) < 0.5 {
-			checked.Note = l.localize("as many as a week ago", "与上周同日持平")
+		if checked.Note = l.translate("%+.0f%% compared with a week ago", change); math.Abs(change) < 0.5 {
+			checked.Note = l.translate("as many as a week ago")
 		}
 	}
 	var notes []string
 	if total.Payments() > 0 {
-		notes = append(notes, l.localize("", "占 ")+formatShare(stoppedShare(total))+"%")
+		notes = append(notes, l.translate("{share}%s%%", formatShare(stoppedShare(total))))
 	}
 	if lowestShare, highestShare, ok := p.usualShareRange(); ok {
 		from, to := formatShare(lowestShare), formatShare(highestShare)
 		if from != to {
-			to = from + l.localize(" to ", "–") + to
+			to = from + l.translate(" to ") + to
 		}
-		notes = append(notes, l.localize("usual: ", "平时 ")+to+"%")
+		notes = append(notes, l.translate("usual: ")+to+"%")
 	}
-	stopped := stat{Label: l.localize("Stopped or sent for verification", "拦截或核身"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.localize(" · ", "，"))}
+	stopped := stat{Label: l.translate("Stopped or sent for verification"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.translate(" · "))}
 	return []stat{checked, stopped}
 }
 

@@ -2,7 +2,6 @@ package console
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
@@ -62,11 +61,9 @@ func (pc *pageContext) readFormFile(name string, limit int64) (text []byte, file
 	tooLarge := func() error {
 		discardBody(pc.Request)
 		if limit < 1<<20 {
-			return newPageError("%s：文件超过 %d KiB，即本页面允许的上限，请选择较小的文件",
-				"%s: the file exceeds this page's limit of %d KiB; choose a smaller file", name, limit>>10)
+			return newPageError("%s: the file exceeds this page's limit of %d KiB; choose a smaller file", name, limit>>10)
 		}
-		return newPageError("%s：文件超过 %d MiB，即本页面允许的上限，请选择较小的文件或拆分后提交",
-			"%s: the file exceeds this page's limit of %d MiB; split it or choose a smaller file", name, limit>>20)
+		return newPageError("%s: the file exceeds this page's limit of %d MiB; split it or choose a smaller file", name, limit>>20)
 	}
 	if pc.ContentLength > limit+maxFormBytes {
 		return nil, "", tooLarge()
@@ -103,7 +100,7 @@ type upload struct {
 func newUpload(name string, content io.Reader) (*upload, error) {
 	file, err := os.CreateTemp("", "risknet-*")
 	if err != nil {
-		return nil, fmt.Errorf("file: failed to create a temporary file for the upload: %w", err)
+		return nil, newPageError("file: failed to create a temporary file for the upload: %w", err)
 	}
 	u := &upload{Name: name, file: file}
 	_ = os.Remove(file.Name()) // fails on Windows; u.close tries again
@@ -160,7 +157,7 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 	return values, nil, errUnreadableForm
 }
 
-var errFileTooLarge = newPageError("文件超过 %d MiB，请拆分后提交，或使用 risknet list import（最大 4 GiB）", "file: the file is larger than %d MiB; split it, or use the command `risknet list import`, which accepts up to 4 GiB", maxUploadBytes>>20)
+var errFileTooLarge = newPageError("file: the file is larger than %d MiB; split it, or use the command `risknet list import`, which accepts up to 4 GiB", maxUploadBytes>>20)
 
 func readPart(part *multipart.Part, values url.Values, file *upload) (*upload, error) {
 	if name := part.FileName(); name != "" {

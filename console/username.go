@@ -45,7 +45,7 @@ func (c *Console) changeUserName(pc *pageContext) error {
 	}
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	if name == "" {
-		return c.showInboxError(pc, http.StatusBadRequest, newPageError("请填写姓名", "name: the field is empty; enter your name"))
+		return c.showInboxError(pc, http.StatusBadRequest, newPageError("name: the field is empty; enter your name"))
 	}
 	c.SetUserName(name)
 	return pc.redirect("inbox?all=no")
@@ -70,14 +70,14 @@ func (l locale) claimSummary(entries []*apiv1.InboxEntry) string {
 	case takenCount == 0:
 		return ""
 	case len(names) == 0:
-		return l.withCount(phrase{"Colleagues have taken %d of them", "其中 %d 项已由同事认领"}, takenCount)
+		return l.withCount(phrase("Colleagues have taken %d of them"), takenCount)
 	case len(names) == 1:
-		return names[0] + l.withCount(phrase{" has taken %d of them", " 已认领其中 %d 项"}, takenCount)
+		return names[0] + l.withCount(phrase(" has taken %d of them"), takenCount)
 	}
 	slices.Sort(names)
-	colleagues := strings.Join(names[:min(len(names), maxNamedColleagues)], l.localize(" and ", "、"))
+	colleagues := strings.Join(names[:min(len(names), maxNamedColleagues)], l.translate("{username} and "))
 	if len(names) > maxNamedColleagues {
-		colleagues = strings.Join(names[:maxNamedColleagues], l.localize(", ", "、")) + l.localize(" and others", "等")
+		colleagues = strings.Join(names[:maxNamedColleagues], l.translate("{cases}, ")) + l.translate(" and others")
 	}
-	return colleagues + l.withCount(phrase{" have taken %d of them", " 已认领其中 %d 项"}, takenCount)
+	return colleagues + l.withCount(phrase(" have taken %d of them"), takenCount)
 }

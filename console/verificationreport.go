@@ -26,7 +26,7 @@ type verificationReport struct {
 	Cosigned         []nodeIdentity
 	Passed           bool // all entries were verified
 	Nodes            []verifiedNode
-	Problems         []problem
+	Problems         []auditProblem
 	Earlier          []earlierReport // newest first
 }
 
@@ -96,8 +96,8 @@ const (
 	nodeUnreadable = "could not be read"
 )
 
-// problem is a finding of a verification.
-type problem struct {
+// auditProblem is a finding of a verification.
+type auditProblem struct {
 	Kind     string         // one of the problem constants below
 	Accused  []nodeIdentity // the nodes at fault
 	Number   uint64         // an entry number or a ledger size, depending on Kind
@@ -118,7 +118,7 @@ const (
 
 // problemFromError converts err to a problem. isFinding is true if the verification detected a
 // problem, and false if err is nil or the verification merely failed to run.
-func problemFromError(err error) (p problem, isFinding bool) {
+func problemFromError(err error) (p auditProblem, isFinding bool) {
 	if err == nil {
 		return p, false
 	}
@@ -138,7 +138,7 @@ func problemFromError(err error) (p problem, isFinding bool) {
 }
 
 // problemText describes a problem, naming the nodes and institutions at fault.
-func (l locale) problemText(p *problem) string {
+func (l locale) problemText(p *auditProblem) string {
 	nodes := l.formatNodes(p.Accused)
 	switch p.Kind {
 	case problemHistoryChanged:
@@ -209,7 +209,7 @@ func (r *verificationReport) addResults(verification *audit.VerificationResult, 
 		}
 		if n.Wrong {
 			result.Answer = nodeDiffers
-			r.Problems = append(r.Problems, problem{Kind: problemNodeRecords, Accused: []nodeIdentity{result.nodeIdentity}, Text: result.Error})
+			r.Problems = append(r.Problems, auditProblem{Kind: problemNodeRecords, Accused: []nodeIdentity{result.nodeIdentity}, Text: result.Error})
 		}
 		r.Nodes = append(r.Nodes, result)
 	}
@@ -287,7 +287,7 @@ func loadLastReport(dir string) (*verificationReport, error) {
 		err = json.Unmarshal(data, r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to read the last verification report: %w; run the verification again", err)
+		return nil, newPageError("failed to read the last verification report: %w; run the verification again", err)
 	}
 	return r, nil
 }

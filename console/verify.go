@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/risknet/risknet/audit"
@@ -52,8 +50,8 @@ type nodeResult struct {
 func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}
-		if n.Answer == nodeUnreadable && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(substring string) bool { return strings.Contains(n.Error, substring) }) {
-			result.Explanation = l.localize("The node did not respond. Repeat the verification when the node is running again.", "节点无应答。恢复运行后，请重新核验。")
+		if n.Answer == nodeUnreadable && isConnectionFailure(n.Error) {
+			result.Explanation = l.translate("The node did not respond. Repeat the verification when the node is running again.")
 		}
 		results = append(results, result)
 	}
@@ -62,7 +60,7 @@ func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 
 type problemView struct{ Text, Detail, Evidence string }
 
-var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: this is a member profile, but only the auditor and the hub may read a node's records; open the console with an auditor or hub profile")
+var errNotAuditor = newPageError("profile: this is a member profile, but only the auditor and the hub may read a node's records; open the console with an auditor or hub profile")
 
 func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	if h.resultsDir == "" {
@@ -109,21 +107,21 @@ func (h *auditHandlers) verifyPage(pc *pageContext) error {
 // isSizeKnown is true.
 func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint64, isSizeKnown bool) verdict {
 	if !r.hasNoProblems() {
-		return verdict{Text: l.translate("Something is wrong."), Explanation: l.localize("The problems and the affected nodes are listed below.", "问题及涉及的节点见下。")}
+		return verdict{Text: l.translate("Something is wrong."), Explanation: l.translate("The problems and the affected nodes are listed below.")}
 	}
-	result := verdict{Text: l.translate("Nothing is wrong."), Explanation: fmt.Sprintf(l.localize("%s entries since the network was founded%s. No entry has been changed, removed or inserted.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
+	result := verdict{Text: l.translate("Nothing is wrong."), Explanation: l.translate("%s entries since the network was founded%s. No entry has been changed, removed or inserted.", explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
 	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
 	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
-		result.Explanation += fmt.Sprintf(l.localize(" The copies on all %d nodes were also checked.", "%d 个节点的副本均已核对。"), nodeCount)
+		result.Explanation += l.translate(" The copies on all %d nodes were also checked.", nodeCount)
 	case unreadable == 0 && nodeCount > 0:
-		result.Explanation += fmt.Sprintf(l.localize(" Everything was checked, including the copies on all %d nodes.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
+		result.Explanation += l.translate(" Everything was checked, including the copies on all %d nodes.", nodeCount)
 	case unreadable > 0:
-		result.Text += fmt.Sprintf(l.localize(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), unreadable, nodeCount)
+		result.Text += l.translate(" Copies that could not be checked: %d of %d.", unreadable, nodeCount)
 	}
 	if !isSizeKnown {
-		result.Explanation += l.localize(" There may be newer entries; the node did not report the current ledger size.", "可能另有新增记录：节点未告知账本当前的记录数。")
+		result.Explanation += l.translate(" There may be newer entries; the node did not report the current ledger size.")
 	} else if unverifiedCount > 0 {
-		result.Text += fmt.Sprintf(l.localize(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.FormatNumber(unverifiedCount))
+		result.Text += l.translate(" Newer entries, not verified yet: %s.", explain.FormatNumber(unverifiedCount))
 	}
 	return result
 }
@@ -134,7 +132,7 @@ func (l locale) formatEntryRange(size uint64) string {
 	if size < 2 {
 		return ""
 	}
-	return fmt.Sprintf(l.localize(" (numbers 0 to %d)", "（编号 0 至 %d）"), size-1)
+	return l.translate(" (numbers 0 to %d)", size-1)
 }
 
 // verifiedAspects returns the result of each aspect of a verification, or nil if the ledger did not
@@ -143,9 +141,9 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 	if !r.Passed {
 		return nil
 	}
-	historyText := fmt.Sprintf(l.localize("Nodes that have signed this same ledger: %d.", "签署同一账本的节点：%d 个。"), 1+len(r.Cosigned))
+	historyText := l.translate("Nodes that have signed this same ledger: %d.", 1+len(r.Cosigned))
 	if r.Before > 0 { // Before: the number of entries verified earlier
-		historyText += fmt.Sprintf(l.localize(" The ledger still begins with the %s entries verified earlier.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
+		historyText += l.translate(" The ledger still begins with the %s entries verified earlier.", explain.FormatNumber(r.Before))
 	}
 	matchingCopies, tone := 0, "good"
 	for _, n := range r.Nodes {
@@ -157,10 +155,10 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 		tone = "warn"
 	}
 	return []verifiedAspect{
-		{"good", explain.FormatNumber(r.Size) + l.localize(" signatures", " 个签名"), l.localize("Each entry was signed by an authorised institution, with a key that was valid at the time.", "每条记录均由当时有权限的机构以有效密钥签名。")},
-		{"good", explain.FormatNumber(r.Size) + l.localize(" decisions", " 项处理结果"), l.localize("Each decision was recomputed on this machine and follows from the preceding entries.", "在本机重新推算，每项结果均由此前的记录得出。")},
-		{"good", l.localize("One history", "账本唯一"), historyText},
-		{tone, fmt.Sprintf(l.localize("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), matchingCopies, len(r.Nodes)), l.localize("The data stored at these nodes matches the ledger.", "节点实际存储的内容与账本一致。")},
+		{"good", explain.FormatNumber(r.Size) + l.translate(" signatures"), l.translate("Each entry was signed by an authorised institution, with a key that was valid at the time.")},
+		{"good", explain.FormatNumber(r.Size) + l.translate(" decisions"), l.translate("Each decision was recomputed on this machine and follows from the preceding entries.")},
+		{"good", l.translate("One history"), historyText},
+		{tone, l.translate("%d of %d copies", matchingCopies, len(r.Nodes)), l.translate("The data stored at these nodes matches the ledger.")},
 	}
 }
 
@@ -225,7 +223,7 @@ func (h *auditHandlers) lastReport() (*verificationReport, error) {
 	}
 	lastReport, err := loadLastReport(h.resultsDir)
 	if err == nil && lastReport == nil {
-		err = newPageError("尚未进行过核验，请在“核验”中开始", "path: nothing has been verified yet; start on the Verify page")
+		err = newPageError("path: nothing has been verified yet; start on the Verify page")
 	}
 	return lastReport, err
 }
@@ -259,7 +257,7 @@ func (h *auditHandlers) sendEvidence(pc *pageContext) error {
 		return err
 	}
 	name := pc.PathValue("file")
-	if name == "" || !slices.ContainsFunc(report.Problems, func(p problem) bool { return p.Evidence == name }) {
+	if name == "" || !slices.ContainsFunc(report.Problems, func(p auditProblem) bool { return p.Evidence == name }) {
 		return errPageNotFound
 	}
 	data, err := os.ReadFile(filepath.Join(h.resultsDir, name))

@@ -57,7 +57,7 @@ func (c *Console) showWarning(pc *pageContext, values url.Values, formErr error)
 	return pc.render(status, "warning.html", "Warning", "warnings/"+warning.Id, page)
 }
 
-var errNoResult = newPageError("请选择处理结果", "result: no result was selected; choose what was done")
+var errNoResult = newPageError("result: no result was selected; choose what was done")
 
 // answerWarning sends the partner either a final answer or an acknowledgement. The user must
 // acknowledge explicitly, because opening the page does not mean that anyone is handling the warning.

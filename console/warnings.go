@@ -162,4 +162,4 @@ func (c *Console) sendWarning(pc *pageContext) error {
 	return pc.redirect("warnings/" + warning.Id)
 }
 
-var errNoOrder = newPageError("请填写对方系统中的订单号", "order: no order number was entered; use the order number from the partner's system")
+var errNoOrder = newPageError("order: no order number was entered; use the order number from the partner's system")

@@ -1,8 +1,6 @@
 package enrol
 
 import (
-	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"regexp"
@@ -13,6 +11,7 @@ import (
 	"golang.org/x/net/idna"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -30,40 +29,40 @@ const dnsLabelPattern = `[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?`
 
 // checkAddress validates a host:port address that other machines will dial.
 func checkAddress(field, address string) error {
-	if problem := addressProblem(address); problem != "" {
-		return fmt.Errorf("%s: %q is not an address that others can dial: %s; use host:port, such as n6.example:7001", field, address, problem)
+	if flaw := addressProblem(address); flaw != nil {
+		return problem.Errorf("%s: %q is not an address that others can dial: %s; use host:port, such as n6.example:7001", field, address, flaw)
 	}
 	return nil
 }
 
-// addressProblem describes why other machines cannot dial an address. It returns "" if the address
+// addressProblem describes why other machines cannot dial an address. It returns nil if the address
 // is valid.
-func addressProblem(address string) string {
+func addressProblem(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	number, portErr := strconv.ParseUint(port, 10, 16)
 	ip, ipErr := netip.ParseAddr(host)
 	switch {
 	case err != nil || net.JoinHostPort(host, port) != address:
-		return "the format is invalid"
+		return problem.Errorf("the format is invalid")
 	case portErr != nil || number == 0 || port != strconv.FormatUint(number, 10):
-		return "its port is not a number from 1 to 65535"
+		return problem.Errorf("its port is not a number from 1 to 65535")
 	case ipErr == nil && ip.Zone() == "" && !ip.Unmap().IsUnspecified(): // a specific IP address
-		return ""
+		return nil
 	case ipErr == nil || len(host) > maxHostBytes || !dnsNamePattern.MatchString(host):
-		return fmt.Sprintf("its host is neither a specific IP address nor a valid DNS name (letters, digits, hyphens and dots; at most %d bytes)%s", maxHostBytes, punycodeHint(host))
+		return invalidHostError(host)
 	case len(address) > maxAddressBytes:
-		return fmt.Sprintf("it is longer than %d bytes", maxAddressBytes)
+		return problem.Errorf("it is longer than %d bytes", maxAddressBytes)
 	}
-	return ""
+	return nil
 }
 
-// punycodeHint returns an error message suffix that suggests the ASCII form of an internationalized
-// host name. It returns "" for any other host.
-func punycodeHint(host string) string {
+// invalidHostError suggests the ASCII form if the host is an internationalized name.
+func invalidHostError(host string) error {
+	flaw := problem.Errorf("its host is neither a specific IP address nor a valid DNS name (letters, digits, hyphens and dots; at most %d bytes)", maxHostBytes)
 	if name, err := idna.Lookup.ToASCII(host); err == nil && name != strings.ToLower(host) && dnsNamePattern.MatchString(name) {
-		return "; the ASCII form of the host is " + name
+		return problem.Errorf("%w; the ASCII form of the host is %s", flaw, name)
 	}
-	return ""
+	return flaw
 }
 
 func checkAddresses(raft, api, http string) error {
@@ -73,7 +72,7 @@ func checkAddresses(raft, api, http string) error {
 		}
 	}
 	if sameAddress(raft, api) || sameAddress(api, http) || sameAddress(raft, http) {
-		return errors.New("raft, api, http: three different addresses are required; use a separate port for each")
+		return problem.Errorf("raft, api, http: three different addresses are required; use a separate port for each")
 	}
 	return nil
 }
@@ -114,10 +113,10 @@ func verifyAddressesUnused(network *apiv1.NetworkResponse, terms Terms, r Reques
 		for _, used := range []string{n.Raft, n.Api, n.Http} {
 			for field, address := range map[string]string{"raft": r.Raft, "api": r.API, "http": r.HTTP} {
 				if sameAddress(address, used) {
-					return fmt.Errorf("%s: %s is already used by node %s; choose a different address", field, address, n.Name)
+					return problem.Errorf("%s: %s is already used by node %s; choose a different address", field, address, n.Name)
 				}
 				if host := hostOf(address); n.Institution != terms.Institution && host == hostOf(used) && !isLoopback(host) {
-					return fmt.Errorf("%s: host %s is already used by node %s (institution %s); choose a host that only %s uses", field, host, n.Name, n.Institution, terms.Institution)
+					return problem.Errorf("%s: host %s is already used by node %s (institution %s); choose a host that only %s uses", field, host, n.Name, n.Institution, terms.Institution)
 				}
 			}
 		}

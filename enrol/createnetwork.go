@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -51,18 +52,18 @@ var lowercaseNamePattern = regexp.MustCompile(`^` + dnsLabelPattern + `(\.` + dn
 func (o *CreateNetworkOptions) validate() error {
 	switch {
 	case !lowercaseNamePattern.MatchString(o.Name):
-		return fmt.Errorf("name: %q must be lowercase letters, digits and hyphens, separated by dots, such as risk.example", o.Name)
+		return problem.Errorf("name: %q must be lowercase letters, digits and hyphens, separated by dots, such as risk.example", o.Name)
 	case !lowercaseNamePattern.MatchString(o.Institution) || !lowercaseNamePattern.MatchString(o.Node):
-		return errors.New("institution, node: must be lowercase letters, digits and hyphens, such as hub and n1")
+		return problem.Errorf("institution, node: must be lowercase letters, digits and hyphens, such as hub and n1")
 	case o.Threshold < 1 || o.Keys < o.Threshold || o.Keys > risk.MaxSigners:
-		return fmt.Errorf("keys: cannot use %d with a threshold of %d; the threshold must be at least 1, and the number of keys must be between the threshold and %d", o.Keys, o.Threshold, risk.MaxSigners)
+		return problem.Errorf("keys: cannot use %d with a threshold of %d; the threshold must be at least 1, and the number of keys must be between the threshold and %d", o.Keys, o.Threshold, risk.MaxSigners)
 	}
 	if err := checkAddresses(o.Raft, o.API, o.HTTP); err != nil {
 		return err
 	}
 	err := verifyDirAbsent(o.Dir)
 	if _, occupied := errors.AsType[*dirExistsError](err); occupied {
-		return fmt.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
+		return problem.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
 	}
 	return err
 }

@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const (
@@ -114,7 +116,7 @@ func (a *acceptor) recordFailure(ctx context.Context, m *session, err error) {
 		return
 	default:
 		if a.unreported > 0 {
-			err = fmt.Errorf("%w; before it, %d other connections failed in this way", err, a.unreported)
+			err = problem.Errorf("%w; before it, %d other connections failed in this way", err, a.unreported)
 		}
 		a.lastNotice, a.unreported = time.Now(), 0
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -19,7 +21,7 @@ const (
 // verifyDirAbsent returns an error if dir exists, so that a node's keys are never overwritten.
 func verifyDirAbsent(dir string) error {
 	if dir == "" {
-		return errors.New("dir: is missing; specify a directory that does not exist yet")
+		return problem.Errorf("dir: is missing; specify a directory that does not exist yet")
 	}
 	if _, err := os.Lstat(dir); err == nil {
 		return &dirExistsError{dir}
@@ -32,11 +34,16 @@ func verifyDirAbsent(dir string) error {
 // dirExistsError means that the directory exists already.
 type dirExistsError struct{ dir string }
 
-func (e *dirExistsError) Error() string {
+func (e *dirExistsError) Error() string { return e.text().String() }
+
+// Chinese returns the Chinese text of the error.
+func (e *dirExistsError) Chinese() string { return e.text().Chinese() }
+
+func (e *dirExistsError) text() i18n.Text {
 	if _, err := os.Lstat(filepath.Join(e.dir, caKeyFile)); err == nil {
-		return fmt.Sprintf("dir: %s exists and contains a network's CA key; do not delete it, and specify a new directory instead", e.dir)
+		return i18n.Textf("dir: %s exists and contains a network's CA key; do not delete it, and specify a new directory instead", e.dir)
 	}
-	return fmt.Sprintf("dir: %s exists; specify a new directory, or remove this one if its node no longer exists", e.dir)
+	return i18n.Textf("dir: %s exists; specify a new directory, or remove this one if its node no longer exists", e.dir)
 }
 
 // stagedDir is a directory that is being written. It is created under a temporary name next to its
@@ -55,7 +62,7 @@ func newStagedDir(path string) (*stagedDir, error) {
 	}
 	temp, err := os.MkdirTemp(parent, "."+filepath.Base(path)+".joining-*")
 	if err != nil {
-		return nil, fmt.Errorf("dir: %w; specify a location that you can write to", err)
+		return nil, problem.Errorf("dir: %w; specify a location that you can write to", err)
 	}
 	return &stagedDir{finalPath: path, tempPath: temp}, nil
 }

@@ -3,12 +3,11 @@ package enrol
 import (
 	"context"
 	"crypto/rand"
-	"errors"
-	"fmt"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -49,7 +48,7 @@ func (h *Hub) Check(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	if network.Hub != h.Author.Reporter.String() {
-		return "", errors.New("profile: this is not the hub's profile; only the hub can invite nodes")
+		return "", problem.Errorf("profile: this is not the hub's profile; only the hub can invite nodes")
 	}
 	if _, err := h.nodesNamed(network, name); err != nil {
 		return network.Name, err
@@ -69,7 +68,7 @@ func (h *Hub) nodesNamed(network *apiv1.NetworkResponse, name string) ([]*apiv1.
 		}
 	}
 	if len(nodes) > 0 && !h.Replace {
-		return nil, fmt.Errorf("name: the network already has a node %s, at %s; choose another name, or use --replace if that node is lost or did not finish joining", name, nodes[0].Raft)
+		return nil, problem.Errorf("name: the network already has a node %s, at %s; choose another name, or use --replace if that node is lost or did not finish joining", name, nodes[0].Raft)
 	}
 	return nodes, nil
 }
@@ -106,7 +105,7 @@ func (h *Hub) Register(ctx context.Context, terms Terms, r Request) (Membership,
 		// address of another node. After a crash between the removal and the new record, the name
 		// is simply unused.
 		if _, err := h.Author.Do(ctx, &risk.RemoveNode{Node: id}, nil, nil); err != nil {
-			return Membership{}, fmt.Errorf("remove the old node %s: %w", old.Id, err)
+			return Membership{}, problem.Errorf("remove the old node %s: %w", old.Id, err)
 		}
 	}
 	_, _ = rand.Read(membership.Node[:]) // never fails since Go 1.24
@@ -130,12 +129,12 @@ func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
 	}
 	ring, err := apiv1.NewTokensClient(conn).Keyring(ctx, &apiv1.KeyringRequest{})
 	if err != nil {
-		return nil, fmt.Errorf("token keys: %w; check that the node at %s is running, or ask another with --endpoint", err, endpoint)
+		return nil, problem.Errorf("token keys: %w; check that the node at %s is running, or ask another with --endpoint", err, endpoint)
 	}
 	var keys []node.TokenKey
 	for _, k := range ring.Keys {
 		if len(k.Secret) != 32 {
-			return nil, fmt.Errorf("token keys: the key of epoch %d has %d bytes instead of 32; check the token_keys setting of the node at %s", k.Epoch, len(k.Secret), endpoint)
+			return nil, problem.Errorf("token keys: the key of epoch %d has %d bytes instead of 32; check the token_keys setting of the node at %s", k.Epoch, len(k.Secret), endpoint)
 		}
 		keys = append(keys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 	}

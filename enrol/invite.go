@@ -8,12 +8,13 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"net"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -106,7 +107,7 @@ func Open(o Offer) (*Invitation, error) {
 	id := node.Identity{Network: o.Network, Institution: o.Inviter, Role: RoleInviter, Name: o.Name}
 	cert, key, err := o.Authority.Issue(id, []string{host}, now)
 	if err != nil {
-		return nil, fmt.Errorf("ca-key: %w; specify the private key that matches the CA certificate", err)
+		return nil, problem.Errorf("ca-key: %w; specify the private key that matches the CA certificate", err)
 	}
 	// The chain includes the CA, because the joiner knows only its hash.
 	pair, err := tls.X509KeyPair(append(cert, ca...), key)
@@ -128,20 +129,20 @@ func isName(text string) bool {
 	return node.IsName(text) && (unicode.IsLetter(first) || unicode.IsDigit(first)) && utf8.RuneCountInString(text) <= maxNameRunes
 }
 
-const nameFormatHint = "use 1 to 63 characters (letters of any script, digits, dots, dashes, underscores or brackets), starting with a letter or digit"
+var nameFormatHint = i18n.Textf("use 1 to 63 characters (letters of any script, digits, dots, dashes, underscores or brackets), starting with a letter or digit")
 
 func (o *Offer) check() error {
 	switch {
 	case !isName(o.Name):
-		return fmt.Errorf("name: %q is invalid; %s", o.Name, nameFormatHint)
+		return problem.Errorf("name: %q is invalid; %s", o.Name, nameFormatHint)
 	case !isName(o.Institution):
-		return fmt.Errorf("institution: %q is invalid; %s", o.Institution, nameFormatHint)
+		return problem.Errorf("institution: %q is invalid; %s", o.Institution, nameFormatHint)
 	case !isName(o.Inviter):
-		return fmt.Errorf("profile: institution: %q is invalid; set it to the hub's name", o.Inviter)
+		return problem.Errorf("profile: institution: %q is invalid; set it to the hub's name", o.Inviter)
 	case !o.Suffrage.Valid():
-		return errors.New("suffrage: must be voter or nonvoter")
+		return problem.Errorf("suffrage: must be voter or nonvoter")
 	case o.TTL < time.Second || o.TTL > MaxTTL:
-		return fmt.Errorf("ttl: %s is out of range; it must be between 1s and %s", o.TTL, MaxTTL)
+		return problem.Errorf("ttl: %s is out of range; it must be between 1s and %s", o.TTL, MaxTTL)
 	}
 	return checkAddress("advertise", o.Advertise)
 }
@@ -149,7 +150,7 @@ func (o *Offer) check() error {
 func hashCA(text []byte) ([sha256.Size]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return [sha256.Size]byte{}, errors.New("ca: the file is not a PEM certificate; specify the network's CA certificate")
+		return [sha256.Size]byte{}, problem.Errorf("ca: the file is not a PEM certificate; specify the network's CA certificate")
 	}
 	return sha256.Sum256(block.Bytes), nil
 }
@@ -159,8 +160,8 @@ func (i *Invitation) Token() Token { return i.token }
 
 // Reasons why an invitation ended without a new node.
 var (
-	ErrExpired  = errors.New("the invitation has expired, and no node has joined; create a new invitation")
-	ErrAttempts = fmt.Errorf("the invitation has ended after %d failed attempts, and no node has joined; find out who made the attempts, then create a new invitation", maxWrongAttempts)
+	ErrExpired  = problem.Errorf("the invitation has expired, and no node has joined; create a new invitation")
+	ErrAttempts = problem.Errorf("the invitation has ended after %d failed attempts, and no node has joined; find out who made the attempts, then create a new invitation", maxWrongAttempts)
 )
 
 // Joined describes the node that an invitation admitted.
@@ -220,7 +221,7 @@ func (s *session) finish(ctx, invitationCtx context.Context) (*Joined, error) {
 func (s *session) exchangeProofs(ctx context.Context) error {
 	_ = s.conn.SetDeadline(time.Now().Add(proofTimeout))
 	if err := s.conn.HandshakeContext(ctx); err != nil {
-		return fmt.Errorf("not a joining node, because the TLS handshake failed: %w", err)
+		return problem.Errorf("not a joining node, because the TLS handshake failed: %w", err)
 	}
 	var h hello
 	err := receive(s.conn, &h)
@@ -233,7 +234,7 @@ func (s *session) exchangeProofs(ctx context.Context) error {
 		return err
 	}
 	if !ok {
-		return s.sendError(errors.New("token: this token belongs to another invitation; use the token printed for the current invitation"))
+		return s.sendError(problem.Errorf("token: this token belongs to another invitation; use the token printed for the current invitation"))
 	}
 	ownProof, err := newProof(s.conn, s.token.Secret, sideInviter)
 	if err != nil {
@@ -260,13 +261,13 @@ func (s *session) readRequest() error {
 	}
 	csr, err := x509.ParseCertificateRequest(r.CSR)
 	if err != nil || csr.CheckSignature() != nil {
-		return errors.New("csr: the certificate request is malformed or has an invalid signature")
+		return problem.Errorf("csr: the certificate request is malformed or has an invalid signature")
 	}
 	if csr.Subject.CommonName != s.offer.Name || len(csr.URIs)+len(csr.DNSNames)+len(csr.IPAddresses)+len(csr.EmailAddresses) > 0 {
-		return fmt.Errorf("csr: the certificate request must contain only the invited name, %q", s.offer.Name)
+		return problem.Errorf("csr: the certificate request must contain only the invited name, %q", s.offer.Name)
 	}
 	if len(r.LogKey) != ed25519.PublicKeySize || !ed25519.Verify(r.LogKey, logKeyProofText(r.CSR), r.LogSignature) {
-		return errors.New("log_key: the request is not signed with this key; send the node's Ed25519 key")
+		return problem.Errorf("log_key: the request is not signed with this key; send the node's Ed25519 key")
 	}
 	s.keyToCertify = csr.PublicKey
 	s.joinRequest = Request{From: s.address, LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(r.LogKey)},
@@ -291,10 +292,10 @@ func (s *session) approve(ctx context.Context) error {
 	}
 	s.setTimeout(messageTimeout)
 	if err := send(s.conn, &statusMessage{Word: statusApproved}); err != nil {
-		return fmt.Errorf("the joiner has disconnected: %w", err)
+		return problem.Errorf("the joiner has disconnected: %w", err)
 	}
 	if err := expectStatus(s.conn, statusReady); err != nil {
-		return fmt.Errorf("the joiner has disconnected: %w", err)
+		return problem.Errorf("the joiner has disconnected: %w", err)
 	}
 	return nil
 }
@@ -315,7 +316,7 @@ func (s *session) admit(ctx context.Context) (*Joined, error) {
 	// A crash here loses only the unsent certificate.
 	member, err := s.offer.Registrar.Register(registerCtx, s.offer.Terms, s.joinRequest)
 	if err != nil {
-		return nil, s.sendError(fmt.Errorf("register %s: %w", s.offer.Name, err))
+		return nil, s.sendError(problem.Errorf("register %s: %w", s.offer.Name, err))
 	}
 	// A crash here leaves the node registered but without a certificate. Inviting it again with Hub.Replace removes
 	// the stale record.

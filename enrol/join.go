@@ -17,6 +17,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -68,7 +69,7 @@ func Join(ctx context.Context, o JoinOptions) (*JoinedNode, error) {
 	j := &joiner{options: o, keys: keys, conn: conn}
 	joined, err := j.run()
 	if ctx.Err() != nil && err != nil {
-		return nil, fmt.Errorf("join: interrupted: %w", context.Cause(ctx))
+		return nil, problem.Errorf("join: interrupted: %w", context.Cause(ctx))
 	}
 	return joined, err
 }
@@ -78,7 +79,7 @@ func (o *JoinOptions) check() error {
 		return err
 	}
 	if late := time.Since(o.Token.Expires); late > 0 {
-		return fmt.Errorf("token: expired %s ago; ask the hub's operator for a new invitation, and check the clock of this machine", late.Round(time.Second))
+		return problem.Errorf("token: expired %s ago; ask the hub's operator for a new invitation, and check the clock of this machine", late.Round(time.Second))
 	}
 	return verifyDirAbsent(o.Dir)
 }
@@ -98,15 +99,15 @@ func (o *JoinOptions) connect(ctx context.Context) (*tls.Conn, error) {
 	defer cancel()
 	raw, err := dial(ctx, o.Token.Address)
 	if err != nil {
-		return nil, fmt.Errorf("token: cannot connect to %s (%w); the invitation was used, has ended or is unreachable. Ask the hub's operator to check that it is still open, or to create a new one", o.Token.Address, err)
+		return nil, problem.Errorf("token: cannot connect to %s (%w); the invitation was used, has ended or is unreachable. Ask the hub's operator to check that it is still open, or to create a new one", o.Token.Address, err)
 	}
 	conn := tls.Client(raw, inviterTLS(o.Token.CA))
 	err = conn.HandshakeContext(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return nil, errors.Join(fmt.Errorf("token: %s did not answer within %s; it may be busy with other connections. Try again; if that does not help, ask the hub's operator to check who else is connecting", o.Token.Address, messageTimeout), conn.Close())
+		return nil, errors.Join(problem.Errorf("token: %s did not answer within %s; it may be busy with other connections. Try again; if that does not help, ask the hub's operator to check who else is connecting", o.Token.Address, messageTimeout), conn.Close())
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("token: %s could not be verified as the inviter: %w; ask the hub's operator for a new invitation", o.Token.Address, err), conn.Close())
+		return nil, errors.Join(problem.Errorf("token: %s could not be verified as the inviter: %w; ask the hub's operator for a new invitation", o.Token.Address, err), conn.Close())
 	}
 	return conn, nil
 }
@@ -117,14 +118,14 @@ func inviterTLS(ca [sha256.Size]byte) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, NextProtos: []string{reporterProtocol}, VerifyConnection: func(state tls.ConnectionState) error {
 		chain := state.PeerCertificates
 		if len(chain) != 2 || sha256.Sum256(chain[1].Raw) != ca {
-			return errors.New("its CA does not match the token")
+			return problem.Errorf("its CA does not match the token")
 		}
 		if err := verifyChain(chain[0], chain[1], x509.ExtKeyUsageServerAuth); err != nil {
 			return err
 		}
 		id, err := node.IdentityOf(chain[0])
 		if err == nil && id.Role != RoleInviter {
-			err = fmt.Errorf("its certificate has the role %q instead of the inviter role", id.Role)
+			err = problem.Errorf("its certificate has the role %q instead of the inviter role", id.Role)
 		}
 		return err
 	}}
@@ -186,13 +187,13 @@ func (j *joiner) run() (*JoinedNode, error) {
 	}
 	var a admission
 	if err := receiveOrError(j.conn, &a); err != nil {
-		return nil, fmt.Errorf("%w; this node may already be registered, so ask the hub's operator to invite it again with --replace", err)
+		return nil, problem.Errorf("%w; this node may already be registered, so ask the hub's operator to invite it again with --replace", err)
 	}
 	// A crash here leaves the node registered, and leaves a temporary directory with unused keys next to options.Dir.
 	// The node must then be invited again.
 	joined, err := j.completeDirectory(dir, &a)
 	if err != nil {
-		return nil, fmt.Errorf("%w; fix this, then ask the hub's operator to invite this node again with --replace", err)
+		return nil, problem.Errorf("%w; fix this, then ask the hub's operator to invite this node again with --replace", err)
 	}
 	// The node has now joined. After a crash here, the hub's operator merely sees no confirmation.
 	_ = send(j.conn, &statusMessage{Word: statusWritten})
@@ -219,14 +220,14 @@ func (j *joiner) exchangeProofs() error {
 	}
 	suffrage, suffrageErr := risk.ParseSuffrage(w.Suffrage)
 	if !ok || suffrageErr != nil || !isName(w.Name) || !isName(w.Institution) {
-		return errors.New("token: the inviter does not know this token's secret, or sent invalid terms; ask the hub's operator for a new invitation")
+		return problem.Errorf("token: the inviter does not know this token's secret, or sent invalid terms; ask the hub's operator for a new invitation")
 	}
 	j.terms, j.network = Terms{Name: w.Name, Institution: w.Institution, Suffrage: suffrage}, w.Network
 	return nil
 }
 
 func connectionError(err error) error {
-	return fmt.Errorf("join: the exchange with the inviter failed: %w; try again, or ask for a new invitation if this one has ended", err)
+	return problem.Errorf("join: the exchange with the inviter failed: %w; try again, or ask for a new invitation if this one has ended", err)
 }
 
 // requestAdmission sends the request, and waits for the operator's approval.
@@ -294,7 +295,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 		return errors.New("the inviter did not send valid PEM certificates")
 	}
 	if sha256.Sum256(caBlock.Bytes) != j.options.Token.CA {
-		return errors.New("the CA does not match the token")
+		return problem.Errorf("the CA does not match the token")
 	}
 	ca, err := x509.ParseCertificate(caBlock.Bytes)
 	if err != nil {

@@ -6,10 +6,10 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
-	"errors"
-	"fmt"
 	"strings"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Token lets one node join, within a short time. The hub's operator gives it to the operator of the new node, over a
@@ -53,7 +53,7 @@ func (t Token) String() string {
 func ParseToken(text string) (Token, error) {
 	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	if !ok {
-		return Token{}, fmt.Errorf("token: does not begin with %s; paste the whole line that `risknet node invite` printed", tokenPrefix)
+		return Token{}, problem.Errorf("token: does not begin with %s; paste the whole line that `risknet node invite` printed", tokenPrefix)
 	}
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
 	if err != nil || len(raw) <= tokenFixed+tokenCheck || len(raw) > tokenFixed+maxAddressBytes+tokenCheck {
@@ -71,4 +71,4 @@ func ParseToken(text string) (Token, error) {
 	return t, nil
 }
 
-var errDamaged = errors.New("token: is cut short or altered; paste the whole line that `risknet node invite` printed")
+var errDamaged = problem.Errorf("token: is cut short or altered; paste the whole line that `risknet node invite` printed")

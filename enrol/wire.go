@@ -7,9 +7,10 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // The join protocol runs between the new node (joiner) and the operator who invited it (inviter).
@@ -104,7 +105,7 @@ func send(w io.Writer, message any) error {
 }
 
 // errProtocol is the error for an invalid message. It is not used for connection errors.
-var errProtocol = errors.New("message: the message does not follow the join protocol; use the same version of risknet on both sides")
+var errProtocol = problem.Errorf("message: the message does not follow the join protocol; use the same version of risknet on both sides")
 
 // receive reads one message and rejects unknown fields.
 func receive(r io.Reader, into any) error {
@@ -114,7 +115,7 @@ func receive(r io.Reader, into any) error {
 	}
 	size := binary.BigEndian.Uint32(length[:])
 	if size > maxMessage {
-		return fmt.Errorf("%w (declared length is %d bytes; the limit is %d)", errProtocol, size, maxMessage)
+		return problem.Errorf("%w (declared length is %d bytes; the limit is %d)", errProtocol, size, maxMessage)
 	}
 	text := make([]byte, size)
 	if _, err := io.ReadFull(r, text); err != nil {
@@ -135,7 +136,7 @@ func receiveOrError(r io.Reader, into interface{ errorText() string }) error {
 		return err
 	}
 	if text := into.errorText(); text != "" {
-		return fmt.Errorf("the other side answered: %q", text)
+		return problem.Errorf("the other side answered: %q", text)
 	}
 	return nil
 }

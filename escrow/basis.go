@@ -3,7 +3,7 @@ package escrow
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -110,18 +110,13 @@ func (l *Listings) ValidateForEscrow() error {
 	case l.isEnoughForEscrow(weight):
 		return nil
 	case l.AreSuspended():
-		return bilingual.Errorf("清算机构已暂停该商户的名单记录；记录恢复后方可启动资金监管",
-			"merchant: the hub has suspended one of this merchant's listings; an escrow can start when that listing is in force again")
+		return problem.Errorf("merchant: the hub has suspended one of this merchant's listings; an escrow can start when that listing is in force again")
 	case weight.Origins == 0:
-		return bilingual.Errorf("该商户没有风险类型为 09、13 或 14 的有效报送；资金监管需要两个独立来源或有权机关的报送，请核对商户号",
-			"merchant: no report in force advises action against this merchant for risk type 09, 13 or 14; an escrow needs two independent origins or an authority; check the merchant number")
+		return problem.Errorf("merchant: no report in force advises action against this merchant for risk type 09, 13 or 14; an escrow needs two independent origins or an authority; check the merchant number")
 	case weight.Origins == 1 && !weight.Authority:
-		return bilingual.Errorf("仅有一个来源报送该商户（风险类型 09、13 或 14）；资金监管还需要第二个独立来源或有权机关的报送",
-			"merchant: only one origin reports this merchant with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
+		return problem.Errorf("merchant: only one origin reports this merchant with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
 	case l.IsProtected && !weight.Authority:
-		return bilingual.Errorf("该商户受清算机构保护，只有有权机关的报送才能启动资金监管",
-			"merchant: the hub protects this merchant against members' reports; an escrow needs a report from an authority")
+		return problem.Errorf("merchant: the hub protects this merchant against members' reports; an escrow needs a report from an authority")
 	}
-	return bilingual.Errorf("现有报送的权重不足（置信度 %d/1000），或仅有名称；资金监管需要更可靠的报送或有权机关的报送",
-		"merchant: the reports are too weak (confidence %d of 1000), or identify the merchant only by name; an escrow needs a stronger report or a report from an authority", weight.Confidence)
+	return problem.Errorf("merchant: the reports are too weak (confidence %d of 1000), or identify the merchant only by name; an escrow needs a stronger report or a report from an authority", weight.Confidence)
 }

@@ -1,7 +1,7 @@
 package escrow
 
 import (
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -24,11 +24,11 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 		return o.admitRefund(e)
 	case Remove:
 		if o.State != Withheld || o.Open != o.Amount || o.eventCount >= maxOrderEvents {
-			return false, bilingual.Errorf("订单 %s 已有后续记录，不能删除", "orders: %s cannot be removed, because it has changed since it was added", o.Order)
+			return false, problem.WrongState.Errorf("orders: %s cannot be removed, because it has changed since it was added", o.Order)
 		}
 		return true, nil
 	}
-	return false, bilingual.Errorf("没有 %q 这种操作", "change: unknown change %q", e.What)
+	return false, problem.Errorf("change: unknown change %q", e.What)
 }
 
 // admitRelease validates an event that moves an order from the state Withheld to nextState. The event
@@ -48,9 +48,9 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 	case o.State != requiredState:
 		return false, o.wrongStateError()
 	case o.Hold != "":
-		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is blocked by hold %s; do not move the money until that hold ends (risknet hold list)", o.Order, o.Hold)
+		return false, problem.WrongState.Errorf("orders: %s is blocked by hold %s; do not move the money until that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
-		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; transfer exactly the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
+		return false, problem.Errorf("amount: order %s has %s open, not %s; transfer exactly the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	}
 	e.Amount = o.Open
 	return true, nil
@@ -67,14 +67,13 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:
 		return false, nil
 	case earlier != nil:
-		return false, bilingual.Errorf("订单 %s 已登记编号为 %q 的退款 %s；另一笔退款请使用其自己的编号",
-			"reference: order %s already has a refund %q for %s; use a different reference for each refund", o.Order, e.Reference, o.formatAmount(earlier.Amount))
+		return false, problem.Errorf("reference: order %s already has a refund %q for %s; use a different reference for each refund", o.Order, e.Reference, o.formatAmount(earlier.Amount))
 	case o.Open == 0 && o.State != Refunded:
 		return false, o.wrongStateError()
 	case e.Amount > refundable:
-		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, not %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
+		return false, problem.Errorf("amount: order %s has only %s open, not %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	case e.Amount != 0 && e.Amount < refundable && o.eventCount >= maxOrderEvents:
-		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has reached the limit of %d records; a further refund must cover the whole remaining amount", o.Order, maxOrderEvents)
+		return false, problem.Errorf("amount: order %s has reached the limit of %d records; a further refund must cover the whole remaining amount", o.Order, maxOrderEvents)
 	}
 	if e.Amount == 0 {
 		e.Amount = refundable
@@ -88,16 +87,15 @@ func (o *Order) formatAmount(minor int64) string { return partner.Amount(minor, 
 func (o *Order) wrongStateError() error {
 	switch o.State {
 	case Withheld:
-		return bilingual.Errorf("订单 %s 仍在监管中：付款人机构或承运方尚未确认送达，也无人作出决定；请勿划转资金",
-			"orders: %s is still kept in escrow, because neither the buyer's institution nor the carrier has confirmed delivery, and no manual decision was made; do not move the money", o.Order)
+		return problem.WrongState.Errorf("orders: %s is still kept in escrow, because neither the buyer's institution nor the carrier has confirmed delivery, and no manual decision was made; do not move the money", o.Order)
 	case Due:
-		return bilingual.Errorf("订单 %s 应结算给商户；结算后请用 risknet escrow paid 登记", "orders: %s is due to the merchant; pay it out (risknet escrow paid)", o.Order)
+		return problem.WrongState.Errorf("orders: %s is due to the merchant; pay it out (risknet escrow paid)", o.Order)
 	case ToReturn:
-		return bilingual.Errorf("已决定将订单 %s 退回付款人；退回后请用 risknet escrow returned 登记", "orders: %s must go back to the buyer after a manual decision; return the money (risknet escrow returned)", o.Order)
+		return problem.WrongState.Errorf("orders: %s must go back to the buyer after a manual decision; return the money (risknet escrow returned)", o.Order)
 	case PaidOut:
-		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.PaidOut))
+		return problem.WrongState.Errorf("orders: %s was paid out to the merchant (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.PaidOut))
 	case Returned:
-		return bilingual.Errorf("订单 %s 已退回付款人（%s），监管中已无其资金", "orders: %s was returned to the buyer (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.Returned))
+		return problem.WrongState.Errorf("orders: %s was returned to the buyer (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.Returned))
 	}
-	return bilingual.Errorf("订单 %s 已退款，监管中已无其资金", "orders: %s was refunded, so none of its money is left in the escrow", o.Order)
+	return problem.WrongState.Errorf("orders: %s was refunded, so none of its money is left in the escrow", o.Order)
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // State is the state of an escrow, excluding its purchase orders. Times are Unix milliseconds.
@@ -161,7 +161,7 @@ func ExpiresSoon(v *apiv1.Escrow, now int64) bool {
 // ValidateNotEnded returns an error if the escrow has ended.
 func (s *State) ValidateNotEnded() error {
 	if s.End != nil {
-		return bilingual.Errorf("该资金监管已于 %s 结束；请照常结算该商户的资金", "id: the escrow ended at %s; settle the merchant's money as usual", formatTime(s.End.AtMs))
+		return problem.WrongState.Errorf("id: the escrow ended at %s; settle the merchant's money as usual", formatTime(s.End.AtMs))
 	}
 	return nil
 }
@@ -169,9 +169,8 @@ func (s *State) ValidateNotEnded() error {
 // ValidateTakesOrders checks that the escrow accepts new orders. A suspended or ended one does not.
 func (s *State) ValidateTakesOrders() error {
 	if s.SuspendedUntil != 0 {
-		return bilingual.Errorf("该商户的名单记录目前不足以支持资金监管，监管已暂停，不接收新订单；新订单请照常结算",
-			"id: the escrow accepts no new orders, because it is suspended "+
-				"until the merchant's listings permit it again; settle new orders as usual")
+		return problem.WrongState.Errorf("id: the escrow accepts no new orders, because it is suspended " +
+			"until the merchant's listings permit it again; settle new orders as usual")
 	}
 	return s.ValidateNotEnded()
 }
@@ -182,8 +181,7 @@ func (s *State) ValidateTakesOrders() error {
 func (s *State) ValidateDecision(now, expiresAt int64) error {
 	earliest := min(s.firstDecisionDue(expiresAt), s.DecideBy) - DecisionReminderLead.Milliseconds()
 	if s.End == nil && now < earliest {
-		return bilingual.Errorf("%s 起方可作出决定；在此之前，订单须经付款人机构或承运方确认送达后才能结算。如需提前结束整个资金监管，请用 risknet escrow end",
-			"id: a manual decision is not allowed before %s; until then, an order is paid out when the buyer's institution or the carrier confirms delivery. To end the whole escrow, use risknet escrow end", formatTime(earliest))
+		return problem.WrongState.Errorf("id: a manual decision is not allowed before %s; until then, an order is paid out when the buyer's institution or the carrier confirms delivery. To end the whole escrow, use risknet escrow end", formatTime(earliest))
 	}
 	return s.ValidateNotEnded()
 }
@@ -191,7 +189,7 @@ func (s *State) ValidateDecision(now, expiresAt int64) error {
 // ValidateUntil checks that a decision may be postponed until the given time.
 func ValidateUntil(until, now int64) error {
 	if until <= now+DecisionReminderLead.Milliseconds() || until > now+(MaxPostponement+day).Milliseconds() { // one extra day, because a date means the end of that day
-		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: the next decision date must be more than %d and at most %d days ahead", int(DecisionReminderLead/day), int(MaxPostponement/day))
+		return problem.Errorf("until: the next decision date must be more than %d and at most %d days ahead", int(DecisionReminderLead/day), int(MaxPostponement/day))
 	}
 	return nil
 }

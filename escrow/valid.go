@@ -4,7 +4,7 @@ import (
 	"unicode/utf8"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -12,7 +12,7 @@ import (
 // ValidateText checks the length and encoding of a free-text field.
 func ValidateText(field, text string) error {
 	if len(text) > partner.MaxNoteBytes || !utf8.ValidString(text) {
-		return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）", "%s: has %d bytes; at most %d are allowed, in UTF-8", field, len(text), partner.MaxNoteBytes)
+		return problem.Errorf("%s: has %d bytes; at most %d are allowed, in UTF-8", field, len(text), partner.MaxNoteBytes)
 	}
 	return nil
 }
@@ -24,12 +24,11 @@ func ValidateNewOrder(o *apiv1.NewEscrowOrder) error {
 	}
 	switch {
 	case o.PaidBy == "":
-		return bilingual.Errorf("请填写订单 %s 由哪家机构的客户付款；该机构没有节点的，请填写 other",
-			"paid_by: is missing for order %s; specify the buyer's institution, or \"other\" if that institution has no node", o.Order)
+		return problem.Errorf("paid_by: is missing for order %s; specify the buyer's institution, or \"other\" if that institution has no node", o.Order)
 	case !risk.Currencies.Has(o.Currency):
-		return bilingual.Errorf("订单 %s 的币种 %.20q 不是 ISO 4217 币种代码，例如 CNY", "currency: order %s has the invalid currency %.20q; use an ISO 4217 code, such as CNY", o.Order, o.Currency)
+		return problem.Errorf("currency: order %s has the invalid currency %.20q; use an ISO 4217 code, such as CNY", o.Order, o.Currency)
 	case o.Amount <= 0 || o.Amount > MaxAmount:
-		return bilingual.Errorf("订单 %s 的金额为 %s，须大于 0 且不超过 %s", "amount: order %s is for %s; the amount must be more than 0 and at most %s",
+		return problem.Errorf("amount: order %s is for %s; the amount must be more than 0 and at most %s",
 			o.Order, partner.Amount(o.Amount, o.Currency), partner.Amount(MaxAmount, o.Currency))
 	}
 	return nil
@@ -41,18 +40,17 @@ func ValidateChange(req *apiv1.ChangeEscrowOrdersRequest) error {
 	isPayment := req.Change == PaidOut || req.Change == Returned
 	switch {
 	case !isPayment && req.Change != Delivered && req.Change != Refunded && req.Change != Remove:
-		return bilingual.Errorf("没有 %.40q 这种操作", "change: %.40q must be delivered, refunded, paid_out, returned or remove", req.Change)
+		return problem.Errorf("change: %.40q must be delivered, refunded, paid_out, returned or remove", req.Change)
 	case req.Amount < 0 || req.Amount > 0 && (len(req.Orders) != 1 || !isPayment && req.Change != Refunded):
-		return bilingual.Errorf("金额须大于 0，且仅用于单笔订单的退款、结算或退回", "amount: must be more than 0, and applies only to a refund, payout or return of a single order")
+		return problem.Errorf("amount: must be more than 0, and applies only to a refund, payout or return of a single order")
 	case req.Change == Delivered && req.Reference == "":
-		return bilingual.Errorf("请填写承运方的签收凭证编号；商户自己的说法不能作为依据",
-			"reference: is missing; specify the carrier's delivery reference, because the merchant's own claim is not proof of delivery")
+		return problem.Errorf("reference: is missing; specify the carrier's delivery reference, because the merchant's own claim is not proof of delivery")
 	case req.Change == Refunded && req.Amount != 0 && req.Reference == "":
-		return bilingual.Errorf("部分退款请填写退款单号，以免重复计算", "reference: is missing; a partial refund needs a refund number so that it is not counted twice")
+		return problem.Errorf("reference: is missing; a partial refund needs a refund number so that it is not counted twice")
 	case req.Change == Remove && req.Reference == "":
-		return bilingual.Errorf("请填写删除订单的原因", "reason: is missing; explain why you are removing the order")
+		return problem.Errorf("reason: is missing; explain why you are removing the order")
 	case isPayment && req.Reference != "":
-		return bilingual.Errorf("登记结算或退回时无需填写编号", "reference: a reference is not allowed with %s; omit it", req.Change)
+		return problem.Errorf("reference: a reference is not allowed with %s; omit it", req.Change)
 	}
 	return ValidateText("reference", req.Reference)
 }

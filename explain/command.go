@@ -3,15 +3,14 @@ package explain
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 // Node reads the current state of the network. [client.Client] implements it.
@@ -45,26 +44,8 @@ type Effect struct {
 	Trial string
 }
 
-func (effect *Effect) addEffect(english, chinese string, args ...any) {
-	effect.Does = append(effect.Does, Textf(english, chinese, args...))
-}
-
-// overrideHintPattern matches the part of an error message that suggests flags to override the
-// error.
-var overrideHintPattern = regexp.MustCompile(`[,;] or say --(anyway|without \S+( --without \S+)*)`)
-
-// addWarning adds err as a warning, unless err is nil. The error is not translated, so the Chinese
-// warning prefixes it with chineseSummary.
-func (effect *Effect) addWarning(chineseSummary string, err error) {
-	if err == nil {
-		return
-	}
-	text := err.Error()
-	if _, rest, ok := strings.Cut(text, ": "); ok { // drop the "flag: " prefix, which does not apply to a draft
-		text = rest
-	}
-	text = overrideHintPattern.ReplaceAllString(text, "")
-	effect.Warnings = append(effect.Warnings, Textf("%s", chineseSummary+"：%s", text))
+func (effect *Effect) addEffect(english string, args ...any) {
+	effect.Does = append(effect.Does, i18n.Textf(english, args...))
 }
 
 // Explainer describes what commands would do to the network in its current state.
@@ -138,7 +119,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Ef
 func (e *Explainer) VerifyExpectedSubjects() error {
 	for _, s := range e.subjects {
 		if !s.isFound {
-			return fmt.Errorf("subject: the draft is not about %s; do not sign it; check with its author", s.Text)
+			return problem.Errorf("subject: the draft is not about %s; do not sign it; check with its author", s.Text)
 		}
 	}
 	return nil
@@ -149,15 +130,15 @@ func (e *Explainer) VerifyExpectedSubjects() error {
 func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk.Token) Text {
 	description := kindText(kind)
 	if scope != (risk.Scope{}) {
-		description = Textf("%s in scope %s", "%s（范围 %s）", description, scope)
+		description = i18n.Textf("%s in scope %s", description, scope)
 	}
 	for _, s := range e.subjects {
 		if s.Asked.Kind == kind && s.Asked.Scope == scope && s.Asked.Token == token {
 			s.isFound = true
-			return Textf("%s, which is %s", "%s（即 %s）", description, s.Text)
+			return i18n.Textf("%s, which is %s", description, s.Text)
 		}
 	}
-	return Textf("%s with token %x (see --subject)", "%s（令牌 %x，请向起草人核对具体标识）", description, token[:])
+	return i18n.Textf("%s with token %x (see --subject)", description, token[:])
 }
 
 // Command explains a command. It returns an error if it cannot explain every part, because nobody
@@ -187,21 +168,21 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 		explainImportMarks(&effect, p)
 		err = e.explainItems(ctx, &effect, command.Items, bodies)
 	default:
-		err = fmt.Errorf("has a %s command, which is never signed as a draft; do not sign it", effect.Kind)
+		err = problem.Errorf("has a %s command, which is never signed as a draft; do not sign it", effect.Kind)
 	}
 	return effect, err
 }
 
 // Kind describes the purpose of a kind of command.
 func Kind(kind risk.CommandKind) Text {
-	return Textf("%[1]s", "%[2]s", kind.Description(), kind.DescriptionInChinese())
+	return pairText(kind.Description(), kind.DescriptionInChinese())
 }
 
 // NameInstitution returns the name and reporting id of an institution. The reporting id is the pseudonym under
 // which the institution reports. If the name is unknown, NameInstitution returns only the id.
 func (e *Explainer) NameInstitution(reporter risk.ID) Text {
 	if reporter.String() == e.network.Hub {
-		return Textf("the hub", "清算机构")
+		return i18n.Textf("the hub")
 	}
 	if institution := e.institution(reporter); institution != nil {
 		return InstitutionText(client.InstitutionName(e.openings, institution), institution.Reporter)
@@ -220,30 +201,30 @@ func (e *Explainer) institution(reporter risk.ID) *apiv1.Institution {
 // InstitutionText formats an institution's name and reporting id. The name may be empty.
 func InstitutionText(name, reporter string) Text {
 	if name == "" {
-		return Textf("institution %s", "机构 %s", reporter)
+		return i18n.Textf("institution %s", reporter)
 	}
-	return Textf("%s (%s)", "%s（%s）", name, reporter)
+	return i18n.Textf("%s (%s)", name, reporter)
 }
 
 func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.AddKey:
-		effect.addEffect("adds key %s to %s: the key's holder can sign for that institution", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
+		effect.addEffect("adds key %s to %s: the key's holder can sign for that institution", p.Key.ID(), e.NameInstitution(p.Reporter))
 	case *risk.RetireKey:
-		end := Textf("at once", "立即")
+		end := i18n.Textf("at once")
 		if p.At != 0 {
-			end = Textf("at %s", "于 %s ", formatUTC(p.At))
+			end = i18n.Textf("at %s", formatUTC(p.At))
 		}
-		effect.addEffect("retires key %s of %s %s: later signatures with this key are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
+		effect.addEffect("retires key %s of %s %s: later signatures with this key are refused", p.Key, e.NameInstitution(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
-		effect.addEffect("gives the hub %d new keys and retires its %d current keys, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
+		effect.addEffect("gives the hub %d new keys and retires its %d current keys, with the consent of %d nodes", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
-			effect.addEffect("new key %s", "新密钥 %s", key.ID())
+			effect.addEffect("new key %s", key.ID())
 		}
 	case *risk.Admit:
-		effect.addEffect("admits %s as %s, live immediately, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
+		effect.addEffect("admits %s as %s, live immediately, with the reporting id %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
-			effect.addEffect("key %s signs for this institution", "由密钥 %s 代表该机构签名", key.ID())
+			effect.addEffect("key %s signs for this institution", key.ID())
 		}
 	case *risk.ChangeStage:
 		e.explainInstitutionStage(effect, p)
@@ -255,38 +236,37 @@ func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 func (e *Explainer) admittedName(p *risk.Admit) Text {
 	for _, o := range e.openings {
 		if o.Reporter == p.Reporter && risk.CommitInstitution(o.Salt, o.Reporter, o.Name) == p.Commitment {
-			return Textf("%s", " %s ", o.Name)
+			return i18n.Textf("{command}%s", o.Name)
 		}
 	}
-	return Textf("an institution that is not in this profile's openings.txt", "一家机构（本机 openings.txt 中没有其名称）")
+	return i18n.Textf("an institution that is not in this profile's openings.txt")
 }
 
 func (e *Explainer) explainInstitutionStage(effect *Effect, p *risk.ChangeStage) {
-	stage := Textf("its current stage", "当前阶段")
+	stage := i18n.Textf("its current stage")
 	if institution := e.institution(p.Reporter); institution != nil {
-		stage = Textf("%s", "“%s”", Keyword(institution.Stage))
+		stage = i18n.Textf("{command other}%s", Keyword(institution.Stage))
 	}
-	effect.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Keyword(p.To.String()))
+	effect.addEffect("moves %s from %s to %s", e.NameInstitution(p.Reporter), stage, Keyword(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
-		effect.addEffect("its reports take effect, and its systems act on the results of checks", "其报送开始生效，其系统可依据应答处置交易")
+		effect.addEffect("its reports take effect, and its systems act on the results of checks")
 	case risk.StageSuspended:
-		effect.addEffect("it can no longer submit anything; with protocol 4 or later, the suspension can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
+		effect.addEffect("it can no longer submit anything; with protocol 4 or later, the suspension can be undone within a day")
 		effect.addEffect(
-			"it can read listings at other nodes until you revoke its certificates and remove its nodes",
-			"吊销其证书并移除其节点之前，该机构仍可通过其他机构的节点读取名单")
+			"it can read listings at other nodes until you revoke its certificates and remove its nodes")
 	case risk.StageExited:
-		effect.addEffect("an institution that has left cannot come back", "退出后不能恢复")
+		effect.addEffect("an institution that has left cannot come back")
 	}
 	if p.Purposes != 0 {
-		effect.addEffect("it may use shared data for %[1]s", "允许的数据用途：%[2]s", p.Purposes, purposeList(p.Purposes))
+		effect.addEffect("it may use shared data for %s", i18n.Pair("%[1]s", "%[2]s", p.Purposes, purposeList(p.Purposes)))
 	}
 	if p.Comment != "" {
-		effect.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
+		effect.addEffect("comment for the ledger: %q", p.Comment)
 	}
 }
 
 // formatUTC formats Unix milliseconds as a time in UTC. It returns "" for zero.
 func formatUTC(millis int64) string { return apiv1.FormatMillis(millis) }
 
-func kindText(kind risk.Kind) Text { return Textf("%[1]s", "%[2]s", kind, rules.KindInChinese(kind)) }
+func kindText(kind risk.Kind) Text { return i18n.Textf("%s", kind) }

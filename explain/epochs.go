@@ -3,13 +3,14 @@ package explain
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -29,17 +30,18 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 			withOtherKey = append(withOtherKey, n.Name)
 		}
 	}
-	var reasons []string
+	var reasons []Text
 	if len(withOtherKey) > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s would stop, because its key of epoch %d differs from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
+		reasons = append(reasons, i18n.Textf("%s would stop, because its key of epoch %d differs from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
 	}
 	if len(withoutKey) > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s would stop, because it lacks the key of epoch %d", strings.Join(withoutKey, ", "), epoch))
+		reasons = append(reasons, i18n.Textf("%s would stop, because it lacks the key of epoch %d", strings.Join(withoutKey, ", "), epoch))
 	}
 	if len(reasons) == 0 {
 		return nil
 	}
-	return fmt.Errorf("token-keys: %s; copy the key to each of these nodes, restart them, and then open the epoch", strings.Join(reasons, "; "))
+	harm := i18n.Textf("%s; copy the key to each of these nodes, restart them, and then open the epoch", joinClauses(reasons))
+	return &harmError{problem.Errorf("{harm}token-keys: %s", harm), harm}
 }
 
 // EpochCommitment returns the hash (commitment) of a node's token key for an epoch. It returns false
@@ -71,7 +73,7 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 	if err != nil {
 		return err
 	}
-	var stoppingNodes []string
+	var stoppingNodes i18n.List
 	voterCounts := map[bool]int{} // voter counts, keyed by whether they support the version
 	for _, n := range nodes {
 		if n.Role == "leader" || n.Role == "voter" {
@@ -80,18 +82,20 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 		switch maxProtocol := max(n.AppliesProtocol, firstReleaseProtocol); {
 		case version <= firstReleaseProtocol:
 		case n.Role == "down":
-			stoppingNodes = append(stoppingNodes, n.Name+" (down, version unknown)")
+			stoppingNodes = append(stoppingNodes, i18n.Textf("%s (down, version unknown)", n.Name))
 		case maxProtocol < version:
-			stoppingNodes = append(stoppingNodes, fmt.Sprintf("%s (supports protocols up to %d)", n.Name, maxProtocol))
+			stoppingNodes = append(stoppingNodes, i18n.Textf("%s (supports protocols up to %d)", n.Name, maxProtocol))
 		}
 	}
 	if len(stoppingNodes) == 0 {
 		return nil
 	}
 	if voterCounts[true] <= voterCounts[false] {
-		return fmt.Errorf("raise: protocol %d would stop %s; the whole network would then stop for lack of a majority; upgrade and start these nodes first", version, strings.Join(stoppingNodes, ", "))
+		harm := i18n.Textf("protocol %d would stop %s; the whole network would then stop for lack of a majority; upgrade and start these nodes first", version, stoppingNodes)
+		return &harmError{problem.Errorf("{harm}raise: %s", harm), harm}
 	}
-	return fmt.Errorf("raise: protocol %d would stop %s; upgrade and start them first, or say --anyway", version, strings.Join(stoppingNodes, ", "))
+	harm := i18n.Textf("protocol %d would stop %s; upgrade and start them first", version, stoppingNodes)
+	return &harmError{problem.Errorf("raise: %s, or say --anyway", harm), harm}
 }
 
 // lostListings counts the listings that would be lost if their epoch were
@@ -113,12 +117,12 @@ func (l *lostListings) add(listing *apiv1.Listing) {
 	l.lastExpiry = max(l.lastExpiry, listing.ExpiresAtMs)
 }
 
-func (l *lostListings) String() string {
-	ellipsis := ""
+func (l *lostListings) text() Text {
+	examples := strings.Join(l.examples, ", ")
 	if l.count > maxExampleListings {
-		ellipsis = ", …"
+		examples += ", …"
 	}
-	return fmt.Sprintf("%s (%s%s)", FormatCount(l.count, "listing"), strings.Join(l.examples, ", "), ellipsis)
+	return i18n.Textf("%s (%s)", i18n.Count(l.count, "listing"), examples)
 }
 
 // VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given
@@ -149,26 +153,28 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []c
 	if err != nil {
 		return err
 	}
-	var parts []string
+	var parts []Text
 	if testListings.count > 0 {
-		parts = append(parts, fmt.Sprintf("%s of the conformance test: run risknet institution conformance --publish again to move them to the newer epoch", &testListings))
+		parts = append(parts, i18n.Textf("%s of the conformance test: run risknet institution conformance --publish again to move them to the newer epoch", testListings.text()))
 	}
 	for _, reporter := range slices.Sorted(maps.Keys(byReporter)) {
 		parts = append(parts, byReporter[reporter].describe(reporter, institutions, institutionNames))
 	}
-	// The prefix is the name of the command-line flag --number.
-	return fmt.Errorf("number: payment checks would no longer find the listings of epoch %d: %s; or say --anyway",
-		epoch, strings.Join(parts, "; "))
+	harm := i18n.Textf("payment checks would no longer find the listings of epoch %d: %s", epoch, joinClauses(parts))
+	return &harmError{problem.Errorf("number: %s; or say --anyway", harm), harm}
 }
 
 // describe summarizes the listings of one reporter and explains how to keep them in force.
-func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, institutionNames []client.NamedCommitmentOpening) string {
+func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, institutionNames []client.NamedCommitmentOpening) Text {
 	institution, stage := InstitutionText("", reporter), ""
 	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
 		institution, stage = InstitutionText(client.InstitutionName(institutionNames, institutions[index]), reporter), institutions[index].Stage
 	}
-	if stageText := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; stageText != "" {
-		return fmt.Sprintf("%s of %s, which %s and cannot import its lists again; the last listing expires at %s, so close the epoch after that", l, institution, stageText, formatUTC(l.lastExpiry))
+	switch stage {
+	case risk.StageSuspended.String():
+		return i18n.Textf("%s of %s, which is suspended and cannot import its lists again; the last listing expires at %s, so close the epoch after that", l.text(), institution, formatUTC(l.lastExpiry))
+	case risk.StageExited.String():
+		return i18n.Textf("%s of %s, which has left and cannot import its lists again; the last listing expires at %s, so close the epoch after that", l.text(), institution, formatUTC(l.lastExpiry))
 	}
-	return fmt.Sprintf("%s of %s: ask it to import its lists again, which moves the listings to the newer epoch", l, institution)
+	return i18n.Textf("%s of %s: ask it to import its lists again, which moves the listings to the newer epoch", l.text(), institution)
 }

@@ -2,13 +2,15 @@ package explain
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // NodeDownWarningSuffix is appended to a node's name to warn that the node was down when an epoch
@@ -33,10 +35,7 @@ func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string
 			downNodes = append(downNodes, n.Name)
 		}
 	}
-	if lostExceptions := describeLostExceptions(nodes); lostExceptions != "" {
-		return downNodes, fmt.Errorf("number: %s", lostExceptions)
-	}
-	return downNodes, nil
+	return downNodes, lostExceptionsError(nodes, nil)
 }
 
 // VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, like
@@ -48,64 +47,58 @@ func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []strin
 	if err != nil {
 		return nil, err
 	}
-	reasons := map[string]string{} // why a node did not report, by node name
+	reasons := map[string]Text{} // why a node did not report, by node name
 	for _, n := range nodes {
 		switch {
 		case n.Role == "down":
-			reasons[n.Name] = "does not answer"
+			reasons[n.Name] = i18n.Textf("%s (%s) does not answer", n.Name, n.Institution)
 		case n.AppliesProtocol == 0: // only the first release does not report its protocol
-			reasons[n.Name] = "runs an old version that does not report affected exceptions"
+			reasons[n.Name] = i18n.Textf("%s (%s) runs an old version that does not report affected exceptions", n.Name, n.Institution)
 		case slices.Contains(laggingNodes, n.Name):
-			reasons[n.Name] = "has not caught up with the others"
+			reasons[n.Name] = i18n.Textf("%s (%s) has not caught up with the others", n.Name, n.Institution)
 		}
 	}
 	for _, name := range exemptNodes {
 		if !slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Name == name }) {
-			return nil, fmt.Errorf("without: no node is called %q; the nodes are %s", name, strings.Join(nodeNames(nodes), ", "))
+			return nil, problem.Errorf("without: no node is called %q; the nodes are %s", name, strings.Join(nodeNames(nodes), ", "))
 		}
-		if reasons[name] == "" {
+		if _, isSilent := reasons[name]; !isSilent {
 			needlessExemptions = append(needlessExemptions, name)
 		}
 		delete(reasons, name)
 	}
-	var problems []string
-	if lostExceptions := describeLostExceptions(nodes); lostExceptions != "" {
-		problems = append(problems, lostExceptions)
-	}
-	if len(reasons) > 0 {
-		problems = append(problems, describeMissingReports(nodes, reasons))
-	}
-	if len(problems) > 0 {
-		return needlessExemptions, fmt.Errorf("number: %s", strings.Join(problems, "; "))
-	}
-	return needlessExemptions, nil
+	return needlessExemptions, lostExceptionsError(nodes, reasons)
 }
 
-// describeLostExceptions lists the nodes whose exceptions exist only under the older epoch. It
-// returns "" if there are none.
-func describeLostExceptions(nodes []*apiv1.StatusRow) string {
-	var affectedNodes []string
+// lostExceptionsError names the nodes whose exceptions exist only under the older epoch, and those that
+// did not report a count. reasons says why they did not, by node name. It returns nil if there are no
+// such nodes.
+func lostExceptionsError(nodes []*apiv1.StatusRow, reasons map[string]Text) error {
+	var affectedNodes, silentNodes i18n.List
 	for _, n := range nodes {
 		if n.ExceptionsLeftBehind > 0 {
-			affectedNodes = append(affectedNodes, fmt.Sprintf("%s (%s) has %s", n.Name, n.Institution, FormatNumber(n.ExceptionsLeftBehind)))
+			affectedNodes = append(affectedNodes, i18n.Textf("{exceptions}%s (%s) has %s", n.Name, n.Institution, FormatNumber(n.ExceptionsLeftBehind)))
+		}
+		if reason, isSilent := reasons[n.Name]; isSilent {
+			silentNodes = append(silentNodes, reason)
 		}
 	}
-	if len(affectedNodes) == 0 {
-		return ""
+	var harms, harmsWithFlags []Text
+	if len(affectedNodes) > 0 {
+		harm := i18n.Textf("exceptions of institutions would end: %s; ask these institutions to add them again with risknet override put", affectedNodes)
+		harms = append(harms, harm)
+		harmsWithFlags = append(harmsWithFlags, i18n.Textf("{harm}%s, or say --anyway", harm))
 	}
-	return fmt.Sprintf("exceptions of institutions would end: %s; ask these institutions to add them again with risknet override put, or say --anyway", strings.Join(affectedNodes, ", "))
-}
-
-// describeMissingReports lists the nodes that did not report a count, each with the reason.
-func describeMissingReports(nodes []*apiv1.StatusRow, reasons map[string]string) string {
-	var parts []string
-	for _, n := range nodes {
-		if reason := reasons[n.Name]; reason != "" {
-			parts = append(parts, fmt.Sprintf("%s (%s) %s", n.Name, n.Institution, reason))
-		}
+	if len(silentNodes) > 0 {
+		harm := i18n.Textf("an institution's exceptions may end unnoticed: %s; start or upgrade each node and try again", silentNodes)
+		names := strings.Join(slices.Sorted(maps.Keys(reasons)), " --without ")
+		harms = append(harms, harm)
+		harmsWithFlags = append(harmsWithFlags, i18n.Textf("{harm}%s, or say --without %s", harm, names))
 	}
-	return fmt.Sprintf("an institution's exceptions may end unnoticed: %s; start or upgrade each node and try again, or say --without %s",
-		strings.Join(parts, ", "), strings.Join(slices.Sorted(maps.Keys(reasons)), " --without "))
+	if len(harms) == 0 {
+		return nil
+	}
+	return &harmError{problem.Errorf("{harm}number: %s", joinClauses(harmsWithFlags)), joinClauses(harms)}
 }
 
 func nodeNames(nodes []*apiv1.StatusRow) (names []string) {

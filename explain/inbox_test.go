@@ -38,7 +38,7 @@ func TestEntryExplainsWhatToDo(t *testing.T) {
 		"reports weigh less after an undone import": {&apiv1.InboxEntry{What: "word_lost_weight", Reason: "import_undone", Share: 6250, UsualShare: 10000},
 			"the weight of your reports is now 62.5%, down from 100%, because some of your reports were undone", "由 100% 降至 62.5%", ""},
 		"reports weigh less after withdrawals": {&apiv1.InboxEntry{What: "word_lost_weight", Reason: "withdrawn_soon", Share: 8330, UsualShare: 10000},
-			"because you withdrew reports less than 7 days after making them; you either withdrew many, or did so twice in 90 days", "在 90 天内再次撤销", ""},
+			"because you withdrew reports less than 7 days after making them; you either withdrew many, or did so twice in 90 days", "在 90 天内再次解除", ""},
 		"a newer node sends an unknown reason":      {&apiv1.InboxEntry{What: "word_lost_weight", Reason: "boredom", Share: 6250, UsualShare: 10000}, "because boredom", "原因：boredom", ""},
 		"an import of the institution is suspended": {&apiv1.InboxEntry{What: "report_suspended", Count: 3000, UndoFrom: 51, UndoTo: 57}, "3,000 listings", "3,000 条名单记录", "risknet list undo 51-57"},
 		"listings of a reporter stop payments": {&apiv1.InboxEntry{What: "payments_stopped", Reason: "listings", Share: 9400, UsualShare: 70, Tenths: 9, Count: 3000, UndoFrom: 51, UndoTo: 57, Reporter: "0a"},

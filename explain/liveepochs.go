@@ -1,10 +1,10 @@
 package explain
 
 import (
-	"fmt"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,11 +19,11 @@ func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error 
 	oldest, next := slices.Min(openEpochs), slices.Max(openEpochs)+1
 	switch {
 	case slices.Contains(openEpochs, uint32(epoch)):
-		return fmt.Errorf("number: epoch %d is open already; see epoch list", epoch)
+		return problem.Errorf("number: epoch %d is open already; see epoch list", epoch)
 	case len(openEpochs) >= risk.MaxLiveEpochs:
-		return fmt.Errorf("number: epochs %d and %d are open, and at most two can be open at a time; once every institution has reimported its lists with the newer key, run risknet epoch close --number %d", oldest, next-1, oldest)
+		return problem.Errorf("number: epochs %d and %d are open, and at most two can be open at a time; once every institution has reimported its lists with the newer key, run risknet epoch close --number %d", oldest, next-1, oldest)
 	case uint32(epoch) != next:
-		return fmt.Errorf("number: the next epoch is %d, not %d", next, epoch)
+		return problem.Errorf("number: the next epoch is %d, not %d", next, epoch)
 	}
 	return nil
 }
@@ -36,11 +36,11 @@ func VerifyEpochCanClose(network *apiv1.NetworkResponse, epoch risk.Epoch) error
 	}
 	switch oldest := slices.Min(openEpochs); {
 	case !slices.Contains(openEpochs, uint32(epoch)):
-		return fmt.Errorf("number: epoch %d is not open; see epoch list", epoch)
+		return problem.Errorf("number: epoch %d is not open; see epoch list", epoch)
 	case len(openEpochs) == 1:
-		return fmt.Errorf("number: epoch %d is the only open epoch, and checks need it to find identifiers; open epoch %d first (risknet epoch new, then epoch open)", epoch, epoch+1)
+		return problem.Errorf("number: epoch %d is the only open epoch, and checks need it to find identifiers; open epoch %d first (risknet epoch new, then epoch open)", epoch, epoch+1)
 	case uint32(epoch) != oldest:
-		return fmt.Errorf("number: only the older of the two open epochs can be closed; that is epoch %d", oldest)
+		return problem.Errorf("number: only the older of the two open epochs can be closed; that is epoch %d", oldest)
 	}
 	return nil
 }

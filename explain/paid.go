@@ -1,10 +1,11 @@
 package explain
 
 import (
+	"slices"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/rules"
 )
 
 // englishPlurals maps each kind of identifier to its plural.
@@ -19,20 +20,25 @@ var englishPlurals = map[risk.Kind]string{
 // payments, such as "240 of these 3,000 merchants were paid since yesterday 18:00". A zero kind
 // means that the kinds are mixed.
 func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) Text {
-	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)
-	if english == "" {
-		english, chinese = "subjects", "主体"
+	args := []any{FormatNumber(paid), FormatNumber(subjects), pluralOf(kind, i18n.Textf("{mixed kinds}subjects")), formatRecentTime(since, now)}
+	isPayee := slices.Contains([]risk.Kind{risk.KindMerchant, risk.KindStore, risk.KindTerminal, risk.KindMiniProgram}, kind)
+	switch {
+	case isPayee && paid == 1:
+		return i18n.Textf("%s of these %s %s was paid since %s", args...)
+	case isPayee:
+		return i18n.Textf("%s of these %s %s were paid since %s", args...)
+	case paid == 1:
+		return i18n.Textf("%s of these %s %s was involved in payments since %s", args...)
 	}
-	auxiliary, predicate := "were", "involved in payments"
-	if paid == 1 {
-		auxiliary = "was"
+	return i18n.Textf("%s of these %s %s were involved in payments since %s", args...)
+}
+
+// pluralOf returns the plural of a kind, or mixed if the kind is zero or not known.
+func pluralOf(kind risk.Kind, mixed Text) Text {
+	if english := englishPlurals[kind]; english != "" {
+		return pairText(english, kind.Chinese())
 	}
-	switch kind {
-	case risk.KindMerchant, risk.KindStore, risk.KindTerminal, risk.KindMiniProgram: // these kinds are always payees
-		predicate = "paid"
-	}
-	return Textf("%[1]s of these %[2]s %[3]s "+auxiliary+" "+predicate+" since %[5]s", "自%[5]s起，这 %[2]s 个%[4]s中有 %[1]s 个发生过交易",
-		FormatNumber(paid), FormatNumber(subjects), english, chinese, formatRecentTime(since, now))
+	return mixed
 }
 
 // formatRecentTime formats t using "today" or "yesterday" where possible, and the date otherwise.
@@ -41,9 +47,9 @@ func formatRecentTime(t, now time.Time) Text {
 	clock := t.Format("15:04")
 	switch t.Format(time.DateOnly) {
 	case now.Format(time.DateOnly):
-		return Textf("%[1]s today", "今天 %[1]s", clock)
+		return i18n.Textf("%[1]s today", clock)
 	case now.AddDate(0, 0, -1).Format(time.DateOnly):
-		return Textf("yesterday %[1]s", "昨天 %[1]s", clock)
+		return i18n.Textf("yesterday %[1]s", clock)
 	}
-	return Textf("%[1]s", "%[1]s", t.Format(time.DateOnly+" 15:04"))
+	return i18n.Textf("%s", t.Format(time.DateOnly+" 15:04"))
 }

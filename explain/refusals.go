@@ -1,6 +1,10 @@
 package explain
 
-import apiv1 "github.com/risknet/risknet/api/v1"
+import (
+	"github.com/risknet/risknet/internal/i18n"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+)
 
 // Refusals describes the outcomes of a group of refused payments. All payments in a group were
 // refused by the same rule, or by listings with the same risk code.
@@ -8,26 +12,26 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // For privacy, an institution with only a few such payments says "few" instead of a number. GetFew
 // counts these answers, and GetPayments is the sum of the others.
 func Refusals(r *apiv1.Refusals) Text {
-	total := Textf("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
+	total := i18n.Textf("%[1]s refusals like this", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {
-		total = Textf("1 refusal like this", "同类拦截 1 笔")
+		total = i18n.Textf("1 refusal like this")
 	}
 	minPercent, maxPercent, ok := r.FraudPercent()
 	switch knownOutcomes := r.WithKnownOutcome(); {
 	case ok:
-		return Textf("%[1]s; the outcome is known for %[2]s; %[3]d to %[4]d%% of them were fraud", "%[1]s，其中 %[2]s 笔结果已知，欺诈占 %[3]d%% 至 %[4]d%%", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
+		return i18n.Textf("%[1]s; the outcome is known for %[2]s; %[3]d to %[4]d%% of them were fraud", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
 	case knownOutcomes > 0:
-		return Textf("%[1]s; the outcome is known for %[2]s, which is too few to estimate the share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, FormatNumber(knownOutcomes))
+		return i18n.Textf("%[1]s; the outcome is known for %[2]s, which is too few to estimate the share of fraud", total, FormatNumber(knownOutcomes))
 	}
-	return Textf("%[1]s; no outcome is known", "%[1]s，结果均未知", total)
+	return i18n.Textf("%[1]s; no outcome is known", total)
 }
 
 // RefusalGroup returns the rule or listing code that a group of refusals shares.
 func RefusalGroup(r *apiv1.Refusals) Text {
 	if r.Rule != "" {
-		return Textf("rule %[1]s", "规则 %[1]s", r.Rule)
+		return i18n.Textf("rule %[1]s", r.Rule)
 	}
-	return Textf("listings with code %02[1]d", "类型 %02[1]d 的名单记录", r.Code)
+	return i18n.Textf("listings with code %02[1]d", r.Code)
 }
 
 // RefusalLines describes the outcomes of refused payments, one line per rule or listing code. Rules
@@ -42,7 +46,7 @@ func RefusalLines(rows []*apiv1.Refusals) (lines []Text) {
 		}
 	}
 	if rarelyHitRules > 0 {
-		lines = append(lines, Textf("%[1]s: few refusals or none", "%[1]s：拦截很少或没有", countText(rarelyHitRules, "rule", "条规则")))
+		lines = append(lines, i18n.Textf("%[1]s: few refusals or none", i18n.Count(rarelyHitRules, "rule")))
 	}
 	return lines
 }
@@ -54,12 +58,12 @@ func NetworkRefusals(r *apiv1.RefusalsResult) []Text {
 		return nil
 	}
 	// r.Reach describes which payments were counted. Rule trials use the same type, hence TrialCoverage.
-	lines := append([]Text{Textf("refused by members: %[1]s", "各成员机构的拦截：%[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
+	lines := append([]Text{i18n.Textf("refused by members: %[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
 	return append(lines, RefusalLines(r.Refusals)...)
 }
 
 func refusalLine(r *apiv1.Refusals) Text {
-	return Textf("%[1]s: %[2]s", "%[1]s：%[2]s", RefusalGroup(r), Refusals(r))
+	return i18n.Textf("%s: %s", RefusalGroup(r), Refusals(r))
 }
 
 // explainGoodCustomersRefused explains a "rule_refuses_good_customers" inbox entry.
@@ -69,6 +73,5 @@ func explainGoodCustomersRefused(e *apiv1.InboxEntry) []Text {
 	}
 	ruleID := e.Refusals.Rule
 	return []Text{refusalLine(e.Refusals),
-		Textf("most of these payers were good customers. Look at the rule with risknet rules hits, or turn it off with risknet rules off %[1]s",
-			"其中多数为正常客户。请用 risknet rules hits 查看该规则，或用 risknet rules off %[1]s 停用", ruleID)}
+		i18n.Textf("most of these payers were good customers. Look at the rule with risknet rules hits, or turn it off with risknet rules off %[1]s", ruleID)}
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -16,14 +18,14 @@ const maxRulesShown = 30
 
 // RuleList formats a list of rule ids, truncated after maxRulesShown.
 func RuleList(ids []string) Text {
-	var texts commaList
+	var texts i18n.List
 	for _, id := range ids[:min(len(ids), maxRulesShown)] {
 		texts = append(texts, id)
 	}
 	if omitted := len(ids) - maxRulesShown; omitted > 0 {
-		return Textf("%s and %d more", "%s 等，另有 %d 条", texts, omitted)
+		return i18n.Textf("%s and %d more", texts, omitted)
 	}
-	return Textf("%s", "%s", texts)
+	return i18n.Textf("%s", texts)
 }
 
 // FieldChange is a changed field of a rule.
@@ -73,43 +75,40 @@ func ruleFields(r *rules.Rule) []ruleField {
 
 // Summary explains the changes when one rule set replaces another.
 func Summary(before, after *rules.Set) (texts []Text) {
-	add := func(english, chinese string, args ...any) { texts = append(texts, Textf(english, chinese, args...)) }
+	add := func(english string, args ...any) { texts = append(texts, i18n.Textf(english, args...)) }
 	oldRules, difference := map[string]*rules.Rule{}, Compare(before, after)
 	for _, r := range before.Rules {
 		oldRules[r.ID] = r
 	}
-	if n := len(difference.Removed); n > 0 {
-		add("%[1]s %[3]s: %[2]s", "停用 %[1]s：%[2]s", countText(n, "rule", "条规则"), RuleList(difference.Removed), pluralize(n, "ends", "end"))
+	if n := len(difference.Removed); n == 1 {
+		add("1 rule ends: %s", RuleList(difference.Removed))
+	} else if n > 1 {
+		add("{rules}%s end: %s", i18n.Count(n, "rule"), RuleList(difference.Removed))
 	}
-	if n := len(difference.Added); n > 0 {
-		add("%[1]s %[3]s new: %[2]s", "新增 %[1]s：%[2]s", countText(n, "rule", "条规则"), RuleList(difference.Added), pluralize(n, "is", "are"))
+	if n := len(difference.Added); n == 1 {
+		add("1 rule is new: %s", RuleList(difference.Added))
+	} else if n > 1 {
+		add("{rules}%s are new: %s", i18n.Count(n, "rule"), RuleList(difference.Added))
 	}
 	for _, rule := range after.Rules {
 		if oldRule := oldRules[rule.ID]; oldRule != nil {
 			if changes := ruleChanges(oldRule, rule); len(changes) > 0 {
-				add("rule %s %s", "规则 %s %s", rule.ID, changes)
+				add("rule %s %s", rule.ID, changes)
 			}
 		}
 	}
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
 		if oldAdvice, newAdvice := before.OnError[phase], after.OnError[phase]; oldAdvice != newAdvice {
-			add("a rule that fails in phase %s advises %s instead of %s", "%s阶段规则执行出错时，建议措施为“%s”，原为“%s”", Keyword(phase.String()), Keyword(newAdvice.String()), Keyword(oldAdvice.String()))
+			add("a rule that fails in phase %s advises %s instead of %s", Keyword(phase.String()), Keyword(newAdvice.String()), Keyword(oldAdvice.String()))
 		}
 	}
 	if before.UTCOffset != after.UTCOffset {
-		add("hours and weekdays use the time zone UTC%s instead of UTC%s", "小时与星期按 UTC%s 计算，原为 UTC%s", formatOffset(after.UTCOffset), formatOffset(before.UTCOffset))
+		add("hours and weekdays use the time zone UTC%s instead of UTC%s", formatOffset(after.UTCOffset), formatOffset(before.UTCOffset))
 	}
 	if before.Name != after.Name {
-		add("the set is named %s instead of %s", "规则集名称为 %s，原为 %s", after.Name, before.Name)
+		add("the set is named %s instead of %s", after.Name, before.Name)
 	}
 	return texts
-}
-
-func pluralize(n int, singular, plural string) string {
-	if n == 1 {
-		return singular
-	}
-	return plural
 }
 
 func formatOffset(offset time.Duration) string {
@@ -117,19 +116,19 @@ func formatOffset(offset time.Duration) string {
 }
 
 // ruleChanges explains the differences between two versions of a rule.
-func ruleChanges(before, after *rules.Rule) (changes commaList) {
-	add := func(differs bool, english, chinese string, args ...any) {
+func ruleChanges(before, after *rules.Rule) (changes i18n.List) {
+	addChange := func(differs bool, english string, args ...any) {
 		if differs {
-			changes = append(changes, Textf(english, chinese, args...))
+			changes = append(changes, i18n.Textf(english, args...))
 		}
 	}
-	add(before.Advice != after.Advice, "advises %s instead of %s", "建议措施改为“%s”，原为“%s”", Keyword(after.Advice.String()), Keyword(before.Advice.String()))
-	add(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode, without effect", "改为影子模式，不再影响结果")
-	add(before.Mode != after.Mode && after.Mode == rules.On, "now takes effect instead of running in shadow mode", "由影子模式转为正式生效")
-	add(before.Phases != after.Phases, "runs in phase %s instead of %s", "执行阶段改为%s，原为%s", keywordList(after.PhaseNames()), keywordList(before.PhaseNames()))
-	add(before.When != after.When, "has a different condition", "触发条件已修改")
-	add(before.Code != after.Code, "has risk code %d instead of %d", "风险类型代码改为 %d，原为 %d", after.Code, before.Code)
-	add(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives a different reason", "理由已修改")
+	addChange(before.Advice != after.Advice, "advises %s instead of %s", Keyword(after.Advice.String()), Keyword(before.Advice.String()))
+	addChange(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode, without effect")
+	addChange(before.Mode != after.Mode && after.Mode == rules.On, "now takes effect instead of running in shadow mode")
+	addChange(before.Phases != after.Phases, "runs in phase %s instead of %s", keywordList(after.PhaseNames()), keywordList(before.PhaseNames()))
+	addChange(before.When != after.When, "has a different condition")
+	addChange(before.Code != after.Code, "has risk code %d instead of %d", after.Code, before.Code)
+	addChange(before.ReasonEN != after.ReasonEN || before.ReasonZH != after.ReasonZH, "gives a different reason")
 	return changes
 }
 
@@ -165,12 +164,12 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 	program, err := rules.Compile(source)
 	if err != nil {
 		// The caller prefixes this error with the name of the draft.
-		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer version", version, err)
+		return problem.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer version", version, err)
 	}
 	effect.Set, effect.Trial = version, e.trialResult(program)
 	effect.addRuleSetReplacement(params, program.Name(), len(program.Rules()), sets.Active)
 	for _, w := range program.Warnings() {
-		effect.Warnings = append(effect.Warnings, Textf("rule %q: %s", "规则 %q：%s", w.Rule, w.Text))
+		effect.Warnings = append(effect.Warnings, i18n.Textf("rule %q: %s", w.Rule, w.Text))
 	}
 	effect.Warnings = append(effect.Warnings, ReenabledRuleWarnings(sets, version, program.Rules())...)
 	if sets.Active == 0 {
@@ -195,11 +194,11 @@ func (e *Explainer) explainChanges(ctx context.Context, effect *Effect, source [
 	}
 	before, err := rules.Parse(activeSource)
 	if err != nil {
-		return fmt.Errorf("replaces rule set %d, which this program cannot read; sign with a newer version", active)
+		return problem.Errorf("replaces rule set %d, which this program cannot read; sign with a newer version", active)
 	}
 	changes := Summary(before, after)
 	if len(changes) == 0 {
-		changes = []Text{Textf("the rules are the same", "规则没有变化")}
+		changes = []Text{i18n.Textf("the rules are the same")}
 	}
 	effect.Does = append(effect.Does, changes...)
 	oldConditions := map[string]string{}
@@ -208,7 +207,7 @@ func (e *Explainer) explainChanges(ctx context.Context, effect *Effect, source [
 	}
 	for _, rule := range after.Rules {
 		if oldCondition, existed := oldConditions[rule.ID]; !existed || oldCondition != rule.When {
-			effect.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Keyword(rule.Advice.String()), rule.When)
+			effect.addEffect("rule %s advises %s when %s", rule.ID, Keyword(rule.Advice.String()), rule.When)
 		}
 	}
 	return nil
@@ -226,7 +225,7 @@ func ReenabledRuleWarnings(sets *apiv1.RuleSetsResponse, version uint32, after [
 	}
 	for _, disabled := range sets.Off {
 		if slices.ContainsFunc(after, func(r *rules.Rule) bool { return r.ID == disabled.Rule }) {
-			texts = append(texts, Textf("rule %s is off until %s, but activating this set would turn it on again immediately", "规则 %s 已停用至 %s，而本规则集包含该规则：启用后将立即恢复", disabled.Rule, formatUTC(disabled.UntilMs)))
+			texts = append(texts, i18n.Textf("rule %s is off until %s, but activating this set would turn it on again immediately", disabled.Rule, formatUTC(disabled.UntilMs)))
 		}
 	}
 	return texts
@@ -249,7 +248,7 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, fmt.Errorf("rules: rule set %d requires a newer version; update risknet", version)
+		return nil, problem.Errorf("rules: rule set %d requires a newer version; update risknet", version)
 	}
 	var ids []string
 	for _, rule := range set.Rules {
@@ -258,7 +257,17 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 		}
 		ids = append(ids, rule.ID)
 	}
-	return nil, fmt.Errorf("rule: rule set %d, which is in force, has no rule %q%s", version, id, rules.Suggest(id, ids))
+	return nil, unknownRuleError(version, id, ids)
+}
+
+func unknownRuleError(version uint32, id string, knownIDs []string) error {
+	suggestion := rules.Suggest(id, knownIDs)
+	for _, known := range knownIDs {
+		if suggestion != "" && rules.Suggest(id, []string{known}) == suggestion {
+			return problem.Errorf("rule: rule set %d, which is in force, has no rule %q; did you mean %q?", version, id, known)
+		}
+	}
+	return problem.Errorf("rule: rule set %d, which is in force, has no rule %q", version, id)
 }
 
 // explainRules explains commands that switch a rule on or off, restore an earlier rule set, or
@@ -268,19 +277,19 @@ func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params ris
 		return e.explainStage(ctx, effect, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
-		effect.addEffect("restores rule set %d on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
+		effect.addEffect("restores rule set %d on every node, in place of %d", p.To, p.From)
 		return nil
 	}
 	p, ok := params.(*risk.SwitchRule)
 	if !ok || p.Millis == 0 {
-		effect.addEffect("turns rule %s of rule set %d on again, on every node", "在所有节点恢复规则 %s（规则集 %d）", p.Rule, p.Version)
+		effect.addEffect("turns rule %s of rule set %d on again, on every node", p.Rule, p.Version)
 		return nil
 	}
-	effect.addEffect("turns rule %s of rule set %d off for %gh, starting when this command is sent: every node skips the rule", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
+	effect.addEffect("turns rule %s of rule set %d off for %gh, starting when this command is sent: every node skips the rule", p.Rule, p.Version,
 		time.Duration(p.Millis*int64(time.Millisecond)).Hours())
 	rule, err := RuleInForce(ctx, e.node, p.Version, p.Rule)
 	if err == nil {
-		effect.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Keyword(rule.Advice.String()), rule.When)
+		effect.addEffect("the rule advises %s when %s", Keyword(rule.Advice.String()), rule.When)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -34,12 +35,12 @@ func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 // Rules in shadow are evaluated but do not affect the result of a check.
 func Stage(s *apiv1.StagedRules) Text {
 	if s.GetStage() == risk.RulesAtSomeInstitutions.String() {
-		return Textf("in force at %s, in shadow elsewhere", "已在%s启用，其他节点影子运行", institutionList(s.GetInstitutions()))
+		return i18n.Textf("in force at %s, in shadow elsewhere", institutionList(s.GetInstitutions()))
 	}
-	return Textf("in shadow", "影子运行")
+	return i18n.Textf("in shadow")
 }
 
-func institutionList(names []string) (list commaList) {
+func institutionList(names []string) (list i18n.List) {
 	for _, name := range names {
 		list = append(list, oneLine(name))
 	}
@@ -50,10 +51,10 @@ func institutionList(names []string) (list commaList) {
 func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.SetRulesStage) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
-		effect.addEffect("ends the rollout of rule set %d on every node: the set is no longer in force or running in shadow anywhere", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
+		effect.addEffect("ends the rollout of rule set %d on every node: the set is no longer in force or running in shadow anywhere", p.Version)
 		return nil
 	case risk.RulesInShadow:
-		effect.addEffect("runs rule set %d in shadow on every node: answers show which of its rules match, but the advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
+		effect.addEffect("runs rule set %d in shadow on every node: answers show which of its rules match, but the advice does not change", p.Version)
 		return nil
 	}
 	sets, err := e.node.RuleSets(ctx)
@@ -61,11 +62,11 @@ func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.Se
 		return err
 	}
 	if p.Stage == risk.RulesEverywhere && p.Version == sets.Active {
-		effect.addEffect("rule set %d, which is in force, may stop an extra %s of all payments, compared with the previous set", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimitPPM))
+		effect.addEffect("rule set %d, which is in force, may stop an extra %s of all payments, compared with the previous set", p.Version, FormatMillionths(p.StopLimitPPM))
 		return nil
 	}
 	if missing, err := InstitutionsWithoutNodes(ctx, e.node, p.Institutions); err == nil && len(missing) > 0 {
-		effect.Warnings = append(effect.Warnings, Textf("no node belongs to %s", "%s没有节点", institutionList(missing)))
+		effect.Warnings = append(effect.Warnings, i18n.Textf("no node belongs to %s", institutionList(missing)))
 	}
 	return e.explainActivation(ctx, effect, sets, p)
 }
@@ -90,16 +91,15 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
 func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32) {
-	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; a node that exceeds this limit reverts the responsible rules to their previous version",
-		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimitPPM), previousVersion)
+	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; a node that exceeds this limit reverts the responsible rules to their previous version", FormatMillionths(p.StopLimitPPM), previousVersion)
 }
 
 // addRuleSetReplacement explains which rule set becomes active, and which one it replaces.
 func (effect *Effect) addRuleSetReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
-	set := Textf("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
+	set := i18n.Textf("rule set %d (%q, %s)", p.Version, name, i18n.Count(ruleCount, "rule"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
-		effect.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)
+		effect.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", set, institutionList(p.Institutions), previousVersion)
 		return
 	}
-	effect.addEffect("puts %s in force on every node, in place of %d", "在所有节点启用%s，取代规则集 %d", set, previousVersion)
+	effect.addEffect("puts %s in force on every node, in place of %d", set, previousVersion)
 }

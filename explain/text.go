@@ -5,66 +5,24 @@
 package explain
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
-// Text is a message that can be rendered in English or Chinese.
-type Text struct {
-	english, chinese string // fmt format strings; both use args
-	args             []any
-}
+// Text is a message that can be rendered in English or Chinese. String and Chinese return it in one
+// language. In(isChinese, translate) does the same, and calls translate for each [Keyword].
+type Text = i18n.Text
 
 // Keyword is a protocol keyword, such as hold_funds. The command line prints it unchanged, and the
 // console translates it.
-type Keyword string
-
-// commaList is a list of values that is printed with commas between them.
-type commaList []any
+type Keyword = i18n.Keyword
 
 // Textf returns a text from an English and a Chinese format. Arguments of type [Text] or [Keyword] are
 // printed in the language of the whole text.
-func Textf(english, chinese string, args ...any) Text { return Text{english, chinese, args} }
+func Textf(english, chinese string, args ...any) Text { return i18n.Pair(english, chinese, args...) }
 
-// String returns the English text.
-func (t Text) String() string { return t.In(false, func(w string) string { return w }) }
-
-// Chinese returns the Chinese text, leaving each [Keyword] untranslated.
-func (t Text) Chinese() string { return t.In(true, func(w string) string { return w }) }
-
-// In renders the text in Chinese or English. It calls translate for each [Keyword].
-func (t Text) In(isChinese bool, translate func(string) string) string {
-	format := t.english
-	if isChinese {
-		format = t.chinese
-	}
-	if len(t.args) == 0 {
-		return format
-	}
-	args := make([]any, len(t.args))
-	for i, arg := range t.args {
-		args[i] = render(arg, isChinese, translate)
-	}
-	return fmt.Sprintf(format, args...)
-}
-
-func render(arg any, isChinese bool, translate func(string) string) any {
-	switch arg := arg.(type) {
-	case Text:
-		return arg.In(isChinese, translate)
-	case Keyword:
-		return translate(string(arg))
-	case commaList:
-		parts := make([]string, len(arg))
-		for i, part := range arg {
-			parts[i] = fmt.Sprint(render(part, isChinese, translate))
-		}
-		return strings.Join(parts, map[bool]string{false: ", ", true: "，"}[isChinese])
-	}
-	return arg
-}
-
-func keywordList(names []string) (list commaList) {
+func keywordList(names []string) (list i18n.List) {
 	for _, name := range names {
 		list = append(list, Keyword(name))
 	}
@@ -81,26 +39,21 @@ func Strings(texts []Text) []string {
 }
 
 // FormatNumber formats a number with separators, as in 120,430.
-func FormatNumber[N ~int | ~int64 | ~uint64](n N) string {
-	digits := fmt.Sprint(n)
-	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
-}
+func FormatNumber[N ~int | ~int64 | ~uint64](n N) string { return i18n.Number(n) }
 
 // FormatCount formats a number with its noun, as in 1 rule or 23 rules.
-func FormatCount(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return FormatNumber(n) + " " + noun
-}
+func FormatCount(n int, noun string) string { return i18n.Count(n, noun).String() }
 
-// countText returns a number with its noun in both languages. The Chinese noun includes its measure
-// word, as in 条规则.
-func countText(n int, english, chinese string) Text {
-	return Textf("%[1]s", "%[2]s", FormatCount(n, english), FormatNumber(n)+" "+chinese)
+// pairText returns a text of which the caller has both languages. Neither is read as a format.
+func pairText(english, chinese string) Text { return i18n.Pair("%[1]s", "%[2]s", english, chinese) }
+
+// joinClauses joins texts with semicolons. There must be at least one.
+func joinClauses(clauses []Text) Text {
+	text := clauses[0]
+	for _, clause := range clauses[1:] {
+		text = i18n.Textf("%s; %s", text, clause)
+	}
+	return text
 }
 
 // oneLine removes line breaks from untrusted text, so that no part of the text can be mistaken for a

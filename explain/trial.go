@@ -5,6 +5,8 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Payments formats a payment count. To protect privacy, institutions report a small count only as
@@ -13,49 +15,49 @@ func Payments(c *apiv1.Count) Text {
 	total := FormatNumber(c.GetPayments())
 	switch {
 	case c.GetFew() == 0:
-		return Textf("%s", "%s", total)
+		return i18n.Textf("%s", total)
 	case c.GetPayments() == 0:
-		return Textf("few", "少量")
+		return i18n.Textf("few")
 	}
-	return Textf("%s+few", "%s+少量", total)
+	return i18n.Textf("%s+few", total)
 }
 
 // TrialCoverage describes the data that a trial covered: the number of payments, the
 // institutions and the period. A trial replays past payments against a rule set or
 // policy. Institutions with few or no payments are counted separately, in reach.Quiet.
 func TrialCoverage(reach *apiv1.Reach) Text {
-	institutionsText := Textf("", "")
+	institutionsText := Text{}
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
 	switch {
 	case institutions == 0 && quietInstitutions > 0:
-		return Textf("few payments or none at %s", "%s仅有少量交易或没有交易", countText(quietInstitutions, "institution", "家机构"))
+		return i18n.Textf("few payments or none at %s", i18n.Count(quietInstitutions, "institution"))
 	case institutions == 0:
-		return Textf("no institution has answered", "没有机构应答")
+		return i18n.Textf("no institution has answered")
 	case institutions > 1 || quietInstitutions > 0:
-		institutionsText = Textf(" at %s", "，涉及 %s", countText(institutions, "institution", "家机构"))
+		institutionsText = i18n.Textf(" at %s", i18n.Count(institutions, "institution"))
 	}
 	if quietInstitutions > 0 {
-		institutionsText = Textf("%s (few or none at %d more)", "%s（另有 %d 家仅有少量交易或没有交易）", institutionsText, quietInstitutions)
+		institutionsText = i18n.Textf("%s (few or none at %d more)", institutionsText, quietInstitutions)
 	}
-	return Textf("%s payments%s, %s to %s%s", "%s 笔交易%s，%s 至 %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), percentCoveredText(reach))
+	return i18n.Textf("%s payments%s, %s to %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), percentCoveredText(reach))
 }
 
 // percentCoveredText describes the percentage of all checks that a trial covers. It is empty if the trial
 // covers them all.
 func percentCoveredText(r *apiv1.Reach) Text {
 	if r.GetLeftOut() == 0 {
-		return Textf("", "")
+		return Text{}
 	}
 	covered := r.GetPayments().GetPayments()
 	percent := 100 * float64(covered) / float64(covered+r.GetLeftOut())
-	return Textf("; about %.1f%% of all checks, because %s answers were not kept", "；约占全部查询的 %.1f%%，另有 %s 条应答未保存", percent, FormatNumber(r.GetLeftOut()))
+	return i18n.Textf("; about %.1f%% of all checks, because %s answers were not kept", percent, FormatNumber(r.GetLeftOut()))
 }
 
 // truncationReasons explains why a result covers a shorter period than requested.
 var truncationReasons = map[string]Text{
-	"kept": Textf("older answers are no longer stored", "更早的应答已不再保存"),
-	"time": Textf("time ran out before older answers were read; allow more time with --within", "时间不足，未统计更早的应答"),
-	"room": Textf("the trial has reached its payment limit; select older payments with --since and --until", "试算的交易笔数已达上限，未包含更早的交易"),
+	"kept": i18n.Textf("older answers are no longer stored"),
+	"time": i18n.Textf("time ran out before older answers were read; allow more time with --within"),
+	"room": i18n.Textf("the trial has reached its payment limit; select older payments with --since and --until"),
 }
 
 // Gaps lists the data that is missing from a result.
@@ -64,24 +66,23 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 		gaps = append(gaps, reason)
 	}
 	if r.GetOutcomesCut() {
-		gaps = append(gaps, Textf("time ran out before all payment outcomes were read; allow more time with --within", "时间不足，未能读取全部交易结果"))
+		gaps = append(gaps, i18n.Textf("time ran out before all payment outcomes were read; allow more time with --within"))
 	}
 	for _, m := range r.GetMissing() {
-		gaps = append(gaps, Textf("missing: %s (%s)", "缺少：%s（%s）", oneLine(m.Name), oneLine(m.Why)))
+		gaps = append(gaps, i18n.Textf("missing: %s (%s)", oneLine(m.Name), oneLine(m.Why)))
 	}
 	return gaps
 }
 
 // PaymentOutcomes describes how many payments proved fraudulent and how many proved good.
 func PaymentOutcomes(t *apiv1.Tally) Text {
-	return Textf("%s proved fraudulent, %s good", "其中确认欺诈 %s 笔，确认正常 %s 笔", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
+	return i18n.Textf("%s proved fraudulent, %s good", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
 }
 
 // ExplanationOfFew explains the word "few". A member says "few" for fewer than 20 payments, including none,
 // or for fewer than 5 payees. Even a large count is reported as "few" if it would expose a single
 // merchant.
-var ExplanationOfFew = Textf("few: a member had under 20 payments (possibly none) or under 5 payees, or one payee received more than half of the payments",
-	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或超过半数属于同一收款方；也可能没有")
+var ExplanationOfFew = i18n.Textf("few: a member had under 20 payments (possibly none) or under 5 payees, or one payee received more than half of the payments")
 
 // currentlyAllowed returns the number of payments that the current rules allow, capped at the total
 // number of payments. It could otherwise exceed the total, because members add noise to their
@@ -97,66 +98,65 @@ func currentlyAllowed(result *apiv1.TrialResult) *apiv1.Count {
 // NewlyStopped describes how many currently passing payments a rule set or policy would stop.
 func NewlyStopped(result *apiv1.TrialResult) Text {
 	passing, stopped := currentlyAllowed(result), result.GetStopped().GetAll()
-	share := Textf("", "")
+	share := Text{}
 	if passing.GetPayments() == 0 && passing.GetFew()+result.GetReach().GetQuiet() > 0 {
-		return Textf("too few payments to say what it would stop", "交易过少，无法判断会拦截多少")
+		return i18n.Textf("too few payments to say what it would stop")
 	}
 	if n := stopped.GetAll().GetPayments(); passing.GetPayments() > 0 && n > 0 {
 		percent := 100 * float64(n) / float64(passing.GetPayments())
-		share = Textf(" (%.1f%%)", "（%.1f%%）", percent)
+		share = i18n.Textf(" (%.1f%%)", percent)
 	}
-	return Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", "现在放行的 %[3]s 笔交易中，将拦截 %[1]s 笔%[2]s，%[4]s", Payments(stopped.GetAll()), share, Payments(passing), PaymentOutcomes(stopped))
+	return i18n.Textf("would stop %[1]s%[2]s of %[3]s payments that pass today: %[4]s", Payments(stopped.GetAll()), share, Payments(passing), PaymentOutcomes(stopped))
 }
 
 // NewlyAllowed describes how many currently stopped payments a rule set or policy would let through.
 func NewlyAllowed(result *apiv1.TrialResult) Text {
 	released := result.GetReleased().GetAll()
-	return Textf("would let %s through that are stopped today: %s", "将放行现在拦截的 %s 笔交易，%s", Payments(released.GetAll()), PaymentOutcomes(released))
+	return i18n.Textf("would let %s through that are stopped today: %s", Payments(released.GetAll()), PaymentOutcomes(released))
 }
 
 // UnknownPayments describes how many payments a policy trial could not evaluate. It is empty if
 // there are few or none.
 func UnknownPayments(result *apiv1.TrialResult) Text {
 	if result.GetUnknown().GetPayments() == 0 {
-		return Textf("", "")
+		return Text{}
 	}
-	return Textf("the effect is not known for %s payments, because their listings, the reporters' precision or the policy changed after they were checked",
-		"%s 笔交易无法判断，因为相关名单记录、报送机构的准确率或共享策略此后已变化", Payments(result.GetUnknown()))
+	return i18n.Textf("the effect is not known for %s payments, because their listings, the reporters' precision or the policy changed after they were checked", Payments(result.GetUnknown()))
 }
 
 // Trial describes the result of a trial in one line.
 func Trial(result *apiv1.TrialResult) Text {
-	remarks := Textf("", "")
+	remarks := Text{}
 	if unknown := UnknownPayments(result); unknown.String() != "" {
-		remarks = Textf("; %s", "；%s", unknown)
+		remarks = i18n.Textf("; %s", unknown)
 	}
 	if result.GetStopped().GetAll().GetAll().GetFew() > 0 {
-		remarks = Textf("%s; %s", "%s；%s", remarks, ExplanationOfFew)
+		remarks = i18n.Textf("%s; %s", remarks, ExplanationOfFew)
 	}
-	released := Textf("would let %s through that are stopped today", "将放行现在拦截的 %s 笔", Payments(result.GetReleased().GetAll().GetAll()))
+	released := i18n.Textf("would let %s through that are stopped today", Payments(result.GetReleased().GetAll().GetAll()))
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}
 	// The result reads "would stop ...; would let ... through. Of 1,000 payments at 3 institutions, ...".
-	return Textf("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), describeMissingNodes(result.GetReach()), remarks)
+	return i18n.Textf("%s; %s. Of %s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), describeMissingNodes(result.GetReach()), remarks)
 }
 
 // maxMissingShown limits how many missing nodes or members one line lists.
 const maxMissingShown = 5
 
 func describeMissingNodes(reach *apiv1.Reach) Text {
-	var names commaList
+	var names i18n.List
 	missing := reach.GetMissing()
 	for _, m := range missing[:min(len(missing), maxMissingShown)] {
 		names = append(names, oneLine(fmt.Sprintf("%s (%s)", m.Name, m.Why)))
 	}
 	if omitted := len(missing) - maxMissingShown; omitted > 0 {
-		names = append(names, Textf("%d more", "另有 %d 个", omitted))
+		names = append(names, i18n.Textf("{trial}%d more", omitted))
 	}
 	if len(names) == 0 {
-		return Textf("", "")
+		return Text{}
 	}
-	return Textf("; missing: %s", "；缺少：%s", names)
+	return i18n.Textf("; missing: %s", names)
 }
 
 // formatTime formats Unix milliseconds in local time.

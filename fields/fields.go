@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -193,5 +194,5 @@ func (values EnumValues) Text(name string) explain.Text {
 			return explain.Textf(value.English, value.Chinese)
 		}
 	}
-	return explain.Textf("%s", "%s", explain.Keyword(name))
+	return i18n.Textf("%s", explain.Keyword(name))
 }

@@ -11,8 +11,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -49,10 +49,17 @@ func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 			if _, isWebForm := texts.(url.Values); isWebForm {
 				name = cmp.Or(input.EnglishLabel, name)
 			}
-			return bilingual.Errorf("请填写%s", "%s: is missing; %s", explain.Textf(name, input.ChineseLabel), cmp.Or(input.Advice, "fill it in"))
+			return missingError(i18n.Pair(name, input.ChineseLabel), input.Advice)
 		}
 	}
 	return nil
+}
+
+func missingError(field i18n.Text, advice string) error {
+	if advice == "" {
+		return problem.Errorf("{form}%s: is missing; fill it in", field)
+	}
+	return problem.Errorf("{form}%s: is missing; %s", field, i18n.Textf(advice))
 }
 
 // Without returns a copy of the form without the named field. The command line uses it for fields
@@ -92,7 +99,7 @@ func setNote[M any](field func(M) *string) func(M, string) error {
 // ValidNote returns an error if a note is too long to send to a partner.
 func ValidNote(text string) error {
 	if size := len(strings.TrimSpace(text)); size > partner.MaxNoteBytes {
-		return bilingual.Errorf("说明共 %d 个字符（%d 字节），最多 %d 字节，即 %d 个汉字", "note: the text is too long (%d characters, %d bytes); the limit is %d bytes, enough for %d Chinese characters or %d Latin letters",
+		return problem.Errorf("note: the text is too long (%d characters, %d bytes); the limit is %d bytes, enough for %d Chinese characters or %d Latin letters",
 			utf8.RuneCountInString(text), size, partner.MaxNoteBytes, partner.MaxNoteBytes/3, partner.MaxNoteBytes)
 	}
 	return nil
@@ -102,7 +109,7 @@ func setHours[M any](field func(M) *uint32) func(M, string) error {
 	return func(m M, text string) error {
 		n, err := strconv.ParseUint(text, 10, 32)
 		if *field(m) = uint32(n); err != nil {
-			return bilingual.Errorf("止付时长 %q 不是整数", "hours: %q is not a whole number of hours", text)
+			return problem.Errorf("hours: %q is not a whole number of hours", text)
 		}
 		return nil
 	}
@@ -132,7 +139,7 @@ func setAmount[M any](field func(M) *int64, currency func(M) string) func(M, str
 // name is the field name to use in errors.
 func Amount(name, text, currency string) (int64, error) {
 	minor, err := client.Money(text, currency)
-	if err != nil && !strings.HasPrefix(err.Error(), "currency: ") {
+	if err != nil && problem.FieldOf(err) != "currency" {
 		err = fmt.Errorf("%s: %w", name, err)
 	}
 	return minor, err
@@ -142,7 +149,7 @@ func Amount(name, text, currency string) (int64, error) {
 func setUntil[M any](field func(M) *int64) func(M, string) error {
 	return func(m M, text string) (err error) {
 		if *field(m), err = client.ParseUntil(text); err != nil {
-			err = bilingual.Errorf("日期无法识别，请按 2026-12-31 填写", "until: %w", err)
+			err = problem.Errorf("until: %w", err)
 		}
 		return err
 	}

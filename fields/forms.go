@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -50,7 +50,7 @@ var HoldRequestForm = Form[holdRequest]{
 // requested.
 func rejectReceivedHold(_ holdRequest, direction string) error {
 	if direction == "received" || direction == "本机构收到" {
-		return bilingual.Errorf("该止付请求由对方发出，请删除该行", "direction: this hold was requested by another institution; remove the line")
+		return problem.Errorf("direction: this hold was requested by another institution; remove the line")
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func ValidHoldRequest(req *apiv1.AskHoldRequest) error {
 	// The node assigns the hold's id (About) and the time later, so validate with stand-ins.
 	message.About, message.AtMs = strings.Repeat("0", 2*partner.IDBytes), wallclock.Now().UnixMilli()
 	if _, ok := risk.RiskTypeOf(uint16(req.Code)); !ok {
-		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", req.Code)
+		return problem.Errorf("code: %d must be the number of a risk type (risknet codes)", req.Code)
 	}
 	if err := partner.Validate(message); err != nil {
 		return err

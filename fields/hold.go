@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -60,7 +61,7 @@ var (
 
 // AllowedHoldState is the label for a hold request that this institution has approved but not yet
 // carried out.
-var AllowedHoldState = explain.Textf("Allowed, not held yet", "已批准，尚未止付")
+var AllowedHoldState = i18n.Textf("Allowed, not held yet")
 
 // merchantToken returns the newest token (hashed identifier) of the merchant in hex, or "" if the
 // merchant is unknown.
@@ -73,13 +74,13 @@ func merchantToken(h hold) string {
 
 func holdState(h hold) Value {
 	if h.ReturnedAtMs != 0 {
-		return Value{h.State, explain.Textf("Returned to the payer after the hold ended", "止付结束后已退回付款人")}
+		return Value{h.State, i18n.Textf("Returned to the payer after the hold ended")}
 	}
 	if h.State == partner.Asked && h.ToDo == partner.ToHold {
 		return Value{h.State, AllowedHoldState}
 	}
 	if h.State == partner.Lapsed && h.Withdrawn {
-		return Value{h.State, explain.Textf("Withdrawn by the requesting institution", "请求机构已撤回")}
+		return Value{h.State, i18n.Textf("Withdrawn by the requesting institution")}
 	}
 	return Value{h.State, HoldStates.Text(h.State)}
 }
@@ -109,25 +110,25 @@ func NextStep(h *apiv1.Hold) (step explain.Text, deadlineMs int64) {
 	wantedUntil := timeText(h.WantedUntilMs)
 	switch {
 	case WaitsForPerson(h) && h.State == partner.Asked:
-		return explain.Textf("Decide whether to hold the money", "请决定是否止付"), h.AnswerByMs
+		return i18n.Textf("Decide whether to hold the money"), h.AnswerByMs
 	case WaitsForPerson(h):
-		return explain.Textf("Decide whether to extend the hold until %s", "请决定是否延长止付至 %s", wantedUntil), h.HeldUntilMs
+		return i18n.Textf("Decide whether to extend the hold until %s", wantedUntil), h.HeldUntilMs
 	case h.ToDo == partner.ToHold:
-		return explain.Textf("Allowed: hold the money, then confirm the hold", "已批准：请止付资金并答复"), h.AnswerByMs
+		return i18n.Textf("Allowed: hold the money, then confirm the hold"), h.AnswerByMs
 	case h.ToDo == partner.ToExtend:
-		return explain.Textf("Allowed: extend the hold, then confirm the extension", "已批准延期：请延长止付并答复"), h.HeldUntilMs
+		return i18n.Textf("Allowed: extend the hold, then confirm the extension"), h.HeldUntilMs
 	case h.ToDo == partner.ToRelease:
-		return explain.Textf("Release the money: the partner no longer needs the hold", "请求机构已不再需要：请解除止付"), h.HeldUntilMs
+		return i18n.Textf("Release the money: the partner no longer needs the hold"), h.HeldUntilMs
 	case h.State == partner.Asked:
-		return explain.Textf("Wait for the partner to answer", "等待合作机构答复"), h.AnswerByMs
+		return i18n.Textf("Wait for the partner to answer"), h.AnswerByMs
 	case IsHeld(h) && h.Withdrawn:
-		return explain.Textf("Wait for the partner to release the money", "等待对方解除止付"), h.HeldUntilMs
+		return i18n.Textf("Wait for the partner to release the money"), h.HeldUntilMs
 	case WantsLaterEnd(h):
-		return explain.Textf("Wait for the partner to decide whether to extend the hold until %s", "等待对方决定是否延长至 %s", wantedUntil), h.HeldUntilMs
+		return i18n.Textf("Wait for the partner to decide whether to extend the hold until %s", wantedUntil), h.HeldUntilMs
 	case IsHeld(h) && h.Longer == partner.Refused:
-		return explain.Textf("The hold ends; the extension was refused", "延长请求被拒绝，止付到期"), h.HeldUntilMs
+		return i18n.Textf("The hold ends; the extension was refused"), h.HeldUntilMs
 	case IsHeld(h):
-		return explain.Textf("The hold ends", "止付到期"), h.HeldUntilMs
+		return i18n.Textf("The hold ends"), h.HeldUntilMs
 	}
 	return explain.Text{}, 0
 }

@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -40,9 +41,9 @@ func warningState(w warning) Value {
 	text := WarningStates.Text(w.State)
 	switch {
 	case WaitsForAnswer(w) && w.State == partner.Delivered:
-		text = explain.Textf("Awaiting your answer", "待本机构答复")
+		text = i18n.Textf("Awaiting your answer")
 	case w.EndedAtMs != 0 && w.State != partner.Confirmed && w.State != partner.NotConfirmed:
-		text = explain.Textf("Ended without an answer", "逾期未答复，已结束")
+		text = i18n.Textf("Ended without an answer")
 	}
 	return Value{w.State, text}
 }

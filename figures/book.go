@@ -3,13 +3,14 @@ package figures
 import (
 	"cmp"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Figure is the count and total amount of the payments that share the same [Dimensions], such as
@@ -70,7 +71,7 @@ const (
 // (clearing networks) and channels with "other".
 func (d *Day) Validate() error {
 	if _, err := time.Parse(time.DateOnly, d.Date); err != nil {
-		return fmt.Errorf("date: %q is not a date such as 2026-12-03", d.Date)
+		return problem.Errorf("date: %q is not a date such as 2026-12-03", d.Date)
 	}
 	return validateFigures(d.Figures, maxSum)
 }
@@ -79,7 +80,7 @@ func (d *Day) Validate() error {
 // and channels.
 func validateFigures(figures []Figure, limit int64) error {
 	if len(figures) > maxFigures {
-		return fmt.Errorf("figures: too many figures (%d); the limit is %d", len(figures), maxFigures)
+		return problem.Errorf("figures: too many figures (%d); the limit is %d", len(figures), maxFigures)
 	}
 	for i := range figures {
 		f := &figures[i]
@@ -87,7 +88,7 @@ func validateFigures(figures []Figure, limit int64) error {
 			return err
 		}
 		if f.Count <= 0 || f.Amount < 0 || f.Count > limit || f.Amount > limit {
-			return errors.New("figures: a count or an amount is negative or too large")
+			return problem.Errorf("figures: a count or an amount is negative or too large")
 		}
 		f.replaceUnknown()
 	}
@@ -161,7 +162,7 @@ func (b *Book) Add(transactionID string, paidAt time.Time, dims Dimensions, amou
 // never a duplicate.
 func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, dims Dimensions, amount int64) error {
 	if amount < 0 {
-		return errors.New("amount: the amount is negative; omit refunds")
+		return problem.Errorf("amount: the amount is negative; omit refunds")
 	}
 	if b.days == nil {
 		b.days, b.payments = map[string]map[Dimensions]*Figure{}, map[[16]byte]countedPayment{}
@@ -175,7 +176,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 	figure := b.days[date][dims]
 	if isDuplicate {
 		if earlier.figure != figure || earlier.amount != amount {
-			return fmt.Errorf("transaction_id: %q already appears in an earlier row with a different %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, dims, amount))
+			return problem.Errorf("transaction_id: %q already appears in an earlier row with a different %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, dims, amount))
 		}
 		b.Twice++ // count the duplicate
 		earlier.parties = Parties{cmp.Or(earlier.parties.Payee, parties.Payee), cmp.Or(earlier.parties.Payer, parties.Payer)}
@@ -183,7 +184,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 		return nil
 	}
 	if amount > maxSum || figure != nil && figure.Amount > maxSum-amount {
-		return errors.New("amount: the daily total is too large; check that the amounts are in the right unit")
+		return problem.Errorf("amount: the daily total is too large; check that the amounts are in the right unit")
 	}
 	if figure == nil {
 		figure = b.newFigure(date, dims)
@@ -218,21 +219,28 @@ func (b *Book) mergeWallet(earlier *countedPayment, date string, dims Dimensions
 
 // describeDifferences lists the fields in which a payment differs from an earlier payment with the
 // same transaction ID.
-func (b *Book) describeDifferences(earlier countedPayment, date string, dims Dimensions, amount int64) string {
-	earlierDims, differences := earlier.figure.Words, []string{}
+func (b *Book) describeDifferences(earlier countedPayment, date string, dims Dimensions, amount int64) i18n.Text {
+	earlierDims, differences := earlier.figure.Words, i18n.List{}
 	if earlier.amount != amount && earlierDims.Currency == dims.Currency {
-		differences = append(differences, fmt.Sprintf("amount (%s earlier, %s here)", Money(earlier.amount, earlierDims.Currency), Money(amount, dims.Currency)))
+		differences = append(differences, i18n.Textf("amount (%s earlier, %s here)", Money(earlier.amount, earlierDims.Currency), Money(amount, dims.Currency)))
 	}
 	if b.days[date][earlierDims] != earlier.figure {
-		differences = append(differences, "day")
+		differences = append(differences, i18n.Textf("{difference}day"))
 	}
 	for _, field := range []struct{ name, old, current string }{{"currency", earlierDims.Currency, dims.Currency}, {"rail", earlierDims.Rail, dims.Rail}, {"channel", earlierDims.Channel, dims.Channel},
 		{"scene", earlierDims.Scene, dims.Scene}, {"country", earlierDims.Country, dims.Country}, {"wallet", earlierDims.Wallet, dims.Wallet}} {
 		if field.old != field.current {
-			differences = append(differences, fmt.Sprintf("%s (%s earlier, %s here)", field.name, cmp.Or(field.old, "none"), cmp.Or(field.current, "none")))
+			differences = append(differences, i18n.Textf("%s (%s earlier, %s here)", field.name, valueOrNone(field.old), valueOrNone(field.current)))
 		}
 	}
-	return strings.Join(differences, ", ")
+	return i18n.Textf("%s", differences)
+}
+
+func valueOrNone(value string) i18n.Text {
+	if value == "" {
+		return i18n.Textf("{difference}none")
+	}
+	return i18n.Textf("%s", value)
 }
 
 // shortHash returns a 16-byte hash of a transaction ID. A book can hold millions of IDs, so this

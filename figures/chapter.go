@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // This file renders the first chapter of a monthly report as tables, charts and prose. The chapter
@@ -57,8 +59,8 @@ func findLine(lines []Line, name, currency string) *Line {
 
 func newChapterTable(l Language, title string, textColumns ...string) *Table {
 	// Texts is the number of text columns, including the currency.
-	table := &Table{Title: l.translate(title), Texts: len(textColumns) + 1, Groups: l.translateAll(slices.Concat(columnGroups[:3], []string{"Since launch"}))}
-	table.Head = l.translateAll(slices.Concat(textColumns, []string{"Currency"}, numberColumns[:6], []string{"Payments since launch", "Amount since launch"}))
+	table := &Table{Title: l.translate(title), Texts: len(textColumns) + 1, Groups: l.translateAll(slices.Concat(columnGroups[:3], []string{"{report}Since launch"}))}
+	table.Head = l.translateAll(slices.Concat(textColumns, []string{"{report}Currency"}, numberColumns[:6], []string{"{report}Payments since launch", "{report}Amount since launch"}))
 	return table
 }
 
@@ -78,7 +80,7 @@ func (m *Month) RailTable(l Language) *Table {
 	if len(lines) == 0 {
 		return nil
 	}
-	table := newChapterTable(l, "By rail and channel", "Rail", "Channel")
+	table := newChapterTable(l, "{report}By rail and channel", "{report}Rail", "{report}Channel")
 	table.Note = m.launchNote(l)
 	isSameRail := func(i, j int) bool {
 		return j >= 0 && j < len(lines) && lines[i].Of == lines[j].Of && lines[i].Currency == lines[j].Currency
@@ -88,10 +90,10 @@ func (m *Month) RailTable(l Language) *Table {
 		rail := l.displayName(railNames, line.Of)
 		table.addChapterRow(line, rail, l.channelName(line.Channel))
 		if isSameRail(i, i-1) && !isSameRail(i, i+1) {
-			table.addSumRow(findLine(m.Rails, line.Of, line.Currency), rail, l.translate("Subtotal"))
+			table.addSumRow(findLine(m.Rails, line.Of, line.Currency), rail, l.translate("{report}Subtotal"))
 		}
 		if i+1 == len(lines) || lines[i+1].Currency != line.Currency {
-			table.addSumRow(findLine(m.All, "", line.Currency), l.translate("Total"), "")
+			table.addSumRow(findLine(m.All, "", line.Currency), l.translate("{report}Total"), "")
 		}
 	}
 	return table
@@ -104,17 +106,16 @@ func (m *Month) WalletTable(l Language) *Table {
 	if len(lines) == 0 {
 		return nil
 	}
-	table := newChapterTable(l, "Foreign wallets by name", "Foreign wallet", "Country or region")
-	table.Note = l.format("These payments are also included in the table by rail and channel.", "本表各项已包含在清算渠道各项之中。")
+	table := newChapterTable(l, "{report}Foreign wallets by name", "{report}Foreign wallet", "{report}Country or region")
+	table.Note = l.render(i18n.Textf("{report}These payments are also included in the table by rail and channel."))
 	if m.walletsPartlyNamed {
-		table.Note += l.format(" Month-on-month changes are omitted for individual wallets, because an institution reported wallet names for only some days of this month and the previous one.",
-			"本月和上月有机构仅在部分日期报送了钱包名称，各钱包不计算环比。")
+		table.Note += l.render(i18n.Textf("{report} Month-on-month changes are omitted for individual wallets, because an institution reported wallet names for only some days of this month and the previous one."))
 	}
 	for i := range lines {
 		line := &lines[i]
 		table.addChapterRow(line, l.walletName(line.Of), l.countryName(line.Country))
 		if i+1 == len(lines) || lines[i+1].Currency != line.Currency {
-			table.addSumRow(findLine(m.AllForeignWallets, "", line.Currency), l.translate("Total"), "")
+			table.addSumRow(findLine(m.AllForeignWallets, "", line.Currency), l.translate("{report}Total"), "")
 		}
 	}
 	return table
@@ -147,7 +148,7 @@ const maxChartedWallets = 12
 
 // RailComparison returns the chart of rails by channel, or nil if there is nothing to compare.
 func (m *Month) RailComparison(l Language) *Comparison {
-	return newComparison(l.translate("Daily amount by rail and channel, CNY"),
+	return newComparison(l.translate("{report}Daily amount by rail and channel, CNY"),
 		yuanLines(m.RailChannels, func(line *Line) string {
 			return l.displayName(railNames, line.Of) + " · " + l.channelName(line.Channel)
 		}))
@@ -157,7 +158,7 @@ func (m *Month) RailComparison(l Language) *Comparison {
 // compare.
 func (m *Month) WalletComparison(l Language) *Comparison {
 	lines := m.foreignWalletLines(l)
-	return newComparison(l.translate("Daily amount of the largest foreign wallets, CNY"), lines[:min(len(lines), maxChartedWallets)])
+	return newComparison(l.translate("{report}Daily amount of the largest foreign wallets, CNY"), lines[:min(len(lines), maxChartedWallets)])
 }
 
 func newComparison(title string, lines []NamedLine) *Comparison {
@@ -173,14 +174,14 @@ func (m *Month) foreignWalletLines(l Language) []NamedLine {
 		brand := l.walletName(line.Of)
 		switch line.Of {
 		case "":
-			brand = l.format("Wallets without a name", "未注明名称的钱包")
+			brand = l.render(i18n.Textf("{report}Wallets without a name"))
 		case OtherWallet:
-			brand = l.format("Other wallets", "其他钱包")
+			brand = l.render(i18n.Textf("{report}Other wallets"))
 		}
 		if line.Country == "" {
 			return brand
 		}
-		return l.format("%s (%s)", "%s（%s）", brand, l.countryName(line.Country))
+		return l.render(i18n.Textf("{report}%s (%s)", brand, l.countryName(line.Country)))
 	})
 }
 
@@ -200,21 +201,21 @@ func (m *Month) Summary(l Language) (s Summary) {
 	if total == nil {
 		return s
 	}
-	s.Overview = l.format("In %s, the number of payments in yuan was %s, for a total of %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
-		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), total, nil)
+	s.Overview = l.render(i18n.Textf("{report}In %s, the number of payments in yuan was %s, for a total of %s CNY. ",
+		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount))) + l.describe(l.render(i18n.Textf("{report}All rails: ")), total, nil)
 	if len(m.Missing)+len(m.Unread) > 0 {
-		s.Overview += l.format(" Some days were not reported or cannot be read, so they are not included; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
+		s.Overview += l.render(i18n.Textf("{report} Some days were not reported or cannot be read, so they are not included; see the remarks."))
 	}
 	for _, rail := range Rails {
 		if line := findLine(m.Rails, rail, "CNY"); line != nil && line.Count > 0 {
 			channels := yuanLines(m.RailChannels, func(line *Line) string { return l.channelName(line.Channel) })
 			channels = slices.DeleteFunc(channels, func(c NamedLine) bool { return c.Of != rail })
-			s.Rails = append(s.Rails, l.describe(l.format("%s: ", "%s：", l.displayName(railNames, rail)), line, channels))
+			s.Rails = append(s.Rails, l.describe(l.render(i18n.Textf("{report}%s: ", l.displayName(railNames, rail))), line, channels))
 		}
 	}
 	if line := findLine(m.AllForeignWallets, "", "CNY"); line != nil && line.Count > 0 {
 		largest := m.foreignWalletLines(l)
-		s.Wallets = l.describe(l.format("Foreign wallets used domestically: ", "境外钱包在境内使用（外包内用）："), line, largest[:min(len(largest), maxDescribedWallets)])
+		s.Wallets = l.describe(l.render(i18n.Textf("{report}Foreign wallets used domestically: ")), line, largest[:min(len(largest), maxDescribedWallets)])
 	}
 	return s
 }
@@ -222,20 +223,20 @@ func (m *Month) Summary(l Language) (s Summary) {
 // describe returns a paragraph about a table line and its breakdown into parts. The breakdown is
 // omitted if it has only one part.
 func (l Language) describe(prefix string, line *Line, parts []NamedLine) string {
-	text := prefix + l.describeAverage(line) + l.format("; since launch, %s payments and %s CNY.", "；上线以来累计%s笔、%s元。",
-		l.shortNumber(line.SinceLaunch.Count), l.shortYuan(line.SinceLaunch.Amount))
+	text := prefix + l.describeAverage(line) + l.render(i18n.Textf("{report}; since launch, %s payments and %s CNY.",
+		l.shortNumber(line.SinceLaunch.Count), l.shortYuan(line.SinceLaunch.Amount)))
 	if len(parts) < 2 {
 		return text
 	}
 	var clauses []string
 	for _, part := range parts {
-		clauses = append(clauses, l.format("%s: %s", "%s%s", part.Name, l.describeAverage(part.Line)))
+		clauses = append(clauses, l.render(i18n.Textf("{report}%s: %s", part.Name, l.describeAverage(part.Line))))
 	}
-	return text + l.format(" %s.", "其中，%s。", strings.Join(clauses, l.format(". ", "；")))
+	return text + l.render(i18n.Textf("{report} %s.", strings.Join(clauses, l.render(i18n.Textf("{report}. ")))))
 }
 
 func (l Language) describeAverage(line *Line) string {
-	text := l.format("%s payments and %s CNY a day", "日均%s笔、%s元", line.shortDailyCount(l), l.shortYuan(line.Daily.Amount))
+	text := l.render(i18n.Textf("{report}%s payments and %s CNY a day", line.shortDailyCount(l), l.shortYuan(line.Daily.Amount)))
 	if line.Change == nil {
 		return text
 	}
@@ -244,15 +245,15 @@ func (l Language) describeAverage(line *Line) string {
 	if count > 0 && amount > 0 || count < 0 && amount < 0 { // same direction: "up 1% and 2%"
 		amountChange = percent(amount)[1:]
 	}
-	return text + l.format(", %s and %s from the previous month", "，环比分别%s、%s", l.describeChange(count), amountChange)
+	return text + l.render(i18n.Textf("{report}, %s and %s from the previous month", l.describeChange(count), amountChange))
 }
 
 func (l Language) describeChange(perMille int64) string {
 	switch {
 	case perMille > 0:
-		return l.format("up %s", "增长%s", percent(perMille)[1:])
+		return l.render(i18n.Textf("{report}up %s", percent(perMille)[1:]))
 	case perMille < 0:
-		return l.format("down %s", "下降%s", percent(perMille)[1:])
+		return l.render(i18n.Textf("{report}down %s", percent(perMille)[1:]))
 	}
-	return l.format("unchanged", "持平")
+	return l.render(i18n.Textf("{report}unchanged"))
 }

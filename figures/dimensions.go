@@ -1,12 +1,11 @@
 package figures
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -76,7 +75,7 @@ func ParseRail(text string) (string, error) {
 	}
 	word, ok := canonicalTerm(text, words, railSynonyms)
 	if !ok {
-		return "", fmt.Errorf("rail: %q is not known; use %s", text, strings.Join(Rails, ", "))
+		return "", problem.Errorf("rail: %q is not known; use %s", text, strings.Join(Rails, ", "))
 	}
 	return word, nil
 }
@@ -88,7 +87,7 @@ func ParseChannel(text string) (string, error) {
 	}
 	word, ok := canonicalTerm(text, scenarioByChannel, channelSynonyms)
 	if !ok {
-		return "", fmt.Errorf("channel: %q is not known; use %s", text, strings.Join(Channels(), ", "))
+		return "", problem.Errorf("channel: %q is not known; use %s", text, strings.Join(Channels(), ", "))
 	}
 	return word, nil
 }
@@ -98,7 +97,7 @@ func ParseScene(text string) (string, error) {
 	text = strings.TrimSpace(norm.NFKC.String(text))
 	word, ok := risk.Scenes.Canonical(text)
 	if text != "" && !ok {
-		return "", fmt.Errorf("scene: %q is not known; use %s", text, strings.Join(risk.Scenes.Words(), ", "))
+		return "", problem.Errorf("scene: %q is not known; use %s", text, strings.Join(risk.Scenes.Words(), ", "))
 	}
 	return word, nil
 }
@@ -113,7 +112,7 @@ func (d *Dimensions) Fill(walletCountry, merchantCountry string) error {
 	if d.Scene == "" {
 		switch {
 		case isAbroad(walletCountry) && isAbroad(merchantCountry):
-			return errors.New("scene: is missing, and cannot be inferred because both countries are foreign; specify inbound or outbound")
+			return problem.Errorf("scene: is missing, and cannot be inferred because both countries are foreign; specify inbound or outbound")
 		case isAbroad(walletCountry):
 			d.Scene = "inbound"
 		case isAbroad(merchantCountry):
@@ -134,7 +133,7 @@ func (d *Dimensions) Fill(walletCountry, merchantCountry string) error {
 		d.Wallet = ""
 	}
 	if d.Country == "CN" {
-		return fmt.Errorf("scene: the payment is %s, but its foreign country is CN; correct the scene or the country", d.Scene)
+		return problem.Errorf("scene: the payment is %s, but its foreign country is CN; correct the scene or the country", d.Scene)
 	}
 	if d.Rail == "" {
 		d.Rail = d.impliedRail()
@@ -156,11 +155,11 @@ func (d *Dimensions) impliedRail() string {
 func (d *Dimensions) validate() error {
 	switch {
 	case !risk.Scenes.Has(d.Scene):
-		return fmt.Errorf("scene: %q is not known; use %s", d.Scene, strings.Join(risk.Scenes.Words(), ", "))
+		return problem.Errorf("scene: %q is not known; use %s", d.Scene, strings.Join(risk.Scenes.Words(), ", "))
 	case !risk.IsCurrency(d.Currency) || !risk.Currencies.Has(d.Currency):
-		return fmt.Errorf("currency: %q is not known; use an ISO 4217 code, such as CNY", d.Currency)
+		return problem.Errorf("currency: %q is not known; use an ISO 4217 code, such as CNY", d.Currency)
 	case d.Country != "" && (!risk.IsCountry(d.Country) || !risk.Countries.Has(d.Country)):
-		return fmt.Errorf("country: %q is not known; use an ISO 3166 code, such as TH", d.Country)
+		return problem.Errorf("country: %q is not known; use an ISO 3166 code, such as TH", d.Country)
 	}
 	return nil
 }

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // EarlierTotals (期初累计数) holds the payment totals of all institutions for the period between the
@@ -40,11 +43,11 @@ func (e *EarlierTotals) Validate() error {
 func (e *EarlierTotals) ValidateDates() error {
 	for _, field := range [][2]string{{"launched", e.Launched}, {"until", e.Until}} {
 		if _, err := time.Parse(time.DateOnly, field[1]); err != nil {
-			return fmt.Errorf("%s: %q is not a date; write it like 2026-09-30", field[0], field[1])
+			return problem.Errorf("%s: %q is not a date; write it like 2026-09-30", field[0], field[1])
 		}
 	}
 	if e.Launched > e.Until {
-		return fmt.Errorf("launched: %s is after %s, the last day of the totals; correct one of the dates", e.Launched, e.Until)
+		return problem.Errorf("launched: %s is after %s, the last day of the totals; correct one of the dates", e.Launched, e.Until)
 	}
 	return nil
 }
@@ -71,16 +74,15 @@ type Launch struct {
 func (m *Month) launchNote(l Language) string {
 	launch := m.Launch
 	if launch.EarlierUntil == "" {
-		text := l.format("Totals since launch begin with the first reported day, %s.", "上线以来累计数自首个报送日 %s 起计算，不含此前的交易。", launch.From)
+		text := l.render(i18n.Textf("{report}Totals since launch begin with the first reported day, %s.", launch.From))
 		if launch.EarlierUnreadable {
-			text += l.format(" The hub's earlier totals cannot be read or do not match the ledger, so they are left out.", "清算机构录入的期初累计数无法读取或与账本不一致，未计入。")
+			text += l.render(i18n.Textf("{report} The hub's earlier totals cannot be read or do not match the ledger, so they are left out."))
 		}
 		return text
 	}
-	text := l.format("Totals since launch are the sum of the hub's earlier totals (%s to %s) and the daily figures reported after that period.",
-		"上线以来累计数为清算机构录入的期初累计数（%s 至 %s）与此后各报送日之和。", launch.From, launch.EarlierUntil)
+	text := l.render(i18n.Textf("{report}Totals since launch are the sum of the hub's earlier totals (%s to %s) and the daily figures reported after that period.", launch.From, launch.EarlierUntil))
 	if launch.EarlierVersion > 1 {
-		text += l.format(" The earlier totals were corrected (version %d).", "期初累计数已更正（第 %d 版）。", launch.EarlierVersion)
+		text += l.render(i18n.Textf("{report} The earlier totals were corrected (version %d).", launch.EarlierVersion))
 	}
 	return text
 }

@@ -3,6 +3,7 @@ package figures
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -374,10 +375,9 @@ func TestChinesePageHasNoEnglishText(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, body, _ := strings.Cut(page.String(), "<body>")
-	for text := range translations {
-		if len(text) > 4 && strings.Contains(body, ">"+text+"<") {
-			t.Errorf("%q is not translated", text)
-		}
+	// An English label begins with a capitalised word. Currency codes do not.
+	if text := regexp.MustCompile(`>[A-Z][a-z]{3,}[^<]*<`).FindString(body); text != "" {
+		t.Errorf("%q is not translated", text)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -20,47 +21,18 @@ const (
 )
 
 // methodNote is the footnote that explains the tables.
-const methodNote = "Each row shows amounts in its own currency. Daily averages include only days with reported figures. An institution's averages include only the days reported by that institution. The Change columns compare this month's daily average with the previous month's. A dash (–) means that the previous month has no figures, or that different institutions reported in the two months."
+const methodNote = "{report}Each row shows amounts in its own currency. Daily averages include only days with reported figures. An institution's averages include only the days reported by that institution. The Change columns compare this month's daily average with the previous month's. A dash (–) means that the previous month has no figures, or that different institutions reported in the two months."
 
-// translations maps the English strings of a report to Chinese. Names of clearing networks,
-// channels and so on are in separate maps.
-var translations = map[string]string{
-	"Payments in %s": "%s支付业务月报", "Institutions": "报送机构", "Closed days": "已报送天数", "%d of %d": "%d／%d", "Created on": "制表日期",
-	"All payments": "总计", "By institution (CNY only)": "按机构（仅人民币）", "By rail": "按清算渠道", "By scenario": "按支付场景", "Cross-border wallets": "跨境钱包",
-	"Institution": "机构", "Rail": "清算渠道", "Scenario": "支付场景", "Wallet": "业务方向", "Country or region": "国家和地区", "Currency": "币种",
-	"Payments": "笔数", "Amount": "金额", "Daily payments": "日均笔数", "Daily amount": "日均金额", "Change in daily payments": "日均笔数环比",
-	"Change in daily amount": "日均金额环比", "Payments since January": "本年累计笔数", "Amount since January": "本年累计金额",
-	"This month": "本月", "Daily average": "日均", "Change": "日均环比", "Since January": "本年累计",
-	"Payments each day": "每日笔数", "Amount each day, CNY": "每日金额（人民币元）", "Payments in CNY": "人民币笔数", "Amount, CNY": "金额（人民币元）", "Daily amount, CNY": "日均金额（人民币元）", "Remarks": "报送情况说明", "Remark": "情况", "From": "起", "To": "止",
-	"Not closed": "未报送", "No figures for the previous month": "上月未报送", "Corrected": "已更正", "Closed late": "逾期报送", "Cannot be read": "无法读取，未计入", "Does not match the ledger": "与账本不一致", "Risk control": "风险防控", "Figure": "指标", "Number": "数量", "version %d": "第 %d 版",
-	"By rail and channel": "按清算渠道和支付方式", "Channel": "支付方式", "Foreign wallets by name": "境外钱包（按名称）", "Foreign wallet": "钱包名称", "Subtotal": "小计", "Total": "合计",
-	"Since launch": "上线以来累计", "Payments since launch": "上线以来累计笔数", "Amount since launch": "上线以来累计金额",
-	"Daily amount by rail and channel, CNY": "各清算渠道、支付方式日均金额（人民币元）", "Daily amount of the largest foreign wallets, CNY": "主要境外钱包日均金额（人民币元）",
-	"Payments this month": "业务开展情况", "Rails": "各清算渠道业务情况", "Foreign wallets": "境外钱包业务情况", "Day by day": "每日交易情况", "Further tables": "分类统计",
-	"Peak day": "日交易峰值", "Change on the year before": "同比",
-	"Payments a year before": "上年同月笔数", "Amount a year before": "上年同月金额",
-	"Daily payments, year on year": "日均笔数同比", "Daily amount, year on year": "日均金额同比",
-	"How the figures are calculated": "统计口径", "Date": "日期",
-	methodNote: "金额单位为该行币种的元（或该币种的基本单位）。日均按已报送天数计算，各机构按其自身已报送天数计算。环比为本月日均与上月日均之比较，“–”表示上月无数据，或两个月的报送机构不同。",
-}
+// translate returns a text of the catalogue in this language. Texts of the report have the context "report".
+func (l Language) translate(text string) string { return l.render(i18n.Textf(text)) }
 
-func (l Language) translate(text string) string {
-	if zh, ok := translations[text]; l == Chinese && ok {
-		return zh
-	}
-	return text
-}
+func (l Language) render(text i18n.Text) string { return text.In(l == Chinese, nil) }
 
 func (l Language) translateAll(texts []string) (translated []string) {
 	for _, text := range texts {
 		translated = append(translated, l.translate(text))
 	}
 	return translated
-}
-
-// format is fmt.Sprintf with a separate format string for each language.
-func (l Language) format(english, chinese string, args ...any) string {
-	return fmt.Sprintf(l.choose(localizedName{english, chinese}), args...)
 }
 
 func (l Language) choose(n localizedName) string {
@@ -163,7 +135,7 @@ func (m *Month) monthName(l Language) string {
 
 // Title returns the title of the report, with its month.
 func (m *Month) Title(l Language) string {
-	return fmt.Sprintf(l.translate("Payments in %s"), m.monthName(l))
+	return l.render(i18n.Textf("{report}Payments in %s", m.monthName(l)))
 }
 
 // Explanation returns the footnote that explains how the figures are computed.

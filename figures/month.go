@@ -1,12 +1,13 @@
 package figures
 
 import (
-	"errors"
 	"maps"
 	"math"
 	"math/big"
 	"slices"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Month is a monthly payment report for one or more institutions. A day is "closed" once an
@@ -91,7 +92,7 @@ type DaySum struct {
 func parseMonth(month string) (time.Time, error) {
 	start, err := time.Parse("2006-01", month)
 	if err != nil || start.Year() < 2000 {
-		return start, errors.New("month: must be a year and a month, like 2026-12")
+		return start, problem.Errorf("month: must be a year and a month, like 2026-12")
 	}
 	return start, nil
 }

@@ -2,12 +2,13 @@ package figures
 
 import (
 	_ "embed"
-	"fmt"
 	"html/template"
 	"io"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 //go:embed page.html
@@ -52,8 +53,8 @@ func (m *Month) Charts(l Language) (charts []Chart) {
 		formatLong  func(int64) string
 		formatShort func(int64) string
 	}{
-		{"Payments each day", func(d *DaySum) int64 { return d.Count }, withCommas, l.shortNumber},
-		{"Amount each day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(divideRounded(n, 100)) }},
+		{"{report}Payments each day", func(d *DaySum) int64 { return d.Count }, withCommas, l.shortNumber},
+		{"{report}Amount each day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(divideRounded(n, 100)) }},
 	} {
 		var maxValue int64
 		for i := range m.Daily {
@@ -88,8 +89,8 @@ func (m *Month) headlines(l Language) (items []headline) {
 			countChange, amountChange = percent(line.Change.Count), percent(line.Change.Amount)
 		}
 		formatYuan := func(fen int64) string { return l.shortNumber(divideRounded(fen, 100)) }
-		items = []headline{{l.translate("Payments in CNY"), l.shortNumber(line.Count), ""}, {l.translate("Amount, CNY"), formatYuan(line.Amount), ""},
-			{l.translate("Daily payments"), line.shortDailyCount(l), countChange}, {l.translate("Daily amount, CNY"), formatYuan(line.Daily.Amount), amountChange}}
+		items = []headline{{l.translate("{report}Payments in CNY"), l.shortNumber(line.Count), ""}, {l.translate("{report}Amount, CNY"), formatYuan(line.Amount), ""},
+			{l.translate("{report}Daily payments"), line.shortDailyCount(l), countChange}, {l.translate("{report}Daily amount, CNY"), formatYuan(line.Daily.Amount), amountChange}}
 	}
 	return items
 }
@@ -131,7 +132,7 @@ func drawComparison(c *Comparison, l Language, isShadedByRail bool) *comparisonC
 		}
 		value := l.shortYuan(line.Daily.Amount)
 		if line.Change != nil {
-			value = l.format("%s (%s)", "%s（环比 %s）", value, percent(line.Change.Amount))
+			value = l.render(i18n.Textf("{report}%s (%s)", value, percent(line.Change.Amount)))
 		}
 		chart.Bars = append(chart.Bars, comparisonBar{i * rowHeight, max(1, float64(line.Daily.Amount)/float64(maxValue)*maxBarWidth), line.Name, value, shade})
 	}
@@ -143,7 +144,7 @@ func (m *Month) DailyTable(l Language) *Table {
 	if len(m.Daily) == 0 {
 		return nil
 	}
-	table := &Table{Title: l.translate("Day by day"), Texts: 1, Head: l.translateAll([]string{"Date", "Payments", "Amount, CNY"})}
+	table := &Table{Title: l.translate("{report}Day by day"), Texts: 1, Head: l.translateAll([]string{"{report}Date", "{report}Payments", "{report}Amount, CNY"})}
 	for _, d := range m.Daily {
 		table.Rows = append(table.Rows, []string{d.Date, withCommas(d.Count), Money(d.Amount, "CNY")})
 	}
@@ -157,6 +158,22 @@ type pageTable struct {
 	Columns []string
 }
 
+// pageLabels returns the headings and labels of page.html.
+func pageLabels(l Language) map[string]string {
+	return map[string]string{
+		"Institutions":      l.translate("{report}Institutions"),
+		"ClosedDays":        l.translate("{report}Closed days"),
+		"CreatedOn":         l.translate("{report}Created on"),
+		"Change":            l.translate("{report}Change"),
+		"PaymentsThisMonth": l.translate("{report}Payments this month"),
+		"Rails":             l.translate("{report}Rails"),
+		"ForeignWallets":    l.translate("{report}Foreign wallets"),
+		"DayByDay":          l.translate("{report}Day by day"),
+		"FurtherTables":     l.translate("{report}Further tables"),
+		"Method":            l.translate("{report}How the figures are calculated"),
+	}
+}
+
 // WriteHTML writes the report as a self-contained, printable page dated now. The header shows
 // m.Closed, the number of days for which figures were submitted.
 func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
@@ -166,8 +183,8 @@ func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
 		}
 		return result
 	}
-	return pageTemplate.Execute(w, map[string]any{"Language": l.choose(localizedName{"en", "zh-CN"}), "Title": m.Title(l), "Month": m, "Text": l.translate,
-		"Closed": fmt.Sprintf(l.translate("%d of %d"), m.Closed, m.Days), "Made": now.Format(time.DateOnly), "Headlines": m.headlines(l), "Summary": m.Summary(l),
+	return pageTemplate.Execute(w, map[string]any{"Language": l.choose(localizedName{"en", "zh-CN"}), "Title": m.Title(l), "Month": m, "Labels": pageLabels(l),
+		"Closed": l.render(i18n.Textf("{report}%d of %d", m.Closed, m.Days)), "Made": now.Format(time.DateOnly), "Headlines": m.headlines(l), "Summary": m.Summary(l),
 		"RailTable": pageTables(nonNilTables(m.RailTable(l))...), "RailChart": drawComparison(m.RailComparison(l), l, true),
 		"WalletTable": pageTables(nonNilTables(m.WalletTable(l))...), "WalletChart": drawComparison(m.WalletComparison(l), l, false),
 		"Charts": m.Charts(l), "Tables": pageTables(m.FurtherTables(l)...), "RiskTable": pageTables(nonNilTables(m.RiskTable(l))...),

@@ -31,7 +31,7 @@ func (m *Month) RiskTable(l Language) *Table {
 	if len(m.Known) == 0 {
 		return nil
 	}
-	table := &Table{Title: l.translate("Risk control"), Texts: 1, Head: []string{l.translate("Figure"), l.translate("Number")}} // Texts: number of text columns
+	table := &Table{Title: l.translate("{report}Risk control"), Texts: 1, Head: []string{l.translate("{report}Figure"), l.translate("{report}Number")}} // Texts: number of text columns
 	for _, statistic := range m.Known {
 		number := withCommas(statistic.Count)
 		if statistic.Least {

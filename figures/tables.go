@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Table is a formatted table of the report.
@@ -27,8 +29,8 @@ func (t Table) IsSum(row int) bool { return slices.Contains(t.SumRows, row) }
 // numberColumns lists the numeric column titles. Each entry of columnGroups spans two of these
 // columns.
 var (
-	numberColumns = []string{"Payments", "Amount", "Daily payments", "Daily amount", "Change in daily payments", "Change in daily amount", "Payments since January", "Amount since January"}
-	columnGroups  = []string{"This month", "Daily average", "Change", "Since January"}
+	numberColumns = []string{"{report}Payments", "{report}Amount", "{report}Daily payments", "{report}Daily amount", "{report}Change in daily payments", "{report}Change in daily amount", "{report}Payments since January", "{report}Amount since January"}
+	columnGroups  = []string{"{report}This month", "{report}Daily average", "{report}Change", "{report}Since January"}
 )
 
 // Grouped reports whether the table has the standard numeric columns, and so uses the headings in
@@ -64,11 +66,11 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 		lines       []Line
 		textCells   func(*Line) []string
 	}{
-		{"All payments", nil, m.All, func(*Line) []string { return nil }},
-		{"By institution (CNY only)", []string{"Institution"}, byInstitution, func(line *Line) []string { return []string{line.Of} }},
-		{"By rail", []string{"Rail"}, m.Rails, func(line *Line) []string { return []string{l.displayName(railNames, line.Of)} }},
-		{"By scenario", []string{"Scenario"}, m.Scenes, func(line *Line) []string { return []string{l.displayName(scenarioNames, line.Of)} }},
-		{"Cross-border wallets", []string{"Wallet", "Country or region"}, m.Wallets, func(line *Line) []string {
+		{"{report}All payments", nil, m.All, func(*Line) []string { return nil }},
+		{"{report}By institution (CNY only)", []string{"{report}Institution"}, byInstitution, func(line *Line) []string { return []string{line.Of} }},
+		{"{report}By rail", []string{"{report}Rail"}, m.Rails, func(line *Line) []string { return []string{l.displayName(railNames, line.Of)} }},
+		{"{report}By scenario", []string{"{report}Scenario"}, m.Scenes, func(line *Line) []string { return []string{l.displayName(scenarioNames, line.Of)} }},
+		{"{report}Cross-border wallets", []string{"{report}Wallet", "{report}Country or region"}, m.Wallets, func(line *Line) []string {
 			return []string{l.displayName(sceneNames, line.Of), l.countryName(line.Country)}
 		}},
 	} {
@@ -76,7 +78,7 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 			continue
 		}
 		table := Table{Title: l.translate(t.title), Texts: len(t.textColumns) + 1, Groups: l.translateAll(columnGroups)}
-		table.Head = l.translateAll(slices.Concat(t.textColumns, []string{"Currency"}, numberColumns))
+		table.Head = l.translateAll(slices.Concat(t.textColumns, []string{"{report}Currency"}, numberColumns))
 		for i := range t.lines {
 			table.Rows = append(table.Rows, append(t.textCells(&t.lines[i]), t.lines[i].numberCells(t.lines[i].Sum)...))
 		}
@@ -116,15 +118,15 @@ func (line *Line) numberCells(total Total) []string {
 
 // Remarks returns a table of missing, late and otherwise irregular days, or nil if there are none.
 func (m *Month) Remarks(l Language) *Table {
-	table := &Table{Title: l.translate("Remarks"), Texts: 4, Head: []string{l.translate("Remark"), l.translate("Institution"), l.translate("From"), l.translate("To")}}
+	table := &Table{Title: l.translate("{report}Remarks"), Texts: 4, Head: []string{l.translate("{report}Remark"), l.translate("{report}Institution"), l.translate("{report}From"), l.translate("{report}To")}}
 	for _, group := range []struct {
 		title   string
 		remarks []Remark
-	}{{"Not closed", m.Missing}, {"No figures for the previous month", m.Joined}, {"Closed late", m.Late}, {"Corrected", m.Corrected}, {"Cannot be read", m.Unread}, {"Does not match the ledger", m.Uncommitted}} {
+	}{{"{report}Not closed", m.Missing}, {"{report}No figures for the previous month", m.Joined}, {"{report}Closed late", m.Late}, {"{report}Corrected", m.Corrected}, {"{report}Cannot be read", m.Unread}, {"{report}Does not match the ledger", m.Uncommitted}} {
 		for _, r := range group.remarks {
 			title := l.translate(group.title)
 			if r.Version > 0 {
-				title += ", " + fmt.Sprintf(l.translate("version %d"), r.Version)
+				title += ", " + l.render(i18n.Textf("{report}version %d", r.Version))
 			}
 			table.Rows = append(table.Rows, []string{title, r.Institution, r.From, r.To})
 		}

@@ -68,8 +68,8 @@ func (m *Month) peakTable(l Language) *Table {
 	if peak == nil {
 		return nil
 	}
-	return &Table{Title: l.translate("Peak day"), Texts: 1,
-		Head: l.translateAll([]string{"Date", "Payments", "Amount, CNY"}),
+	return &Table{Title: l.translate("{report}Peak day"), Texts: 1,
+		Head: l.translateAll([]string{"{report}Date", "{report}Payments", "{report}Amount, CNY"}),
 		Rows: [][]string{{peak.Date, withCommas(peak.Count), Money(peak.Amount, "CNY")}}}
 }
 
@@ -77,9 +77,9 @@ func (m *Month) yearTable(l Language) *Table {
 	if len(m.YearChanges) == 0 {
 		return nil
 	}
-	table := &Table{Title: l.translate("Change on the year before"), Texts: 1,
-		Head: l.translateAll([]string{"Currency", "Payments a year before", "Amount a year before",
-			"Daily payments, year on year", "Daily amount, year on year"})}
+	table := &Table{Title: l.translate("{report}Change on the year before"), Texts: 1,
+		Head: l.translateAll([]string{"{report}Currency", "{report}Payments a year before", "{report}Amount a year before",
+			"{report}Daily payments, year on year", "{report}Daily amount, year on year"})}
 	for _, line := range m.YearChanges {
 		row := []string{line.Currency, "–", "–", "–", "–"}
 		if line.Before.Count > 0 {

@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
@@ -33,7 +35,7 @@ type commandService struct {
 
 func (s *commandService) Submit(ctx context.Context, req *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	var promise []byte
 	receipt, err := s.replication.submit(ctx, req, true, func(note []byte) { promise = note })
@@ -149,7 +151,7 @@ func (r *replication) precheck(signed *risk.Signed) error {
 		return r.validateErasure(p)
 	case *risk.RaiseProtocol:
 		if p.Version > risk.ProtocolVersion {
-			return status.Errorf(codes.FailedPrecondition, "version: this node supports protocol versions up to %d; upgrade the nodes first", risk.ProtocolVersion)
+			return rpcerror.Errorf(problem.WrongState, "version: this node supports protocol versions up to %d; upgrade the nodes first", risk.ProtocolVersion)
 		}
 	}
 	return nil
@@ -162,7 +164,7 @@ func (r *replication) validateErasure(erase *risk.Erase) error {
 	if err != nil || conflict == nil {
 		return err
 	}
-	return status.Errorf(codes.FailedPrecondition, "listings: erasing %s needs protocol 8, because its reporter listed the same identifier again as %s; raise the protocol first (risknet cluster protocol), or omit %[1]s",
+	return rpcerror.Errorf(problem.WrongState, "listings: erasing %s needs protocol 8, because its reporter listed the same identifier again as %s; raise the protocol first (risknet cluster protocol), or omit %[1]s",
 		conflict.Erased, conflict.Hidden)
 }
 
@@ -171,14 +173,14 @@ func (r *replication) validateErasure(erase *risk.Erase) error {
 func (r *replication) validateRuleSet(source []byte) error {
 	program, err := rules.CompileReceived(r.store, source)
 	if err != nil {
-		return status.Errorf(codes.InvalidArgument, "rules: %v", err)
+		return rpcerror.Errorf(problem.Invalid, "rules: %w", err)
 	}
 	network, err := r.store.Network()
 	if err != nil {
 		return err
 	}
 	if needed, fact := program.NeededProtocol(); network.Protocol < needed {
-		return status.Errorf(codes.FailedPrecondition, "rules: %s needs protocol %d, but the network uses protocol %d; raise the protocol first (risknet cluster protocol), or remove the rules that read this fact",
+		return rpcerror.Errorf(problem.WrongState, "rules: %s needs protocol %d, but the network uses protocol %d; raise the protocol first (risknet cluster protocol), or remove the rules that read this fact",
 			fact, needed, network.Protocol)
 	}
 	return nil
@@ -193,7 +195,7 @@ func (r *replication) requireEpochKey(p *risk.OpenEpoch) error {
 			return nil
 		}
 	}
-	return status.Errorf(codes.FailedPrecondition, "epoch: %s does not have the key of epoch %d, or has a different one; copy the key to every node and restart the nodes first", r.cfg.Name, p.Epoch)
+	return rpcerror.Errorf(problem.WrongState, "epoch: %s does not have the key of epoch %d, or has a different one; copy the key to every node and restart the nodes first", r.cfg.Name, p.Epoch)
 }
 
 // propose appends a command to the raft log and waits for the result. It works only on the leader.
@@ -218,11 +220,11 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromis
 	case errors.Is(err, consensus.ErrNotLeader):
 		return nil, err
 	case errors.Is(err, consensus.ErrHeld):
-		return nil, status.Errorf(codes.Unavailable, "the leader is not accepting commands (%v); send the same bytes again in a moment, when another node may have taken over", err)
+		return nil, rpcerror.Errorf(problem.NotNow, "the leader is not accepting commands (%v); send the same bytes again in a moment, when another node may have taken over", err)
 	case errors.Is(err, consensus.ErrBusy):
 		return nil, status.Errorf(codes.ResourceExhausted, "the leader has too many pending commands; send the same bytes again in a moment")
 	case err != nil:
-		return nil, status.Errorf(codes.Unavailable, "the outcome is not known (%v); send the same bytes again; the command will not be applied twice", err)
+		return nil, rpcerror.Errorf(problem.NotNow, "the outcome is not known (%v); send the same bytes again; the command will not be applied twice", err)
 	}
 	applied, ok := result.(store.Applied)
 	if !ok || applied.Err != nil {
@@ -291,7 +293,7 @@ func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, lea
 	}()
 	receipt, err := sendToLeader(ctx, peer, req, onPromise)
 	if status.Code(err) == codes.Canceled || status.Code(err) == codes.DeadlineExceeded {
-		return nil, status.Errorf(codes.Unavailable, "the leader did not answer in time; send the same bytes again; the command will not be applied twice")
+		return nil, rpcerror.Errorf(problem.NotNow, "the leader did not answer in time; send the same bytes again; the command will not be applied twice")
 	}
 	return receipt, err
 }
@@ -305,7 +307,7 @@ func sendToLeader(ctx context.Context, leader apiv1.PeersClient, req *apiv1.Subm
 	for {
 		answer, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			return nil, status.Error(codes.Unavailable, "the leader returned no receipt; send the same bytes again in a moment")
+			return nil, rpcerror.Errorf(problem.NotNow, "the leader returned no receipt; send the same bytes again in a moment")
 		}
 		if err != nil {
 			return nil, err
@@ -346,16 +348,15 @@ func refusalStatus(err error) error {
 	if !ok {
 		return status.Error(codes.Internal, err.Error())
 	}
-	code := codes.InvalidArgument
 	switch refusal.Kind {
 	case risk.UnknownKey, risk.BadSignature, risk.KeyRetired:
-		code = codes.Unauthenticated
+		return rpcerror.WithCode(codes.Unauthenticated, refusal)
 	case risk.NotPermitted, risk.NeedsCosigner:
-		code = codes.PermissionDenied
+		return rpcerror.From(refusal, problem.Forbidden)
 	case risk.TooNew, risk.TooOld, risk.WrongNetwork:
-		code = codes.FailedPrecondition
+		return rpcerror.From(refusal, problem.WrongState)
 	}
-	return status.Error(code, refusal.Error())
+	return rpcerror.From(refusal, problem.Invalid)
 }
 
 // ignorePromise is for callers that need no promise.

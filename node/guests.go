@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -32,8 +32,7 @@ var bulkReads = []string{
 	"GET /state/records",
 }
 
-var errNeedsOwnNode = bilingual.Errorf("贵机构使用的是其他机构的节点，此功能需要贵机构自己的节点",
-	"you are a guest here, and this needs a node of your own")
+var errNeedsOwnNode = problem.Errorf("you are a guest here, and this needs a node of your own")
 
 // newGuests returns the guests by name, and warns of guests without a reporting id.
 func newGuests(b *base) map[string]*guest {
@@ -114,15 +113,13 @@ func (a *access) validateGuestStage(caller Identity, door string) error {
 	case 0:
 		return a.unknownGuestError(caller)
 	case risk.StageSuspended, risk.StageExited:
-		return bilingual.Errorf("机构 %[1]s 已被暂停或已退出，不能批量读取名单；请联系清算机构",
-			"institution: %s is %s and may not read listings in bulk; ask the hub", caller.Institution, stage)
+		return problem.Errorf("institution: %s is %s and may not read listings in bulk; ask the hub", caller.Institution, stage)
 	}
 	return nil
 }
 
 func (a *access) unknownGuestError(caller Identity) error {
-	return bilingual.Errorf(
-		"节点 %s 为 %s 配置的报送机构编号不在账本中；请联系 %s，核对 node.yaml 的 serves 与贵机构配置文件的 reporter",
+	return problem.Errorf(
 		"serves: node %s has a reporting id for %s that its ledger does not know; ask %s to correct it in node.yaml",
 		a.cfg.Name, caller.Institution, a.creds.Identity.Institution)
 }

@@ -17,6 +17,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/exceptions"
 	"github.com/risknet/risknet/node/ledgerhttp"
@@ -99,14 +101,14 @@ func (c *nodeCredentials) Clone() credentials.TransportCredentials { return c }
 func (r *replication) leader() (apiv1.PeersClient, error) {
 	server, _ := r.raft.Leader()
 	if server == "" {
-		return nil, status.Error(codes.Unavailable, "no leader is known right now: an election is in progress, or no majority of the voters is reachable; send the same bytes again in a moment")
+		return nil, rpcerror.Errorf(problem.NotNow, "no leader is known right now: an election is in progress, or no majority of the voters is reachable; send the same bytes again in a moment")
 	}
 	id, _, err := parseServerID(server)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	if id == r.id {
-		return nil, status.Error(codes.Unavailable, "this node has just become the leader; send the same bytes again in a moment")
+		return nil, rpcerror.Errorf(problem.NotNow, "this node has just become the leader; send the same bytes again in a moment")
 	}
 	nodes, err := r.store.Nodes()
 	if err != nil {
@@ -121,7 +123,7 @@ func (r *replication) leader() (apiv1.PeersClient, error) {
 			return apiv1.NewPeersClient(conn), nil
 		}
 	}
-	return nil, status.Error(codes.Unavailable, "this node has not received the leader's node record yet; send the same bytes again in a moment")
+	return nil, rpcerror.Errorf(problem.NotNow, "this node has not received the leader's node record yet; send the same bytes again in a moment")
 }
 
 // peerService answers the calls of other nodes.
@@ -144,7 +146,7 @@ func (s *peerService) Forward(req *apiv1.SubmitRequest, stream grpc.ServerStream
 		_ = stream.Send(&apiv1.ForwardAnswer{Promise: promise}) // the caller may have gone away
 	})
 	if errors.Is(err, consensus.ErrNotLeader) {
-		return status.Error(codes.Unavailable, "leadership has moved; send the same bytes again in a moment")
+		return rpcerror.Errorf(problem.NotNow, "leadership has moved; send the same bytes again in a moment")
 	}
 	if err != nil {
 		return err

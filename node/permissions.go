@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,7 +12,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/store"
@@ -335,7 +337,7 @@ var byDoor = func() map[string]*Permission {
 func (a *access) mayUse(caller Identity, door string) error {
 	row := byDoor[door]
 	if row == nil {
-		return fmt.Errorf("role %q of %s may not use %s: nobody may use it", caller.Role, caller.Institution, door)
+		return problem.Errorf("role %q of %s may not use %s: nobody may use it", caller.Role, caller.Institution, door)
 	}
 	var allowed bool
 	scope := row.Extent(caller.Role)
@@ -348,18 +350,18 @@ func (a *access) mayUse(caller Identity, door string) error {
 		allowed = true
 	case scopeRecorded:
 		if err := a.requireRecord(caller); err != nil {
-			return fmt.Errorf("role %q of %s may not use %s: %w", caller.Role, caller.Institution, door, err)
+			return problem.Errorf("role %q of %s may not use %s: %w", caller.Role, caller.Institution, door, err)
 		}
 		allowed = true
 	}
 	if allowed {
 		return a.validateGuestStage(caller, door)
 	}
-	reason := errors.New(row.describe())
+	reason := problem.Errorf("allowed callers: %s", row.allowedCallers())
 	if scope == scopeOwn && a.isServed(caller) {
 		reason = errNeedsOwnNode
 	}
-	return fmt.Errorf("role %q of %s may not use %s on a node of %s: %w",
+	return problem.Errorf("role %q of %s may not use %s on a node of %s: %w",
 		caller.Role, caller.Institution, door, a.creds.Identity.Institution, reason)
 }
 
@@ -374,22 +376,22 @@ func (a *access) isServed(caller Identity) bool {
 	return a.isOwnInstitution(caller) || a.guests[caller.Institution] != nil
 }
 
-// describe lists the callers that may use the door, for an error message.
-func (p *Permission) describe() string {
-	var list []string
+// allowedCallers lists the callers that may use the door, for an error message.
+func (p *Permission) allowedCallers() i18n.Text {
+	var list i18n.List
 	for _, role := range Roles {
 		switch p.Extent(role) {
 		case scopeOwn:
-			list = append(list, role+" of its own institution")
+			list = append(list, i18n.Textf("%s of its own institution", role))
 		case scopeServed:
-			list = append(list, role+" of an institution served by this node")
+			list = append(list, i18n.Textf("%s of an institution served by this node", role))
 		case scopeAll:
 			list = append(list, role)
 		case scopeRecorded:
-			list = append(list, role+" with a membership record")
+			list = append(list, i18n.Textf("%s with a membership record", role))
 		}
 	}
-	return "allowed callers: " + strings.Join(list, ", ")
+	return i18n.Textf("%s", list)
 }
 
 // authorizeUnary and authorizeStream are the interceptors that authorize every gRPC call.
@@ -414,7 +416,7 @@ func (a *access) authorize(ctx context.Context, method string) error {
 		return status.Error(codes.Unavailable, "this node has been deliberately cut off from the network")
 	}
 	if err := a.mayUse(caller, method); err != nil {
-		return wire.AddErrorDetails(wire.Refuse(codes.PermissionDenied, err))
+		return wire.AddErrorDetails(rpcerror.From(err, problem.Forbidden))
 	}
 	return nil
 }

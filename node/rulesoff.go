@@ -7,11 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -85,5 +84,5 @@ func (r *replication) validateRule(params *risk.SwitchRule) error {
 		}
 		ids = append(ids, rule.ID)
 	}
-	return status.Errorf(codes.InvalidArgument, "rule: rule set %d has no rule %q%s", params.Version, params.Rule, rules.Suggest(params.Rule, ids))
+	return rpcerror.Errorf(problem.Invalid, "rule: rule set %d has no rule %q%s", params.Version, params.Rule, rules.Suggest(params.Rule, ids))
 }

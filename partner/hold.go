@@ -6,7 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // HoldState is the state of a hold, under which the merchant's institution withholds the money for
@@ -128,16 +128,13 @@ func (h *HoldState) ValidateHoldAllowed(now, until int64) error {
 		return h.wrongStateError(h.Holder)
 	}
 	if h.AllowedBy == "" && (!h.isHeld() || until > h.latestEnd) || h.isHeld() && h.Longer == Refused && until > h.latestEnd && !h.isAllowedAfterRefusal {
-		return bilingual.Errorf("该止付请求尚未批准，或已被拒绝：批准之前请勿止付",
-			"id: nobody has allowed this hold, or it was allowed and then refused; do not hold the money until a person allows the hold (risknet hold allow). To allow holds automatically, use risknet partner accept")
+		return problem.WrongState.Errorf("id: nobody has allowed this hold, or it was allowed and then refused; do not hold the money until a person allows the hold (risknet hold allow). To allow holds automatically, use risknet partner accept")
 	}
 	if h.isHeld() && h.autoApprovedHours != 0 && h.autoApprovedHours < h.Hours && until > h.HeldUntilMs {
-		return bilingual.Errorf("未经人工批准，%s 的请求最多止付 %d 小时；如需更长，请由人工批准",
-			"until: a hold requested by %s lasts at most %d hours without manual approval; ask a staff member to allow a longer hold", h.Asker, h.autoApprovedHours)
+		return problem.Errorf("until: a hold requested by %s lasts at most %d hours without manual approval; ask a staff member to allow a longer hold", h.Asker, h.autoApprovedHours)
 	}
 	if limit := now + int64(h.autoApprovedHours)*time.Hour.Milliseconds(); h.State == Asked && h.autoApprovedHours != 0 && until > limit {
-		return bilingual.Errorf("未经人工批准，%s 的请求最多止付 %d 小时（至 %s）；如需更长，请由人工批准",
-			"until: a hold requested by %s lasts at most %d hours without manual approval; hold the money until %s, or ask a staff member to allow a longer hold", h.Asker, h.autoApprovedHours, formatTime(limit))
+		return problem.Errorf("until: a hold requested by %s lasts at most %d hours without manual approval; hold the money until %s, or ask a staff member to allow a longer hold", h.Asker, h.autoApprovedHours, formatTime(limit))
 	}
 	return nil
 }
@@ -218,14 +215,14 @@ func (h *HoldState) Apply(m *apiv1.PartnerMessage) error {
 	switch m.What {
 	case Withdraw, Extend:
 		if m.From != h.Asker || m.To != h.Holder {
-			return bilingual.Errorf("只有发起请求的 %s 可以执行此操作", "change: only %s can withdraw or extend the hold, because it requested the hold", h.Asker)
+			return problem.Errorf("change: only %s can withdraw or extend the hold, because it requested the hold", h.Asker)
 		}
 	case Allow, Held, Refused, Released, Returned:
 		if m.From != h.Holder || m.To != h.Asker && m.What != Allow {
-			return bilingual.Errorf("只有持有资金的 %s 可以答复", "answer: only %s can answer, because it has the money", h.Holder)
+			return problem.Errorf("answer: only %s can answer, because it has the money", h.Holder)
 		}
 	default:
-		return bilingual.Errorf("止付请求没有 %q 这种答复", "answer: %q is not a valid answer to a hold request", m.What)
+		return problem.Errorf("answer: %q is not a valid answer to a hold request", m.What)
 	}
 	if h.State == Lapsed {
 		return h.wrongStateError(m.From)
@@ -262,12 +259,11 @@ func (h *HoldState) recordExtension(m *apiv1.PartnerMessage) error {
 	case !h.isHeld():
 		return h.wrongStateError(m.From)
 	case h.Withdrawn:
-		return bilingual.Errorf("该请求已撤回，请重新提出", "id: the hold was withdrawn; ask for a new one")
+		return problem.WrongState.Errorf("id: the hold was withdrawn; ask for a new one")
 	case m.UntilMs <= h.HeldUntilMs:
-		return bilingual.Errorf("资金已止付至 %s，请选择更晚的日期", "until: the money is already held until %s; request a later end time", formatTime(h.HeldUntilMs))
+		return problem.Errorf("until: the money is already held until %s; request a later end time", formatTime(h.HeldUntilMs))
 	case h.Longer == Asked && m.UntilMs < h.WantedUntilMs:
-		return bilingual.Errorf("已请求延长至 %s，正在等待答复；可以改为更晚的日期或更正文书编号",
-			"until: your request for an extension until %s is still unanswered; you can request a later date or correct the reference", formatTime(h.WantedUntilMs))
+		return problem.Errorf("until: your request for an extension until %s is still unanswered; you can request a later date or correct the reference", formatTime(h.WantedUntilMs))
 	}
 	if h.Longer != Asked {
 		h.termsBeforeExtension = terms{h.Reference, h.AllowedBy, h.WantedUntilMs}
@@ -281,10 +277,10 @@ func (h *HoldState) recordAllowed(m *apiv1.PartnerMessage) error {
 		return h.wrongStateError(m.From)
 	}
 	if h.State == Refused && m.Hours != 0 {
-		return bilingual.Errorf("该请求已被拒绝，只能由人工重新批准", "id: the hold was refused, so only a person can allow it now")
+		return problem.WrongState.Errorf("id: the hold was refused, so only a person can allow it now")
 	}
 	if h.isHeld() && m.UntilMs < h.RequestedEnd() { // the approval is for a superseded request
-		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the requesting institution now wants a later end time than the one you allowed; review the hold again")
+		return problem.WrongState.Errorf("id: the requesting institution now wants a later end time than the one you allowed; review the hold again")
 	}
 	if h.State == Refused || h.isHeld() && h.Longer == Refused {
 		h.AllowedBy, h.isAllowedAfterRefusal = "", true
@@ -301,18 +297,16 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	case !h.IsOpen() && (h.State != Refused || m.AtMs >= h.AnswerByMs):
 		return h.wrongStateError(m.From)
 	case m.PaidBy == "":
-		return bilingual.Errorf("请填写订单由哪家机构的客户付款", "paid_by: is missing; specify the institution whose customer paid for the order")
+		return problem.Errorf("paid_by: is missing; specify the institution whose customer paid for the order")
 	case m.OrderAmount <= 0:
-		return bilingual.Errorf("请填写订单的支付金额", "order_amount: is missing; specify the amount that was paid for the order")
+		return problem.Errorf("order_amount: is missing; specify the amount that was paid for the order")
 	case m.PaidBy != h.Asker:
-		return bilingual.Errorf("该订单由 %q 的客户付款，而请求方为 %s：请勿止付，并以“付款人不是请求机构的客户”为由拒绝；已止付的请解除",
-			"paid_by: the order was paid by a customer of %q, but %s requested the hold; refuse the request with not_your_customer, or release any money already held", m.PaidBy, h.Asker)
+		return problem.Errorf("paid_by: the order was paid by a customer of %q, but %s requested the hold; refuse the request with not_your_customer, or release any money already held", m.PaidBy, h.Asker)
 	case m.Amount <= 0 || m.Amount > h.Amount || m.Amount > m.OrderAmount:
-		return bilingual.Errorf("止付金额 %s 须大于 0，且不得超过请求金额（%s）和订单支付金额（%s）",
-			"amount: %s must be more than 0 and must not exceed the requested amount (%s) or the order amount (%s)",
+		return problem.Errorf("amount: %s must be more than 0 and must not exceed the requested amount (%s) or the order amount (%s)",
 			Amount(m.Amount, h.Currency), Amount(h.Amount, h.Currency), Amount(m.OrderAmount, h.Currency))
 	case m.UntilMs <= m.AtMs || m.UntilMs > latest:
-		return bilingual.Errorf("止付截止时间须晚于当前时间，且不晚于 %s", "until: the end time must be in the future and no later than %s", formatTime(latest))
+		return problem.Errorf("until: the end time must be in the future and no later than %s", formatTime(latest))
 	}
 	switch {
 	case !h.isHeld():
@@ -340,7 +334,7 @@ func (h *HoldState) canReverseRefusal(now int64) bool {
 
 func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
 	if h.WantsLonger() && m.UntilMs != 0 && m.UntilMs < h.WantedUntilMs { // the refusal is for a superseded request
-		return bilingual.Errorf("对方现在要求更长的止付时间，请重新查看后再决定", "id: the requesting institution now wants a later end time than the one you refused; review the hold again")
+		return problem.WrongState.Errorf("id: the requesting institution now wants a later end time than the one you refused; review the hold again")
 	}
 	if h.WantsLonger() { // the hold continues with its old end time
 		h.Longer, h.AnswerWords, h.refusedTerms = Refused, m.Words, terms{reference: h.Reference, until: h.WantedUntilMs}
@@ -355,7 +349,7 @@ func (h *HoldState) recordRefused(m *apiv1.PartnerMessage) error {
 		return h.wrongStateError(m.From)
 	}
 	if !slices.Contains(Refusals, m.Reason) {
-		return bilingual.Errorf("请选择原因", "reason: %q must be one of %v", m.Reason, Refusals)
+		return problem.Errorf("reason: %q must be one of %v", m.Reason, Refusals)
 	}
 	h.State, h.Reason, h.AnswerWords, h.EndedAtMs, h.isAllowedAfterRefusal, h.AllowedBy = Refused, m.Reason, m.Words, m.AtMs, false, ""
 	return nil
@@ -372,7 +366,7 @@ func (h *HoldState) recordEnd(m *apiv1.PartnerMessage) error {
 		return h.wrongStateError(m.From)
 	}
 	if m.What == Released && !slices.Contains(Releases, m.Reason) {
-		return bilingual.Errorf("请选择原因", "reason: %q must be one of %v", m.Reason, Releases)
+		return problem.Errorf("reason: %q must be one of %v", m.Reason, Releases)
 	}
 	h.State, h.Reason, h.AnswerWords, h.EndedAtMs = m.What, m.Reason, m.Words, m.AtMs
 	return nil
@@ -384,24 +378,21 @@ func (h *HoldState) wrongStateError(sender string) error {
 	isAsker := sender == h.Asker
 	switch {
 	case h.State == Asked && !h.Withdrawn && isAsker:
-		return bilingual.Errorf("%s 尚未答复；如需更改，请撤回该请求后重新提出",
-			"id: %s has not answered yet; to change the request, withdraw it and ask again", h.Holder)
+		return problem.WrongState.Errorf("id: %s has not answered yet; to change the request, withdraw it and ask again", h.Holder)
 	case h.State == Asked && !h.Withdrawn:
-		return bilingual.Errorf("资金尚未止付，请答复已止付或拒绝", "id: no money is held yet; answer with held or refused")
+		return problem.WrongState.Errorf("id: no money is held yet; answer with held or refused")
 	case h.isHeld():
-		return bilingual.Errorf("资金已止付至 %s，请解除止付或退回付款人", "id: the money is held until %s; release or return it", formatTime(h.HeldUntilMs))
+		return problem.WrongState.Errorf("id: the money is held until %s; release or return it", formatTime(h.HeldUntilMs))
 	case h.State != Asked && h.State != Lapsed:
-		return bilingual.Errorf("该请求已于 %[2]s 办结（%[1]s）", "id: the hold has already ended (%s at %s)", StateLabel(h.State), formatTime(h.EndedAtMs))
+		return problem.WrongState.Errorf("id: the hold has already ended (%s at %s)", StateLabel(h.State), formatTime(h.EndedAtMs))
 	case h.Withdrawn && isAsker:
-		return bilingual.Errorf("该请求已于 %s 撤回，如仍需要请重新提出", "id: you withdrew the request at %s; ask again if you still need the hold", formatTime(h.EndedAtMs))
+		return problem.WrongState.Errorf("id: you withdrew the request at %s; ask again if you still need the hold", formatTime(h.EndedAtMs))
 	case h.Withdrawn:
-		return bilingual.Errorf("%s 已于 %s 撤回请求：请勿止付，已止付的请解除",
-			"id: %s withdrew the request at %s; do not hold the money, and release any that is already held", h.Asker, formatTime(h.EndedAtMs))
+		return problem.WrongState.Errorf("id: %s withdrew the request at %s; do not hold the money, and release any that is already held", h.Asker, formatTime(h.EndedAtMs))
 	case isAsker:
-		return bilingual.Errorf("该请求已于 %s 逾期失效，如仍需要请重新提出", "id: the request lapsed at %s without an answer; ask again if you still need the hold", formatTime(h.EndedAtMs))
+		return problem.WrongState.Errorf("id: the request lapsed at %s without an answer; ask again if you still need the hold", formatTime(h.EndedAtMs))
 	}
-	return bilingual.Errorf("该请求已于 %s 逾期失效：请勿止付，已止付的请解除。%s 可以重新提出",
-		"id: the request lapsed at %s without an answer; do not hold the money, and release any that is already held. %s can ask again", formatTime(h.EndedAtMs), h.Asker)
+	return problem.WrongState.Errorf("id: the request lapsed at %s without an answer; do not hold the money, and release any that is already held. %s can ask again", formatTime(h.EndedAtMs), h.Asker)
 }
 
 func formatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") }

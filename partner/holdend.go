@@ -4,7 +4,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // maxEndNotice limits how early staff are notified that a hold will end.
@@ -43,4 +43,4 @@ func (h *HoldState) recordLateReturn(m *apiv1.PartnerMessage) {
 	h.State, h.EndedAs, h.Reason, h.AnswerWords, h.ReturnedAtMs = Returned, h.State, "", m.Words, m.AtMs
 }
 
-var errRefunded = bilingual.Errorf("已登记商户退款给付款人，无需再登记退回", "id: the hold is recorded as refunded by the merchant, so the payer already has the money")
+var errRefunded = problem.WrongState.Errorf("id: the hold is recorded as refunded by the merchant, so the payer already has the money")

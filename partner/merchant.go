@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -75,7 +75,7 @@ func MerchantOfOrder(decisions []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
 
 func validateMerchant(tokens []*apiv1.AskedToken) error {
 	if len(tokens) > MaxMerchantTokens || slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return len(t.GetToken()) != len(risk.Token{}) }) {
-		return bilingual.Errorf("商户令牌无效：最多 %d 个，每个 %d 字节", "merchant_tokens: specify at most %d tokens of %d bytes each", MaxMerchantTokens, len(risk.Token{}))
+		return problem.Errorf("merchant_tokens: specify at most %d tokens of %d bytes each", MaxMerchantTokens, len(risk.Token{}))
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -30,9 +30,9 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 	}
 	switch {
 	case !h.Received:
-		return "", bilingual.Errorf("由持有资金的机构通知商户", "id: only the institution that has the money can notify the merchant")
+		return "", problem.WrongState.Errorf("id: only the institution that has the money can notify the merchant")
 	case h.State != Held && h.State != PartlyHeld:
-		return "", bilingual.Errorf("只有在资金止付期间才有商户通知（当前状态：%s）", "id: the hold is %s; a notice is available only while money is held", StateLabel(h.State))
+		return "", problem.WrongState.Errorf("id: the hold is %s; a notice is available only while money is held", StateLabel(h.State))
 	}
 	kind, isKnown := risk.RiskTypeOf(uint16(h.Code))
 	texts, end := englishNotice, time.UnixMilli(h.HeldUntilMs).In(now.Location()).Format("2 January 2006, 15:04 MST")

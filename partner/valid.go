@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,11 +21,11 @@ const maxTimeMs = 253_402_300_799_999
 // Read decodes and validates a message that another institution has signed.
 func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 	if len(encoded) > MaxBytes {
-		return nil, bilingual.Errorf("消息过长：共 %d 字节，最多 %d 字节", "message: the message has %d bytes; at most %d are allowed", len(encoded), MaxBytes)
+		return nil, problem.Errorf("message: the message has %d bytes; at most %d are allowed", len(encoded), MaxBytes)
 	}
 	m := &apiv1.PartnerMessage{}
 	if err := m.UnmarshalVT(encoded); err != nil {
-		return nil, bilingual.Errorf("消息无法读取，双方程序版本可能不一致", "message: the message cannot be decoded; both institutions should use the same version of the program")
+		return nil, problem.Errorf("message: the message cannot be decoded; both institutions should use the same version of the program")
 	}
 	return m, Validate(m)
 }
@@ -35,13 +35,13 @@ func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 func Validate(m *apiv1.PartnerMessage) error {
 	// About is the id of the hold or warning.
 	if id, err := hex.DecodeString(m.About); m.What != AllowInAdvance && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
-		return bilingual.Errorf("编号无效", "id: %q is not %d lowercase hex digits", m.About, 2*IDBytes)
+		return problem.Errorf("id: %q is not %d lowercase hex digits", m.About, 2*IDBytes)
 	}
 	if m.AtMs <= 0 || m.AtMs > maxTimeMs {
-		return bilingual.Errorf("时间无效", "at_ms: %d is not a time in milliseconds since 1970", m.AtMs)
+		return problem.Errorf("at_ms: %d is not a time in milliseconds since 1970", m.AtMs)
 	}
 	if isInternal := m.What == Allow || m.What == AllowInAdvance; isInternal != (m.From == m.To) {
-		return bilingual.Errorf("%s 不能向 %[3]s 发送这种消息", "to: %s cannot send the message %q to %s", m.From, m.What, m.To)
+		return problem.Errorf("to: %s cannot send the message %q to %s", m.From, m.What, m.To)
 	}
 	for _, field := range []struct {
 		name, text string
@@ -49,8 +49,7 @@ func Validate(m *apiv1.PartnerMessage) error {
 	}{{"from", m.From, risk.MaxNameBytes}, {"to", m.To, risk.MaxNameBytes}, {"words", m.Words, MaxNoteBytes}, {"reference", m.Reference, risk.MaxNameBytes}, {"reason", m.Reason, risk.MaxNameBytes},
 		{"paid_by", m.PaidBy, risk.MaxNameBytes}, {"by", m.By, risk.MaxNameBytes}, {"partner", m.Partner, risk.MaxNameBytes}, {"group", m.Group, 2 * IDBytes}} {
 		if len(field.text) > field.maxBytes || !utf8.ValidString(field.text) {
-			return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）",
-				"%s: the text has %d bytes; it must be valid UTF-8 of at most %d bytes", field.name, len(field.text), field.maxBytes)
+			return problem.Errorf("%s: the text has %d bytes; it must be valid UTF-8 of at most %d bytes", field.name, len(field.text), field.maxBytes)
 		}
 	}
 	switch m.What {
@@ -64,14 +63,14 @@ func Validate(m *apiv1.PartnerMessage) error {
 		return validateAdvanceApproval(m)
 	}
 	if !slices.Contains([]string{Withdraw, Allow, Held, Refused, Released, Returned, Seen, Confirmed, NotConfirmed}, m.What) {
-		return bilingual.Errorf("没有 %q 这种答复", "answer: %q is not known", m.What)
+		return problem.Errorf("answer: %q is not known", m.What)
 	}
 	return nil
 }
 
 func validateAsk(m *apiv1.PartnerMessage) error {
 	if len(m.Orders) != 1 {
-		return bilingual.Errorf("每个止付请求只能针对一笔订单", "order: %d orders were specified; a hold covers exactly one order", len(m.Orders))
+		return problem.Errorf("order: %d orders were specified; a hold covers exactly one order", len(m.Orders))
 	}
 	if err := validateOrder(m.Orders[0]); err != nil {
 		return err
@@ -89,8 +88,7 @@ func validateAsk(m *apiv1.PartnerMessage) error {
 		return validateReference(m)
 	}
 	if m.Hours == 0 || m.Hours > MaxHoldHours {
-		return bilingual.Errorf("止付时长须为 1 至 %[2]d 小时；如需更长，请填写公安机关或法院的文书编号及截止日期",
-			"hours: %d must be from 1 to %d; for a longer hold, specify the reference and end date of a police or court order", m.Hours, MaxHoldHours)
+		return problem.Errorf("hours: %d must be from 1 to %d; for a longer hold, specify the reference and end date of a police or court order", m.Hours, MaxHoldHours)
 	}
 	return nil
 }
@@ -98,27 +96,25 @@ func validateAsk(m *apiv1.PartnerMessage) error {
 func validateReference(m *apiv1.PartnerMessage) error {
 	switch {
 	case strings.TrimSpace(m.Reference) == "":
-		return bilingual.Errorf("止付超过 %d 小时须填写公安机关或法院的文书编号",
-			"reference: is missing; a hold of more than %d hours needs the reference of a police or court order", MaxHoldHours)
+		return problem.Errorf("reference: is missing; a hold of more than %d hours needs the reference of a police or court order", MaxHoldHours)
 	case m.UntilMs <= m.AtMs:
-		return bilingual.Errorf("请填写文书载明的截止日期，且不得早于今天", "until: is missing or has passed; specify the end date of the police or court order")
+		return problem.Errorf("until: is missing or has passed; specify the end date of the police or court order")
 	case m.UntilMs > m.AtMs+MaxOfficialHoldDuration.Milliseconds():
-		return bilingual.Errorf("%s 距今超过 %d 天；届时请由公安机关或法院续期",
-			"until: %s is more than %d days ahead; specify an earlier date, and ask the police or court for an extension later", formatTime(m.UntilMs), int(MaxOfficialHoldDuration.Hours()/24))
+		return problem.Errorf("until: %s is more than %d days ahead; specify an earlier date, and ask the police or court for an extension later", formatTime(m.UntilMs), int(MaxOfficialHoldDuration.Hours()/24))
 	}
 	return nil
 }
 
 func validateWarning(m *apiv1.PartnerMessage) error {
 	if len(m.Orders) == 0 || len(m.Orders) > MaxOrders {
-		return bilingual.Errorf("每次通知须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "orders: %d orders were specified; a warning must cover 1 to %d orders", len(m.Orders), MaxOrders)
+		return problem.Errorf("orders: %d orders were specified; a warning must cover 1 to %d orders", len(m.Orders), MaxOrders)
 	}
 	for i, order := range m.Orders {
 		if err := validateOrder(order); err != nil {
 			return err
 		}
 		if slices.Contains(m.Orders[:i], order) {
-			return bilingual.Errorf("订单 %q 重复", "orders: %q appears twice", order)
+			return problem.Errorf("orders: %q appears twice", order)
 		}
 	}
 	return validateCode(m.Code)
@@ -130,32 +126,30 @@ var roundedNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
 func validateOrder(order string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`,;"'`, r) }
 	if order == "" || len(order) > MaxOrderNumberBytes || strings.ContainsFunc(order, isInvalid) {
-		return bilingual.Errorf("%q 不是单笔订单的有效订单号（仅限字母、数字和符号，不含空格，最多 %d 字节）",
-			"order: %q must be a single order number: letters, digits and symbols without spaces, at most %d bytes", order, MaxOrderNumberBytes)
+		return problem.Errorf("order: %q must be a single order number: letters, digits and symbols without spaces, at most %d bytes", order, MaxOrderNumberBytes)
 	}
 	if roundedNumber.MatchString(order) {
-		return bilingual.Errorf("订单号 %q 已被电子表格四舍五入，请从原始交易记录复制完整订单号",
-			"order: %q was rounded by a spreadsheet; copy the whole number from the payment", order)
+		return problem.Errorf("order: %q was rounded by a spreadsheet; copy the whole number from the payment", order)
 	}
 	return nil
 }
 
 func validateAmount(m *apiv1.PartnerMessage) error {
 	if !risk.Currencies.Has(m.Currency) {
-		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
+		return problem.Errorf("currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
 	}
 	if m.Amount <= 0 {
-		return bilingual.Errorf("金额须大于 0", "amount: %d must be more than 0, in minor units of the currency", m.Amount)
+		return problem.Errorf("amount: %d must be more than 0, in minor units of the currency", m.Amount)
 	}
 	return nil
 }
 
 func validateCode(code uint32) error {
 	if code == 0 || code > 0xffff {
-		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (see risknet codes)", code)
+		return problem.Errorf("code: %d must be the number of a risk type (see risknet codes)", code)
 	}
 	if risk.IsVictimType(uint16(code)) {
-		return bilingual.Errorf("%d 为受害人的风险类型，请选择嫌疑人或商户的风险类型", "code: %d is a risk type for victims; specify the risk type of the suspect or merchant", code)
+		return problem.Errorf("code: %d is a risk type for victims; specify the risk type of the suspect or merchant", code)
 	}
 	return nil
 }
@@ -164,15 +158,15 @@ func validateCode(code uint32) error {
 func validateAdvanceApproval(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.Partner == "":
-		return bilingual.Errorf("请选择合作机构", "partner: is missing; specify an institution")
+		return problem.Errorf("partner: is missing; specify an institution")
 	case m.About != AcceptanceID(m.Partner, m.Currency):
-		return bilingual.Errorf("编号与合作机构和币种不符", "id: %q is not the id of the advance approval for partner %s and currency %s", m.About, m.Partner, m.Currency)
+		return problem.Errorf("id: %q is not the id of the advance approval for partner %s and currency %s", m.About, m.Partner, m.Currency)
 	case !risk.Currencies.Has(m.Currency):
-		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
+		return problem.Errorf("currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
 	case m.Amount < 0:
-		return bilingual.Errorf("金额不得小于 0", "amount: %d must not be negative; use minor units of the currency, or 0 for no advance approval", m.Amount)
+		return problem.Errorf("amount: %d must not be negative; use minor units of the currency, or 0 for no advance approval", m.Amount)
 	case m.Amount > 0 && (m.Hours == 0 || m.Hours > MaxHoldHours):
-		return bilingual.Errorf("时长须为 1 至 %[2]d 小时", "hours: %d must be from 1 to %d", m.Hours, MaxHoldHours)
+		return problem.Errorf("hours: %d must be from 1 to %d", m.Hours, MaxHoldHours)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -51,17 +51,17 @@ func (w *WarningState) ViewFor(institution string) *apiv1.OrderWarning {
 func (w *WarningState) Apply(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.From != w.Receiver || m.To != w.Sender:
-		return bilingual.Errorf("只有收到通知的 %s 可以答复", "answer: only %s can answer, because it received the warning", w.Receiver)
+		return problem.Errorf("answer: only %s can answer, because it received the warning", w.Receiver)
 	case !slices.Contains([]string{Seen, Confirmed, NotConfirmed}, m.What):
-		return bilingual.Errorf("没有 %q 这种答复", "answer: %q must be seen, done or not_confirmed", m.What)
+		return problem.Errorf("answer: %q must be seen, done or not_confirmed", m.What)
 	case w.State == Confirmed || w.State == NotConfirmed:
-		return bilingual.Errorf("该通知已于 %[2]s 办结（%[1]s）", "id: the warning was closed as %s at %s, so it cannot be answered again", StateLabel(w.State), formatTime(w.EndedAtMs))
+		return problem.WrongState.Errorf("id: the warning was closed as %s at %s, so it cannot be answered again", StateLabel(w.State), formatTime(w.EndedAtMs))
 	case m.AtMs >= w.OpenUntil():
-		return bilingual.Errorf("答复期限已于 %s 届满", "id: the deadline to answer passed at %s", formatTime(w.OpenUntil()))
+		return problem.WrongState.Errorf("id: the deadline to answer passed at %s", formatTime(w.OpenUntil()))
 	case m.What == Confirmed && !isHandlingResult(m.Code):
-		return bilingual.Errorf("请选择处理结果", "result: %d must be the number of a handling result (see risknet codes)", m.Code)
+		return problem.Errorf("result: %d must be the number of a handling result (see risknet codes)", m.Code)
 	case m.What == Seen && w.State == Seen:
-		return bilingual.Errorf("该通知已标记为处理中", "id: the warning is already marked as seen")
+		return problem.WrongState.Errorf("id: the warning is already marked as seen")
 	}
 	w.State, w.AnswerWords = m.What, m.Words
 	if m.What != Seen {

@@ -2,13 +2,14 @@ package replay
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // World says what the generator makes. Customers and terminals lie on a square of side
@@ -71,13 +72,13 @@ func (w World) Generate() []Payment {
 func (w World) Check() error {
 	switch {
 	case w.Days < 1 || w.Customers < 1 || w.Terminals < 1:
-		return errors.New("days, customers and terminals: give 1 or more of each")
+		return problem.Errorf("days, customers and terminals: give 1 or more of each")
 	case w.Days > 3650 || w.Customers > 1_000_000 || w.Terminals > 1_000_000:
-		return errors.New("days, customers and terminals: give at most 3,650 days and a million of the others")
+		return problem.Errorf("days, customers and terminals: give at most 3,650 days and a million of the others")
 	case !(w.Radius > 0):
-		return errors.New("radius: give more than 0; nobody pays at a terminal otherwise")
+		return problem.Errorf("radius: give more than 0; nobody pays at a terminal otherwise")
 	case w.TerminalsPerDay < 0 || w.TerminalDays < 0 || w.CustomersPerDay < 0 || w.CustomerDays < 0:
-		return errors.New("frauds a day, and their days: give 0 or more")
+		return problem.Errorf("frauds a day, and their days: give 0 or more")
 	}
 	return nil
 }

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Payment is one labelled payment.
@@ -105,7 +107,7 @@ func read(dst []Payment, in io.Reader, named map[string]string) ([]Payment, erro
 		p, err := payment(row, at)
 		if err != nil {
 			line, _ := rows.FieldPos(0)
-			return dst, fmt.Errorf("line %d: %w", line, err)
+			return dst, problem.Errorf("line %d: %w", line, err)
 		}
 		dst = append(dst, p)
 	}
@@ -120,12 +122,12 @@ func places(header []string, named map[string]string) (map[string]int, error) {
 		}
 		at[field] = slices.Index(header, column)
 		if at[field] < 0 && (field != "scenario" || named[field] != "") {
-			return nil, fmt.Errorf("header: has no column %q for the %s; name it with --column %s=NAME", column, field, field)
+			return nil, problem.Errorf("header: has no column %q for the %s; name it with --column %s=NAME", column, field, field)
 		}
 	}
 	for field := range named {
 		if _, known := columns[field]; !known {
-			return nil, fmt.Errorf("column: %q is not a field of a payment; the fields are time, customer, terminal, amount, fraud and scenario", field)
+			return nil, problem.Errorf("column: %q is not a field of a payment; the fields are time, customer, terminal, amount, fraud and scenario", field)
 		}
 	}
 	return at, nil
@@ -143,7 +145,7 @@ func payment(row []string, at map[string]int) (p Payment, err error) {
 	}
 	amount, err := strconv.ParseFloat(row[at["amount"]], 64)
 	if err != nil || amount < 0 || amount > 1e12 {
-		return p, fmt.Errorf("amount: %q is not a valid amount; write it like 57.16", row[at["amount"]])
+		return p, problem.Errorf("amount: %q is not a valid amount; write it like 57.16", row[at["amount"]])
 	}
 	p.Amount = int64(math.Round(amount * 100))
 	switch row[at["fraud"]] {
@@ -151,12 +153,12 @@ func payment(row []string, at map[string]int) (p Payment, err error) {
 	case "1", "true":
 		p.Fraud = true
 	default:
-		return p, fmt.Errorf("fraud: %q is neither 0 nor 1", row[at["fraud"]])
+		return p, problem.Errorf("fraud: %q is neither 0 nor 1", row[at["fraud"]])
 	}
 	if i := at["scenario"]; i >= 0 && strings.TrimSpace(row[i]) != "" {
 		n, err := strconv.ParseUint(strings.TrimSpace(row[i]), 10, 8)
 		if err != nil {
-			return p, fmt.Errorf("scenario: %q is not a number from 0 to 255", row[i])
+			return p, problem.Errorf("scenario: %q is not a number from 0 to 255", row[i])
 		}
 		p.Scenario = uint8(n)
 	}
@@ -166,7 +168,7 @@ func payment(row []string, at map[string]int) (p Payment, err error) {
 func number(field, text string) (uint32, error) {
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("%s: %q is not a whole number; institutions are assigned by the customer's number", field, text)
+		return 0, problem.Errorf("%s: %q is not a whole number; institutions are assigned by the customer's number", field, text)
 	}
 	return uint32(n), nil
 }
@@ -180,5 +182,5 @@ func moment(text string) (int64, error) {
 			return at.UnixMilli(), nil
 		}
 	}
-	return 0, fmt.Errorf("time: %q is not a valid time; write it like 2018-04-01T00:00:31", text)
+	return 0, problem.Errorf("time: %q is not a valid time; write it like 2018-04-01T00:00:31", text)
 }

@@ -3,7 +3,6 @@ package replay
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )
@@ -86,13 +86,13 @@ func defaultRules(o *Options) []byte {
 // by time.
 func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 	if o.Institutions == 0 {
-		return nil, fmt.Errorf("institutions: at least 1 institution is required")
+		return nil, problem.Errorf("institutions: at least 1 institution is required")
 	}
 	if o.Delay < 0 || o.Life <= 0 {
-		return nil, fmt.Errorf("delay: the delay must not be negative, and the report lifetime (life) must be positive")
+		return nil, problem.Errorf("delay: the delay must not be negative, and the report lifetime (life) must be positive")
 	}
 	if len(payments) == 0 {
-		return nil, fmt.Errorf("file: the file contains no payments")
+		return nil, problem.Errorf("file: the file contains no payments")
 	}
 	o.customers = 4 * countCustomers(payments) / int(o.Institutions)
 	allInstitutions := make([]uint32, o.Institutions)

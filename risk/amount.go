@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Decimals returns the number of decimal places of a currency, such as 2 for the yuan and 0 for the
@@ -34,19 +34,16 @@ func Decimals(currency string) (n int, known bool) {
 func ParseAmount(text, currency string) (int64, error) {
 	decimals, known := Decimals(currency)
 	if !known {
-		return 0, bilingual.Errorf("金额 %.40q 无法识别：ISO 4217 未规定 %.40q 的小数位数，请以最小货币单位填写 amount",
-			"%.40q cannot be converted, because ISO 4217 does not define the number of decimals for %.40q; use the amount field, in minor units", text, currency)
+		return 0, problem.Errorf("%.40q cannot be converted, because ISO 4217 does not define the number of decimals for %.40q; use the amount field, in minor units", text, currency)
 	}
 	whole, fraction, hasPoint := strings.Cut(text, ".")
 	switch {
 	case !isDigits(whole) || hasPoint && !isDigits(fraction):
-		return 0, bilingual.Errorf("%.40q 不是有效金额，请填写数字，小数点用“.”，如 12.50",
-			"%.40q is not an amount; use digits and an optional decimal point, as in 12.50", text)
+		return 0, problem.Errorf("%.40q is not an amount; use digits and an optional decimal point, as in 12.50", text)
 	case hasSurplusZeros(whole, fraction, decimals):
 		fraction = fraction[:decimals]
 	case len(fraction) > decimals:
-		return 0, bilingual.Errorf("金额 %.40q 有 %d 位小数，而 %s 只有 %d 位，请按实际支付金额填写",
-			"%.40q has %d decimals, but %s has %d; specify the amount actually paid", text, len(fraction), currency, decimals)
+		return 0, problem.Errorf("%.40q has %d decimals, but %s has %d; specify the amount actually paid", text, len(fraction), currency, decimals)
 	}
 	minor, err := appendDigits(0, whole)
 	if err == nil {
@@ -58,7 +55,7 @@ func ParseAmount(text, currency string) (int64, error) {
 		}
 	}
 	if err != nil {
-		return 0, bilingual.Errorf("金额 %.40q %v", "%.40q %w", text, err)
+		return 0, problem.Errorf("{amount}%.40q %w", text, err)
 	}
 	return minor, nil
 }
@@ -72,7 +69,7 @@ func isDigits(text string) bool {
 	return text != ""
 }
 
-var errAmountTooLarge = bilingual.Errorf("过大，最多为 %d 个最小货币单位", "is too large; the maximum amount is %d minor units", int64(math.MaxInt64))
+var errAmountTooLarge = problem.Errorf("is too large; the maximum amount is %d minor units", int64(math.MaxInt64))
 
 func appendDigits(n int64, digits string) (int64, error) {
 	for i := range len(digits) {

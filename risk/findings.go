@@ -1,8 +1,9 @@
 package risk
 
 import (
-	"fmt"
 	"strconv"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // An institution that encounters a listing can investigate it and submit a finding. Other
@@ -67,7 +68,7 @@ func ParseFindingResult(text string) (FindingResult, error) {
 	if f := FindingResult(n); err == nil && f < FoundCorrect && f.Valid() {
 		return f, nil
 	}
-	return 0, fmt.Errorf("result: %q is invalid; use confirmed, wrong, clean or the number of a handling result (see risknet codes)", text)
+	return 0, problem.Errorf("result: %q is invalid; use confirmed, wrong, clean or the number of a handling result (see risknet codes)", text)
 }
 
 // Finding is an institution's finding about one listing. It replaces any earlier finding of that

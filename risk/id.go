@@ -3,7 +3,8 @@ package risk
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // ID identifies an institution (by its pseudonym), a key or a node. It is printed as 32 lower-case
@@ -44,7 +45,7 @@ func ParseHash(text string) (Hash, error) {
 func parseHex(dst []byte, text string) error {
 	raw, err := hex.DecodeString(text)
 	if err != nil || len(raw) != len(dst) {
-		return fmt.Errorf("%q is not %d hex digits", text, 2*len(dst))
+		return problem.Errorf("%q is not %d hex digits", text, 2*len(dst))
 	}
 	copy(dst, raw)
 	return nil

@@ -1,9 +1,10 @@
 package risk
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // ItemOp is the operation of an [Item]. Most operations concern a listing, which is one
@@ -137,7 +138,7 @@ func ParseItemID(text string) (ItemID, error) {
 	itemIndex, itemErr := strconv.ParseUint(item, 10, 16)
 	id := ItemID{Leaf: leafIndex, Item: uint16(itemIndex)}
 	if leafErr != nil || itemErr != nil || id.String() != text { // refuses other spellings, such as 07.1
-		return ItemID{}, fmt.Errorf("listing id: %q is not of the form LEAF.ITEM", text)
+		return ItemID{}, problem.Errorf("listing id: %q is not of the form LEAF.ITEM", text)
 	}
 	return id, nil
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // CodeTable selects a table of risk types. The Payment & Clearing Association of China publishes
@@ -52,8 +52,7 @@ func ParseRiskType(text string, table CodeTable) (ParsedRiskType, error) {
 		if codes := codesByName[name]; len(codes) > 0 {
 			index := slices.IndexFunc(codes, func(code uint16) bool { return code == uint16(n) || code == PersonCodeOffset+uint16(n) })
 			if index < 0 {
-				return ParsedRiskType{}, bilingual.Errorf("%q 的编号与名称不一致，请核对（risknet codes）",
-					"%q has the number of one risk type and the name of another; see risknet codes", text)
+				return ParsedRiskType{}, problem.Errorf("%q has the number of one risk type and the name of another; see risknet codes", text)
 			}
 			return ParsedRiskType{Code: codes[index]}, nil
 		}
@@ -65,7 +64,7 @@ func findTypeByNumber(text string, n uint16, table CodeTable) (ParsedRiskType, e
 	if n > PersonCodeOffset && n <= MaxPersonCode || n < PersonCodeOffset && table == PersonTable {
 		code := PersonCodeOffset + n%PersonCodeOffset
 		if _, known := RiskTypeOf(code); !known {
-			return ParsedRiskType{}, bilingual.Errorf("个人风险类型中没有编号 %q，请核对（risknet codes）", "%q is not the number of a risk type of persons; see risknet codes", text)
+			return ParsedRiskType{}, problem.Errorf("%q is not the number of a risk type of persons; see risknet codes", text)
 		}
 		return ParsedRiskType{Code: code}, nil
 	}
@@ -97,12 +96,11 @@ func findTypeByName(text string, codes []uint16, table CodeTable) (ParsedRiskTyp
 		riskType, _ := RiskTypeOf(code)
 		names = append(names, riskType.Chinese)
 	}
-	return ParsedRiskType{}, bilingual.Errorf("%q 无法区分受害人与嫌疑人，请写明：%s", "%q could mean a victim or a suspect; write %s", text, strings.Join(names, " or "))
+	return ParsedRiskType{}, problem.Errorf("%q could mean a victim or a suspect; write %s", text, strings.Join(names, " or "))
 }
 
 func unknownTypeError(text string) error {
-	return bilingual.Errorf("%q 不是风险类型的编号或名称，请核对（risknet codes）",
-		"%q is not a whole number from 0 to %d, nor the name of a risk type; run risknet codes for a list", text, MaxCode)
+	return problem.Errorf("%q is not a whole number from 0 to %d, nor the name of a risk type; run risknet codes for a list", text, MaxCode)
 }
 
 // codesByName maps a name, normalised by normaliseRiskTypeName, to its codes in ascending order.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Kind is the type of an identifier, such as a card number or a phone number. The numbers are
@@ -191,5 +191,5 @@ func parseName(names []string, name, typeName string) (uint8, error) {
 		}
 	}
 	known := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == "" })
-	return 0, bilingual.Errorf("%[2]q 无法识别，请使用：%[3]s", "%s: %q is not known; use one of %s", typeName, name, strings.Join(known, ", "))
+	return 0, problem.Errorf("%s: %q is not known; use one of %s", typeName, name, strings.Join(known, ", "))
 }

@@ -1,13 +1,12 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,7 +16,12 @@ type Result struct {
 	Line int
 	Got  Decision
 	Diff string // differences from the wanted result; empty if it passed
+
+	diff i18n.Text
 }
+
+// DiffText is like the field Diff, but its text can also be shown in Chinese.
+func (r Result) DiffText() i18n.Text { return r.diff }
 
 // RunTests runs the tests in a test file against a compiled rule set. The file is a YAML list:
 //
@@ -54,7 +58,8 @@ func RunTests(p *Program, source []byte) ([]Result, error) {
 		r := Result{Name: t.name, Line: node.Line}
 		if len(reader.problems) == 0 {
 			p.Decide(&t.facts, &r.Got)
-			r.Diff = t.diff(&r.Got)
+			r.diff = t.diff(&r.Got)
+			r.Diff = r.diff.String()
 		}
 		results = append(results, r)
 	}
@@ -141,7 +146,7 @@ func (reader *yamlReader) subject(f *Facts, node *yaml.Node) *SubjectFacts {
 	if kind, err := risk.ParseKind(node.Value); err == nil {
 		return &f.ByKind[kind]
 	}
-	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, Suggest(node.Value, subjectNames()))
+	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, suggestion(node.Value, subjectNames()))
 	return nil
 }
 
@@ -251,23 +256,37 @@ func (reader *yamlReader) readWant(p *Program, node *yaml.Node, t *test) {
 }
 
 // diff describes how a decision differs from the expected one.
-func (t *test) diff(d *Decision) string {
-	var parts []string
+func (t *test) diff(d *Decision) i18n.Text {
+	var parts []i18n.Text
 	if d.Advice != t.advice {
-		parts = append(parts, fmt.Sprintf("advice is %s, want %s", d.Advice, t.advice))
+		parts = append(parts, i18n.Textf("advice is %s, want %s", adviceWithName(d.Advice), adviceWithName(t.advice)))
 	}
-	compare := func(label string, rules []*Rule, want []string) {
-		got := ruleIDs(rules)
-		slices.Sort(got)
-		want = slices.Sorted(slices.Values(want))
-		if !slices.Equal(got, want) {
-			parts = append(parts, fmt.Sprintf("%s are %v, want %v", label, got, want))
-		}
+	if got, want := sortedIDs(d.Fired, t.rules); !slices.Equal(got, want) {
+		parts = append(parts, i18n.Textf("rules are %v, want %v", got, want))
 	}
-	compare("rules", d.Fired, t.rules)
-	compare("shadow rules", d.Shadow, t.shadow)
-	compare("failed rules", d.Failed, nil)
-	return strings.Join(parts, "; ")
+	if got, want := sortedIDs(d.Shadow, t.shadow); !slices.Equal(got, want) {
+		parts = append(parts, i18n.Textf("shadow rules are %v, want %v", got, want))
+	}
+	if got, want := sortedIDs(d.Failed, nil); !slices.Equal(got, want) {
+		parts = append(parts, i18n.Textf("failed rules are %v, want %v", got, want))
+	}
+	if len(parts) == 0 {
+		return i18n.Text{}
+	}
+	text := parts[0]
+	for _, part := range parts[1:] {
+		text = i18n.Textf("%s; %s", text, part)
+	}
+	return text
+}
+
+// adviceWithName keeps the name that test files use beside the Chinese one.
+func adviceWithName(a risk.Advice) i18n.Text {
+	return i18n.Pair(a.String(), a.String()+"（"+a.Chinese()+"）")
+}
+
+func sortedIDs(rules []*Rule, wantedIDs []string) (got, want []string) {
+	return slices.Sorted(slices.Values(ruleIDs(rules))), slices.Sorted(slices.Values(wantedIDs))
 }
 
 func ruleIDs(rules []*Rule) []string {

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"math"
@@ -142,7 +141,7 @@ func (c *compiler) compile(r *Rule) *compiledRule {
 	defer func() { c.reader.ruleID = "" }()
 	before := len(c.reader.problems)
 	rule := c.compileCondition(r)
-	if offset, message := c.reader.findYAMLChange(r, rule != nil); message != "" {
+	if offset, message := c.reader.findYAMLChange(r, rule != nil); message.String() != "" {
 		c.reader.problems = c.reader.problems[:before]
 		c.errorAt(r, offset, "%s", message)
 		return nil
@@ -273,7 +272,7 @@ func (c *compiler) errorAt(r *Rule, offset int, format string, args ...any) {
 // reportIssues reports the problems found by cel-go, with their positions in the file.
 func (c *compiler) reportIssues(r *Rule, parsed *cel.Ast, issues *cel.Issues) {
 	found := issues.Errors()
-	if at := slices.IndexFunc(found, func(e *cel.Error) bool { return suggestOperator(e.Message) != "" }); at >= 0 {
+	if at := slices.IndexFunc(found, func(e *cel.Error) bool { return suggestOperator(e.Message).String() != "" }); at >= 0 {
 		found = found[at : at+1] // this error causes the others
 	}
 	for _, e := range found {
@@ -283,7 +282,9 @@ func (c *compiler) reportIssues(r *Rule, parsed *cel.Ast, issues *cel.Issues) {
 		}
 		text := clarifyMessage(e.Message)
 		if parsed != nil {
-			text = cmp.Or(c.explainTypeError(parsed, e.ExprID), text)
+			if better := c.explainTypeError(parsed, e.ExprID); better.String() != "" {
+				text = better
+			}
 		}
 		c.errorAt(r, offsetOf(r.when.Value, line, column), "%s", text)
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // CompileNew is a stricter [Compile] for new rule sets. It also refuses comments that accidentally
@@ -29,21 +31,21 @@ func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 }
 
 // useBlockScalarHint is appended to error messages about conditions that YAML has altered.
-const useBlockScalarHint = `; write "when: |" and put the condition on the next line, indented further`
+var useBlockScalarHint = i18n.Textf(`write "when: |" and put the condition on the next line, indented further`)
 
 // findYAMLChange returns an error message if YAML has silently removed or hidden part of a rule's
 // condition. If the condition still compiles, the problem is reported only for a new rule; see
 // [CompileNew].
-func (reader *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
+func (reader *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message i18n.Text) {
 	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
 	if compiles && (!reader.isNewSource || slices.ContainsFunc(reader.knownRules, isKnown)) {
-		return 0, ""
+		return 0, i18n.Text{}
 	}
 	if commentOffset, found := reader.findHidingComment(r.when); found {
-		return commentOffset, "the comment that begins with // hides the next line, because YAML joins the lines of a condition" + useBlockScalarHint
+		return commentOffset, i18n.Textf("the comment that begins with // hides the next line, because YAML joins the lines of a condition; %s", useBlockScalarHint)
 	}
 	if compiles {
-		return 0, ""
+		return 0, i18n.Text{}
 	}
 	return 0, reader.explainAlteredCondition(r.when)
 }

@@ -3,12 +3,13 @@ package rules
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Merged is the result of [Merge].
@@ -26,7 +27,7 @@ type Merged struct {
 func Merge(set, addition []byte) (*Merged, error) {
 	target, err := Compile(set)
 	if err != nil {
-		return nil, fmt.Errorf("the existing rule set does not compile: %v", err)
+		return nil, problem.Errorf("the existing rule set does not compile: %v", err)
 	}
 	addedSet, nodes := readAddition(addition, target.set)
 	if _, err := compileSet(addedSet, addition); err != nil {
@@ -68,7 +69,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 			return m, nil
 		}
 	}
-	return nil, fmt.Errorf("cannot add the rules to the existing set: %s; edit the rule set by hand and publish the whole file", failure)
+	return nil, problem.Errorf("cannot add the rules to the existing set: %s; edit the rule set by hand and publish the whole file", failure)
 }
 
 // isEqual reports whether two rules are equal, ignoring their positions in the file.

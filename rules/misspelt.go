@@ -1,9 +1,10 @@
 package rules
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Office programs, chat apps and Chinese input methods damage a rule set in typical ways. The
@@ -56,19 +57,19 @@ var unexpectedWord = regexp.MustCompile(`^Syntax error: (?:mismatched|extraneous
 
 // suggestOperator rewrites a cel-go error about an unknown symbol or word so that it suggests the
 // right operator. It returns "" for other errors.
-func suggestOperator(message string) string {
+func suggestOperator(message string) i18n.Text {
 	if match := unexpectedWord.FindStringSubmatch(message); match != nil && operatorWords[strings.ToLower(match[1])] != "" {
-		return fmt.Sprintf("%s has no meaning here; write %s", match[1], operatorWords[strings.ToLower(match[1])])
+		return i18n.Textf("%s has no meaning here; write %s", match[1], operatorWords[strings.ToLower(match[1])])
 	}
 	match := unknownCharacter.FindStringSubmatch(message)
 	if match == nil {
-		return ""
+		return i18n.Text{}
 	}
 	symbol := strings.TrimSpace(match[1])
 	for _, s := range wrongSymbols {
 		if strings.HasPrefix(symbol, s.wrong) {
-			return fmt.Sprintf("%s has no meaning here; write %s", s.wrong, s.right)
+			return i18n.Textf("%s has no meaning here; write %s", s.wrong, s.right)
 		}
 	}
-	return fmt.Sprintf("%q has no meaning here", symbol)
+	return i18n.Textf("%q has no meaning here", symbol)
 }

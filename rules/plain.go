@@ -1,9 +1,10 @@
 package rules
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // messageRewrites maps cel-go's most common error messages to clearer ones.
@@ -20,8 +21,8 @@ var messageRewrites = []struct {
 
 // clarifyMessage returns a clearer version of a cel-go error message, or the original if none is
 // known.
-func clarifyMessage(message string) string {
-	if text := suggestOperator(message); text != "" {
+func clarifyMessage(message string) i18n.Text {
+	if text := suggestOperator(message); text.String() != "" {
 		return text
 	}
 	for _, m := range messageRewrites {
@@ -33,7 +34,7 @@ func clarifyMessage(message string) string {
 		for _, part := range found[1:] {
 			parts = append(parts, strings.Trim(part, "_@"))
 		}
-		return fmt.Sprintf(m.replacement, parts...)
+		return i18n.Textf(m.replacement, parts...)
 	}
-	return strings.TrimPrefix(message, "Syntax error: ")
+	return i18n.Textf("%s", strings.TrimPrefix(message, "Syntax error: "))
 }

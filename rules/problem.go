@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Problem is an error in a rule set or a test file. Lines and columns start at 1. Columns count
@@ -16,18 +18,28 @@ type Problem struct {
 	Rule   string // id of the rule; empty if the problem is outside of rules
 	Test   string // name of the test; empty if the problem is outside of tests
 	Text   string
+
+	chinese string // the translation of Text
 }
 
-func (p *Problem) Error() string {
+func (p *Problem) Error() string { return p.describe(false) }
+
+// Chinese is like Error, but in Chinese.
+func (p *Problem) Chinese() string { return p.describe(true) }
+
+func (p *Problem) describe(isChinese bool) string {
 	at := fmt.Sprintf("%d:%d: ", p.Line, p.Column)
 	if p.File != "" {
 		at = p.File + ":" + at
 	}
 	if p.Rule != "" {
-		at += fmt.Sprintf("rule %q: ", p.Rule)
+		at += i18n.Textf("rule %q: ", p.Rule).In(isChinese, nil)
 	}
 	if p.Test != "" {
-		at += fmt.Sprintf("test %q: ", p.Test)
+		at += i18n.Textf("test %q: ", p.Test).In(isChinese, nil)
+	}
+	if isChinese && p.chinese != "" {
+		return at + p.chinese
 	}
 	return at + p.Text
 }
@@ -39,6 +51,15 @@ func (ps Problems) Error() string {
 	lines := make([]string, len(ps))
 	for i, p := range ps {
 		lines[i] = p.Error()
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Chinese is like Error, but in Chinese.
+func (ps Problems) Chinese() string {
+	lines := make([]string, len(ps))
+	for i, p := range ps {
+		lines[i] = p.Chinese()
 	}
 	return strings.Join(lines, "\n")
 }
@@ -78,7 +99,9 @@ func (ps Problems) asError() error {
 }
 
 // Suggest returns `; did you mean "x"?` for a misspelled name, or "" if no known name is similar.
-func Suggest(name string, known []string) string {
+func Suggest(name string, known []string) string { return suggestion(name, known).String() }
+
+func suggestion(name string, known []string) i18n.Text {
 	best, nearest := "", max(2, len(name)/4)+1
 	for _, candidate := range known {
 		if d := editDistance(name, candidate); d < nearest {
@@ -86,9 +109,9 @@ func Suggest(name string, known []string) string {
 		}
 	}
 	if best == "" {
-		return ""
+		return i18n.Text{}
 	}
-	return fmt.Sprintf("; did you mean %q?", best)
+	return i18n.Textf("; did you mean %q?", best)
 }
 
 // editDistance returns the Levenshtein distance in bytes.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -119,7 +120,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 	}
 	if share := r.ordinary.percent(r.ordinary.fired); share >= limit {
 		r.stopsMany = true
-		v.warn(r, "would %s %d%% of ordinary payments in which no party is listed; %s", adviceVerbs[r.Advice], share, r.suggestFix())
+		v.warn(r, "would %s %d%% of ordinary payments in which no party is listed; %s", i18n.Pair(adviceVerbs[r.Advice], r.Advice.Chinese()), share, r.suggestFix())
 		return
 	}
 	if share := r.ordinary.percent(r.ordinary.failed); share >= warnPercent {
@@ -134,7 +135,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 			if !r.readsAny([]string{name}) {
 				name = blankFields[fieldIndex].facts[1]
 			}
-			v.warn(r, "would %s %d%% of the payments that omit %s; add the condition %s", adviceVerbs[r.Advice], share, name,
+			v.warn(r, "would %s %d%% of the payments that omit %s; add the condition %s", i18n.Pair(adviceVerbs[r.Advice], r.Advice.Chinese()), share, name,
 				strings.Replace(blankFields[fieldIndex].condition, blankFields[fieldIndex].facts[0], name, 1))
 			return
 		}
@@ -143,7 +144,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 
 // suggestFix returns a hint on correcting the rule. If the rule reads a listing fact, such as
 // payee.level, the hint includes the fact's value for an unlisted subject.
-func (r *reviewedRule) suggestFix() string {
+func (r *reviewedRule) suggestFix() i18n.Text {
 	for _, f := range r.reads {
 		subject, attribute, _ := strings.Cut(f.name, ".")
 		// Skip facts of the payment itself, and facts that do not depend on a listing.
@@ -157,9 +158,9 @@ func (r *reviewedRule) suggestFix() string {
 		case f.codes != nil:
 			emptyValue = "empty"
 		}
-		return f.name + " is " + emptyValue + " if nothing is listed; add the condition " + subject + ".listed"
+		return i18n.Textf("%s is %s if nothing is listed; add the condition %s.listed", f.name, emptyValue, subject)
 	}
-	return "add a condition that is rarely true, such as payee.listed"
+	return i18n.Textf("add a condition that is rarely true, such as payee.listed")
 }
 
 // paymentGenerator generates ordinary payments. The frequencies are rough, because they only have

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -120,9 +121,9 @@ func (reader *yamlReader) advice(n *yaml.Node, label string) risk.Advice {
 	advice, err := risk.ParseAdvice(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
-		hint := Suggest(n.Value, adviceNames())
-		if hint == "" {
-			hint = "; use one of " + strings.Join(adviceNames(), ", ")
+		hint := suggestion(n.Value, adviceNames())
+		if hint.String() == "" {
+			hint = i18n.Textf("; use one of %s", strings.Join(adviceNames(), ", "))
 		}
 		reader.errorAt(n, "%s: %q is not a valid advice value%s", label, n.Value, hint)
 	case advice == risk.Allow && strings.HasPrefix(label, "on_error"):
@@ -187,7 +188,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 	if v := reader.requiredField(fields, n, "when", "write the condition as a CEL expression"); v != nil {
 		r.when, r.When = v, reader.condition(v)
 	}
-	if v := reader.requiredField(fields, n, "advice", "use one of "+strings.Join(adviceNames(), ", ")); v != nil {
+	if v := reader.requiredField(fields, n, "advice", "use one of %s", strings.Join(adviceNames(), ", ")); v != nil {
 		r.Advice = reader.advice(v, "advice")
 	}
 	r.Code = uint16(reader.number(fields["code"], "code", 1, 1<<16-1))
@@ -205,7 +206,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 // condition reads the text of a condition, or reports how YAML has changed it.
 func (reader *yamlReader) condition(n *yaml.Node) string {
 	if n.Kind != yaml.ScalarNode || strings.TrimSpace(n.Value) == "" {
-		if why := reader.explainAlteredCondition(n); why != "" {
+		if why := reader.explainAlteredCondition(n); why.String() != "" {
 			reader.errorAt(n, "%s", why)
 			return ""
 		}

@@ -110,7 +110,7 @@ func (t *factCatalog) addPayment(offset time.Duration) {
 	num("amount", "amount in minor units of the currency: 1 yuan is 100", "金额，最小货币单位（分）", func(f *Facts) int64 { return f.Payment.Amount })
 	text("currency", "ISO 4217 alphabetic code", "币种", 3, func(f *Facts) string { return f.Payment.Currency })
 	text("mcc", "ISO 18245 merchant category code, four digits", "商户类别码", 4, func(f *Facts) string { return f.Payment.MCC })
-	text("channel", "how the payer pays: "+strings.Join(risk.Channels.Words(), ", "), "渠道", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Channel })
+	text("channel", "how the payer pays: "+strings.Join(risk.Channels.Words(), ", "), "支付方式", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Channel })
 	text("scene", "whether the payment is domestic or cross-border: "+strings.Join(risk.Scenes.Words(), ", "), "场景", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Scene })
 	text("country", "where the payment is accepted, ISO 3166 alpha-2", "受理国家或地区", 2, func(f *Facts) string { return f.Payment.Country })
 	text("payer_country", "where the payer's account is held, ISO 3166 alpha-2", "付款账户所在国家或地区", 2, func(f *Facts) string { return f.Payment.PayerCountry })

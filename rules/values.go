@@ -10,6 +10,7 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/overloads"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,11 +32,12 @@ type valueReview struct {
 	*condition
 	loops               map[string]string // maps a loop variable to its list, such as payee.codes
 	yuanAmountsInReason map[int64]bool    // yuan amounts mentioned in the rule's reason text
-	warnings            []string
+	warnings            []i18n.Text
 }
 
 func (c *valueReview) report(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !slices.Contains(c.warnings, text) {
+	text := i18n.Textf(format, args...)
+	if !slices.ContainsFunc(c.warnings, func(other i18n.Text) bool { return other.String() == text.String() }) {
 		c.warnings = append(c.warnings, text)
 	}
 }
@@ -80,7 +82,7 @@ func (c *valueReview) reviewWords(operand ast.Expr, words []string) {
 	vocab := vocabularies[f.name]
 	for _, word := range words {
 		if !vocab.knows(word) {
-			c.report("%s is compared with %q, which is not a %s; %s", f.name, word, vocab.name, vocab.suggest(word))
+			c.report("%s is compared with %q, which is not a %s; %s", f.name, word, i18n.Textf(vocab.name), vocab.suggest(word))
 		}
 	}
 }
@@ -97,7 +99,7 @@ func (c *valueReview) reviewSubstringCall(call ast.CallExpr) {
 	}
 	vocab, wanted := vocabularies[f.name], substringTest{call.FunctionName(), text}
 	if !slices.ContainsFunc(vocab.words, func(word string) bool { _, ok := wanted.matchingSpelling(word); return ok }) {
-		c.report("%s.%s(%q) is never true, because no %s matches; %s", f.name, call.FunctionName(), text, vocab.name, vocab.suggest(text))
+		c.report("%s.%s(%q) is never true, because no %s matches; %s", f.name, call.FunctionName(), text, i18n.Textf(vocab.name), vocab.suggest(text))
 	}
 }
 
@@ -156,21 +158,21 @@ func identName(e ast.Expr) string {
 }
 
 // rangeText describes the value range of a numeric fact.
-func rangeText(f *fact) string {
+func rangeText(f *fact) i18n.Text {
 	switch f.name {
 	case "payment.hour":
-		return "0 to 23, or -1 if the time is unknown"
+		return i18n.Textf("0 to 23, or -1 if the time is unknown")
 	case "payment.weekday":
-		return "1 (Monday) to 7 (Sunday), or -1 if the time is unknown"
+		return i18n.Textf("1 (Monday) to 7 (Sunday), or -1 if the time is unknown")
 	}
 	possible := possibleNumbers(f)
 	if _, attribute, _ := strings.Cut(f.name, "."); attribute == "level" {
-		return "1 (most serious) to 3, or 0 if nothing is listed"
+		return i18n.Textf("1 (most serious) to 3, or 0 if nothing is listed")
 	}
 	if possible[0].high == allNumbers[0].high {
-		return "0 or more"
+		return i18n.Textf("0 or more")
 	}
-	return fmt.Sprintf("%d to %d", possible[0].low, possible[0].high)
+	return i18n.Textf("%d to %d", possible[0].low, possible[0].high)
 }
 
 func (c *valueReview) reviewCode(codes string, code int64) {

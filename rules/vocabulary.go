@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,7 +81,7 @@ func (v *vocabulary) knows(word string) bool {
 
 // suggest returns the end of a message: either the word that was probably meant, or a description
 // of valid words.
-func (v *vocabulary) suggest(word string) string {
+func (v *vocabulary) suggest(word string) i18n.Text {
 	folded := fuzzyMatchKey(word)
 	correction := v.corrections[folded]
 	limit := 1 // maximum edit distance; low, because short codes resemble each other
@@ -99,11 +100,11 @@ func (v *vocabulary) suggest(word string) string {
 	}
 	switch {
 	case correction != "":
-		return `write "` + correction + `"`
+		return i18n.Textf(`write "%s"`, correction)
 	case v.description != "":
-		return "write " + v.description
+		return i18n.Textf("write %s", i18n.Textf(v.description))
 	}
-	return "use one of " + strings.Join(v.words, ", ")
+	return i18n.Textf("use one of %s", strings.Join(v.words, ", "))
 }
 
 // fuzzyMatchKey removes the differences between spellings of one word: letter case, separators and

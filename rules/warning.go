@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,9 +19,16 @@ type Warning struct {
 	Rule string // id of the rule
 	Line int    // line of the rule in its file
 	Text string // what is wrong, and what to do
+
+	chinese string // the translation of Text
 }
 
 func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.Text) }
+
+// Chinese is like String, but in Chinese.
+func (w Warning) Chinese() string {
+	return i18n.Textf("rule %q: ", w.Rule).Chinese() + cmp.Or(w.chinese, w.Text)
+}
 
 // Warnings returns warnings in the order of the rules. It looks for rules that
 //
@@ -90,7 +99,7 @@ func newReview(p *Program) *review {
 
 func (v *review) warn(r *reviewedRule, format string, args ...any) {
 	r.warned = true
-	v.warnings = append(v.warnings, Warning{Rule: r.ID, Line: r.Line, Text: fmt.Sprintf(format, args...)})
+	v.warnings = append(v.warnings, Warning{Rule: r.ID, Line: r.Line, Text: fmt.Sprintf(format, args...), chinese: i18n.Textf(format, args...).Chinese()})
 }
 
 // isImpossible reports whether the rule is provably never true. It returns false for a rule that

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -65,10 +66,10 @@ func newYAMLReader(source []byte) (*yamlReader, *yaml.Node) {
 // it describes that mistake instead of using the parser's message.
 func (reader *yamlReader) addSyntaxProblem(err error) {
 	if line, message := findDamagedLine(reader.lines); message != "" {
-		reader.addProblem(line, 1, "not YAML: %s", message)
+		reader.addProblem(line, 1, "not YAML: %s", i18n.Textf(message))
 		return
 	}
-	if line, column, message := reader.findBrokenCondition(); message != "" {
+	if line, column, message := reader.findBrokenCondition(); line != 0 {
 		reader.addProblem(line, column, "%s", message)
 		return
 	}
@@ -83,7 +84,10 @@ func (reader *yamlReader) addSyntaxProblem(err error) {
 }
 
 func (reader *yamlReader) addProblem(line, column int, format string, args ...any) {
-	reader.problems = append(reader.problems, &Problem{Line: line, Column: column, Rule: reader.ruleID, Test: reader.testName, Text: fmt.Sprintf(format, args...)})
+	reader.problems = append(reader.problems, &Problem{
+		Line: line, Column: column, Rule: reader.ruleID, Test: reader.testName,
+		Text: fmt.Sprintf(format, args...), chinese: i18n.Textf(format, args...).Chinese(),
+	})
 }
 
 func (reader *yamlReader) errorAt(n *yaml.Node, format string, args ...any) {
@@ -106,7 +110,7 @@ func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) ma
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !containsString(known, key.Value):
 			reader.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
 		case key.Kind != yaml.ScalarNode || !containsString(known, key.Value):
-			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, Suggest(key.Value, known))
+			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, suggestion(key.Value, known))
 		case values[key.Value] != nil:
 			reader.errorAt(key, "field %q is given twice in %s", key.Value, label)
 		default:
@@ -136,9 +140,9 @@ func (reader *yamlReader) list(n *yaml.Node, label string) []*yaml.Node {
 
 // requiredField returns the named field. If the field is missing, it returns nil and records a
 // problem at parent's position. The message includes the hint.
-func (reader *yamlReader) requiredField(values map[string]*yaml.Node, parent *yaml.Node, name, hint string) *yaml.Node {
+func (reader *yamlReader) requiredField(values map[string]*yaml.Node, parent *yaml.Node, name, hint string, hintArgs ...any) *yaml.Node {
 	if values[name] == nil {
-		reader.errorAt(parent, "%s is missing: %s", name, hint)
+		reader.errorAt(parent, "%s is missing: %s", name, i18n.Textf(hint, hintArgs...))
 	}
 	return values[name]
 }

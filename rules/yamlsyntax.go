@@ -1,11 +1,12 @@
 package rules
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Conditions are written in CEL, inside a YAML file. Some characters, such as # and !, mean
@@ -27,30 +28,30 @@ var (
 
 // explainYAMLSyntax returns an error message if the condition contains a character that is special
 // in YAML, and "" otherwise.
-func explainYAMLSyntax(condition string) string {
+func explainYAMLSyntax(condition string) i18n.Text {
 	condition = strings.TrimSpace(condition)
 	if condition == "" {
-		return ""
+		return i18n.Text{}
 	}
 	if first := condition[:1]; strings.Contains(yamlIndicators, first) {
-		return fmt.Sprintf("the condition begins with %s, which has a special meaning in YAML%s", first, useBlockScalarHint)
+		return i18n.Textf("the condition begins with %s, which has a special meaning in YAML; %s", first, useBlockScalarHint)
 	}
 	switch delimiter := yamlDelimiter.FindString(condition); {
 	case delimiter == "":
-		return ""
+		return i18n.Text{}
 	case delimiter[0] == ':':
-		return `the condition contains ": ", which has a special meaning in YAML` + useBlockScalarHint
+		return i18n.Textf(`the condition contains ": ", which has a special meaning in YAML; %s`, useBlockScalarHint)
 	default:
-		return `the condition contains " #", which begins a comment in YAML` + useBlockScalarHint + ", and begin comments with //"
+		return i18n.Textf(`the condition contains " #", which begins a comment in YAML; %s, and begin comments with //`, useBlockScalarHint)
 	}
 }
 
 // findBrokenCondition finds a condition that makes the file invalid YAML. The line is 0 if there is
 // none.
-func (reader *yamlReader) findBrokenCondition() (line, column int, message string) {
+func (reader *yamlReader) findBrokenCondition() (line, column int, message i18n.Text) {
 	for i, text := range reader.lines {
 		if inlineMatch := inlineCondition.FindStringSubmatch(string(text)); inlineMatch != nil {
-			return i + 1, 1, fmt.Sprintf("the condition begins with %s, which has a special meaning in YAML; put the whole condition in quotes", inlineMatch[1])
+			return i + 1, 1, i18n.Textf("the condition begins with %s, which has a special meaning in YAML; put the whole condition in quotes", inlineMatch[1])
 		}
 		match := conditionLine.FindStringSubmatch(string(text))
 		if match == nil {
@@ -69,30 +70,30 @@ func (reader *yamlReader) findBrokenCondition() (line, column int, message strin
 		if yaml.Unmarshal([]byte("when: "+fullCondition+"\n"), &parsed) == nil {
 			continue
 		}
-		if message := explainYAMLSyntax(fullCondition); message != "" {
+		if message := explainYAMLSyntax(fullCondition); message.String() != "" {
 			return i + 1, len([]rune(match[0])) - len([]rune(match[2])) + 1, message
 		}
 	}
-	return 0, 0, ""
+	return 0, 0, i18n.Text{}
 }
 
 // explainAlteredCondition returns an error message if YAML silently altered the condition in n
 // because of a special character, and "" otherwise.
-func (reader *yamlReader) explainAlteredCondition(n *yaml.Node) string {
+func (reader *yamlReader) explainAlteredCondition(n *yaml.Node) i18n.Text {
 	c := reader.cursorAt(n)
 	if c.line < 0 || c.line >= len(reader.lines) || c.column > len(reader.lines[c.line]) {
-		return ""
+		return i18n.Text{}
 	}
 	source := string(reader.lines[n.Line-1][n.Column-1:])
 	switch {
 	case n.Kind != yaml.ScalarNode, n.Style&yaml.TaggedStyle != 0 && source[0] == '!':
 		return explainYAMLSyntax(source)
 	case n.Style != 0:
-		return ""
+		return i18n.Text{}
 	}
 	if _, hasOpenString := findComments([]rune(n.Value)); hasOpenString { // YAML cut the condition inside a string literal
 		line, column := reader.position(n, len([]rune(n.Value)))
 		return explainYAMLSyntax("x" + string(reader.lines[line-1][column-1:]))
 	}
-	return ""
+	return i18n.Text{}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // fill sets v from a YAML node. Recursive aliases cannot make it loop, because the type of v limits
@@ -113,9 +115,9 @@ func fillList(v reflect.Value, n *yaml.Node, key string) error {
 // errorAt returns an error prefixed with the node's line number. Values from the environment have
 // no line number.
 func errorAt(n *yaml.Node, format string, args ...any) error {
-	err := fmt.Errorf(format, args...)
+	err := problem.Errorf(format, args...)
 	if n.Line > 0 {
-		err = fmt.Errorf("line %d: %w", n.Line, err)
+		err = problem.Errorf("line %d: %w", n.Line, err)
 	}
 	return err
 }

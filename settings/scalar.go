@@ -3,7 +3,6 @@ package settings
 import (
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"math"
 	"reflect"
 	"strconv"
@@ -12,19 +11,21 @@ import (
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // setScalar sets a string, integer, duration or bool from a YAML node.
 func setScalar(v reflect.Value, n *yaml.Node) error {
 	switch {
 	case n.Kind == yaml.SequenceNode:
-		return errors.New("expected a single value, not a list; write it without brackets and dashes")
+		return problem.Errorf("expected a single value, not a list; write it without brackets and dashes")
 	case n.Kind != yaml.ScalarNode:
-		return errors.New("expected a single value, not nested keys; write the value after the colon")
+		return problem.Errorf("expected a single value, not nested keys; write the value after the colon")
 	case isNull(n):
 		return nil // a key without a value keeps its default
 	case !strings.HasPrefix(n.ShortTag(), "!!"):
-		return fmt.Errorf("the YAML tag %s is not supported; write the value without a tag", quoteShort(n.Tag))
+		return problem.Errorf("the YAML tag %s is not supported; write the value without a tag", quoteShort(n.Tag))
 	}
 	switch v.Interface().(type) {
 	case time.Duration:
@@ -42,10 +43,10 @@ func setScalar(v reflect.Value, n *yaml.Node) error {
 			return err
 		}
 		if n.ShortTag() == "!!bool" {
-			return fmt.Errorf("%s is a boolean in YAML; to use it as a string, put it in quotes", quoteShort(n.Value))
+			return problem.Errorf("%s is a boolean in YAML; to use it as a string, put it in quotes", quoteShort(n.Value))
 		}
 		if strings.ContainsFunc(n.Value, unicode.IsControl) {
-			return fmt.Errorf("%s has a line break or another control character; write it on one line", quoteShort(n.Value))
+			return problem.Errorf("%s has a line break or another control character; write it on one line", quoteShort(n.Value))
 		}
 		v.SetString(n.Value) // unchanged: 0012 stays 0012
 		return nil
@@ -61,11 +62,11 @@ func parseDuration(text string) (time.Duration, error) {
 		return d, nil
 	}
 	if number, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(number) < 1e6 {
-		return 0, fmt.Errorf("%s has no unit; write %ss for seconds", quoteShort(text), quoteShort(text))
+		return 0, problem.Errorf("%s has no unit; write %ss for seconds", quoteShort(text), quoteShort(text))
 	} else if err == nil && math.Abs(number) < math.MaxInt64 {
-		return 0, fmt.Errorf("%s has no unit; if you mean nanoseconds, write %s", quoteShort(text), time.Duration(number))
+		return 0, problem.Errorf("%s has no unit; if you mean nanoseconds, write %s", quoteShort(text), time.Duration(number))
 	}
-	return 0, fmt.Errorf("%s is not a duration; write a number followed by h, m, s or ms, such as 90s or 1h30m", quoteShort(text))
+	return 0, problem.Errorf("%s is not a duration; write a number followed by h, m, s or ms, such as 90s or 1h30m", quoteShort(text))
 }
 
 func parseBool(text string) (bool, error) {
@@ -75,7 +76,7 @@ func parseBool(text string) (bool, error) {
 	case "false", "no", "off", "0", "f", "":
 		return false, nil
 	}
-	return false, fmt.Errorf("%s is neither true nor false; use true or false", quoteShort(text))
+	return false, problem.Errorf("%s is neither true nor false; use true or false", quoteShort(text))
 }
 
 // setNumber parses an integer in any YAML notation, such as 0x10, 1_000 or 2e9.
@@ -83,7 +84,7 @@ func setNumber(v reflect.Value, text string) error {
 	digits := strings.TrimSpace(text)
 	unsigned := strings.TrimLeft(digits, "+-")
 	if len(unsigned) > 1 && unsigned[0] == '0' && unsigned[1] >= '0' && unsigned[1] <= '9' {
-		return fmt.Errorf("%s begins with 0, so it could be an octal number; remove the leading 0", quoteShort(text))
+		return problem.Errorf("%s begins with 0, so it could be an octal number; remove the leading 0", quoteShort(text))
 	}
 	digits = strings.TrimPrefix(floatToIntegerText(digits), "+")
 	var err error
@@ -98,11 +99,11 @@ func setNumber(v reflect.Value, text string) error {
 	}
 	switch {
 	case errors.Is(err, strconv.ErrRange):
-		return fmt.Errorf("%s is out of range; write a smaller number", quoteShort(text))
+		return problem.Errorf("%s is out of range; write a smaller number", quoteShort(text))
 	case err != nil && strings.HasPrefix(digits, "-") && v.CanUint():
-		return fmt.Errorf("%s is negative; write 0 or more", quoteShort(text))
+		return problem.Errorf("%s is negative; write 0 or more", quoteShort(text))
 	case err != nil:
-		return fmt.Errorf("%s is not a whole number; write it in digits, such as 4096", quoteShort(text))
+		return problem.Errorf("%s is not a whole number; write it in digits, such as 4096", quoteShort(text))
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/textform"
 )
 
@@ -35,7 +36,7 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	}
 	defer file.Close()
 	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > int64(limit) {
-		return nil, fmt.Errorf("has %d bytes; the limit is %d", info.Size(), limit)
+		return nil, problem.Errorf("has %d bytes; the limit is %d", info.Size(), limit)
 	}
 	return Read(file, limit)
 }
@@ -47,7 +48,7 @@ func Read(in io.Reader, limit int) ([]byte, error) {
 		return nil, err
 	}
 	if len(text) > limit {
-		return nil, fmt.Errorf("exceeds the limit of %d bytes", limit)
+		return nil, problem.Errorf("exceeds the limit of %d bytes", limit)
 	}
 	return textform.AsUTF8(text), nil
 }
@@ -82,7 +83,7 @@ func Set(target any, key, text string) error {
 	v := reflect.ValueOf(target).Elem()
 	for name := range strings.SplitSeq(key, ".") {
 		if v = field(v, name); !v.IsValid() {
-			return fmt.Errorf("%s is not a key", key)
+			return problem.Errorf("%s is not a key", key)
 		}
 	}
 	node := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}
@@ -160,11 +161,11 @@ func parse(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, fmt.Errorf("%s; use YAML, with one `key: value` pair per line", strings.TrimPrefix(oneLine(err), "yaml: "))
+			return nil, problem.Errorf("%s; use YAML, with one `key: value` pair per line", strings.TrimPrefix(oneLine(err), "yaml: "))
 		case root == nil || isNull(root):
 			root = document.Content[0]
 		case !isNull(document.Content[0]):
-			return nil, fmt.Errorf("line %d: found a second YAML document; put all settings in one document", document.Content[0].Line)
+			return nil, problem.Errorf("line %d: found a second YAML document; put all settings in one document", document.Content[0].Line)
 		}
 	}
 }

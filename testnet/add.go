@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
@@ -39,7 +40,7 @@ func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 	adder := &nodeAdder{plan: plan, voter: voter, baseConfig: p.Nodes[0].Config}
 	added, err := adder.prepare(ctx)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, fmt.Errorf("%s is not running yet: timed out while %s; run `risknet testnet add --dir %s` to resume, or see %s for the log of %s",
+		return nil, problem.Errorf("%s is not running yet: timed out while %s; run `risknet testnet add --dir %s` to resume, or see %s for the log of %s",
 			adder.name, adder.currentStep, p.Dir, p.Nodes[0].logFile(), p.Nodes[0].Name)
 	}
 	if err != nil {
@@ -56,7 +57,7 @@ func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 		return nil, err
 	}
 	if err := p.awaitReady(ctx, n); err != nil {
-		return nil, fmt.Errorf("%s has joined the network, but its startup did not complete: %w", n.Name, err)
+		return nil, problem.Errorf("%s has joined the network, but its startup did not complete: %w", n.Name, err)
 	}
 	return added, nil
 }
@@ -101,7 +102,7 @@ type nodeAdder struct {
 // earlier attempt has left the node's directory or its institution's profile, prepare reuses them.
 func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
 	if nodeCount := len(a.plan.Nodes); nodeCount >= MaxNodes {
-		return nil, fmt.Errorf("--dir: the network has %d nodes, and the limit for one machine is %d", nodeCount, MaxNodes)
+		return nil, problem.Errorf("--dir: the network has %d nodes, and the limit for one machine is %d", nodeCount, MaxNodes)
 	}
 	a.name, a.currentStep = "the new node", "querying the network's members"
 	hub, err := client.LoadProfile(a.plan.Profiles[hubName])

@@ -16,7 +16,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )
@@ -70,7 +71,7 @@ func (d *Demo) Run(ctx context.Context) (err error) {
 	if !d.Stay {
 		return nil
 	}
-	d.printStep("the network stays up until Ctrl-C; profiles are in %s/profiles", "网络继续运行，按 Ctrl-C 结束；配置文件在 %s/profiles", dir)
+	d.printStep("the network stays up until Ctrl-C; profiles are in %s/profiles", dir)
 	return d.keepRunning(ctx)
 }
 
@@ -78,7 +79,7 @@ func (d *Demo) Run(ctx context.Context) (err error) {
 // so that the demo can simulate a history of payments.
 func (d *Demo) writePlan(dir string) (err error) {
 	d.begin = time.Now()
-	d.printStep("start %d nodes, each with its own keys, certificate and disk", "启动 %d 个节点，各有自己的密钥、证书和磁盘", d.Nodes)
+	d.printStep("start %d nodes, each with its own keys, certificate and disk", d.Nodes)
 	if d.Stay {
 		d.setClockDelay(pastDays * 24 * time.Hour)
 	}
@@ -95,23 +96,23 @@ func (d *Demo) runSteps(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 		if err != nil {
-			return bilingual.Errorf("第 %d 步“%s”出错：%v", "step %d, %q: %w", d.step, d.title, err)
+			return problem.Errorf("step %d, %q: %w", d.step, d.title, err)
 		}
 	}
 	return nil
 }
 
 // printStep starts the next step and prints its title.
-func (d *Demo) printStep(english, chinese string, args ...any) {
+func (d *Demo) printStep(english string, args ...any) {
 	d.step++
-	d.title, d.lastMessageAt = explain.Textf(english, chinese, args...), time.Now()
+	d.title, d.lastMessageAt = i18n.Textf(english, args...), time.Now()
 	fmt.Fprintf(d.Out, "\n%d. %s (%.1fs)\n", d.step, d.localize(d.title), time.Since(d.begin).Seconds())
 }
 
 // printLine prints a line of the current step. An empty text prints an empty line.
-func (d *Demo) printLine(english, chinese string, args ...any) {
+func (d *Demo) printLine(english string, args ...any) {
 	d.lastMessageAt = time.Now()
-	fmt.Fprintln(d.Out, strings.TrimRight("   "+d.localize(explain.Textf(english, chinese, args...)), " "))
+	fmt.Fprintln(d.Out, strings.TrimRight("   "+d.localize(i18n.Textf(english, args...)), " "))
 }
 
 // localize returns the text in the language of the demo.
@@ -134,7 +135,7 @@ func (d *Demo) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Textf("all planned voters to become voters", "各投票节点获得投票权"), d.net.awaitPlannedVoters); err != nil {
+	if err := d.await(ctx, i18n.Textf("all planned voters to become voters"), d.net.awaitPlannedVoters); err != nil {
 		return err
 	}
 	leader, err := d.awaitLeader(ctx)
@@ -145,22 +146,22 @@ func (d *Demo) start(ctx context.Context) error {
 	for _, n := range d.net.Plan.Nodes {
 		owners = append(owners, n.Name+" "+n.Institution)
 	}
-	d.printLine("each institution runs its own node: %s (the hub is the clearing house)", "各机构运行自己的节点：%s（hub 是清算机构）", strings.Join(owners, ", "))
-	d.printLine("the nodes have elected %s as their leader; a starter set of rules is in force", "各节点选出 %s 为主节点；初始规则集已生效", leader)
+	d.printLine("each institution runs its own node: %s (the hub is the clearing house)", strings.Join(owners, ", "))
+	d.printLine("the nodes have elected %s as their leader; a starter set of rules is in force", leader)
 	return nil
 }
 
 func (d *Demo) startNode(ctx context.Context, name string) error {
-	return d.await(ctx, explain.Textf("%s to open its files", "%s 打开数据文件", name), func(ctx context.Context) error { return d.net.start(ctx, name) })
+	return d.await(ctx, i18n.Textf("%s to open its files", name), func(ctx context.Context) error { return d.net.start(ctx, name) })
 }
 
 func (d *Demo) awaitReady(ctx context.Context, name string) error {
-	return d.await(ctx, explain.Textf("%s to be ready", "%s 就绪", name), func(ctx context.Context) error { return d.net.AwaitReady(ctx, name) })
+	return d.await(ctx, i18n.Textf("%s to be ready", name), func(ctx context.Context) error { return d.net.AwaitReady(ctx, name) })
 }
 
 // awaitLeader returns the name of the leader. On a busy machine there may be none for a moment.
 func (d *Demo) awaitLeader(ctx context.Context) (leader string, err error) {
-	err = d.await(ctx, explain.Textf("a leader to be elected", "选出主节点"), func(ctx context.Context) error {
+	err = d.await(ctx, i18n.Textf("a leader to be elected"), func(ctx context.Context) error {
 		return d.net.pollUntil(ctx, func() bool { leader = d.net.Leader(); return leader != "" })
 	})
 	return leader, err
@@ -179,14 +180,14 @@ func demoList() []string {
 
 func (d *Demo) importList(ctx context.Context) error {
 	d.listedDomains = demoList()
-	d.printStep("%s reports %d fake web shops to its own node", "%s 向自己的节点报送 %d 家虚假网店", d.member(1), len(d.listedDomains))
+	d.printStep("%s reports %d fake web shops to its own node", d.member(1), len(d.listedDomains))
 	return d.report(ctx, d.member(1), d.listedDomains)
 }
 
 // addSecondReport shows that a second, independent report makes the advice stricter. That report
 // comes from the hub, which operates the network.
 func (d *Demo) addSecondReport(ctx context.Context) error {
-	d.printStep("the hub has its own fraud case involving one of these shops, and also reports that shop", "清算机构自己的案件也涉及其中一家网店，同样报送")
+	d.printStep("the hub has its own fraud case involving one of these shops, and also reports that shop")
 	if err := d.report(ctx, hubName, d.listedDomains[7:8]); err != nil {
 		return err
 	}
@@ -201,15 +202,14 @@ func (d *Demo) addSecondReport(ctx context.Context) error {
 			return err
 		}
 	}
-	d.printLine("deny: refuse the payment, because two institutions have independently reported the shop",
-		"deny（拒绝）：两家机构各自独立报送了这家网店，应拒绝交易")
+	d.printLine("deny: refuse the payment, because two institutions have independently reported the shop")
 	return nil
 }
 
 // report submits domains to an institution's own node, and waits until every node has the listings.
 func (d *Demo) report(ctx context.Context, institution string, domains []string) error {
 	var result client.ImportResult
-	err := d.await(ctx, explain.Textf("the report to be accepted", "报送被受理"), func(ctx context.Context) (err error) {
+	err := d.await(ctx, i18n.Textf("the report to be accepted"), func(ctx context.Context) (err error) {
 		result, err = d.importDomains(ctx, institution, domains)
 		return err
 	})
@@ -219,7 +219,7 @@ func (d *Demo) report(ctx context.Context, institution string, domains []string)
 	if err := d.awaitSize(ctx, result.Size); err != nil {
 		return err
 	}
-	d.printLine("every node now has %[1]s", "每个节点都已有这 %[2]s 条新的名单记录", explain.FormatCount(int(result.Accepted), "new listing"), explain.FormatNumber(result.Accepted))
+	d.printLine("every node now has %s", i18n.Count(int(result.Accepted), "new listing"))
 	return nil
 }
 
@@ -250,19 +250,18 @@ func (d *Demo) member(i int) string { return institutionOf(min(i, max(1, d.Nodes
 
 // awaitSize waits until the ledger of every running node has at least size entries.
 func (d *Demo) awaitSize(ctx context.Context, size uint64) error {
-	return d.await(ctx, explain.Textf("every node's ledger to reach %d entries", "每个节点的账本达到 %d 条", size), func(ctx context.Context) error {
+	return d.await(ctx, i18n.Textf("every node's ledger to reach %d entries", size), func(ctx context.Context) error {
 		return d.net.awaitSize(ctx, size)
 	})
 }
 
 func (d *Demo) checkEverywhere(ctx context.Context) error {
-	d.printStep("should a payment to one of these shops be allowed? Every node answers from its own copy of the blacklist", "向这样的网店付款，能不能放行？每个节点都凭自己的黑名单副本回答")
+	d.printStep("should a payment to one of these shops be allowed? Every node answers from its own copy of the blacklist")
 	if err := d.checkAll(ctx, "pay."+d.listedDomains[7], "shop.example.org"); err != nil {
 		return err
 	}
-	d.printLine("allow: the payment may proceed", "allow（放行）：交易可以继续")
-	d.printLine("step_up: verify the payer first; this is the strictest advice when only one institution has reported the shop",
-		"step_up（远程核身）：先核验付款人身份；只有一家机构报送时，最严只建议到这一级")
+	d.printLine("allow: the payment may proceed")
+	d.printLine("step_up: verify the payer first; this is the strictest advice when only one institution has reported the shop")
 	return nil
 }
 
@@ -293,19 +292,18 @@ func (d *Demo) checkDomain(ctx context.Context, c *client.Client, name, domain s
 		return err
 	}
 	var answer *apiv1.CheckResponse
-	err := d.await(ctx, explain.Textf("%s to answer a check", "%s 应答查询", name), func(ctx context.Context) (err error) {
+	err := d.await(ctx, i18n.Textf("%s to answer a check", name), func(ctx context.Context) (err error) {
 		answer, err = c.Check(ctx, &q)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	reason := explain.Textf("it is not listed", "不在名单上")
+	reason := i18n.Textf("it is not listed")
 	if len(answer.Reasons) > 0 {
 		reason = explain.Textf(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
 	}
-	const columns = "%s: %-28s %-8s %s"
-	d.printLine(columns, columns, name, domain, answer.Advice, reason)
+	d.printLine("%s: %-28s %-8s %s", name, domain, answer.Advice, reason)
 	if answer.Listed != wantListed {
 		return fmt.Errorf("%s: %s: got listed=%v, want %v", name, domain, answer.Listed, wantListed)
 	}
@@ -324,13 +322,12 @@ const demoRule = `
 `
 
 func (d *Demo) publishRule(ctx context.Context) error {
-	d.printStep("the hub publishes a rule: between midnight and 6 a.m., verify the payer if the amount is 50,000 yuan or more",
-		"清算机构发布一条规则：零点至六点，单笔 50,000 元及以上的交易须先核验付款人")
+	d.printStep("the hub publishes a rule: between midnight and 6 a.m., verify the payer if the amount is 50,000 yuan or more")
 	version, err := d.publishRuleSet(ctx, append(slices.Clone(industry.Source), demoRule...))
 	if err != nil {
 		return err
 	}
-	d.printLine("rule set %d is in force on every node", "规则集 %d 已在每个节点生效", version)
+	d.printLine("rule set %d is in force on every node", version)
 	return nil
 }
 
@@ -351,7 +348,7 @@ func (d *Demo) publishRuleSet(ctx context.Context, source []byte) (version uint3
 	if err := d.sendHubCommand(ctx, &risk.PublishRules{Hash: sha256.Sum256(source)}, []risk.Item{item}, []risk.Body{body}); err != nil {
 		return 0, err
 	}
-	err = d.withHubClient(ctx, explain.Textf("the rule set's version", "返回规则集版本"), func(ctx context.Context, c *client.Client) error {
+	err = d.withHubClient(ctx, i18n.Textf("the rule set's version"), func(ctx context.Context, c *client.Client) error {
 		sets, err := c.RuleSets(ctx)
 		for _, set := range sets.GetRuleSets() {
 			version = max(version, set.Version) // only the demo publishes, so the newest is ours
@@ -367,7 +364,7 @@ func (d *Demo) publishRuleSet(ctx context.Context, source []byte) (version uint3
 // sendHubCommand sends a command signed by the hub, and waits until every node has applied it.
 func (d *Demo) sendHubCommand(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	var receipt *apiv1.Receipt
-	err := d.withHubClient(ctx, explain.Textf("a leader to accept the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
+	err := d.withHubClient(ctx, i18n.Textf("a leader to accept the hub's command"), func(ctx context.Context, c *client.Client) error {
 		hub, err := d.reporter(ctx, c)
 		if err != nil {
 			return err
@@ -394,15 +391,15 @@ func (d *Demo) withHubClient(ctx context.Context, description explain.Text, work
 
 func (d *Demo) killLeader(ctx context.Context) error {
 	if d.Nodes < 3 {
-		d.printStep("skip killing the leader: with fewer than three nodes, no majority would remain", "节点少于三个时，停掉主节点就没有多数，因此不演示故障")
+		d.printStep("skip killing the leader: with fewer than three nodes, no majority would remain")
 		return nil
 	}
 	leader, err := d.awaitLeader(ctx)
 	if err != nil {
 		return err
 	}
-	d.printStep("kill the leader %s; the other nodes keep answering checks and elect a new leader", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
-	if err := d.awaitLocal(ctx, explain.Textf("%s to stop", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
+	d.printStep("kill the leader %s; the other nodes keep answering checks and elect a new leader", leader)
+	if err := d.awaitLocal(ctx, i18n.Textf("%s to stop", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
 		return err
 	}
 	if err := d.checkAll(ctx, d.listedDomains[42], "shop.example.org"); err != nil {
@@ -416,9 +413,8 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.printLine("%s is the new leader, and the network still accepts changes: the hub has published the starter rules again, as rule set %d",
-		"%s 成为主节点，网络照常接受变更：清算机构重新发布了初始规则，即规则集 %d", next, version)
-	d.printStep("restart %s; it catches up with the other nodes", "重新启动 %s；它会补齐数据", leader)
+	d.printLine("%s is the new leader, and the network still accepts changes: the hub has published the starter rules again, as rule set %d", next, version)
+	d.printStep("restart %s; it catches up with the other nodes", leader)
 	if err := d.startNode(ctx, leader); err != nil {
 		return err
 	}
@@ -429,9 +425,9 @@ func (d *Demo) killLeader(ctx context.Context) error {
 }
 
 func (d *Demo) compareRoots(ctx context.Context) error {
-	d.printStep("all nodes have the same ledger, as their matching root hashes show", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
+	d.printStep("all nodes have the same ledger, as their matching root hashes show")
 	var heads []risk.Head
-	err := d.await(ctx, explain.Textf("all ledgers to reach the same size", "所有节点的账本条数一致"), func(ctx context.Context) error {
+	err := d.await(ctx, i18n.Textf("all ledgers to reach the same size"), func(ctx context.Context) error {
 		return d.net.pollUntil(ctx, func() bool {
 			heads = d.net.heads()
 			return !slices.ContainsFunc(heads, func(h risk.Head) bool { return h.Size != heads[0].Size })
@@ -441,7 +437,7 @@ func (d *Demo) compareRoots(ctx context.Context) error {
 		return err
 	}
 	for i, head := range heads {
-		d.printLine("%s: %d entries, root %s", "%s：%d 条，根哈希 %s", d.net.Plan.Nodes[i].Name, head.Size, head.Root)
+		d.printLine("%s: %d entries, root %s", d.net.Plan.Nodes[i].Name, head.Size, head.Root)
 	}
 	if len(slices.Compact(heads)) != 1 {
 		return errors.New("the roots differ: a replica has diverged")

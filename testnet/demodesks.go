@@ -8,7 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -28,7 +28,7 @@ const (
 // createConsoleTasks creates open tasks for each role in the web console.
 func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 	if sim.clockDelay.Load() > 0 {
-		if err := sim.await(ctx, explain.Textf("the nodes to be ready", "各节点就绪"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
+		if err := sim.await(ctx, i18n.Textf("the nodes to be ready"), func(ctx context.Context) error { return sim.moveClocks(ctx, firstHoldAge) }); err != nil {
 			return err
 		}
 	}
@@ -38,17 +38,17 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{sim.watchMerchants, sim.makePayment, sim.reportMerchant, sim.assignHold, sim.setClocksToPresent, sim.makePayment, sim.reportMerchant} {
-		if err := sim.await(ctx, explain.Textf("the nodes to accept the first payments", "节点受理首批交易"), step); err != nil {
+		if err := sim.await(ctx, i18n.Textf("the nodes to accept the first payments"), step); err != nil {
 			return err
 		}
 	}
 	for _, step := range []func(context.Context) error{sim.closePastDays, sim.admitInstitution, sim.proposeRules} {
-		if err := sim.await(ctx, explain.Textf("the nodes to accept the sample tasks for the hub's staff", "节点受理清算机构的待办"), step); err != nil {
+		if err := sim.await(ctx, i18n.Textf("the nodes to accept the sample tasks for the hub's staff"), step); err != nil {
 			return err
 		}
 	}
 	if sim.refusedOrder.number != "" {
-		sim.printLine("try these in the search field: order %s, merchant %s, listing %s, complaint receipt %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
+		sim.printLine("try these in the search field: order %s, merchant %s, listing %s, complaint receipt %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
 	}
 	return nil
 }

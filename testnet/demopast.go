@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -201,15 +201,14 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	}
 	for daysAgo := pastDays; daysAgo > 0; daysAgo-- {
 		d.setClockDelay(time.Duration(daysAgo) * 24 * time.Hour)
-		if err := d.await(ctx, explain.Textf("a past day's reports to be accepted", "此前各日的报送"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
+		if err := d.await(ctx, i18n.Textf("a past day's reports to be accepted"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Textf("last night's payments to be checked", "昨夜的交易"), p.makeNightPayments); err != nil {
+	if err := d.await(ctx, i18n.Textf("last night's payments to be checked"), p.makeNightPayments); err != nil {
 		return err
 	}
-	d.printLine("the network has eight weeks of history to browse in the web console later; these reports and payments are simulated",
-		"为便于体验最后的页面，网络已有八周的历史；其中的报送和交易均为虚构")
+	d.printLine("the network has eight weeks of history to browse in the web console later; these reports and payments are simulated")
 	return nil
 }
 

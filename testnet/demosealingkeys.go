@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // addSealingKeys adds a sealing key to each profile. These keys encrypt the texts of complaints.
@@ -16,7 +16,7 @@ func (d *Demo) addSealingKeys(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		err = d.await(ctx, explain.Textf("%s to get a sealing key", "%s 获得加密密钥", name), func(ctx context.Context) error {
+		err = d.await(ctx, i18n.Textf("%s to get a sealing key", name), func(ctx context.Context) error {
 			_, command, err := c.Profile().AddSealingKey(d.net.Plan.Profiles[name], nil)
 			if err != nil {
 				return err

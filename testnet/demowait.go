@@ -8,7 +8,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )
 
@@ -96,7 +97,7 @@ func (d *Demo) runWithProgress(ctx context.Context, description explain.Text, pr
 	case waitErr != nil:
 		return waitErr
 	}
-	return bilingual.Errorf("等待“%s”时出错：%v", "while waiting for %s: %w", description, err)
+	return problem.Errorf("while waiting for %s: %w", description, err)
 }
 
 // watchProgress periodically prints what the demo is waiting for. It returns nil when ctx is done,
@@ -115,21 +116,19 @@ func (d *Demo) watchProgress(ctx context.Context, description explain.Text, prog
 		if progress != nil {
 			state, status, err := progress()
 			if err != nil {
-				return bilingual.Errorf("放弃等待“%s”：%v；加 --verbose 可以查看节点日志",
-					"gave up waiting for %s: %w; use --verbose to see the nodes' logs", description, err)
+				return problem.Errorf("gave up waiting for %s: %w; use --verbose to see the nodes' logs", description, err)
 			}
 			if unchangedChecks++; state != lastState {
 				lastState, unchangedChecks = state, 0
 			}
-			statusText = explain.Textf(", %s", "，%s", status)
+			statusText = i18n.Textf(", %s", status)
 		}
 		if unchangedChecks == maxPollsWithoutProgress {
-			return bilingual.Errorf("放弃等待“%s”：%s 内没有任何变化%s；请关闭占用本机的程序，用 --nodes 减少节点，或加 --verbose 查看节点日志",
-				"gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see the nodes' logs",
+			return problem.Errorf("gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see the nodes' logs",
 				description, maxPollsWithoutProgress*progressPollInterval, statusText)
 		}
 		if time.Since(d.lastMessageAt) >= messageInterval {
-			d.printLine("still waiting for %s%s (%.1fs)", "仍在等待“%s”%s（%.1f 秒）", description, statusText, time.Since(d.begin).Seconds())
+			d.printLine("still waiting for %s%s (%.1fs)", description, statusText, time.Since(d.begin).Seconds())
 			messageInterval = min(2*messageInterval, maxMessageInterval)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -237,28 +238,28 @@ func (l *Local) progress() progressCheck {
 	nodes := maps.Clone(l.running)
 	names := slices.Sorted(maps.Keys(nodes))
 	return func() (state string, statusText explain.Text, err error) {
-		leaderText, notReadyText := explain.Textf("no leader yet", "尚无主节点"), explain.Text{}
+		leaderText, notReadyText := i18n.Textf("no leader yet"), explain.Text{}
 		for _, name := range names {
 			select {
 			case serveErr := <-nodes[name].done:
 				nodes[name].done <- serveErr // Stop needs the error too
-				return "", statusText, bilingual.Errorf("%s 已停止：%v", "%s has stopped: %w", name, serveErr)
+				return "", statusText, problem.Errorf("%s has stopped: %w", name, serveErr)
 			default:
 			}
 			n := nodes[name].current.Load()
 			size, readyErr := n.Head().Size, n.Ready()
 			state += fmt.Sprintf("%s %p %d %t\n", name, n, size, readyErr == nil)
 			if readyErr != nil && notReadyText.String() == "" {
-				notReadyText = explain.Textf("%s is %v, ", "%s 尚未就绪（%v），", name, readyErr)
+				notReadyText = i18n.Textf("%s is %v, ", name, readyErr)
 			}
 			if readyErr != nil && size == 0 {
 				state += readyErr.Error() // the error lists the nodes that a new network is still waiting for
 			}
 			if n.Leads() {
-				leaderText = explain.Textf("%s is the leader", "主节点是 %s", name)
+				leaderText = i18n.Textf("%s is the leader", name)
 			}
 		}
-		return state, explain.Textf("%s%s", "%s%s", notReadyText, leaderText), nil
+		return state, i18n.Textf("%s%s", notReadyText, leaderText), nil
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -73,19 +74,19 @@ const MaxNodes = 25
 
 func (o *Options) validate() error {
 	if o.Nodes < 1 || o.Nodes > MaxNodes {
-		return fmt.Errorf("--nodes: %d is out of range; use 1 to %d", o.Nodes, MaxNodes)
+		return problem.Errorf("--nodes: %d is out of range; use 1 to %d", o.Nodes, MaxNodes)
 	}
 	if o.Voters == 0 {
 		o.Voters = min(3, o.Nodes)
 	}
 	if o.Voters < 1 || o.Voters > o.Nodes {
-		return fmt.Errorf("--voters: %d is out of range; use 1 to %d (the number of nodes)", o.Voters, o.Nodes)
+		return problem.Errorf("--voters: %d is out of range; use 1 to %d (the number of nodes)", o.Voters, o.Nodes)
 	}
 	if err := o.validateInstitutions(); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(o.Dir, stateFile)); err == nil {
-		return fmt.Errorf("--dir: %s already contains a test network; stop it with `risknet testnet down --dir %s` and remove the directory, or use a different directory", o.Dir, o.Dir)
+		return problem.Errorf("--dir: %s already contains a test network; stop it with `risknet testnet down --dir %s` and remove the directory, or use a different directory", o.Dir, o.Dir)
 	}
 	return nil
 }
@@ -101,11 +102,11 @@ func (o *Options) validateInstitutions() error {
 		o.Institutions = defaults[:o.Nodes]
 	}
 	if len(o.Institutions) != o.Nodes || o.Institutions[0] != hubName {
-		return fmt.Errorf("--institutions: invalid list %s; specify one institution for each of the %d nodes, with the hub first", strings.Join(o.Institutions, ","), o.Nodes)
+		return problem.Errorf("--institutions: invalid list %s; specify one institution for each of the %d nodes, with the hub first", strings.Join(o.Institutions, ","), o.Nodes)
 	}
 	for _, name := range o.Institutions {
 		if !slices.Contains(defaults, name) {
-			return fmt.Errorf("--institutions: %q is not in a test network of %d nodes; choose from %s", name, o.Nodes, strings.Join(defaults, ", "))
+			return problem.Errorf("--institutions: %q is not in a test network of %d nodes; choose from %s", name, o.Nodes, strings.Join(defaults, ", "))
 		}
 	}
 	return nil

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Test networks use ports below the kernel's ephemeral range (32768 and up on Linux). Otherwise an
@@ -79,7 +81,7 @@ func freeAddresses(n int) ([]string, error) {
 		defer listener.Close() // keep it open, so that no port is returned twice
 		addresses = append(addresses, listener.Addr().String())
 	}
-	return nil, fmt.Errorf("failed to find %d free ports between %d and %d on 127.0.0.1; stop the programs that use ports in this range", n, window, window+windowSize)
+	return nil, problem.Errorf("failed to find %d free ports between %d and %d on 127.0.0.1; stop the programs that use ports in this range", n, window, window+windowSize)
 }
 
 func listenOn(port int) (net.Listener, error) {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/settings"
 )
 
@@ -67,7 +68,7 @@ func Up(ctx context.Context, o Options) (*Processes, error) {
 	err = p.startAll(ctx, o.Voters)
 	if err != nil {
 		if notReady, ok := errors.AsType[*notReadyError](err); ok {
-			err = fmt.Errorf("%s is not ready: %w; all nodes were stopped; see %s for details, then either remove %s or start the nodes with `risknet testnet restart --dir %s`",
+			err = problem.Errorf("%s is not ready: %w; all nodes were stopped; see %s for details, then either remove %s or start the nodes with `risknet testnet restart --dir %s`",
 				notReady.node, notReady.lastErr, notReady.logFile, p.Dir, p.Dir)
 		}
 		return nil, errors.Join(err, p.Down())
@@ -108,7 +109,7 @@ func (p *Processes) missingVoterError(fewVoters *fewVotersError) error {
 	n, lastErr := &p.Nodes[0], error(fewVoters)
 	isNotVoter := func(n ProcessNode) bool { return !slices.Contains(fewVoters.have, n.Name) }
 	if i := slices.IndexFunc(p.Nodes, isNotVoter); i >= 0 && fewVoters.statusErr == nil {
-		n, lastErr = &p.Nodes[i], fmt.Errorf("it is not a voter yet; %w", fewVoters)
+		n, lastErr = &p.Nodes[i], problem.Errorf("it is not a voter yet; %w", fewVoters)
 	}
 	return &notReadyError{node: n.Name, dir: p.Dir, logFile: n.logFile(), lastErr: lastErr}
 }
@@ -121,11 +122,11 @@ func Load(dir string) (*Processes, error) {
 	file := filepath.Join(dir, stateFile)
 	text, err := settings.ReadFile(file, maxStateFileBytes)
 	if err != nil {
-		return nil, fmt.Errorf("--dir: %w; start a network there with `risknet testnet up`", err)
+		return nil, problem.Errorf("--dir: %w; start a network there with `risknet testnet up`", err)
 	}
 	p := &Processes{}
 	if err := json.Unmarshal(text, p); err != nil || len(p.Nodes) == 0 || p.Profiles[hubName] == "" {
-		return nil, fmt.Errorf("--dir: %s is empty or damaged; stop any running nodes (find them with `pgrep -f %s`), remove the directory and start again with `risknet testnet up`", file, filepath.Join(dir, "nodes"))
+		return nil, problem.Errorf("--dir: %s is empty or damaged; stop any running nodes (find them with `pgrep -f %s`), remove the directory and start again with `risknet testnet up`", file, filepath.Join(dir, "nodes"))
 	}
 	p.Dir, err = filepath.Abs(dir)
 	return p, err
@@ -152,7 +153,7 @@ func (p *Processes) Node(name string) (*ProcessNode, error) {
 		}
 		names = append(names, p.Nodes[i].Name)
 	}
-	return nil, fmt.Errorf("--node: node %q not found; choose from %s", name, strings.Join(names, ", "))
+	return nil, problem.Errorf("--node: node %q not found; choose from %s", name, strings.Join(names, ", "))
 }
 
 // start runs `risknet node run` in a new session, so that the node outlives this process and its
@@ -229,10 +230,10 @@ func (p *Processes) awaitReady(ctx context.Context, n *ProcessNode) error {
 			lastErr = err
 		}
 		if _, isOtherCA := errors.AsType[x509.UnknownAuthorityError](err); isOtherCA {
-			return fmt.Errorf("%s has a certificate that was not issued by this network's CA, so the other nodes reject it; restore its original certificate and key at the paths set in %s, then run: risknet testnet restart --dir %s --node %s", n.Name, n.Config, p.Dir, n.Name)
+			return problem.Errorf("%s has a certificate that was not issued by this network's CA, so the other nodes reject it; restore its original certificate and key at the paths set in %s, then run: risknet testnet restart --dir %s --node %s", n.Name, n.Config, p.Dir, n.Name)
 		}
 		if !isAlive(n.PID) {
-			return fmt.Errorf("%s exited: %s; the full log is in %s", n.Name, lastLine(n.logFile()), n.logFile())
+			return problem.Errorf("%s exited: %s; the full log is in %s", n.Name, lastLine(n.logFile()), n.logFile())
 		}
 		select {
 		case <-ctx.Done():
@@ -373,7 +374,7 @@ func (p *Processes) Start(name string) error {
 		return err
 	}
 	if n.isRunning() {
-		return fmt.Errorf("%s is already running as process %d", name, n.PID)
+		return problem.Errorf("%s is already running as process %d", name, n.PID)
 	}
 	return p.start(n)
 }
@@ -394,7 +395,7 @@ func (p *Processes) Runs(name string) bool {
 }
 
 func (p *Processes) notRunningError(name string) error {
-	return fmt.Errorf("%s is not running; start it with `risknet testnet restart --dir %s --node %s`", name, p.Dir, name)
+	return problem.Errorf("%s is not running; start it with `risknet testnet restart --dir %s --node %s`", name, p.Dir, name)
 }
 
 // Restart stops a node if it is running, starts it, and returns when it is ready.

@@ -9,12 +9,12 @@ import (
 )
 
 var (
-	errCardChar    = &identifierError{"contains a character that is not a digit", "use only digits, spaces and dashes", "含有非数字字符，请仅填写数字、空格和连字符"}
-	errCardLen     = &identifierError{"is not 12 to 19 digits long", "enter the full card number", "长度不是 12 至 19 位，请填写完整卡号"}
-	errCardCheck   = &identifierError{"fails its check digit (Luhn)", "check the digits", "校验位不正确，请核对卡号"}
-	errIBANCheck   = &identifierError{"fails its check digits (IBAN, mod 97)", "check the characters", "IBAN 校验位不正确，请核对"}
-	errIBANForm    = &identifierError{"is not an IBAN and has no bank code", "enter an IBAN or use the format bank code/number", "既不是 IBAN，也没有银行代码，请填写 IBAN 或 银行代码/账号"}
-	errAccountForm = &identifierError{"does not have two parts", "use the format bank code/number", "应为“机构代码/编号”两部分"}
+	errCardChar    = newIdentifierError("contains a character that is not a digit; use only digits, spaces and dashes")
+	errCardLen     = newIdentifierError("is not 12 to 19 digits long; enter the full card number")
+	errCardCheck   = newIdentifierError("fails its check digit (Luhn); check the digits")
+	errIBANCheck   = newIdentifierError("fails its check digits (IBAN, mod 97); check the characters")
+	errIBANForm    = newIdentifierError("is not an IBAN and has no bank code; enter an IBAN or use the format bank code/number")
+	errAccountForm = newIdentifierError("does not have two parts; use the format bank code/number")
 )
 
 // removeGroupSeparators removes the characters that people write between the groups of a number.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -252,9 +252,9 @@ func accountAsCard(account string) (number string, isCard bool) {
 }
 
 var (
-	errCodeSlash  = &identifierError{"has a slash", "enter only the institution's code, which is the part of an identifier before the slash", "含有斜杠，请仅填写机构代码"}
-	errCodeLong   = &identifierError{"is longer than 64 bytes", "enter the institution's code or short name", "过长，请核对是否为单个标识"}
-	errCodeShared = &identifierError{"stands for many banks (such as all city commercial banks)", "use the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
+	errCodeSlash  = newIdentifierError("has a slash; enter only the institution's code, which is the part of an identifier before the slash")
+	errCodeLong   = newIdentifierError("is longer than 64 bytes; enter the institution's code or short name")
+	errCodeShared = newIdentifierError("stands for many banks (such as all city commercial banks); use the bank's BIC, its name and the full CNAPS numbers of its branches")
 )
 
 // sharedClearingNumbers are the CNAPS prefixes that belong to a group of banks rather than to one
@@ -283,7 +283,7 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 		}
 	}
 	if err != nil {
-		return "", &risk.Error{Kind: risk.BadField, Field: "name", Text: err.Error(), InChinese: bilingual.Chinese(err)}
+		return "", &risk.Error{Kind: risk.BadField, Field: "name", Text: err.Error(), InChinese: problem.Chinese(err)}
 	}
 	return name, nil
 }

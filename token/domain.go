@@ -30,14 +30,12 @@ var idnaProfile = idna.New(
 )
 
 var (
-	errDomainPrefix = &identifierError{"contains a domain name that begins with a dot or an asterisk",
-		"remove that prefix, because a listing already covers all names below the domain", "域名不应以点号或星号开头"}
-	errEmptyLabel = &identifierError{"contains a domain name with an empty label", "separate the labels with single dots", "域名中有连续的点号，请核对"}
-	errNameLong   = &identifierError{"contains a domain name longer than 253 bytes, or a label longer than 63 bytes", "check the spelling", "域名过长，请核对"}
-	errNameChar   = &identifierError{"contains a domain name with an invalid character",
-		"use only letters, digits, hyphens, underscores and dots, without scheme, port or path", "域名含有不允许的字符，请核对"}
-	errIDNA               = &identifierError{"contains an invalid internationalized domain name (UTS 46)", "check the spelling of each label that has non-ASCII characters or begins with xn--", "国际化域名格式不正确，请核对"}
-	errDomainEndsInNumber = &identifierError{"contains a domain name that ends in a number", "for an IP address, use the kind ip and write four decimal numbers separated by dots", "域名以数字结尾；如为 IP 地址，请按 IP 类型报送"}
+	errDomainPrefix       = newIdentifierError("contains a domain name that begins with a dot or an asterisk; remove that prefix, because a listing already covers all names below the domain")
+	errEmptyLabel         = newIdentifierError("contains a domain name with an empty label; separate the labels with single dots")
+	errNameLong           = newIdentifierError("contains a domain name longer than 253 bytes, or a label longer than 63 bytes; check the spelling")
+	errNameChar           = newIdentifierError("contains a domain name with an invalid character; use only letters, digits, hyphens, underscores and dots, without scheme, port or path")
+	errIDNA               = newIdentifierError("contains an invalid internationalized domain name (UTS 46); check the spelling of each label that has non-ASCII characters or begins with xn--")
+	errDomainEndsInNumber = newIdentifierError("contains a domain name that ends in a number; for an IP address, use the kind ip and write four decimal numbers separated by dots")
 )
 
 // normaliseDomain returns a name in lower case and ASCII, without the trailing dot. It also accepts

@@ -10,12 +10,12 @@ const (
 )
 
 var (
-	errNoAt           = &identifierError{"has no @, or has no text before or after the @", "use the format name@domain", "不是邮箱地址，请按 name@domain 填写"}
-	errManyAt         = &identifierError{"has more than one @ outside quotes", "enter a single address in the format name@domain", "含有多个 @，请仅填写一个邮箱地址"}
-	errLocalPartChar  = &identifierError{"has an invalid character before the @", "check the spelling, and omit any display name and angle brackets", "@ 之前含有不允许的字符，请核对"}
-	errUnclosedQuote  = &identifierError{"has a quoted name with no closing quote directly before the @", `use the format "name"@domain`, "@ 之前的引号不完整，请核对"}
-	errLocalLong      = &identifierError{"is longer than 64 bytes before the @, or longer than 254 bytes in total", "check that it is a single address", "过长，请核对是否为单个标识"}
-	errAddressLiteral = &identifierError{"has an IP address in brackets instead of a domain", "list the IP address with the kind ip", "@ 之后是 IP 地址，请按 IP 类型报送"}
+	errNoAt           = newIdentifierError("has no @, or has no text before or after the @; use the format name@domain")
+	errManyAt         = newIdentifierError("has more than one @ outside quotes; enter a single address in the format name@domain")
+	errLocalPartChar  = newIdentifierError("has an invalid character before the @; check the spelling, and omit any display name and angle brackets")
+	errUnclosedQuote  = newIdentifierError(`has a quoted name with no closing quote directly before the @; use the format "name"@domain`)
+	errLocalLong      = newIdentifierError("is longer than 64 bytes before the @, or longer than 254 bytes in total; check that it is a single address")
+	errAddressLiteral = newIdentifierError("has an IP address in brackets instead of a domain; list the IP address with the kind ip")
 )
 
 // normaliseEmail returns an address with its domain in normal form. The part before the @ keeps its

@@ -5,8 +5,8 @@ import (
 )
 
 var (
-	errCountryWithoutIBAN = &identifierError{"looks like an IBAN, but its country does not use IBANs", "use the format bank code/number", "该国家没有 IBAN，请填写 银行代码/账号"}
-	errIBANLength         = &identifierError{"is an IBAN with too few or too many characters for its country", "check the characters", "IBAN 位数不正确，请核对"}
+	errCountryWithoutIBAN = newIdentifierError("looks like an IBAN, but its country does not use IBANs; use the format bank code/number")
+	errIBANLength         = newIdentifierError("is an IBAN with too few or too many characters for its country; check the characters")
 )
 
 // ibanLengths maps a country code to the length of its IBANs. It covers the IBAN registry (ISO

@@ -8,10 +8,9 @@ import (
 )
 
 var (
-	errNotIP = &identifierError{"is not an IP address or prefix",
-		"use a form such as 192.0.2.1, 192.0.2.0/24, 2001:db8::1 or 2001:db8::/32, without a port or leading zeros", "不是 IP 地址或网段，请核对"}
-	errZone     = &identifierError{"has a zone suffix", "remove the % and everything after it", "请去掉 % 及其后的内容"}
-	errHostBits = &identifierError{"is a prefix with host bits set", "set the bits after the prefix to zero, or omit the prefix length", "网段的主机位应为零，请核对"}
+	errNotIP    = newIdentifierError("is not an IP address or prefix; use a form such as 192.0.2.1, 192.0.2.0/24, 2001:db8::1 or 2001:db8::/32, without a port or leading zeros")
+	errZone     = newIdentifierError("has a zone suffix; remove the % and everything after it")
+	errHostBits = newIdentifierError("is a prefix with host bits set; set the bits after the prefix to zero, or omit the prefix length")
 )
 
 // normaliseIP normalises an IP address or prefix. A single address becomes a /32 or /128 prefix. An

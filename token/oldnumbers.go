@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-var errShortID = &identifierError{"has 15 digits and no prefix", "if it is an old Chinese identity number, write CN-ID/ before it", "为 15 位数字；若是第一代身份证号码，请在前面加 CN-ID/"}
+var errShortID = newIdentifierError("has 15 digits and no prefix; if it is an old Chinese identity number, write CN-ID/ before it")
 
 // provinceCodes are the first two digits of Chinese identity numbers (GB/T 2260).
 var provinceCodes = newSet(strings.Fields("11 12 13 14 15 21 22 23 31 32 33 34 35 36 37 41 42 43 44 45 46 50 51 52 53 54 61 62 63 64 65 71 81 82")...)

@@ -17,16 +17,16 @@ const (
 )
 
 var (
-	errPersonForm = &identifierError{"is not in a known format", "use CN-ID/number, country/document/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
-	errIDForm     = &identifierError{"is not a Chinese identity number (17 digits and a check character)", "enter all 18 characters (GB 11643)", "不是 18 位居民身份证号码，请核对"}
-	errIDDate     = &identifierError{"is a Chinese identity number with an impossible date of birth", "check digits 7 to 14", "身份证号码中的出生日期不存在，请核对第 7 至 14 位"}
-	errIDCheck    = &identifierError{"is a Chinese identity number with an incorrect check character (GB 11643)", "check the characters", "身份证号码校验位不正确，请核对"}
-	errName       = &identifierError{"is a name without a letter", "use the format name/full name", "名称中没有文字，请核对"}
+	errPersonForm = newIdentifierError("is not in a known format; use CN-ID/number, country/document/number or name/full name")
+	errIDForm     = newIdentifierError("is not a Chinese identity number (17 digits and a check character); enter all 18 characters (GB 11643)")
+	errIDDate     = newIdentifierError("is a Chinese identity number with an impossible date of birth; check digits 7 to 14")
+	errIDCheck    = newIdentifierError("is a Chinese identity number with an incorrect check character (GB 11643); check the characters")
+	errName       = newIdentifierError("is a name without a letter; use the format name/full name")
 
-	errCompanyForm  = &identifierError{"is not in a known format", "use an 18-character credit code, country/register/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
-	errCompanyChar  = &identifierError{"is a credit code with an invalid character (such as I, O, S, V or Z)", "check the characters", "统一社会信用代码含有不允许的字符（如 I、O、S、V、Z），请核对"}
-	errCompanyCheck = &identifierError{"is a credit code with an incorrect check character (GB 32100)", "check the characters", "统一社会信用代码校验位不正确，请核对"}
-	errCountry      = &identifierError{"does not begin with a country code", "use the two letters from ISO 3166-1, such as CN", "应以两位国家代码开头，如 CN"}
+	errCompanyForm  = newIdentifierError("is not in a known format; use an 18-character credit code, country/register/number or name/full name")
+	errCompanyChar  = newIdentifierError("is a credit code with an invalid character (such as I, O, S, V or Z); check the characters")
+	errCompanyCheck = newIdentifierError("is a credit code with an incorrect check character (GB 32100); check the characters")
+	errCountry      = newIdentifierError("does not begin with a country code; use the two letters from ISO 3166-1, such as CN")
 )
 
 // normaliseCompany normalises a company identifier, which is a Chinese credit code (统一社会信用代码), a

@@ -7,9 +7,9 @@ import (
 )
 
 var (
-	errPhoneChar          = &identifierError{"contains a character that is not part of a number", "use a leading + and digits, with no letters or extension", "含有非号码字符，请仅填写号码，可带 + 号"}
-	errPhoneNoCountryCode = &identifierError{"has no country code", "write it like +86 138 0013 8000; the code is optional only for 11-digit Chinese mobile numbers", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
-	errPhoneImpossible    = &identifierError{"is not a valid phone number", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
+	errPhoneChar          = newIdentifierError("contains a character that is not part of a number; use a leading + and digits, with no letters or extension")
+	errPhoneNoCountryCode = newIdentifierError("has no country code; write it like +86 138 0013 8000; the code is optional only for 11-digit Chinese mobile numbers")
+	errPhoneImpossible    = newIdentifierError("is not a valid phone number; check the country code and the number of digits")
 )
 
 // maxPhoneDigits is the largest number of digits in the input. It allows for the 15 digits of

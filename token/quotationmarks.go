@@ -6,7 +6,7 @@ import (
 )
 
 // errQuotationMark is returned for quotation marks that TrimQuotationMarks does not remove.
-var errQuotationMark = &identifierError{"contains a quotation mark", "remove the quotation mark", "含有引号，请去掉"}
+var errQuotationMark = newIdentifierError("contains a quotation mark; remove the quotation mark")
 
 // quotePairs are the pairs of marks that programs and people put around a value.
 var quotePairs = [][2]string{{`="`, `"`}, {`b'`, `'`}, {`b"`, `"`}, {`"`, `"`}, {"'", "'"}, {"`", "`"}, {"“", "”"}, {"”", "”"}, {"‘", "’"}, {"’", "’"}, {"＂", "＂"}, {"「", "」"}, {"『", "』"}, {"«", "»"}}

@@ -58,8 +58,8 @@ func (s *Subject) respell(raw string) (string, error) {
 }
 
 var (
-	errScientificNotation = &identifierError{"is a number that a spreadsheet has rounded to scientific notation", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
-	errApostrophe         = &identifierError{"has an apostrophe in its number", "remove the apostrophe", "号码中含有撇号，请去掉"}
+	errScientificNotation = newIdentifierError("is a number that a spreadsheet has rounded to scientific notation; format the column as text, and export the list again")
+	errApostrophe         = newIdentifierError("has an apostrophe in its number; remove the apostrophe")
 )
 
 // isScientificNotation reports whether value, or its part after the last slash, is in scientific notation,

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	errUnknownCountry  = &identifierError{"begins with a country code that is not in ISO 3166-1", "use a valid two-letter code, such as CN", "国家代码不存在，请核对"}
-	errHongKongIDCheck = &identifierError{"is a Hong Kong identity number with an incorrect check digit", "check the characters", "香港身份证号码校验位不正确，请核对"}
+	errUnknownCountry  = newIdentifierError("begins with a country code that is not in ISO 3166-1; use a valid two-letter code, such as CN")
+	errHongKongIDCheck = newIdentifierError("is a Hong Kong identity number with an incorrect check digit; check the characters")
 )
 
 // respellPerson accepts a Chinese identity number without a prefix, and sorts the words of a name.

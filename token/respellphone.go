@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	errPhoneSpreadsheet = &identifierError{"ends in .0, probably added by a spreadsheet", "format the column as text, and enter the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
-	errPhoneLength      = &identifierError{"has too few or too many digits for its country", "check the digits", "位数不正确，请核对"}
+	errPhoneSpreadsheet = newIdentifierError("ends in .0, probably added by a spreadsheet; format the column as text, and enter the number again")
+	errPhoneLength      = newIdentifierError("has too few or too many digits for its country; check the digits")
 )
 
 // respellPhone accepts common ways of writing Chinese numbers: 86 without +, the long-distance

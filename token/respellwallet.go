@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	errChainUnknown = &identifierError{"specifies a chain that this version does not know, and the chain cannot be inferred from the address", "use the short name of a chain (such as btc, tron or sol) or of a wallet operator (such as kplus or ecny)", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
-	errWalletCheck  = &identifierError{"fails its checksum", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
+	errChainUnknown = newIdentifierError("specifies a chain that this version does not know, and the chain cannot be inferred from the address; use the short name of a chain (such as btc, tron or sol) or of a wallet operator (such as kplus or ecny)")
+	errWalletCheck  = newIdentifierError("fails its checksum; check the characters, including their case")
 )
 
 // respellWallet determines the blockchain of an address and returns chain:address in a uniform

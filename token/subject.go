@@ -8,7 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -183,28 +184,30 @@ func validateInput(kind risk.Kind, raw string) (string, error) {
 	return raw, nil
 }
 
-// identifierError is an error in an identifier. It describes the problem and the remedy in English,
-// and both together in Chinese. All texts are constants, so they cannot leak the identifier.
-type identifierError struct{ problem, remedy, chinese string }
+// identifierError is an error in an identifier. It describes the problem and the remedy.
+// All texts are constants, so they cannot leak the identifier.
+type identifierError struct{ text string }
 
-func (f *identifierError) Error() string { return f.problem + "; " + f.remedy }
+func newIdentifierError(text string) *identifierError { return &identifierError{text} }
 
-func (f *identifierError) Chinese() string { return f.chinese }
+func (f *identifierError) Error() string { return f.text }
+
+func (f *identifierError) Chinese() string { return i18n.Key{English: f.text}.Chinese() }
 
 func invalidValueError(kind risk.Kind, err error) error {
-	return &risk.Error{Kind: risk.BadField, Field: kind.String(), Text: err.Error(), InChinese: bilingual.Chinese(err)}
+	return &risk.Error{Kind: risk.BadField, Field: kind.String(), Text: err.Error(), InChinese: problem.Chinese(err)}
 }
 
 var (
-	errEmpty        = &identifierError{"is empty", "enter a value", "为空，请填写"}
-	errRawLong      = &identifierError{"is longer than 1024 bytes", "enter a single identifier", "过长，请仅填写一个标识"}
-	errRawURLLong   = &identifierError{"is longer than 4096 bytes", "enter a single url", "过长，请仅填写一个网址"}
-	errNotUTF8      = &identifierError{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
-	errControl      = &identifierError{"contains a control character", "enter a single identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
-	errInvisible    = &identifierError{"contains an invisible character", "remove the character, or type the identifier instead of pasting it", "含有不可见字符，请手工重新输入"}
-	errLong         = &identifierError{"is longer than 255 bytes in normal form", "check that it is a single identifier", "过长，请核对是否为单个标识"}
-	errURLLong      = &identifierError{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
-	errAcquirerForm = &identifierError{"does not have two parts", "use the format acquirer/number", "应为“机构代码/编号”两部分"}
+	errEmpty        = newIdentifierError("is empty; enter a value")
+	errRawLong      = newIdentifierError("is longer than 1024 bytes; enter a single identifier")
+	errRawURLLong   = newIdentifierError("is longer than 4096 bytes; enter a single url")
+	errNotUTF8      = newIdentifierError("is not UTF-8 text; convert the input to UTF-8")
+	errControl      = newIdentifierError("contains a control character; enter a single identifier, without tabs or line breaks")
+	errInvisible    = newIdentifierError("contains an invisible character; remove the character, or type the identifier instead of pasting it")
+	errLong         = newIdentifierError("is longer than 255 bytes in normal form; check that it is a single identifier")
+	errURLLong      = newIdentifierError("is longer than 2048 bytes in normal form; list its domain instead")
+	errAcquirerForm = newIdentifierError("does not have two parts; use the format acquirer/number")
 )
 
 // limits holds the maximum lengths of an identifier before and after normalisation, and the errors

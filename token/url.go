@@ -8,11 +8,11 @@ import (
 )
 
 var (
-	errNoScheme = &identifierError{"is not an absolute url", "include a scheme and a host, as in https://example.org/page", "不是完整网址，请以 https:// 等开头"}
-	errNoHost   = &identifierError{"has no host", "use the format scheme://host/path", "网址中没有主机名，请核对"}
-	errPort     = &identifierError{"has a port that is not a number from 0 to 65535", "correct or remove the port", "端口不正确，请更正或去掉"}
-	errURLChar  = &identifierError{"contains a space or a backslash", "percent-encode the character, or copy the url from a browser's address bar", "含有空格或反斜杠，请从浏览器地址栏复制"}
-	errBracket  = &identifierError{"has a host in brackets that is not an IPv6 address", "use a form such as [2001:db8::1], without a zone", "方括号内不是 IPv6 地址，请核对"}
+	errNoScheme = newIdentifierError("is not an absolute url; include a scheme and a host, as in https://example.org/page")
+	errNoHost   = newIdentifierError("has no host; use the format scheme://host/path")
+	errPort     = newIdentifierError("has a port that is not a number from 0 to 65535; correct or remove the port")
+	errURLChar  = newIdentifierError("contains a space or a backslash; percent-encode the character, or copy the url from a browser's address bar")
+	errBracket  = newIdentifierError("has a host in brackets that is not an IPv6 address; use a form such as [2001:db8::1], without a zone")
 )
 
 var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}

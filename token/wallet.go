@@ -8,14 +8,14 @@ import (
 )
 
 var (
-	errWalletChain       = &identifierError{"does not specify a chain or wallet operator", "use the format chain:address or operator:number, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
-	errWalletName        = &identifierError{"has an invalid chain name", "use the format chain:address, as in btc:…, where chain is a short name of letters, digits and hyphens", "链的简称不正确，请按 链:地址 填写"}
-	errWalletForm        = &identifierError{"is not an address on this chain", "check the address and the chain", "不是该链的地址，请核对"}
-	errAssetWithoutChain = &identifierError{"specifies an asset that exists on several chains, and the chain cannot be inferred from the address", "replace the asset name with the chain name", "该资产存在于多条链上，请填写链的名称"}
-	errWalletChars       = &identifierError{"has invalid characters in its address", "use only letters and digits", "地址含有不允许的字符，请仅填写字母和数字"}
-	errBase58Check       = &identifierError{"fails its checksum (base58check)", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
-	errBech32Check       = &identifierError{"fails its checksum (bech32)", "check the characters", "地址校验不通过，请核对字符及大小写"}
-	errEIP55             = &identifierError{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
+	errWalletChain       = newIdentifierError("does not specify a chain or wallet operator; use the format chain:address or operator:number, as in ltc:… or kplus:…")
+	errWalletName        = newIdentifierError("has an invalid chain name; use the format chain:address, as in btc:…, where chain is a short name of letters, digits and hyphens")
+	errWalletForm        = newIdentifierError("is not an address on this chain; check the address and the chain")
+	errAssetWithoutChain = newIdentifierError("specifies an asset that exists on several chains, and the chain cannot be inferred from the address; replace the asset name with the chain name")
+	errWalletChars       = newIdentifierError("has invalid characters in its address; use only letters and digits")
+	errBase58Check       = newIdentifierError("fails its checksum (base58check); check the characters, including their case")
+	errBech32Check       = newIdentifierError("fails its checksum (bech32); check the characters")
+	errEIP55             = newIdentifierError("fails its checksum (EIP-55); check the characters, or write the address in lower case")
 )
 
 // firstReleaseChains maps the name of a blockchain or asset to the chain name used in listings. All

@@ -14,8 +14,8 @@ import (
 // rather than by a blockchain address. Their normal form is operator:number.
 
 var (
-	errWalletNumber     = &identifierError{"has no valid wallet number", "use the format operator:number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
-	errWalletNoOperator = &identifierError{"has no valid operator name", "use the format operator:number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNumber     = newIdentifierError("has no valid wallet number; use the format operator:number, as in kplus:…")
+	errWalletNoOperator = newIdentifierError("has no valid operator name; use the format operator:number, as in kplus:…")
 )
 
 // walletOperator is a built-in operator, which needs no entry in the directory of institution

@@ -1,11 +1,11 @@
 package listfile
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // AllSheets is a special sheet name that selects every sheet with a table. The sheets are read in
@@ -27,8 +27,7 @@ type laterSheet struct {
 // before it sends anything.
 func (r *RowReader) openOtherSheets(o RowOptions) error {
 	if r.lines == nil || r.lines.rows == nil || r.format != FormatCSV {
-		return bilingual.Errorf("%s 用于读取工作簿中的各个表，而该文件没有工作表，请去掉 --sheet",
-			"sheet: the value %q selects every table in a workbook, but this file has no sheets; omit --sheet", AllSheets)
+		return problem.Errorf("sheet: the value %q selects every table in a workbook, but this file has no sheets; %s", AllSheets, omitSheetRemedy)
 	}
 	if r.skipCounts == nil {
 		r.skipCounts = map[string]int{}
@@ -38,12 +37,12 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		o.Sheet = name
 		rows, err := NewRowReader(nil, o)
 		if err != nil {
-			return bilingual.Errorf("工作表 %q：%v", "sheet %q: %w", name, err)
+			return problem.Errorf("sheet %q: %w", name, err)
 		}
 		sheet := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
 		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.unitName != rows.unit.unitName {
-			return bilingual.Errorf("各工作表的列不同（%q：%s；%q：%s），请用 --sheet 逐个读取",
-				"sheet: %q has the columns %s, but %q has %s; read each sheet separately with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
+			return problem.Errorf("sheet: %q has the columns %s, but %q has %s; %s", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns),
+				problem.Remedy("read each sheet separately with --sheet NAME", "read each sheet separately by naming it under “Sheet of the workbook”"))
 		}
 		rows.skipCounts, rows.unknownStatuses = r.skipCounts, r.unknownStatuses
 		r.laterSheets = append(r.laterSheets, sheet)
@@ -111,11 +110,11 @@ func (r *RowReader) nextTableRow() (Row, error) {
 }
 
 // describeSheets describes the sheets being read, for messages.
-func (r *RowReader) describeSheets() string {
+func (r *RowReader) describeSheets() i18n.Text {
 	if len(r.laterSheets) == 0 {
-		return fmt.Sprintf("the sheet %q of a workbook", r.lines.sheet)
+		return i18n.Textf("{layout}the sheet %q of a workbook", r.lines.sheet)
 	}
-	return fmt.Sprintf("the sheet %q of a workbook and then %s (line %d is row 1 of the second sheet)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
+	return i18n.Textf("{layout}the sheet %q of a workbook and then %s (line %d is row 1 of the second sheet)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
 }
 
 // UnreadTables returns the names of the skipped sheets that contain a table. It omits any sheet

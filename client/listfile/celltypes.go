@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/token"
 )
 
@@ -79,7 +79,7 @@ func (r *RowReader) normaliseRow(row *Row) {
 	}
 	for i, cell := range row.Cells {
 		if r.cells.types[i] != textCell && r.Columns[i].Field != "transaction_id" && isOverflowMarker(cell) {
-			row.setError(bilingual.Errorf("%[1]s：列宽不足，数字显示为 %[2]q，请加宽该列后重新保存", "%s: %q is how a spreadsheet shows a number in a narrow column; widen the column and save the table again", FieldName(r.Columns[i].Field), cell))
+			row.setError(problem.Errorf("%s: %q is how a spreadsheet shows a number in a narrow column; widen the column and save the table again", FieldName(r.Columns[i].Field), cell))
 			row.Cells = nil
 			return
 		}

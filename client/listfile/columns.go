@@ -1,11 +1,11 @@
 package listfile
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/textform"
 )
@@ -110,8 +110,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 		}
 	}
 	if len(r.Columns) == 0 {
-		return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q，请用 --column 列名=字段 指定要使用的列",
-			"line %d: header: %q is not a field; select the columns with --column NAME=FIELD", r.headerLine, titles[0])
+		return problem.Errorf("line %d: header: %q is not a field; %s", r.headerLine, titles[0], selectColumnsRemedy)
 	}
 	r.addHelpers(helperColumns)
 	r.joinTimeColumns(titles, o)
@@ -141,8 +140,7 @@ func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) erro
 	if similarIndex < 0 || len(o.Columns) > 0 {
 		return nil
 	}
-	return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q；如指 %s，请改用该名称，否则请用 --column 列名=字段 指定要使用的列",
-		"line %d: header: %q is not a field; if you mean %s, correct the title; otherwise select the columns with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
+	return problem.Errorf("line %d: header: %q is not a field; if you mean %s, correct the title; otherwise %s", r.headerLine, title, o.Fields[similarIndex], selectColumnsRemedy)
 }
 
 // refuseDuplicateColumn returns an error for a column that duplicates a payment field. It returns nil
@@ -152,8 +150,7 @@ func (r *RowReader) refuseDuplicateColumn(title, field string, o *RowOptions) er
 	if first < r.mappedCount {
 		return nil
 	}
-	return bilingual.Errorf("第 %d 行（表头）：%q 和 %q 都是 %s；请删除其中一列，或用 --column 列名=字段 指定要使用的列",
-		"line %d: header: %q and %q are both %s; remove one column, or select the columns with --column NAME=FIELD", r.headerLine, r.Columns[first].Name, title, field)
+	return problem.Errorf("line %d: header: %q and %q are both %s; remove one column, or %s", r.headerLine, r.Columns[first].Name, title, field, selectColumnsRemedy)
 }
 
 // field returns the field for a column title. Identifier fields have a role prefix in payment
@@ -217,10 +214,13 @@ func (r *RowReader) Format() Format { return r.format }
 
 // DescribeLayout describes how the file was saved, such as "GB 18030, semicolons, header in line 3". It
 // returns "" for a comma-separated UTF-8 file with the header in its first line.
-func (r *RowReader) DescribeLayout() string {
-	var parts []string
+func (r *RowReader) DescribeLayout() string { return r.LayoutText().String() }
+
+// LayoutText is like [RowReader.DescribeLayout], but its text can also be shown in Chinese.
+func (r *RowReader) LayoutText() i18n.Text {
+	var parts i18n.List
 	if r.lines == nil {
-		return ""
+		return i18n.Text{}
 	}
 	if r.lines.sheet != "" {
 		parts = append(parts, r.describeSheets())
@@ -232,12 +232,12 @@ func (r *RowReader) DescribeLayout() string {
 		parts = append(parts, string(r.format))
 	}
 	if r.format == FormatCSV && r.lines.separator != ',' {
-		parts = append(parts, SeparatorName(r.lines.separator))
+		parts = append(parts, separatorText(r.lines.separator))
 	}
 	if r.format == FormatCSV && r.headerLine > 1 {
-		parts = append(parts, fmt.Sprintf("header in line %d", r.headerLine))
+		parts = append(parts, i18n.Textf("{layout}header in line %d", r.headerLine))
 	}
-	return strings.Join(parts, ", ")
+	return i18n.Textf("%s", parts)
 }
 
 // isComment reports whether a line is empty or a comment.

@@ -3,11 +3,10 @@ package listfile
 import (
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
-var errOpenQuote = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次",
-	"a quote is opened and not closed; add the closing quote, or double each quote that is part of the value")
+var errOpenQuote = problem.Errorf("a quote is opened and not closed; add the closing quote, or double each quote that is part of the value")
 
 // splitCSVFields splits a record as RFC 4180 describes. It also accepts what payment systems write:
 //
@@ -32,8 +31,7 @@ func splitCSVFields(text string, separator byte) (fields []string, err error) {
 		fields = append(fields, field)
 		text, hasMore = strings.CutPrefix(strings.TrimLeft(text, padding), string(separator))
 		if !hasMore && text != "" {
-			return nil, bilingual.Errorf("不是有效的 CSV：第 %d 列的引号之后还有内容，请用引号括起该字段，其中的引号写两次",
-				"not CSV: field %d goes on after its closing quote; put the field in quotes and double each quote inside it",
+			return nil, problem.Errorf("not CSV: field %d goes on after its closing quote; put the field in quotes and double each quote inside it",
 				len(fields))
 		}
 	}

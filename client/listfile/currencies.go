@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -87,8 +87,8 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		}
 		codes := FindCurrencies(c.Name)
 		if len(codes) > 0 && len(currency.codes) > 0 && !slices.ContainsFunc(codes, func(code string) bool { return slices.Contains(currency.codes, code) }) {
-			return bilingual.Errorf("%s 与表头 %q 注明的币种不同，请用 --column 列名=amount 指定一个金额列",
-				"column: %s and the title %q specify different currencies; select one amount column with --column NAME=amount", currency.source, c.Name)
+			return problem.Errorf("column: %s and the title %q specify different currencies; %s", currency.source, c.Name,
+				problem.Remedy("select one amount column with --column NAME=amount", "select one amount column with NAME=amount under “Columns”"))
 		}
 		if len(codes) > 0 {
 			currency.codes, currency.source = codes, declarationSite{text: c.Name}
@@ -129,7 +129,7 @@ func (r *RowReader) setRowCurrency(row *Row) {
 	case currency.isAdded:
 		row.Cells[currency.column] = currency.codes[0]
 	case len(rowCodes) > 0 && !slices.ContainsFunc(rowCodes, func(code string) bool { return slices.Contains(currency.codes, code) }):
-		row.setError(bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种", "currency: the value is %s, but %s says %s; specify the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
+		row.setError(problem.Errorf("currency: the value is %s, but %s says %s; specify the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
 		row.Cells = nil
 	case keywordCellType.normalise(cell) == "" && len(currency.codes) == 1:
 		row.Cells[currency.column] = currency.codes[0]
@@ -139,8 +139,7 @@ func (r *RowReader) setRowCurrency(row *Row) {
 // RefuseOtherCurrency returns an error if the table declares a currency other than code.
 func (r *RowReader) RefuseOtherCurrency(code string) error {
 	if currency := &r.currency; len(currency.codes) > 0 && !slices.Contains(currency.codes, code) {
-		return bilingual.Errorf("币种：该处为 %s，而 %s 注明为 %s，请填写正确的币种",
-			"currency: the value is %s, but %s says %s; specify the right currency", code, currency.source, strings.Join(currency.codes, ", "))
+		return problem.Errorf("currency: the value is %s, but %s says %s; specify the right currency", code, currency.source, strings.Join(currency.codes, ", "))
 	}
 	if len(r.unreadCurrencies) > 0 && code != "CNY" {
 		return unreadCurrencyError(r.unreadCurrencies[0].title)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // 01/02/2026 could be 1 February or 2 January. We assume that a file uses one format throughout,
@@ -87,10 +87,17 @@ func (r *RowReader) rewriteDates(row *Row) {
 			day, month = month, day
 		}
 		if n, _ := strconv.Atoi(month); n > 12 {
-			row.setError(bilingual.Errorf("%s：%q 中没有这样的月份，而此前的日期写法不同，请按 2026-01-31 填写", "%s: %q has an invalid month if read like the earlier dates, which have the %s first; write the date like 2026-01-31", FieldName(r.Columns[i].Field), cell, r.dateOrder))
+			row.setError(r.invalidMonthError(FieldName(r.Columns[i].Field), cell))
 			row.Cells = nil
 			return
 		}
 		row.Cells[i] = fmt.Sprintf("%s-%02s-%02s%s", parts[4], month, day, parts[5])
 	}
+}
+
+func (r *RowReader) invalidMonthError(field FieldName, date string) error {
+	if r.dateOrder == monthFirst {
+		return problem.Errorf("%s: %q has an invalid month if read like the earlier dates, which have the month first; write the date like 2026-01-31", field, date)
+	}
+	return problem.Errorf("%s: %q has an invalid month if read like the earlier dates, which have the day first; write the date like 2026-01-31", field, date)
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/token"
 )
 
@@ -135,8 +135,7 @@ func parseClock(text string) (clock string, isClock bool, err error) {
 	case len(text) == 4 && text[0] == '0':
 		text += "00"
 	case len(text) < 5: // a spreadsheet may have removed leading zeros
-		return "", false, bilingual.Errorf("%q 可能是时和分，也可能是分和秒，请按 12:00:00 填写",
-			"%q may be hours and minutes, or minutes and seconds; write the time like 12:00:00", text)
+		return "", false, problem.Errorf("%q may be hours and minutes, or minutes and seconds; write the time like 12:00:00", text)
 	}
 	t, err := time.Parse("150405", strings.Repeat("0", 6-len(text))+text)
 	return t.Format("15:04:05"), err == nil, nil

@@ -1,12 +1,12 @@
 package listfile
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // A JSON line may have keys that are not fields. They are ignored and reported, like unused columns.
@@ -81,11 +81,22 @@ func (r *RowReader) isFilled(fields []string, names ...string) bool {
 
 // Warnings describes the values and keys that the reader did not understand, with personal numbers
 // masked. Call it after the last row.
-func (r *RowReader) Warnings() []string {
-	warnings := r.unknownStatuses.Describe("rows with these unknown status values were kept")
+func (r *RowReader) Warnings() (warnings []string) {
+	for _, text := range r.WarningTexts() {
+		warnings = append(warnings, text.String())
+	}
+	return warnings
+}
+
+// WarningTexts is like [RowReader.Warnings], but its texts can also be shown in Chinese.
+func (r *RowReader) WarningTexts() (warnings []i18n.Text) {
+	for _, line := range r.unknownStatuses.Describe("") {
+		values := strings.TrimPrefix(line, ": ")
+		warnings = append(warnings, i18n.Textf("rows with these unknown status values were kept: %s", values))
+	}
 	if len(r.ignoredLateKeys) > 0 {
 		keys := mask.Text(strings.Join(slices.Sorted(slices.Values(r.ignoredLateKeys)), ", "))
-		warnings = append(warnings, fmt.Sprintf("keys that were ignored: %s; to use one, add --column NAME=FIELD", keys))
+		warnings = append(warnings, i18n.Textf("keys that were ignored: %s; to use one, add --column NAME=FIELD", keys))
 	}
 	return warnings
 }

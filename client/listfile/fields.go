@@ -4,7 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Field is a field that a command reads from a table.
@@ -60,11 +61,12 @@ func (r *RowReader) requireFields(required []Field) error {
 		if r.hasField(f.Name) || f.Alternative != "" && r.hasField(f.Alternative) {
 			continue
 		}
-		advice, hint := bilingual.Errorf("请用 --column 列名=%s 指定", "select one with --column NAME=%s", f.Name), ""
+		name := strings.ReplaceAll(f.Name, "_", " ")
+		remedy := problem.Remedy("select one with --column NAME=%s", "select one with NAME=%s under “Columns”", f.Name)
 		if f.Hint != "" {
-			hint = ", " + f.Hint
+			return problem.Errorf("column: no column contains the %s; %s, %s", name, remedy, i18n.Textf(f.Hint))
 		}
-		return bilingual.Errorf("没有任何一列是 %s：%v", "column: no column contains the %s; %w%s", strings.ReplaceAll(f.Name, "_", " "), advice, hint)
+		return problem.Errorf("column: no column contains the %s; %s", name, remedy)
 	}
 	return nil
 }
@@ -76,11 +78,10 @@ func (o *RowOptions) validateColumns() error {
 	mapped := map[string]bool{}
 	for _, c := range o.Columns {
 		if !slices.Contains(o.Fields, c.Field) && o.helperField(c.Field) != c.Field {
-			return bilingual.Errorf("列对应关系 %[1]s=%[2]s：没有 %[3]q 这个字段，可用字段：%[4]s",
-				"column: %s=%s: %q is not a field; use one of %s", c.Name, c.Field, c.Field, strings.Join(o.Fields, ", "))
+			return problem.Errorf("column: %s=%s: %q is not a field; use one of %s", c.Name, c.Field, c.Field, strings.Join(o.Fields, ", "))
 		}
 		if mapped[c.Field] && !o.Repeat {
-			return bilingual.Errorf("列对应关系：字段 %s 对应了两列，请只保留一列", "column: the field %s is mapped twice; remove one mapping", c.Field)
+			return problem.Errorf("column: the field %s is mapped twice; remove one mapping", c.Field)
 		}
 		mapped[c.Field] = true
 	}

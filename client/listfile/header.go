@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // headerSearchLines is the number of lines to search for the header. A caption and notes may
@@ -50,13 +50,13 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	firstLine := strings.ToLower(strings.TrimSpace(lines[firstIndex]))
 	switch {
 	case strings.HasPrefix(firstLine, "<!doctype html") || strings.HasPrefix(firstLine, "<html"):
-		return bilingual.Errorf("文件：是网页而不是名单，请重新获取", "file: the file is a web page, not a list; download the list again or save it as text")
+		return problem.Errorf("file: the file is a web page, not a list; download the list again or save it as text")
 	case jsonArrayStart.MatchString(firstLine) && (o.Guess || r.format != FormatCSV):
-		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: the file is one JSON array; convert it to one object per line, for example with jq -c '.[]'")
+		return problem.Errorf("file: the file is one JSON array; convert it to one object per line, for example with jq -c '.[]'")
 	case !o.Guess:
 	case ipsumLine.MatchString(lines[firstIndex]):
-		return bilingual.Errorf("文件：每个标识后带有计数，格式为 IPsum，请使用 --format ipsum",
-			"file: each identifier is followed by a count, as in the IPsum list; say --format ipsum")
+		return problem.Errorf("file: each identifier is followed by a count, as in the IPsum list; %s",
+			problem.Remedy("say --format ipsum", "choose IPsum under “Layout of the file”"))
 	case firstLine[0] == '{':
 		r.format = FormatNDJSON
 	case len(o.Columns) > 0 || len(o.leftOut) > 0 || r.beginsWithHeader(lines[firstIndex:], o):
@@ -105,11 +105,11 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	rec, err := nextRecord(r.lines)
 	switch {
 	case isEOF(err):
-		return bilingual.Errorf("文件：为空，请填写（CSV 文件第一行为表头）", "file: the file is empty; a CSV file must begin with a header")
+		return problem.Errorf("file: the file is empty; a CSV file must begin with a header")
 	case err != nil:
 		return err
 	case rec.err != nil:
-		return bilingual.Errorf("第 %d 行（表头）：%v", "line %d: header: %w", rec.line, rec.err)
+		return problem.Errorf("line %d: header: %w", rec.line, rec.err)
 	}
 	titles, err := r.joinHeader(rec.fields, lines, table.Header)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Rows hidden by a filter are still stored in the workbook, but the sender may have meant to submit
@@ -58,8 +58,7 @@ func (r *RowReader) HiddenRows() (count int) {
 // refuseHiddenRows returns an error if o.RefusesHiddenRows is set and the table has hidden rows.
 func (r *RowReader) refuseHiddenRows(o *RowOptions) error {
 	if n := r.HiddenRows(); n > 0 && o.RefusesHiddenRows {
-		return bilingual.Errorf("文件：工作表 %q 中有被筛选或隐藏的行（%d 行），无法判断是否一并提交；如需提交请取消筛选，否则请将可见行复制到新工作簿",
-			"file: the sheet %q has hidden rows (%d); to include them, clear the filter; to exclude them, copy the visible rows into a new workbook", r.lines.sheet, n)
+		return problem.Errorf("file: the sheet %q has hidden rows (%d); to include them, clear the filter; to exclude them, copy the visible rows into a new workbook", r.lines.sheet, n)
 	}
 	return nil
 }

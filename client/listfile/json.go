@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // readKeys treats the keys of the first JSON lines as column titles. If the user mapped no columns,
@@ -110,7 +110,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		col, ok := r.keyIndexes[key]
 		switch text, isScalar := scalarText(value); {
 		case ok && !isScalar && r.isUsedColumn(col):
-			row.setError(bilingual.Errorf("%s：须为文本或数字", "%s: must be a string or a number", key))
+			row.setError(problem.Errorf("%s: must be a string or a number", key))
 			return true
 		case ok:
 			fields[col] = text
@@ -134,14 +134,14 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		r.setRowZone(row, cellAt)
 		return keep
 	case r.options.isUnitOrZone(unknownKey):
-		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: this key is missing from the first lines of the file; include it in every line", unknownKey))
+		row.setError(problem.Errorf("%q: this key is missing from the first lines of the file; include it in every line", unknownKey))
 	case r.isUnmappedJSON:
-		row.setError(bilingual.Errorf("无法识别 %[1]q，但与某个字段相近；请更正，或用 --column 列名=字段 指定，不使用则加 --column '%[1]s=-'",
-			"%[1]q: this key is not a known field, but is close to one; correct it, map it with --column NAME=FIELD, "+
-				"or leave it out with --column '%[1]s=-'", unknownKey))
+		row.setError(problem.Errorf("%q: this key is not a known field, but is close to one; %s", unknownKey,
+			problem.Remedy("correct it, map it with --column NAME=FIELD, or leave it out with --column '%s=-'",
+				"correct it, map it under “Columns”, or leave it out by entering %s=- there", unknownKey)))
 	default:
-		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
-			"%q: this key looks like the field %s, but is missing from the first lines of the file; use --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))
+		field := r.lateKeyField(unknownKey)
+		row.setError(problem.Errorf("%q: this key looks like the field %s, but is missing from the first lines of the file; %s", unknownKey, field, mapColumnRemedy(unknownKey, field)))
 	}
 	return true
 }
@@ -169,7 +169,7 @@ func (r *RowReader) lateKeyField(key string) string {
 	return field
 }
 
-var errNotObject = bilingual.Errorf("不是 JSON 对象，请每行写一个对象", "not a JSON object; write one object per line")
+var errNotObject = problem.Errorf("not a JSON object; write one object per line")
 
 // decodeObject decodes a line key by key in order to detect duplicate keys. json.Unmarshal would
 // silently keep the last value.
@@ -191,7 +191,7 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 			return nil, errNotObject
 		}
 		if _, isRepeated := object[name]; isRepeated && r.isUsedKey(name) {
-			return nil, bilingual.Errorf("%q 在对象中出现两次，请只写一次", "%q: this key occurs twice in the object; remove the duplicate", name)
+			return nil, problem.Errorf("%q: this key occurs twice in the object; remove the duplicate", name)
 		}
 		object[name] = value
 	}
@@ -199,7 +199,7 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 		return nil, errNotObject
 	}
 	if _, err := decoder.Token(); !isEOF(err) {
-		return nil, bilingual.Errorf("该行有多个 JSON 对象，请每行写一个对象", "the line has more than one JSON object; write one object per line")
+		return nil, problem.Errorf("the line has more than one JSON object; write one object per line")
 	}
 	return object, nil
 }

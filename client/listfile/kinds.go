@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -52,8 +52,8 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 			return nil
 		}
 	}
-	return bilingual.Errorf("主体类型：文件中没有%[1]s列（%[2]s）；请用 --column 列名=%[3]s 指定，或用 --kind 选择其他类型",
-		"kind: the file has no %s column, only %s; select a column with --column NAME=%s, or change --kind", r.kind, strings.Join(otherColumns, ", "), r.kind.String())
+	return problem.Errorf("kind: the file has no %s column, only %s; %s", r.kind, strings.Join(otherColumns, ", "),
+		problem.Remedy("select a column with --column NAME=%s, or change --kind", "select a column with NAME=%s under “Columns”, or change “Kind”", r.kind.String()))
 }
 
 // fieldKind returns the identifier kind of a field such as "phone" or "payee.phone".

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // noField is the field in a mapping that leaves a column out: --column NAME=-.
@@ -55,6 +55,5 @@ func (o *RowOptions) requireLeftOutColumns(titles []string) error {
 }
 
 func noSuchColumnError(name string, titles []string) error {
-	return bilingual.Errorf("表头中没有列 %q；现有的列：%s",
-		"column: %q is not in the header; the columns are %s", name, strings.Join(titles, ", "))
+	return problem.Errorf("column: %q is not in the header; the columns are %s", name, strings.Join(titles, ", "))
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/textform"
 )
 
@@ -17,8 +17,7 @@ import (
 // with the next line.
 const maxLineBytes = 64 << 10
 
-var errLineTooLong = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录",
-	"the line is longer than %d bytes; write one record per line", maxLineBytes)
+var errLineTooLong = problem.Errorf("the line is longer than %d bytes; write one record per line", maxLineBytes)
 
 // line is one physical line, without the line terminator.
 type line struct {
@@ -102,11 +101,10 @@ func (r *lineReader) next() (line, error) {
 		err = r.skipLine()
 	}
 	if l.err == nil && !utf8.Valid(raw) {
-		l.err = bilingual.Errorf("该行编码无法识别，请将文件另存为 UTF-8", "the line is not UTF-8 text; convert the file to UTF-8")
+		l.err = problem.Errorf("the line is not UTF-8 text; convert the file to UTF-8")
 	}
 	if l.err == nil && r.encoding != textform.UTF8 && bytes.ContainsRune(raw, utf8.RuneError) {
-		l.err = bilingual.Errorf("该行的编码与前面各行（%s）不同，请将文件另存为 UTF-8",
-			"the preceding lines are encoded in %s, but this line is not; convert the file to UTF-8", r.encoding)
+		l.err = problem.Errorf("the preceding lines are encoded in %s, but this line is not; convert the file to UTF-8", r.encoding)
 	}
 	if errors.Is(err, io.EOF) {
 		err = nil // the last line has no line feed; the next call returns io.EOF

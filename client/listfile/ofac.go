@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -87,8 +87,7 @@ func (r *usTreasuryReader) record() (record, error) {
 		return rec, err
 	}
 	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns {
-		rec.err = bilingual.Errorf("该记录有 %d 列，而 sdn.csv 为 %d 列、alt.csv 为 %d 列",
-			"the record has %d columns; expected %d for sdn.csv or %d for alt.csv", len(rec.fields), sdnColumns, altColumns)
+		rec.err = problem.Errorf("the record has %d columns; expected %d for sdn.csv or %d for alt.csv", len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
 	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
@@ -104,8 +103,7 @@ func (r *usTreasuryReader) record() (record, error) {
 // have been read.
 func (r *usTreasuryReader) nextEarlyAlias() (party, error) {
 	if len(r.kinds) == 0 {
-		return party{}, bilingual.Errorf("文件：只有 alt.csv 中的别名，无法得知属于何人，请同时导入 sdn.csv 和 alt.csv",
-			"file: the input has only aliases (alt.csv) and no main records (sdn.csv); import both files together")
+		return party{}, problem.Errorf("file: the input has only aliases (alt.csv) and no main records (sdn.csv); import both files together")
 	}
 	alias := r.earlyAliases[0]
 	r.earlyAliases = r.earlyAliases[1:]
@@ -116,8 +114,7 @@ func (r *usTreasuryReader) aliasParty(a sdnAlias) party {
 	p := party{line: a.line, reference: a.number}
 	switch kind, isKnown := r.kinds[a.number]; {
 	case !isKnown:
-		p.ids = []identifier{{text: a.name, err: bilingual.Errorf("sdn.csv 中没有记录 %s，请在同一天获取这两个文件",
-			"sdn.csv has no record %s; fetch both files on the same day", a.number)}}
+		p.ids = []identifier{{text: a.name, err: problem.Errorf("sdn.csv has no record %s; fetch both files on the same day", a.number)}}
 	case kind == 0:
 		p.ids = []identifier{{text: a.name, skipReason: skipReasonShip}}
 	case kind == risk.KindPerson:
@@ -151,8 +148,7 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 		return 0
 	}
 	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
-		p.ids = append(p.ids, identifier{text: items[n], err: bilingual.Errorf("备注在第 %d 个字符处被截断，请手工报送该条",
-			"this item is incomplete because the remarks are cut off after %d characters; report it manually", sdnMaxRemarks)})
+		p.ids = append(p.ids, identifier{text: items[n], err: problem.Errorf("this item is incomplete because the remarks are cut off after %d characters; report it manually", sdnMaxRemarks)})
 		items = items[:n]
 	}
 	// The sanctioned countries are the last resort when a document's issuer is unknown.

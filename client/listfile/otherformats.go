@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -14,19 +14,13 @@ import (
 // names its format. Read line by line, fragments of it could pass as identifiers.
 
 var (
-	errAdBlock = bilingual.Errorf("文件：是 AdBlock 过滤规则，请改用每行一个域名的版本",
-		"file: the file has AdBlock filter rules; download the version of the list with one domain per line")
-	errAdBlockRule = bilingual.Errorf("该行是 AdBlock 过滤规则，请每行填写一个标识",
-		"the line is an AdBlock filter rule; write one identifier per line")
-	errHosts = bilingual.Errorf("文件：是 hosts 文件，请只保留域名，每行一个，例如用 awk '!/^#/ {print $2}'",
-		"file: the file is a hosts file; keep only the names, one per line, for example with awk '!/^#/ {print $2}'")
-	errResolver = bilingual.Errorf("文件：是 DNS 服务器的配置（dnsmasq、Unbound 或 RPZ），请改用每行一个域名的版本",
-		"file: the file configures a DNS server (dnsmasq, Unbound or RPZ); "+
-			"download the version of the list with one domain per line")
-	errJSONDocument = bilingual.Errorf("文件：是一个完整的 JSON 文档，请改为每行一个对象，"+
-		"例如 MISP 用 jq -c '.Event.Attribute[]'，STIX 用 jq -c '.objects[]'",
-		"file: the file is one JSON document; convert it to one object per line, "+
-			"for example with jq -c '.Event.Attribute[]' for MISP or jq -c '.objects[]' for STIX")
+	errAdBlock     = problem.Errorf("file: the file has AdBlock filter rules; download the version of the list with one domain per line")
+	errAdBlockRule = problem.Errorf("the line is an AdBlock filter rule; write one identifier per line")
+	errHosts       = problem.Errorf("file: the file is a hosts file; keep only the names, one per line, for example with awk '!/^#/ {print $2}'")
+	errResolver    = problem.Errorf("file: the file configures a DNS server (dnsmasq, Unbound or RPZ); " +
+		"download the version of the list with one domain per line")
+	errJSONDocument = problem.Errorf("file: the file is one JSON document; convert it to one object per line, " +
+		"for example with jq -c '.Event.Attribute[]' for MISP or jq -c '.objects[]' for STIX")
 )
 
 var (

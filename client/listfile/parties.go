@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -161,7 +161,7 @@ func (p *party) addPhone(text string) {
 	case strings.HasPrefix(text, "(") || len(digits) >= 11 && digits[0] != '0':
 		id.value = "+" + text
 	default:
-		id.err = bilingual.Errorf("手机号：缺少国家代码，请按 +86 138 0013 8000 手工报送", "phone: the number has no country code; report it manually in the form +86 138 0013 8000")
+		id.err = problem.Errorf("phone: the number has no country code; report it manually in the form +86 138 0013 8000")
 	}
 	p.ids = append(p.ids, id)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -174,14 +174,14 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	var err error
 	switch {
 	case reg.name == "":
-		err = bilingual.Errorf("无法判断证件类型", "the document type is unknown")
+		err = problem.Errorf("the document type is unknown")
 	case len(countries) == 0:
-		err = bilingual.Errorf("无法判断签发国家", "the issuing country is unknown")
+		err = problem.Errorf("the issuing country is unknown")
 	case number == "":
-		err = bilingual.Errorf("号码夹在文字中", "the number cannot be separated from the surrounding text")
+		err = problem.Errorf("the number cannot be separated from the surrounding text")
 	}
 	if err != nil {
-		id.err = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; report the number manually in the form %s", kind, err, form)
+		id.err = problem.Errorf("%s: %w; report the number manually in the form %s", kind, err, form)
 		p.ids = append(p.ids, id)
 		return
 	}
@@ -223,7 +223,7 @@ func (d *document) identifyIssuer(words, number, note string, reg numberType) (c
 func (p *party) addBank(bic string) {
 	id := identifier{kind: risk.KindCompany, text: "SWIFT/BIC " + bic}
 	if bic = strings.ToUpper(strings.TrimSpace(bic)); len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isInvalidInNumber) {
-		id.err = bilingual.Errorf("企业：BIC 应为 8 或 11 位，请手工按 country/BIC/number 报送", "company: a BIC must have 8 or 11 letters or digits; report the bank manually in the form country/BIC/number")
+		id.err = problem.Errorf("company: a BIC must have 8 or 11 letters or digits; report the bank manually in the form country/BIC/number")
 	} else {
 		id.value = bic[4:6] + "/BIC/" + bic
 	}

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -41,7 +41,7 @@ func ParsePeriod(text string, now time.Time) (end time.Time, isPeriod bool, err 
 	text = strings.TrimSpace(norm.NFKC.String(text))
 	if match := ambiguousPeriod.FindStringSubmatch(text); match != nil {
 		if n, _ := strconv.Atoi(match[1]); match[2] == "M" || n <= 60 {
-			return now, true, bilingual.Errorf("%[1]q 可能是月，也可能是分钟，请按 %[2]d个月 或 30d 填写", "%q could mean months or minutes; write %dmo or %dmin", text, n, n)
+			return now, true, problem.Errorf("%[1]q could mean months or minutes; write %[2]dmo or %[2]dmin", text, n)
 		}
 	}
 	if permanentWords[foldWord(text)] != "" || permanentDate.MatchString(text) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -138,8 +138,8 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 		return excluded, nil
 	}
 	title := titles[ambiguous[0]]
-	return nil, bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能是受害人或无关人员的信息；请指定要报送的列，例如 --column '%[3]s=%[4]s'",
-		"line %d: header: %q may belong to a victim or to another person who must not be listed; specify which columns to import, for example --column '%s=%s'", r.headerLine, title, title, o.field(title))
+	return nil, problem.Errorf("line %d: header: %q may belong to a victim or to another person who must not be listed; %s", r.headerLine, title,
+		problem.Remedy("specify which columns to import, for example --column '%s=%s'", "specify which columns to import, for example %s=%s under “Columns”", title, o.field(title)))
 }
 
 // existingTitles returns the titles that actually occur in the file. For JSON without column
@@ -174,7 +174,7 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	}
 	victimTitle := r.Columns[victimIndex].Name
 	if otherTitle != "" {
-		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q identifies victims, but %q does not; import the two columns separately", victimTitle, otherTitle)
+		return problem.Errorf("column: %q identifies victims, but %q does not; import the two columns separately", victimTitle, otherTitle)
 	}
 	role := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "role" })
 	if role < 0 {

@@ -3,7 +3,7 @@ package listfile
 import (
 	"slices"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // findOutrankedColumns returns the columns that are not used because another column maps to the
@@ -47,9 +47,8 @@ func (o *RowOptions) rank(title string) int { return o.Rank(NormaliseTitle(title
 // sameFieldError returns an error for two columns that have the same field and equally good titles.
 func (r *RowReader) sameFieldError(a, b, field string) error {
 	if a == b {
-		return bilingual.Errorf("第 %d 行（表头）：有两列都叫 %q，请删除其中一列或改名",
-			"line %d: header: two columns are called %q; remove or rename one of them", r.headerLine, a)
+		return problem.Errorf("line %d: header: two columns are called %q; remove or rename one of them", r.headerLine, a)
 	}
-	return bilingual.Errorf("第 %d 行（表头）：%q 和 %q 都可能是 %s，请指定其一：--column '%s=%s' 或 --column '%s=%s'",
-		"line %d: header: %q and %q both match the field %s; choose one with --column '%s=%s' or --column '%s=%s'", r.headerLine, a, b, field, a, field, b, field)
+	return problem.Errorf("line %d: header: %q and %q both match the field %s; %s", r.headerLine, a, b, field,
+		problem.Remedy("choose one with --column '%s=%s' or --column '%s=%s'", "choose one with %s=%s or %s=%s under “Columns”", a, field, b, field))
 }

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 func (r *RowReader) nextCSV() (Row, error) {
@@ -29,7 +29,7 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 			rec.fields = rec.fields[:len(rec.fields)-1]
 		}
 		if len(rec.fields) != r.width {
-			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields, but the header has %d; include a field for every column, even if it is empty", len(rec.fields), r.width))
+			row.setError(problem.Errorf("the record has %d fields, but the header has %d; include a field for every column, even if it is empty", len(rec.fields), r.width))
 			return row, true, nil
 		}
 	}
@@ -72,8 +72,7 @@ func (r *RowReader) convert1904Dates(cells []string) {
 func (r *RowReader) sheetError(rec *record) error {
 	for _, col := range rec.uncalculated {
 		if name := r.usedColumnName(col); name != "" {
-			return bilingual.Errorf("%s：单元格 %s%d 的公式尚无计算结果，请用表格软件打开并重新保存",
-				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet program and save it again",
+			return problem.Errorf("%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet program and save it again",
 				name, columnName(col), rec.line)
 		}
 	}
@@ -82,11 +81,9 @@ func (r *RowReader) sheetError(rec *record) error {
 			switch {
 			case col < merged.left || col > merged.right:
 			case isAmount(r.Columns[i]) && merged.bottom > merged.top:
-				return bilingual.Errorf("%s：单元格 %s 已合并，无法判断各行金额，请取消合并并逐行填写",
-					"%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and enter an amount in each row", FieldName(r.Columns[i].Field), &merged)
+				return problem.Errorf("%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and enter an amount in each row", FieldName(r.Columns[i].Field), &merged)
 			case col > merged.left && slices.Contains(r.columnIndexes, merged.left):
-				return bilingual.Errorf("%s：单元格 %s 跨列合并，请取消合并并逐列填写",
-					"%s: the cells %s are merged across columns; unmerge them and fill in each cell", FieldName(r.Columns[i].Field), &merged)
+				return problem.Errorf("%s: the cells %s are merged across columns; unmerge them and fill in each cell", FieldName(r.Columns[i].Field), &merged)
 			}
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Tables often contain totals, remarks, signatures and repeated headers between or below the data
@@ -74,8 +74,7 @@ func (r *RowReader) nextRow() (record, error) {
 		case remarkRow:
 			r.countSkippedRemark()
 		case otherTableRow:
-			rec.err = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
-				"a second table with different columns begins on line %d; save that table as a separate file", r.layout.otherTableLine)
+			rec.err = problem.Errorf("a second table with different columns begins on line %d; save that table as a separate file", r.layout.otherTableLine)
 			return rec, nil
 		default:
 			return rec, nil

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
 )
@@ -52,8 +52,7 @@ func ParseFormat(name string) (Format, error) {
 	case FormatValues, FormatCSV, FormatNDJSON, FormatIPsum, FormatUN, FormatOFAC:
 		return f, nil
 	}
-	return "", bilingual.Errorf("没有 %q 这种格式，可用格式：values、csv、ndjson、ipsum、un-xml、ofac-sdn",
-		"format: %q is not known; use values, csv, ndjson, ipsum, un-xml or ofac-sdn", name)
+	return "", problem.Errorf("format: %q is not known; use values, csv, ndjson, ipsum, un-xml or ofac-sdn", name)
 }
 
 // Column maps a column of a CSV header, or a key of a JSON object, to a field.
@@ -66,7 +65,7 @@ type Column struct {
 func ParseColumn(text string) (Column, error) {
 	i := strings.LastIndexByte(text, '=')
 	if i < 1 || i == len(text)-1 {
-		return Column{}, bilingual.Errorf("列对应关系 %q 有误，请按 列名=字段 填写，例如 ip_address=ip", "column: %q is not in the form NAME=FIELD, such as ip_address=ip", text)
+		return Column{}, problem.Errorf("column: %q is not in the form NAME=FIELD, such as ip_address=ip", text)
 	}
 	return Column{Name: text[:i], Field: text[i+1:]}, nil
 }
@@ -204,7 +203,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 			return nil, err
 		}
 		if r.OtherSheets = r.lines.otherSheets; o.Sheet != "" && r.lines.sheet == "" {
-			return nil, bilingual.Errorf("该文件不是工作簿，没有工作表，请去掉 --sheet", "sheet: the file is not a workbook and has no sheets; omit --sheet")
+			return nil, problem.Errorf("sheet: the file is not a workbook and has no sheets; %s", omitSheetRemedy)
 		}
 	}
 	if err := o.validateColumns(); err != nil {
@@ -215,11 +214,11 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	}
 	r.isFormatDetected, o.Format = r.format != o.Format, r.format
 	if o.Format != FormatCSV && o.Format != FormatNDJSON && len(o.Columns) > 0 {
-		return nil, bilingual.Errorf("%s 格式的文件没有列，请使用 --format csv 或 ndjson", "column: the %s format has no columns; use --format csv or ndjson", o.Format)
+		return nil, problem.Errorf("column: the %s format has no columns; %s", o.Format,
+			problem.Remedy("use --format csv or ndjson", "leave “Columns” empty"))
 	}
 	if o.Format.Source() != "" && !slices.Contains(o.Fields, "reference") {
-		return nil, bilingual.Errorf("%s 格式仅用于导入名单，此处请使用 values、csv、ndjson 或 ipsum",
-			"format: %s can only be used to import a list; use values, csv, ndjson or ipsum", o.Format)
+		return nil, problem.Errorf("format: %s can only be used to import a list; use values, csv, ndjson or ipsum", o.Format)
 	}
 	switch o.Format {
 	case FormatValues, FormatIPsum:
@@ -421,12 +420,12 @@ func (r *RowReader) readValue(row *Row, text string) {
 func readIPsum(row *Row, text string) {
 	parts := strings.Fields(text)
 	if len(parts) > 2 {
-		row.setError(bilingual.Errorf("该行内容多于一个标识和一个计数，请按 标识<TAB>计数 填写", "the line has more than two columns; use the form IDENTIFIER<TAB>COUNT"))
+		row.setError(problem.Errorf("the line has more than two columns; use the form IDENTIFIER<TAB>COUNT"))
 		return
 	}
 	if len(parts) == 2 {
 		if _, err := strconv.ParseUint(parts[1], 10, 32); err != nil {
-			row.setError(bilingual.Errorf("第二列不是计数，请按 标识<TAB>计数 填写", "the second column is not a count; use the form IDENTIFIER<TAB>COUNT"))
+			row.setError(problem.Errorf("the second column is not a count; use the form IDENTIFIER<TAB>COUNT"))
 			return
 		}
 	}

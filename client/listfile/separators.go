@@ -3,6 +3,8 @@ package listfile
 import (
 	"encoding/csv"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Table describes the layout of a table in a text file. It holds no data.
@@ -31,15 +33,17 @@ func Cells(line string, separator byte) []string {
 }
 
 // SeparatorName returns the plural name of a separator for messages.
-func SeparatorName(separator byte) string {
+func SeparatorName(separator byte) string { return separatorText(separator).String() }
+
+func separatorText(separator byte) i18n.Text {
 	switch separator {
 	case ';':
-		return "semicolons"
+		return i18n.Textf("{layout}semicolons")
 	case '\t':
-		return "tabs"
+		return i18n.Textf("{layout}tabs")
 	case '|':
-		return "bars"
+		return i18n.Textf("{layout}bars")
 	default:
-		return "commas"
+		return i18n.Textf("{layout}commas")
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const (
@@ -173,7 +173,7 @@ func (s *sheetRows) readCells(l *line) error {
 			continue
 		}
 		if size += len(text); size > maxLineBytes {
-			l.err, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row is longer than %d bytes; enter one record per row", maxLineBytes), nil
+			l.err, l.cells = problem.Errorf("the row is longer than %d bytes; enter one record per row", maxLineBytes), nil
 			continue
 		}
 		for len(l.cells) <= column {
@@ -224,7 +224,7 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 }
 
 // errUncalculatedFormula is returned for a formula that has not been calculated yet.
-var errUncalculatedFormula = bilingual.Errorf("公式尚无计算结果", "the formula has no result")
+var errUncalculatedFormula = problem.Errorf("the formula has no result")
 
 // lacksResult reports whether the stored value of a formula is not its result. Writers that cannot
 // calculate store nothing, or store 0 and ask for a calculation on opening, as XlsxWriter does.

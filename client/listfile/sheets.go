@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/textform"
 )
 
@@ -63,8 +63,7 @@ func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(ti
 		}
 	}
 	if chosen == nil && name != "" {
-		return nil, bilingual.Errorf("工作簿中没有该工作表，或该工作表没有内容：%q。现有工作表：%s",
-			"sheet: %q is empty or not in the workbook; available sheets: %s", name, strings.Join(others.names, ", "))
+		return nil, problem.Errorf("sheet: %q is empty or not in the workbook; available sheets: %s", name, strings.Join(others.names, ", "))
 	}
 	if chosen == nil {
 		return nil, errNoSheet

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -25,8 +25,8 @@ func parseOneColumnLine(text string, kind risk.Kind) (value string, err error) {
 		return text, nil
 	}
 	if len(cells) > 1 {
-		return "", bilingual.Errorf("该行有多列，请每行填写一个标识，或在上方添加表头并使用 --format csv",
-			"found several columns; write one identifier per line, or add a header such as '%s,note', and say --format csv", kind)
+		return "", problem.Errorf("found several columns; write one identifier per line, or %s",
+			problem.Remedy("add a header such as '%s,note', and say --format csv", "add a header such as '%s,note'", kind.String()))
 	}
 	return cells[0], nil
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Span is the interval that a date or time denotes, in Unix milliseconds. First and Last are
@@ -79,7 +79,7 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 }
 
 func invalidTimeError(text string) error {
-	return bilingual.Errorf("%q 不是有效时间，请按 2026-01-31 12:00 填写", "%q is not a time; write 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00+08:00", text)
+	return problem.Errorf("%q is not a time; write 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00+08:00", text)
 }
 
 // parseCommonTime is the fast path of ParseSpan. It handles the two formats that nearly all payment
@@ -135,7 +135,7 @@ func parseIntegerTime(text string, n int64, zone *time.Location) (Span, error) {
 	if day, err := time.Parse("20060102", text); err == nil && day.UnixMilli() >= 0 && day.Year() < 2200 {
 		return daySpan(day, zone), nil
 	}
-	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q is an ambiguous or invalid time; write a date such as 2026-01-31, or a time such as 2026-01-31 12:00", text)
+	return Span{}, problem.Errorf("%q is an ambiguous or invalid time; write a date such as 2026-01-31, or a time such as 2026-01-31 12:00", text)
 }
 
 // parseSheetTime converts a fractional spreadsheet day number, rounding to the second.
@@ -153,8 +153,7 @@ func parseDayAndMonth(text string) (time.Time, error) {
 		asMonthDay, monthDayErr := time.Parse("1"+separator+"2"+separator+"2006", text)
 		switch {
 		case dayMonthErr == nil && monthDayErr == nil && !asDayMonth.Equal(asMonthDay):
-			return time.Time{}, bilingual.Errorf("%[1]q 的月和日无法区分，请写成 %[4]s 或 %[5]s",
-				"%q could be %s or %s; write %s or %s", text, asDayMonth.Format("2 January"), asMonthDay.Format("2 January"), asDayMonth.Format(time.DateOnly), asMonthDay.Format(time.DateOnly))
+			return time.Time{}, problem.Errorf("%q could be %s or %s; write %s or %s", text, asDayMonth.Format("2 January"), asMonthDay.Format("2 January"), asDayMonth.Format(time.DateOnly), asMonthDay.Format(time.DateOnly))
 		case dayMonthErr == nil:
 			return asDayMonth, nil
 		case monthDayErr == nil:

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -35,7 +35,7 @@ var (
 
 // ErrContradictingUnits is returned if a table declares several amount units, or declares a unit
 // that conflicts with the amounts already read.
-var ErrContradictingUnits = bilingual.Errorf("金额：表中注明了多种单位", "amount: the table specifies conflicting units")
+var ErrContradictingUnits = problem.Errorf("amount: the table specifies conflicting units")
 
 // amountUnit is the state of unit detection.
 type amountUnit struct {
@@ -113,8 +113,7 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 		switch {
 		case unit == "" || unit == r.unit.unitName:
 		case r.unit.unitName != "":
-			return bilingual.Errorf("%v（%s 和 %s），请在金额列的表头注明正确的单位，例如 金额(元)",
-				"%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.unitName, unit)
+			return problem.Errorf("%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.unitName, unit)
 		default:
 			r.unit.unitName = unit
 		}
@@ -132,8 +131,7 @@ func (r *RowReader) addUnitToTitles() error {
 		return nil
 	}
 	if r.unit.unitName == "角" { // jiao, a tenth of a yuan
-		return bilingual.Errorf("文件：注明金额以角为单位，请改为以元填写，并将表头写为 金额(元)",
-			"file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and title the column 金额(元)")
+		return problem.Errorf("file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and title the column 金额(元)")
 	}
 	for i := range r.Columns {
 		c := &r.Columns[i]
@@ -141,8 +139,8 @@ func (r *RowReader) addUnitToTitles() error {
 			continue
 		}
 		if c.Field == "amount_decimal" && r.unit.unitName == fenUnit {
-			return bilingual.Errorf("列 %q 以元为单位，而表中注明金额以分为单位。请按 12.50 填写各金额，或使用 --column '%s=amount'",
-				"column: %q is read in major units, but the table declares its amounts in fen; convert them to major units, such as 12.50, or use --column '%s=amount'", c.Name, c.Name)
+			return problem.Errorf("column: %q is read in major units, but the table declares its amounts in fen; convert them to major units, such as 12.50, or %s",
+				c.Name, mapColumnRemedy(c.Name, "amount"))
 		}
 		c.Name += "(" + r.unit.unitName + ")"
 		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && r.unit.unitName != fenUnit
@@ -203,7 +201,7 @@ func (r *RowReader) refuseDifferentRowUnit(fields []string) error {
 	match := unitCell.FindStringSubmatch(cell)
 	switch {
 	case match != nil && normaliseUnit(match[1]) != r.unit.unitName, match == nil && isScaledUnit(cell):
-		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: the unit %s differs from the unit of the first rows; use the same unit in every row", cell)
+		return problem.Errorf("amount: the unit %s differs from the unit of the first rows; use the same unit in every row", cell)
 	}
 	return nil
 }
@@ -221,6 +219,5 @@ func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error
 	if unit == "" || unit == r.unit.unitName || r.unit.unitName == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
 		return unit != "", nil
 	}
-	return true, bilingual.Errorf("%v：第 %d 行注明单位为%s，而此前的金额未按该单位读取，请在表头注明单位，例如 金额(%s)",
-		"%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
+	return true, problem.Errorf("%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
 }

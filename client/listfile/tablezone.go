@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -60,8 +60,7 @@ func parseZone(text string) (*time.Location, error) {
 			return hoursZone(hours), nil
 		}
 		if slices.Contains(ambiguousZones, word) {
-			return nil, bilingual.Errorf("%s 是多个时区的名称，请写明偏移量，例如 UTC+8",
-				"%s can refer to several zones; replace it with an offset such as UTC+8", strings.ToUpper(word))
+			return nil, problem.Errorf("%s can refer to several zones; replace it with an offset such as UTC+8", strings.ToUpper(word))
 		}
 	}
 	for word, hours := range zoneHours {
@@ -174,14 +173,14 @@ func (r *RowReader) recordZone(text string, source declarationSite) error {
 	case userZone != nil && (err != nil || zone == nil):
 		return nil
 	case err != nil:
-		return bilingual.Errorf("时间：%s 的时区不明确（%v），也可用 --zone 指定", "time: %s has an ambiguous time zone: %w, or use --zone", source, err)
+		return problem.Errorf("time: %s has an ambiguous time zone: %w, %s", source, err,
+			problem.Remedy("or use --zone", "then upload the file again"))
 	case zone == nil:
 		return nil
 	case userZone != nil && !sameZone(userZone, zone):
-		return bilingual.Errorf("时区：--zone 为 %s，而 %s 注明为 %s，请去掉 --zone", "zone: you specified %s, but %s says %s; omit --zone", userZone, source, zone)
+		return problem.Errorf("zone: you specified %s, but %s says %s; omit --zone", userZone, source, zone)
 	case declared.zone != nil && !sameZone(declared.zone, zone):
-		return bilingual.Errorf("时间：%s 注明时区 %s，而 %s 注明 %s，请在每个时间后写明时区，例如 2026-12-31T10:00:00+08:00",
-			"time: %s says %s, but %s says %s; add a UTC offset to each time, as in 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)
+		return problem.Errorf("time: %s says %s, but %s says %s; add a UTC offset to each time, as in 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)
 	}
 	declared.zone, declared.source = zone, source
 	return nil
@@ -209,11 +208,12 @@ func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
 	}
 	switch {
 	case err != nil:
-		row.setError(bilingual.Errorf("时间：%v", "time: %w", err))
+		row.setError(problem.Errorf("time: %w", err))
 	case zone == nil:
-		row.setError(bilingual.Errorf("时间：时区 %q 无法识别，请写明偏移量，例如 UTC+8", "time: %q is not a known zone; write an offset such as UTC+8", text))
+		row.setError(problem.Errorf("time: %q is not a known zone; write an offset such as UTC+8", text))
 	case expected != nil && !sameZone(expected, zone):
-		row.setError(bilingual.Errorf("时间：该行的时区为 %s，而表格或 --zone 为 %s，请去掉其中一个", "time: the row's zone is %s, but the table or --zone specifies %s; remove one of the two zones", zone, expected))
+		row.setError(problem.Errorf("time: the row's zone is %s, but %s; remove one of the two zones", zone,
+			problem.Remedy("the table or --zone specifies %s", "the table specifies %s", expected)))
 	}
 	if row.err != nil {
 		row.Cells = nil

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/transform"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/textform"
 )
 
@@ -35,9 +35,9 @@ type otherSheets struct {
 }
 
 var (
-	errPicture    = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: the file is a picture, not a list; obtain the list as a workbook or text file")
-	errPDF        = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: the file is a PDF document, not a list; obtain the list as a workbook or text file")
-	errCompressed = bilingual.Errorf("文件：是压缩文件，请先解压", "file: the file is compressed; unpack it first")
+	errPicture    = problem.Errorf("file: the file is a picture, not a list; obtain the list as a workbook or text file")
+	errPDF        = problem.Errorf("file: the file is a PDF document, not a list; obtain the list as a workbook or text file")
+	errCompressed = problem.Errorf("file: the file is compressed; unpack it first")
 	// errorsByMagicBytes maps the magic bytes of common unsupported file types to their errors.
 	errorsByMagicBytes = map[string]error{
 		"%PDF-": errPDF, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture,

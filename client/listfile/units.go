@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"golang.org/x/text/unicode/norm"
 )
 
@@ -36,8 +36,7 @@ func isAmount(c Column) bool { return c.Field == "amount" || c.Field == "amount_
 func refuseScaledUnitInTitles(columns []Column) error {
 	for _, c := range columns {
 		if _, unit := findScaledUnit(c.Name); unit != "" && isAmount(c) {
-			return bilingual.Errorf("列 %q 注明金额以%s为单位，请写出完整金额（例如 12500.00），并去掉表头中的单位",
-				"column: %q has amounts in units of %s; write each amount in full, such as 12500.00, and remove the unit from the title", c.Name, unit)
+			return problem.Errorf("column: %q has amounts in units of %s; write each amount in full, such as 12500.00, and remove the unit from the title", c.Name, unit)
 		}
 	}
 	return nil
@@ -55,8 +54,7 @@ func (r *RowReader) refuseScaledUnitInLines(lines []string) error {
 	}
 	for _, text := range lines {
 		if before, unit := findScaledUnit(text); unit != "" && wordsBeforeUnit.MatchString(before) {
-			return bilingual.Errorf("文件：表头上方注明金额以%s为单位，请写出完整金额（例如 12500.00），并删除该行",
-				"file: a caption or remark says that amounts are in units of %s; write each amount in full, such as 12500.00, and remove that line", unit)
+			return problem.Errorf("file: a caption or remark says that amounts are in units of %s; write each amount in full, such as 12500.00, and remove that line", unit)
 		}
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -55,10 +55,9 @@ func mayBeOtherCurrency(cell string) bool {
 }
 
 func unreadCurrencyError(title string) error {
-	return bilingual.Errorf("币种：列 %[1]q 似乎是币种，但未被使用；如为金额的币种，请加 --column '%[1]s=currency'，"+
-		"否则请加 --column '%[1]s=-'",
-		"currency: the column %[1]q seems to have currencies, but is not used; if they are the currencies of the "+
-			"amounts, add --column '%[1]s=currency'; if not, add --column '%[1]s=-'", title)
+	return problem.Errorf("currency: the column %q seems to have currencies, but is not used; %s", title,
+		problem.Remedy("if they are the currencies of the amounts, add --column '%[1]s=currency'; if not, add --column '%[1]s=-'",
+			"if they are the currencies of the amounts, enter %[1]s=currency under “Columns”; if not, enter %[1]s=- there", title))
 }
 
 // watchCurrencyColumns finds the unused columns that seem to have currencies, by their titles or by

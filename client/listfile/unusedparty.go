@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -47,12 +47,13 @@ func (r *RowReader) refuseOverlookedColumn() error {
 		kind, isKind := fieldKind(field)
 		switch {
 		case field == "amount" && !r.hasField("amount") && !r.hasField("amount_decimal"):
-			return bilingual.Errorf("第 %[1]d 行（表头）：没有金额列，%[2]q 可能是金额；请用 --column '%[3]s=amount' 指定，或删除该列",
-				"line %d: header: no amount column was recognised, but %q may be one; if so, use --column '%s=amount'; if not, remove that column", r.headerLine, title, title)
+			return problem.Errorf("line %d: header: no amount column was recognised, but %q may be one; if so, %s; if not, remove that column",
+				r.headerLine, title, mapColumnRemedy(title, "amount"))
 		case !isKind || !slices.Contains(personalKinds, kind) && kind != risk.KindMerchant:
 		case !hasParty("payee."), !hasParty("payer."):
-			return bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能属于付款人，也可能属于收款人；请用 --column '%[3]s=payer.%[4]s' 或 --column '%[5]s=payee.%[6]s' 指明，均不是则用 %[7]s",
-				"line %d: header: %q may belong to the payer or to the payee; use --column '%s=payer.%s' or --column '%s=payee.%s'; if it belongs to neither, map it to %s", r.headerLine, title, title, field, title, field, "other."+field)
+			return problem.Errorf("line %d: header: %q may belong to the payer or to the payee; %s; if it belongs to neither, map it to %s", r.headerLine, title,
+				problem.Remedy("use --column '%[1]s=payer.%[2]s' or --column '%[1]s=payee.%[2]s'", "enter %[1]s=payer.%[2]s or %[1]s=payee.%[2]s under “Columns”", title, field),
+				"other."+field)
 		}
 	}
 	return nil

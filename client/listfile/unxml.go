@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -32,7 +32,7 @@ type boundedReader struct {
 
 func (b *boundedReader) Read(p []byte) (int, error) {
 	if b.remaining <= 0 {
-		return 0, bilingual.Errorf("有记录超过 %d 字节", "a record is longer than %d bytes", maxPartyBytes)
+		return 0, problem.Errorf("a record is longer than %d bytes", maxPartyBytes)
 	}
 	n, err := b.in.Read(p[:min(len(p), b.remaining)])
 	b.remaining -= n
@@ -85,18 +85,17 @@ func newUnitedNationsReader(in io.Reader) (*unitedNationsReader, error) {
 	for {
 		token, err := r.xml.Token()
 		if isEOF(err) {
-			return nil, bilingual.Errorf("文件：为空；un-xml 格式的文件是联合国综合名单（XML）", "file: the file is empty; the un-xml format requires the UN consolidated list in XML")
+			return nil, problem.Errorf("file: the file is empty; the un-xml format requires the UN consolidated list in XML")
 		}
 		if err != nil {
-			return nil, bilingual.Errorf("文件：不是 XML（%v）", "file: the file is not XML: %w", err)
+			return nil, problem.Errorf("file: the file is not XML: %w", err)
 		}
 		start, ok := token.(xml.StartElement)
 		if !ok {
 			continue
 		}
 		if start.Name.Local != "CONSOLIDATED_LIST" {
-			return nil, bilingual.Errorf("文件：以 <%s> 开头，而 un-xml 格式的文件以 <CONSOLIDATED_LIST> 开头",
-				"file: the file begins with <%s>, but the un-xml format requires <CONSOLIDATED_LIST>", start.Name.Local)
+			return nil, problem.Errorf("file: the file begins with <%s>, but the un-xml format requires <CONSOLIDATED_LIST>", start.Name.Local)
 		}
 		for _, a := range start.Attr {
 			if a.Name.Local == "dateGenerated" {

@@ -1,12 +1,11 @@
 package listfile
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // A sheet name or a caption may say that the rows are not to be blacklisted, for example "white
@@ -101,7 +100,7 @@ func (r *RowReader) ValidateRest() error {
 	}
 	for _, next := range r.laterSheets {
 		if err := next.ValidateRest(); err != nil {
-			return bilingual.Errorf("工作表 %q：%v", "sheet %q: %w", next.lines.sheet, err)
+			return problem.Errorf("sheet %q: %w", next.lines.sheet, err)
 		}
 	}
 	return nil
@@ -118,15 +117,18 @@ func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
 	for _, text := range captions {
 		text = strings.Trim(normaliseRemark(text), ",;|\t ")
 		if announcesWhiteList(text) {
-			position := ""
-			if line > 0 {
-				position = fmt.Sprintf(" on line %d", line)
-			}
-			return bilingual.Errorf("文件：%[1]q 表明有记录无需报送，请去掉该部分，或用 --sheet 选择其他工作表",
-				"file: the text %q%s indicates that some rows must not be listed; remove that section, or choose another sheet with --sheet NAME", text, position)
+			return whiteListError(text, line)
 		}
 	}
 	return nil
+}
+
+func whiteListError(caption string, line int) error {
+	remedy := problem.Remedy("choose another sheet with --sheet NAME", "name another sheet under “Sheet of the workbook”")
+	if line > 0 {
+		return problem.Errorf("file: the text %q on line %d indicates that some rows must not be listed; remove that section, or %s", caption, line, remedy)
+	}
+	return problem.Errorf("file: the text %q indicates that some rows must not be listed; remove that section, or %s", caption, remedy)
 }
 
 // captionsIn returns the lines that consist of a single cell of prose.

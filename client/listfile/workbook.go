@@ -9,7 +9,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // This package parses workbooks itself because it needs to stream rows in bounded memory. The
@@ -36,16 +36,12 @@ var (
 	xlsxMagic = []byte("PK\x03\x04")
 	xlsMagic  = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
 
-	errOldWorkbook = bilingual.Errorf("文件：是旧版 Excel（.xls）格式，或设有密码；请去掉密码，另存为 .xlsx 或 CSV",
-		"file: the workbook is in the old .xls format or is protected by a password; save it as .xlsx or CSV, without a password")
+	errOldWorkbook = problem.Errorf("file: the workbook is in the old .xls format or is protected by a password; save it as .xlsx or CSV, without a password")
 	// errInvalidWorkbook is returned for a damaged workbook or any other ZIP archive.
-	errInvalidWorkbook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
-		"file: the file is an archive or a damaged .xlsx workbook; unpack the archive, or save the list as CSV")
-	errWorkbookTooLarge = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
-		"file: the workbook exceeds %d MiB or is too large when unpacked; save the list as CSV", maxWorkbookBytes>>20)
-	errCellTooLong = bilingual.Errorf("文件：有内容过长的单元格，请删除该单元格，或另存为 CSV",
-		"file: the workbook has a cell that is longer than a spreadsheet allows; delete that cell, or save the list as CSV")
-	errNoSheet = bilingual.Errorf("文件：工作簿中没有内容，请核对是否选对文件", "file: the workbook has no non-empty sheets")
+	errInvalidWorkbook  = problem.Errorf("file: the file is an archive or a damaged .xlsx workbook; unpack the archive, or save the list as CSV")
+	errWorkbookTooLarge = problem.Errorf("file: the workbook exceeds %d MiB or is too large when unpacked; save the list as CSV", maxWorkbookBytes>>20)
+	errCellTooLong      = problem.Errorf("file: the workbook has a cell that is longer than a spreadsheet allows; delete that cell, or save the list as CSV")
+	errNoSheet          = problem.Errorf("file: the workbook has no non-empty sheets")
 )
 
 // workbook is an .xlsx file: a ZIP archive of XML parts (ECMA-376).

@@ -17,9 +17,10 @@ import (
 	"crypto/hpke"
 	"crypto/rand"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math/big"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const (
@@ -66,7 +67,7 @@ func Public(private []byte) ([]byte, error) {
 	return key.PublicKey().Bytes(), nil
 }
 
-var errInvalidKey = errors.New("sealing key: expected a 32-byte X25519 key; create one with risknet key seal")
+var errInvalidKey = problem.Errorf("sealing key: expected a 32-byte X25519 key; create one with risknet key seal")
 
 // Seal encrypts a text for the given readers. Each reader is a public key.
 func Seal(text []byte, readers ...[]byte) ([]byte, error) {
@@ -82,9 +83,9 @@ func SealLongText(text []byte, readers ...[]byte) ([]byte, error) {
 func seal(text []byte, maxBytes int, readers [][]byte) ([]byte, error) {
 	switch {
 	case len(readers) == 0 || len(readers) > MaxReaders:
-		return nil, fmt.Errorf("words: the text has %d readers; 1 to %d are allowed", len(readers), MaxReaders)
+		return nil, problem.Errorf("words: the text has %d readers; 1 to %d are allowed", len(readers), MaxReaders)
 	case len(text) > maxBytes:
-		return nil, fmt.Errorf("words: the text has %d bytes; at most %d are allowed. Refer to documents by name instead of including their text", len(text), maxBytes)
+		return nil, problem.Errorf("words: the text has %d bytes; at most %d are allowed. Refer to documents by name instead of including their text", len(text), maxBytes)
 	}
 	key := make([]byte, contentKeyBytes)
 	_, _ = rand.Read(key) // Read never returns an error
@@ -152,9 +153,9 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 }
 
 // ErrNoMatchingKey means that none of the given keys can decrypt the body.
-var ErrNoMatchingKey = errors.New("words: the text is encrypted for other readers, or for a key that you no longer have; see sealing_keys in your profile")
+var ErrNoMatchingKey = problem.Errorf("words: the text is encrypted for other readers, or for a key that you no longer have; see sealing_keys in your profile")
 
-var errDamaged = errors.New("words: the encrypted text is corrupt; try another node")
+var errDamaged = problem.Errorf("words: the encrypted text is corrupt; try another node")
 
 // Open decrypts a body with one of the given private keys.
 func Open(body []byte, private ...[]byte) ([]byte, error) {

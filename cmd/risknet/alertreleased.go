@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -13,7 +11,6 @@ import (
 // rules allow.
 func printReleasedPayment(cmd *cobra.Command, alert *apiv1.Alert) {
 	reason := explain.ReleasedPayment(alert)
-	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n",
-		"%d  %s  可以继续  %s（查询时间 %s，当时建议 %s）：现在建议 %s；%s\n"), alert.Cursor, timeText(alert.AtMs),
-		oneLine(alert.TransactionId), timeText(alert.CheckedAtMs), adviceText(alert.AdviceThen), adviceText(alert.AdviceNow), oneLine(inLocale(reason.String(), reason.Chinese())))
+	printf(cmd.OutOrStdout(), "%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n", alert.Cursor, timeText(alert.AtMs),
+		oneLine(alert.TransactionId), timeText(alert.CheckedAtMs), adviceText(alert.AdviceThen), adviceText(alert.AdviceNow), oneLine(tr("%s", reason)))
 }

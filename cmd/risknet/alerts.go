@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -9,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 func newAlertsCommand() *cobra.Command {
@@ -107,7 +107,7 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 	case out != nil:
 		return out.finish(err)
 	case err == nil && printed == 0:
-		fmt.Fprintln(cmd.OutOrStdout(), inLocale("no alerts", "没有提醒"))
+		fmt.Fprintln(cmd.OutOrStdout(), tr("no alerts"))
 	}
 	return err
 }
@@ -115,7 +115,7 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 // printAlert prints an alert as text: the event, the payment, and the old and new advice.
 func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	if a.Lost > 0 {
-		note(cmd, "%s", inLocale("the node deleted "+countText(int(a.Lost), "unread alert")+" before this one", "此前有 "+formatCount(a.Lost)+" 条提醒未读即已删除"))
+		note(cmd, "the node deleted %s before this one", i18n.Count(int(a.Lost), "unread alert"))
 	}
 	if a.What == "can_go_on" {
 		printReleasedPayment(cmd, a)
@@ -123,26 +123,22 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	}
 	payment := oneLine(a.TransactionId)
 	if payment == "" {
-		payment = inLocale("a payment", "一笔交易")
+		payment = tr("a payment")
 	}
-	what, kind := a.What, a.Kind
-	if isChineseLocale() {
-		what, kind = cmp.Or(alertsInChinese[what], what), kindText(kind)
-	}
-	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n",
-		"%d  %s  %s  %s（查询时间 %s，当时建议 %s）  %s名单记录 %s，类型 %02d，等级 %d：现在建议 %s%s\n"), a.Cursor, timeText(a.AtMs), what,
-		payment, timeText(a.CheckedAtMs), adviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, adviceText(a.AdviceNow), inLocale(alertCauseTexts[a.Cause][0], alertCauseTexts[a.Cause][1]))
+	what, kind := termFromTable(alertsInChinese, a.What), kindText(a.Kind)
+	printf(cmd.OutOrStdout(), "%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n", a.Cursor, timeText(a.AtMs), what,
+		payment, timeText(a.CheckedAtMs), adviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, adviceText(a.AdviceNow), tr("%s", alertCauseTexts[a.Cause]))
 }
 
-// alertCauseTexts explains, in English and Chinese, why a listing no longer affects a payment. Users must not
+// alertCauseTexts explains why a listing no longer affects a payment. Users must not
 // mistake a suspension for the end of a listing.
-var alertCauseTexts = map[string][2]string{
-	"suspended":    {"; the listing is suspended while the hub examines the case, and may be restored; do not release any money yet", "；清算机构正在核查，名单记录暂停，可能恢复：请勿放款"},
-	"withdrawn":    {"; the listing was withdrawn", "；报送机构已撤销该记录"},
-	"lifted_error": {"; the listing was made in error", "；该记录属误报"},
-	"undone":       {"; the report was undone", "；该报送已撤回"},
-	"expired":      {"; the listing has expired", "；该记录已到期"},
-	"outweighed":   {"; the listing is still in force, but is overridden by the subject's protected status, the network's sharing policy or your institution's own exception", "；该记录仍在名单中，但保护名单、共享策略或本机构自定义例外优先"},
+var alertCauseTexts = map[string]i18n.Text{
+	"suspended":    i18n.Textf("; the listing is suspended while the hub examines the case, and may be restored; do not release any money yet"),
+	"withdrawn":    i18n.Textf("; the listing was withdrawn"),
+	"lifted_error": i18n.Textf("; the listing was made in error"),
+	"undone":       i18n.Textf("; the report was undone"),
+	"expired":      i18n.Textf("; the listing has expired"),
+	"outweighed":   i18n.Textf("; the listing is still in force, but is overridden by the subject's protected status, the network's sharing policy or your institution's own exception"),
 }
 
-var alertsInChinese = map[string]string{"listed": "已列入名单", "risen": "风险升级", "lifted": "已撤出名单"}
+var alertsInChinese = map[string]string{"listed": "已列入名单", "risen": "风险升级", "lifted": "已解除"}

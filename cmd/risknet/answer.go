@@ -11,35 +11,35 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
 // printCheckAnswer prints the answer to a check as text.
 func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(answer.Advice), reportersText(answer),
-		inLocale("rules", "规则集"), answer.RulesVersion, inLocale("size", "账本大小"), answer.Size, inLocale("root", "根哈希"), answer.Root,
-		inLocale("age", "数据时效"), ageText(answer.AgeMS))
+		tr("rules"), answer.RulesVersion, tr("size"), answer.Size, tr("root"), answer.Root,
+		tr("age"), ageText(answer.AgeMS))
 	printSettlement(w, answer.AnswerSettlement)
 	if answer.Enforced != nil { // the field is either absent or false
-		fmt.Fprintln(w, inLocale("for information only: your institution is not live", "仅供参考：本机构当前未正式上线"))
+		fmt.Fprintln(w, tr("for information only: your institution is not live"))
 	}
 	if answer.Stale {
-		fmt.Fprintln(w, inLocale("this node has lost contact with the other nodes; its data may be out of date", "本节点与其他节点失去联系：数据可能已过期"))
+		fmt.Fprintln(w, tr("this node has lost contact with the other nodes; its data may be out of date"))
 	}
 	if answer.OtherInstitution != "" {
-		fmt.Fprintf(w, inLocale("this answer comes from a node of %s, so your institution's exceptions were not applied\n", "由 %s 的节点应答：未计入本机构自定义例外\n"), answer.OtherInstitution)
+		printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n", answer.OtherInstitution)
 	}
 	if len(answer.BrakedRules) > 0 { // rules reverted for stopping too many payments
-		brakedText := explain.BrakedRules(answer.BrakedRules)
-		fmt.Fprintln(w, inLocale(brakedText.String(), brakedText.Chinese()))
+		printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
 	}
 	printReasons(w, answer.Reasons)
 	for _, weight := range answer.Weights {
-		fmt.Fprintf(w, "%s %d: %s\n", inLocale("subject", "主体"), weight.Subject+1, inLocale(weight.Text, weightInChinese(&weight)))
+		fmt.Fprintf(w, "%s %d: %s\n", tr("subject"), weight.Subject+1, inLocale(weight.Text, weightInChinese(&weight)))
 	}
 	printAppealInstructions(w, answer.Reasons)
 	for _, t := range answer.Trace {
-		fmt.Fprintf(w, inLocale("rule %s: %t (cost %d) %s\n", "规则 %s：%t（开销 %d）%s\n"), t.Rule, t.Value, t.Cost, t.Error)
+		printf(w, "rule %s: %t (cost %d) %s\n", t.Rule, t.Value, t.Cost, t.Error)
 	}
 }
 
@@ -51,18 +51,18 @@ func printSettlement(w io.Writer, s apiv1.AnswerSettlement) {
 			until = localTime(end.UnixMilli())
 		}
 		text := explain.Settlement(s.Settlement, until)
-		fmt.Fprintf(w, inLocale("settlement: %s (%s)\n", "资金结算：%s，%s\n"), adviceText(s.Settlement), inLocale(text.String(), text.Chinese()))
+		printf(w, "settlement: %s (%s)\n", adviceText(s.Settlement), text)
 	}
 	if s.PayerWarning != "" {
-		fmt.Fprintf(w, inLocale("warning for the payer: %s\n", "付款人提示：%s\n"), inLocale(s.PayerWarning, s.PayerWarningZH))
+		printf(w, "warning for the payer: %s\n", inLocale(s.PayerWarning, s.PayerWarningZH))
 	}
 }
 
 func reportersText(answer apiv1.Answer) string {
 	if !answer.Listed {
-		return inLocale("not listed", "未列入名单")
+		return tr("not listed")
 	}
-	return inLocale("reported by "+countText(int(answer.Reporters), "institution"), fmt.Sprintf("%d 家机构报送", answer.Reporters))
+	return tr("reported by %s", i18n.Count(int(answer.Reporters), "institution"))
 }
 
 func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
@@ -79,7 +79,7 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 		rows = append(rows, table.Row{name, r.Code, r.Level, adviceText(r.Advice), inLocale(r.Text, r.TextZH) + matchedText(r.Matched)})
 		codes = append(codes, r.Code)
 	}
-	printTable(w, headerInLocale(table.Row{"reason", "code", "level", "advice", "text"}, table.Row{"理由", "类型", "等级", "建议", "说明"}), rows)
+	printTable(w, columns("reason", "code", "level", "advice", "text"), rows)
 	explainCodes(w, codes...)
 }
 
@@ -112,16 +112,16 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 		listingsByAppeal[*r.Exit] = append(listingsByAppeal[*r.Exit], r.Listing)
 	}
 	for _, appeal := range appeals {
-		noun, ids := "listing", strings.Join(listingsByAppeal[appeal], ", ")
-		if len(listingsByAppeal[appeal]) > 1 {
-			noun = "listings"
-		}
+		listings := listingsByAppeal[appeal]
 		if isChineseLocale() {
 			appeal = client.ExitInChinese(appeal)
-			fmt.Fprintf(w, "对名单记录 %s 的申诉办法：%s\n  所需材料：%s\n  受理机构：%s\n  答复期限：%d 天\n", ids, appeal.How, appeal.Papers, appeal.Whom, appeal.Days)
-			continue
 		}
-		fmt.Fprintf(w, "how to appeal %s %s: %s\n  documents: %s\n  contact: %s\n  answered within %s\n",
-			noun, ids, appeal.How, appeal.Papers, appeal.Whom, countText(int(appeal.Days), "day"))
+		if len(listings) == 1 {
+			printf(w, "how to appeal listing %s: %s\n", listings[0], appeal.How)
+		} else {
+			printf(w, "how to appeal listings %s: %s\n", strings.Join(listings, ", "), appeal.How)
+		}
+		printf(w, "  documents: %s\n  contact: %s\n  answered within %s\n",
+			appeal.Papers, appeal.Whom, i18n.Count(int(appeal.Days), "day"))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 func newAttestCommand() *cobra.Command {
@@ -120,7 +121,7 @@ func parsePassedOrFailed(flag, result string) (passed bool, err error) {
 	case "passed", "failed":
 		return result == "passed", nil
 	}
-	return false, bilingualUsage("--%s 不能是 %q，请填写 passed（通过）或 failed（未通过）", "%s: %q is not a valid result; use passed or failed", flag, result)
+	return false, usagef("%s: %q is not a valid result; use passed or failed", flag, result)
 }
 
 type identityCheckJSON struct {
@@ -149,13 +150,13 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		return emit(cmd, out, func(w io.Writer) {
 			switch {
 			case passed && o.transaction != "":
-				fmt.Fprintf(w, inLocale("this payer needs no further identity check for this payment until %s\n", "该付款人就本笔交易无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
+				printf(w, "this payer needs no further identity check for this payment until %s\n", localTime(answer.ExpiresAtMs))
 			case passed:
-				fmt.Fprintf(w, inLocale("this payer needs no further identity check on this device until %s\n", "该付款人在该设备上无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
+				printf(w, "this payer needs no further identity check on this device until %s\n", localTime(answer.ExpiresAtMs))
 			case answer.Changed:
-				fmt.Fprintln(w, inLocale("the earlier identity check is no longer valid: this payer needs a new one", "先前的核身结果已失效：该付款人需重新核身"))
+				fmt.Fprintln(w, tr("the earlier identity check is no longer valid: this payer needs a new one"))
 			default:
-				fmt.Fprintln(w, inLocale("nothing has changed: this payer had no valid identity check for this device or payment", "无变化：该付款人在该设备上或就本笔交易没有有效的核身结果"))
+				fmt.Fprintln(w, tr("nothing has changed: this payer had no valid identity check for this device or payment"))
 			}
 		})
 	})
@@ -164,24 +165,23 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 // buildQuery returns the subjects and the payment that an identity check applies to.
 func (o *attestOptions) buildQuery() (*client.Question, error) {
 	if len(o.subjects) == 0 {
-		return nil, bilingualUsage("请用 --subject 指定付款人和设备", "subject: no subject was given; specify the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
+		return nil, usagef("subject: no subject was given; specify the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
 	}
 	query := &client.Question{}
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
 		if !ok || value == "" || !isSubjectField(field) {
-			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
+			return nil, usagef("subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
 		}
 		if (field == "device" || field == "payer.device") && (o.transaction+o.currency != "" || o.amount != 0) {
-			return nil, bilingualUsage("设备上的核身结果对该设备的所有交易有效，请去掉 --transaction-id、--amount 和 --currency",
-				"transaction-id: an identity check on a device is valid for all payments on that device; remove --transaction-id, --amount and --currency")
+			return nil, usagef("transaction-id: an identity check on a device is valid for all payments on that device; remove --transaction-id, --amount and --currency")
 		}
 		if err := query.Set(field, value); err != nil {
-			return nil, usageError{err}
+			return nil, problem.Usage.Wrap(err)
 		}
 	}
 	if err := cmp.Or(query.Set("transaction_id", o.transaction), query.Set("amount", strconv.FormatInt(o.amount, 10)), query.Set("currency", o.currency)); err != nil {
-		return nil, usageError{err}
+		return nil, problem.Usage.Wrap(err)
 	}
 	return query, nil
 }

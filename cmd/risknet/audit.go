@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -62,6 +63,8 @@ type nodeStateJSON struct {
 	Records uint64 `json:"records"`
 	OK      bool   `json:"ok"`
 	Error   string `json:"error,omitempty"`
+
+	cause error
 }
 
 // verifiedJSON is the output of "audit verify".
@@ -188,9 +191,9 @@ func (v *verifyOptions) addFromStartHint(err error) error {
 	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
 	switch {
 	case isSavedStateError:
-		return fmt.Errorf("keep: %w; verify the whole ledger again with --from-start", err)
+		return problem.Errorf("keep: %w; verify the whole ledger again with --from-start", err)
 	case isBadLeaf && v.stateDir != "" && !v.fromStart:
-		return fmt.Errorf("audit: %w; damaged files in %s could also cause this error, so run again with --from-start before you report tampering", err, v.stateDir)
+		return problem.Errorf("audit: %w; damaged files in %s could also cause this error, so run again with --from-start before you report tampering", err, v.stateDir)
 	}
 	return fmt.Errorf("audit: %w", err)
 }
@@ -201,12 +204,12 @@ func (v *verifiedJSON) addNodes(nodes []audit.NodeReport) (err error) {
 	for _, n := range nodes {
 		row := nodeStateJSON{Name: n.Name, Size: n.Size, Records: n.Records, OK: n.Err == nil}
 		if n.Err != nil {
-			row.Error = n.Err.Error()
+			row.Error, row.cause = n.Err.Error(), n.Err
 			if v.OK {
 				v.BadNode = n.Name
 			}
 			v.recordError(n.Err)
-			err = errors.Join(err, fmt.Errorf("audit: node %s: %w", n.Name, n.Err))
+			err = errors.Join(err, problem.Errorf("audit: node %s: %w", n.Name, n.Err))
 		}
 		v.Nodes = append(v.Nodes, row)
 	}
@@ -217,24 +220,24 @@ func printVerified(cmd *cobra.Command, out verifiedJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
 		if out.Entries+out.EarlierEntries > 0 {
 			if out.EarlierEntries > 0 {
-				fmt.Fprintf(w, "the %s previously verified entries are unchanged\n", formatCount(int(out.EarlierEntries)))
+				printf(w, "the %s previously verified entries are unchanged\n", formatCount(int(out.EarlierEntries)))
 			}
-			fmt.Fprintf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", formatCount(int(out.Entries)), out.Root, out.SignedBy)
+			printf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", formatCount(int(out.Entries)), out.Root, out.SignedBy)
 			if len(out.Cosigned) > 0 {
-				fmt.Fprintf(w, ", cosigned by %s", strings.Join(out.Cosigned, ", "))
+				printf(w, ", cosigned by %s", strings.Join(out.Cosigned, ", "))
 			}
 			fmt.Fprintln(w)
 		}
 		lines := []table.Row{}
 		for _, n := range out.Nodes {
-			verdict := "matches the ledger"
+			verdict := tr("matches the ledger")
 			if !n.OK {
-				verdict = n.Error
+				verdict = tr("%v", n.cause)
 			}
 			lines = append(lines, table.Row{n.Name, n.Size, n.Records, verdict})
 		}
 		if len(lines) > 0 {
-			printTable(w, table.Row{"node", "size", "records", "state"}, lines)
+			printTable(w, columns("node", "size", "records", "state"), lines)
 		}
 	})
 }
@@ -317,7 +320,7 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 		if format != "human" {
 			return errors.Join(out.write(row), out.flush(follow))
 		}
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf, entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind, entry.Author, result, leafDetails(entry))
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf, entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind, entry.Author, leafResultText(entry.Refusal), leafDetails(entry))
 		return err
 	})
 	if format == "human" {
@@ -342,10 +345,18 @@ func leafDetails(entry *audit.Line) string {
 	}
 	reason := oneLine(entry.Why)
 	if entry.Sealed {
-		reason = strings.TrimPrefix(reason+"; "+inLocale("sealed", "已加密"), "; ")
+		reason = strings.TrimPrefix(reason+"; "+tr("sealed"), "; ")
 	}
 	if reason != "" {
 		text += " (" + reason + ")"
 	}
 	return text
+}
+
+// leafResultText says whether the network accepted the command of a ledger entry.
+func leafResultText(refusal string) string {
+	if refusal == "" {
+		return tr("{leaf}accepted")
+	}
+	return tr("{refused leaf}%s", refusal)
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -22,14 +21,14 @@ func validateOutputFile(flag, path string) error {
 		return nil
 	}
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return bilingual.Errorf("--%s：%s 是目录，请指定文件名", "%s: %s is a directory; specify a file name", flag, path)
+		return problem.Errorf("%s: %s is a directory; specify a file name", flag, path)
 	}
 	dir := filepath.Dir(path)
 	switch info, err := os.Stat(dir); {
 	case errors.Is(err, fs.ErrNotExist):
-		return bilingual.Errorf("--%s：目录 %s 不存在，请先创建或改用其他目录", "%s: the directory %s does not exist; create it, or choose another", flag, dir)
+		return problem.Errorf("%s: the directory %s does not exist; create it, or choose another", flag, dir)
 	case err != nil:
-		return fmt.Errorf("%s: %w; choose another directory", flag, err)
+		return problem.Errorf("%s: %w; choose another directory", flag, err)
 	case !info.IsDir():
 		return notDirectoryError(flag, dir)
 	}
@@ -50,7 +49,7 @@ func validateDirectory(flag, path string) error {
 }
 
 func notDirectoryError(flag, path string) error {
-	return bilingual.Errorf("--%s：%s 是文件而不是目录，请改用目录", "%s: %s is a file, not a directory; choose a directory", flag, path)
+	return problem.Errorf("%s: %s is a file, not a directory; choose a directory", flag, path)
 }
 
 // warnOfUnknownCommandKind warns if no kind of command has the name. This is not an error, because
@@ -65,9 +64,10 @@ func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
 			names = append(names, kind.String())
 		}
 	}
-	hint := rules.Suggest(name, names)
-	if hint == "" {
-		hint = "; use one of " + strings.Join(names, ", ")
+	if hint := rules.Suggest(name, names); hint != "" {
+		note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
+		return
 	}
-	note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
+	note(cmd, "warning: kind: %q is not a kind of command, so no entry matches; use one of %s",
+		name, strings.Join(names, ", "))
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 type messagesOptions struct {
@@ -69,7 +70,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		return err
 	}
 	if _, err := os.Stat(o.outFile); o.outFile != "" && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("out: %s already exists; choose another file name", o.outFile)
+		return problem.Errorf("out: %s already exists; choose another file name", o.outFile)
 	}
 	a, err := openAudit(cmd)
 	if err != nil {
@@ -94,7 +95,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		}
 		exchange.Size = nodeKeys.Size
 	}
-	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), "use --endpoint to select a node of either institution involved")
+	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), i18n.Textf("use --endpoint to select a node of either institution involved"))
 	if err != nil {
 		return err
 	}
@@ -116,19 +117,23 @@ func (o *messagesOptions) readNodeKeys(cmd *cobra.Command, a *auditor) (*audit.N
 	options.Keep = o.stateDir
 	nodeKeys, err := audit.ReadNodeDirectory(cmd.Context(), a.log, options)
 	if _, isStateError := errors.AsType[*audit.SavedStateError](err); isStateError {
-		err = fmt.Errorf("keep: %w; verify the whole ledger again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
+		err = problem.Errorf("keep: %w; verify the whole ledger again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
 	}
 	return nodeKeys, err
 }
 
 // filterMessages returns the holds and warnings that match o.id or o.order. An empty result is an
 // error if a filter or an output file was given. The error message ends with hint.
-func (o *messagesOptions) filterMessages(correspondences []*audit.Correspondence, hint string) ([]*audit.Correspondence, error) {
+func (o *messagesOptions) filterMessages(correspondences []*audit.Correspondence, hint i18n.Text) ([]*audit.Correspondence, error) {
 	correspondences = slices.DeleteFunc(correspondences, func(c *audit.Correspondence) bool {
 		return o.id != "" && c.About != o.id || o.order != "" && !c.MayBeAbout(o.order)
 	})
-	if selector := o.id + o.order; len(correspondences) == 0 && (selector != "" || o.outFile != "") {
-		return nil, fmt.Errorf("messages: there is no hold or warning %s: %s", cmp.Or(selector, "here"), hint)
+	switch selector := o.id + o.order; {
+	case len(correspondences) > 0:
+	case selector != "":
+		return nil, problem.Errorf("messages: there is no hold or warning %s: %s", selector, hint)
+	case o.outFile != "":
+		return nil, problem.Errorf("messages: there is no hold or warning here: %s", hint)
 	}
 	return correspondences, nil
 }
@@ -158,7 +163,7 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
-		return fmt.Errorf("verify: %w; specify a file written by `risknet audit messages --out`", err)
+		return problem.Errorf("verify: %w; specify a file written by `risknet audit messages --out`", err)
 	}
 	exchange, err := audit.ReadExchange(data)
 	if err != nil {
@@ -179,9 +184,9 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 		}
 	}
 	if exchange.Network != nodeKeys.Network {
-		return fmt.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s", o.fileToVerify, exchange.Network, nodeKeys.Network)
+		return problem.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s", o.fileToVerify, exchange.Network, nodeKeys.Network)
 	}
-	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), "the file contains only other holds and warnings")
+	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), i18n.Textf("the file contains only other holds and warnings"))
 	if err != nil {
 		return err
 	}
@@ -205,9 +210,9 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 			c.print(w)
 		}
 		if len(items) == 0 {
-			fmt.Fprintln(w, "this node has no holds or warnings; use --endpoint to select a node of either institution involved")
+			printf(w, "this node has no holds or warnings; use --endpoint to select a node of either institution involved\n")
 		} else if invalidCount == 0 && len(unreachable) == 0 {
-			fmt.Fprintf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(items))
+			printf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(items))
 		}
 	})
 	for _, institution := range slices.Sorted(maps.Keys(unreachable)) {
@@ -221,25 +226,25 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 		}
 	}
 	if invalidCount > 0 {
-		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or failed verification; see the lines marked WRONG", invalidCount, len(items)))
+		err = errors.Join(err, problem.Errorf("messages: %d of %d holds and warnings are incomplete or failed verification; see the lines marked WRONG", invalidCount, len(items)))
 	}
 	return err
 }
 
 // correspondenceSummary returns the number of holds and warnings as text.
-func correspondenceSummary(list []correspondenceJSON) string {
+func correspondenceSummary(list []correspondenceJSON) i18n.List {
 	holds := 0
 	for _, c := range list {
 		if c.What == "hold" {
 			holds++
 		}
 	}
-	var parts []string
+	var parts i18n.List
 	if holds > 0 {
-		parts = append(parts, countText(holds, "hold"))
+		parts = append(parts, i18n.Count(holds, "hold"))
 	}
 	if warnings := len(list) - holds; warnings > 0 {
-		parts = append(parts, countText(warnings, "warning"))
+		parts = append(parts, i18n.Count(warnings, "{order}warning"))
 	}
-	return strings.Join(parts, ", ")
+	return parts
 }

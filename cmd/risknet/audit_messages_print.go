@@ -51,6 +51,8 @@ type partnerMessageJSON struct {
 	ReceivedBy  string `json:"received_by,omitempty"`
 	MissingAt   string `json:"missing_at,omitempty"` // the institution that lacks the message
 	Error       string `json:"error,omitempty"`
+
+	cause error
 }
 
 func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
@@ -83,7 +85,7 @@ func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
 		message.Received = timeText(m.Received.UnixMilli())
 	}
 	if m.Err != nil {
-		message.Error = m.Err.Error()
+		message.Error, message.cause = m.Err.Error(), m.Err
 	}
 	return message
 }
@@ -91,46 +93,49 @@ func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
 func (c correspondenceJSON) print(w io.Writer) {
 	switch {
 	case c.ID == "":
-		fmt.Fprintln(w, "WRONG: messages that cannot be read")
+		printf(w, "WRONG: messages that cannot be read\n")
+	case c.RequestMissing && c.What == "hold":
+		printf(w, "%s  hold from %s to %s: WRONG: the request itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
 	case c.RequestMissing:
-		fmt.Fprintf(w, "%s  %s from %s to %s: WRONG: the %s itself is missing; messages found: %s\n", c.ID, c.What, c.From, c.To, c.firstMessageName(), c.messageNames())
+		printf(w, "%s  warning from %s to %s: WRONG: the warning itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
+	case c.What == "hold":
+		printf(w, "%s  hold from %s to %s about %s: %s\n", c.ID, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	default:
-		fmt.Fprintf(w, "%s  %s from %s to %s about %s: %s\n", c.ID, c.What, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), strings.ReplaceAll(cmp.Or(c.State, "state not verified"), "_", " "))
+		printf(w, "%s  warning from %s to %s about %s: %s\n", c.ID, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	}
 	for _, institution := range c.NotAsked {
-		fmt.Fprintf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
+		printf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
 	}
 	for _, m := range c.Messages {
 		fmt.Fprintf(w, "  %s  %s: %s; %s\n", m.At, m.From, m.description(c.currency), m.proofText())
 		if m.What == partner.Ask || m.What == partner.Warn {
-			fmt.Fprintf(w, "    why: %s\n", reasonText(m.Code, m.Note))
+			printf(w, "    why: %s\n", reasonText(m.Code, m.Note))
 		} else if m.Note != "" {
-			fmt.Fprintf(w, "    note: %s\n", oneLine(m.Note))
+			printf(w, "    note: %s\n", oneLine(m.Note))
 		}
 	}
 }
 
-// firstMessageName returns the name of the message that opens the exchange.
-func (c correspondenceJSON) firstMessageName() string {
-	if c.What == "hold" {
-		return "request"
+func (c correspondenceJSON) stateText() string {
+	if c.State == "" {
+		return tr("state not verified")
 	}
-	return "warning"
+	return auditedMessageTerm(c.State)
 }
 
 func (c correspondenceJSON) messageNames() string {
 	var names []string
 	for _, m := range c.Messages {
-		names = append(names, strings.ReplaceAll(m.What, "_", " "))
+		names = append(names, auditedMessageTerm(m.What))
 	}
 	return strings.Join(names, ", ")
 }
 
 // description summarizes a message, leaving out the sender's note.
 func (m *partnerMessageJSON) description(currency string) string {
-	text := strings.ReplaceAll(m.What, "_", " ")
+	text := auditedMessageTerm(m.What)
 	if m.Late {
-		text += " after the end of the hold"
+		text = tr("%s after the end of the hold", text)
 	}
 	if m.Amount != 0 {
 		text += " " + partner.Amount(m.Amount, currency)
@@ -139,16 +144,16 @@ func (m *partnerMessageJSON) description(currency string) string {
 		text += " " + oneLine(m.Reason)
 	}
 	if m.Until != "" {
-		text += " until " + m.Until
+		text = tr("{audited message}%s until %s", text, m.Until)
 	}
 	if m.Ref != "" {
-		text += ", reference " + oneLine(m.Ref)
+		text = tr("{audited message}%s, reference %s", text, oneLine(m.Ref))
 	}
 	if m.What == partner.Confirmed {
 		text += fmt.Sprintf(" %d %s", m.Code, handlingResultName(m.Code))
 	}
 	if m.PaidBy != "" {
-		text += fmt.Sprintf("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), oneLine(m.PaidBy))
+		text += tr("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), oneLine(m.PaidBy))
 	}
 	return text
 }
@@ -156,7 +161,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 func handlingResultName(code uint32) string {
 	for _, r := range risk.HandlingResults() {
 		if uint32(r.Code) == code {
-			return r.English
+			return inLocale(r.English, r.Chinese)
 		}
 	}
 	return ""
@@ -165,19 +170,32 @@ func handlingResultName(code uint32) string {
 // proofText describes a message's signature and receipt. It also reports any institution that is
 // missing the message.
 func (m *partnerMessageJSON) proofText() string {
-	text := "signed by " + m.SignedBy
+	var text string
 	switch {
 	case m.Error != "":
-		text = "WRONG: " + m.Error
+		text = tr("WRONG: %v", m.cause)
 	case m.Received != "":
-		text += ", received at " + m.Received + " by " + m.ReceivedBy
+		text = tr("signed by %s, received at %s by %s", m.SignedBy, m.Received, m.ReceivedBy)
 	default:
-		text += ", not delivered yet"
+		text = tr("signed by %s, not delivered yet", m.SignedBy)
 	}
 	if m.MissingAt == m.From && m.MissingAt != "" {
-		text += "; WRONG: " + m.From + " signed this message but no longer has it"
+		text += tr("; WRONG: %s signed this message but no longer has it", m.From)
 	} else if m.MissingAt != "" {
-		text += "; WRONG: " + m.MissingAt + " acknowledged this message but no longer has it"
+		text += tr("; WRONG: %s acknowledged this message but no longer has it", m.MissingAt)
 	}
 	return text
+}
+
+// auditedMessagesInChinese has the names of messages and states that [partner.StateLabel] lacks.
+var auditedMessagesInChinese = map[string]string{
+	partner.Ask: "请求止付", partner.Withdraw: "撤回", partner.Extend: "延长", partner.Allow: "批准",
+	partner.Warn: "发出通知", partner.Seen: "核查中", partner.Sent: "已发送", partner.Delivered: "已送达",
+	partner.Granted: "同意延长",
+}
+
+// auditedMessageTerm returns the name of a message or a state, beside the Chinese one in a Chinese locale.
+func auditedMessageTerm(name string) string {
+	chinese := cmp.Or(auditedMessagesInChinese[name], partner.StateLabel(name).Chinese())
+	return termBeside(strings.ReplaceAll(name, "_", " "), chinese)
 }

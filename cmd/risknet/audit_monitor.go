@@ -14,6 +14,8 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -102,7 +104,7 @@ func (a *auditor) newMonitor(outbox string) (*audit.Monitor, error) {
 	if outbox == "" {
 		outbox = a.Profile.Outbox
 	} else if _, err := os.Stat(outbox); err != nil {
-		return nil, fmt.Errorf("outbox: %w; specify the file in which this institution's programs record the commands they send", err)
+		return nil, problem.Errorf("outbox: %w; specify the file in which this institution's programs record the commands they send", err)
 	}
 	if outbox == "" || a.Profile.Reporter == "" {
 		return m, nil
@@ -186,45 +188,45 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 // summarizeWatch prints the monitor's last line, or returns it as an error. hasSucceeded reports
 // whether any poll was completed, and lastErr is the error of the last poll.
 func summarizeWatch(cmd *cobra.Command, m *audit.Monitor, alarmCount int, hasSucceeded bool, lastErr error) error {
-	var gaps []string
-	if lastErr != nil && cmd.Context().Err() == nil {
-		gaps = append(gaps, "the last check could not be completed")
-	}
-	unchecked := uncheckedText(m.Unchecked())
-	if unchecked != "" {
-		gaps = append(gaps, unchecked)
-	}
+	isIncomplete := lastErr != nil && cmd.Context().Err() == nil
+	hasUnchecked, unchecked := len(m.Unchecked()) > 0, uncheckedText(m.Unchecked())
+	entryCount := formatCount(int(m.Size()))
 	switch {
-	case alarmCount > 0 && unchecked != "":
-		return fmt.Errorf("audit: %s, and %s", countText(alarmCount, "alarm"), unchecked)
+	case alarmCount > 0 && hasUnchecked:
+		return problem.Errorf("audit: %s, and %s", i18n.Count(alarmCount, "alarm"), unchecked)
 	case alarmCount > 0:
-		return fmt.Errorf("audit: %s", countText(alarmCount, "alarm"))
+		return problem.Errorf("{alarms}audit: %s", i18n.Count(alarmCount, "alarm"))
 	case !hasSucceeded:
 		if stateErr, ok := errors.AsType[*audit.SavedStateError](lastErr); ok {
-			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", stateErr)
+			return problem.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", stateErr)
 		}
-		return fmt.Errorf("audit: no check could be completed: %w", lastErr)
-	case len(gaps) > 0:
-		note(cmd, "read %s ledger entries and found no problems in them, but %s", formatCount(int(m.Size())), strings.Join(gaps, ", and "))
+		return problem.Errorf("audit: no check could be completed: %w", lastErr)
+	case isIncomplete && hasUnchecked:
+		note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed, and %s",
+			entryCount, unchecked)
+		return nil
+	case isIncomplete:
+		note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed",
+			entryCount)
+		return nil
+	case hasUnchecked:
+		note(cmd, "read %s ledger entries and found no problems in them, but %s", entryCount, unchecked)
 		return nil
 	}
-	note(cmd, "read %s ledger entries; no problems found", formatCount(int(m.Size())))
+	note(cmd, "read %s ledger entries; no problems found", entryCount)
 	return nil
 }
 
-// uncheckedText names the nodes that the monitor could not compare. It returns "" if there are none.
-func uncheckedText(nodes []audit.UncheckedNode) string {
-	var names []string
+// uncheckedText names the nodes that the monitor could not compare.
+func uncheckedText(nodes []audit.UncheckedNode) i18n.Text {
+	var names i18n.List
 	for _, n := range nodes {
-		names = append(names, n.Name+" of "+n.Institution)
+		names = append(names, i18n.Textf("{node of institution}%s of %s", n.Name, n.Institution))
 	}
-	switch len(names) {
-	case 0:
-		return ""
-	case 1:
-		return "1 node was NOT CHECKED: " + names[0]
+	if len(names) == 1 {
+		return i18n.Textf("1 node was NOT CHECKED: %s", names)
 	}
-	return fmt.Sprintf("%d nodes were NOT CHECKED: %s", len(names), strings.Join(names, ", "))
+	return i18n.Textf("%d nodes were NOT CHECKED: %s", len(names), names)
 }
 
 // noteUncheckedChanges prints a line for each node that became unchecked between two polls, and for
@@ -235,7 +237,7 @@ func noteUncheckedChanges(cmd *cobra.Command, before, now []audit.UncheckedNode)
 	}
 	for _, n := range now {
 		if !contains(before, n.Name) {
-			note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, oneLine(n.Err.Error()))
+			note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, oneLine(tr("%v", n.Err)))
 		}
 	}
 	for _, n := range before {
@@ -268,9 +270,9 @@ func reportAlarm(cmd *cobra.Command, out *rowWriter, format string, alarm audit.
 	if format != "human" {
 		return errors.Join(out.write(row), out.flush(true))
 	}
-	text := "ALARM: " + row.Alarm
+	text := tr("ALARM: %s", row.Alarm)
 	if row.Evidence != "" {
-		text += "\n  evidence: " + row.Evidence
+		text += tr("\n  evidence: %s", row.Evidence)
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
 	return err
@@ -303,12 +305,12 @@ accused nodes.`,
 		}
 		data, err := os.ReadFile(args[0])
 		if err != nil {
-			return fmt.Errorf("evidence: %w; specify a .json file written by `risknet audit monitor`", err)
+			return problem.Errorf("evidence: %w; specify a .json file written by `risknet audit monitor`", err)
 		}
 		var leaf []byte
 		if leafFile != "" {
 			if leaf, err = os.ReadFile(leafFile); err != nil {
-				return fmt.Errorf("leaf: %w; specify the .leaf file that the monitor wrote next to the evidence file", err)
+				return problem.Errorf("leaf: %w; specify the .leaf file that the monitor wrote next to the evidence file", err)
 			}
 		}
 		finding, err := audit.VerifyEvidence(data, id, leaf)
@@ -317,7 +319,7 @@ accused nodes.`,
 		}
 		out := findingJSON{string(finding.Kind), finding.Accused, finding.Text, true}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, "the evidence is valid: %s\naccused: %s\n", out.Text, strings.Join(out.Accused, ", "))
+			printf(w, "the evidence is valid: %s\naccused: %s\n", out.Text, strings.Join(out.Accused, ", "))
 		})
 	}
 	return cmd

@@ -10,7 +10,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 )
 
@@ -104,7 +104,7 @@ func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
 func (o *proveOptions) readSince() ([]byte, error) {
 	data, err := os.ReadFile(o.since)
 	if err != nil {
-		return nil, fmt.Errorf("since: %w; specify a file written by `risknet audit verify --save`", err)
+		return nil, problem.Errorf("since: %w; specify a file written by `risknet audit verify --save`", err)
 	}
 	return data, nil
 }
@@ -115,7 +115,7 @@ func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
-		return fmt.Errorf("verify: %w; specify a file written by `risknet audit prove --out`", err)
+		return problem.Errorf("verify: %w; specify a file written by `risknet audit prove --out`", err)
 	}
 	keyField := "log-key"
 	if o.key == "" {
@@ -131,11 +131,10 @@ func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	}
 	verifier, err := ledger.ParseVerifier(o.key)
 	if err != nil {
-		return bilingual.Errorf("%[2]q 不是节点的账本公钥：请填写生成该证明所用配置文件中 log_key 的值",
-			"%s: %q is not a node's log key; use the value of \"log_key\" in the profile that created the proof", keyField, o.key)
+		return problem.Errorf("%s: %q is not a node's log key; use the value of \"log_key\" in the profile that created the proof", keyField, o.key)
 	}
 	if err := o.verifyProof(data, verifier, leaf); err != nil {
-		return renameField(err, "proof", "verify")
+		return problem.Rename(err, "proof", "verify")
 	}
 	return printProofSummary(cmd, data, verifier, o.fileToVerify)
 }
@@ -148,9 +147,9 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case err != nil:
 		return err
 	case leaf != nil && p.Leaf == nil:
-		return fmt.Errorf("proof: you asked for leaf %d, but the proof contains no leaf", *leaf)
+		return problem.Errorf("proof: you asked for leaf %d, but the proof contains no leaf", *leaf)
 	case leaf != nil && p.Index != *leaf:
-		return fmt.Errorf("proof: the proof is for leaf %d, but you asked for leaf %d", p.Index, *leaf)
+		return problem.Errorf("proof: the proof is for leaf %d, but you asked for leaf %d", p.Index, *leaf)
 	case o.since == "":
 		return nil
 	}
@@ -163,7 +162,7 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case err != nil:
 		return fmt.Errorf("since: %w", err)
 	case p.Since == nil || *p.Since != since:
-		return fmt.Errorf("proof: the proof does not show that the ledger extends the checkpoint (%d leaves) saved in %s", since.Size, o.since)
+		return problem.Errorf("proof: the proof does not show that the ledger extends the checkpoint (%d leaves) saved in %s", since.Size, o.since)
 	}
 	return nil
 }
@@ -183,10 +182,10 @@ func printProofSummary(cmd *cobra.Command, data []byte, key ledger.Verifier, fil
 	}
 	return emit(cmd, out, func(w io.Writer) {
 		if out.Leaf != nil {
-			fmt.Fprintf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n", *out.Leaf, out.Kind, out.Size, out.Root)
+			printf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n", *out.Leaf, out.Kind, out.Size, out.Root)
 		}
 		if out.Since != nil {
-			fmt.Fprintf(w, "the ledger has %d leaves, and the first %d are unchanged since the earlier checkpoint\n", out.Size, *out.Since)
+			printf(w, "the ledger has %d leaves, and the first %d are unchanged since the earlier checkpoint\n", out.Size, *out.Since)
 		}
 	})
 }

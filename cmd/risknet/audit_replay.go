@@ -14,7 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
 )
@@ -77,10 +77,10 @@ shows the answer without that listing.`,
 	kind := kindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.braked) > 0 && o.check.file == "" {
-			return bilingualUsage("--braked 须与 --check 一起使用", "braked: this flag requires --check FILE")
+			return usagef("braked: this flag requires --check FILE")
 		}
 		if o.institution != "" && o.check.file == "" {
-			return bilingualUsage("--institution 须与 --check 一起使用", "institution: this flag requires --check FILE")
+			return usagef("institution: this flag requires --check FILE")
 		}
 		for _, name := range []string{"kind", "token-keys"} {
 			if flags.Changed(name) && o.check.file == "" {
@@ -97,7 +97,7 @@ shows the answer without that listing.`,
 		}
 		defer a.log.Close()
 		// Shared code names these two inputs after the flag of "risknet check" and after a node's setting.
-		return renameField(renameField(a.replay(cmd, o), "file", "check"), "token_keys", "token-keys")
+		return problem.Rename(problem.Rename(a.replay(cmd, o), "file", "check"), "token_keys", "token-keys")
 	}
 	return cmd
 }
@@ -108,16 +108,16 @@ func (o *replayOptions) setTime(text string, now time.Time) error {
 		return nil
 	}
 	if o.until != 0 {
-		return bilingualUsage("--at 与 --until 只能填写一个", "at: cannot be combined with --until; use only one of the two flags")
+		return usagef("at: cannot be combined with --until; use only one of the two flags")
 	}
 	millis, isDay, err := parsePastTime(text, now)
 	switch {
 	case err != nil:
 		return timeError("at", err)
 	case isDay:
-		return bilingualUsage("--at 须包含时刻，例如 %[1]s 10:00", "at: %s has no time of day; add one, as in %[1]s 10:00", text)
+		return usagef("at: %s has no time of day; add one, as in %[1]s 10:00", text)
 	case millis > now.UnixMilli():
-		return bilingualUsage("--at %s 晚于当前时间，请填写过去的时间", "at: %s is in the future; specify a time in the past", text)
+		return usagef("at: %s is in the future; specify a time in the past", text)
 	}
 	o.at = time.UnixMilli(millis)
 	return nil
@@ -146,12 +146,12 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 			return err
 		}
 		if o.until == 0 {
-			return bilingualUsage("--at 早于网络创立时间，请填写更晚的时间", "at: the network did not exist yet; specify a later time")
+			return usagef("at: the network did not exist yet; specify a later time")
 		}
 	case o.until == 0:
 		o.until = checkpoint.Size
 	case o.until > checkpoint.Size:
-		return bilingual.Errorf("--until %d 超出账本范围：请填写 1 至 %d 之间的数", "until: %d is beyond the end of the ledger; specify a number from 1 to %d", o.until, checkpoint.Size)
+		return problem.Errorf("until: %d is beyond the end of the ledger; specify a number from 1 to %d", o.until, checkpoint.Size)
 	}
 	options, endProgress := a.options(cmd, true /* withBodies */)
 	replica, report, err := audit.VerifyAt(ctx, a.log, checkpoint, o.until, options)
@@ -161,7 +161,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 		if o.at.IsZero() {
 			flag = "until"
 		}
-		return bilingual.Errorf("--%s：配置文件中的节点当时尚未加入网络，请选择更晚的时点，或改用更早加入的节点的配置文件", "%s: %w", flag, err)
+		return fmt.Errorf("%s: %w", flag, err)
 	}
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
@@ -172,7 +172,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	}
 	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, timeText(report.Time.UnixMilli()), report.Missing, true}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n", formatCount(int(out.Entries)), out.Root, out.Time)
+		printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n", formatCount(int(out.Entries)), out.Root, out.Time)
 	})
 }
 
@@ -273,8 +273,7 @@ func (w *replayedAnswerWriter) failedChecksError(answered int) error {
 	if w.notKnownCount == 0 {
 		return err
 	}
-	return errors.Join(err, bilingual.Errorf("%[2]s 条查询中有 %[1]s 条的当时应答已无法确定：相关名单记录的内容已不再保留，原因见各条的 error",
-		"file: %s of %s answers can no longer be determined; see the \"error\" field of each answer", formatCount(w.notKnownCount), formatCount(answered)))
+	return errors.Join(err, problem.Errorf("file: %s of %s answers can no longer be determined; see the \"error\" field of each answer", formatCount(w.notKnownCount), formatCount(answered)))
 }
 
 // tokenKeys returns the secret keys that hash identifiers into tokens. It reads them from file, or
@@ -283,7 +282,7 @@ func (a *auditor) tokenKeys(cmd *cobra.Command, file string) ([]node.TokenKey, e
 	if file != "" {
 		keys, err := node.LoadTokenKeys(file)
 		if _, isUnreadable := errors.AsType[*fs.PathError](err); isUnreadable {
-			err = fmt.Errorf("%w; specify a copy of the hub's token.keys file", err)
+			err = problem.Errorf("%w; specify a copy of the hub's token.keys file", err)
 		}
 		return keys, err
 	}

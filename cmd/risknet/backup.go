@@ -14,6 +14,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )
 
@@ -45,7 +46,7 @@ only a backup that was made with --shared-only.`,
 		case isFolder && *sharedOnly:
 			return usagef("shared-only: such a backup is one file, but %s is a folder; specify a file", path)
 		case !isFolder && statErr == nil:
-			return fmt.Errorf("FILE: %s already exists; choose another file name", path)
+			return problem.Errorf("FILE: %s already exists; choose another file name", path)
 		}
 		c, err := dial(cmd)
 		if err != nil {
@@ -86,8 +87,8 @@ func backupSource(ctx context.Context, c *client.Client) backup.Source {
 	}
 }
 
-var errOlderNode = errors.New("FILE: the node runs v0.3.0 or before, and cannot send its own data; " +
-	"upgrade the node, or back it up to a file instead of a folder")
+var errOlderNode = problem.Errorf(
+	"FILE: the node runs v0.3.0 or before, and cannot send its own data; upgrade the node, or back it up to a file instead of a folder")
 
 func backUpToFolder(cmd *cobra.Command, c *client.Client, dir string) (out backupJSON, err error) {
 	folder, err := backup.LockFolder(dir)
@@ -114,7 +115,7 @@ func backUpToFolder(cmd *cobra.Command, c *client.Client, dir string) (out backu
 func backUpToFile(cmd *cobra.Command, c *client.Client, file string, sharedOnly bool) (out backupJSON, err error) {
 	f, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".part-*")
 	if err != nil {
-		return out, fmt.Errorf("FILE: %w; choose a writable directory", err)
+		return out, problem.Errorf("FILE: %w; choose a writable directory", err)
 	}
 	defer func() {
 		if err = errors.Join(err, f.Close()); err != nil {
@@ -139,7 +140,7 @@ func backUpToFile(cmd *cobra.Command, c *client.Client, file string, sharedOnly 
 		return out, err
 	}
 	if out, err = verifyBackup(cmd, f.Name(), filepath.Dir(file)); err != nil {
-		return out, fmt.Errorf("verify the backup: %w", err)
+		return out, problem.Errorf("verify the backup: %w", err)
 	}
 	out.File = file
 	return out, renameBackup(os.Link, f.Name(), file)
@@ -159,7 +160,7 @@ func renameBackup(link func(from, to string) error, temp, file string) error {
 		err = os.Rename(temp, file)
 	}
 	if err != nil {
-		return fmt.Errorf("FILE: %w; choose another file name", err)
+		return problem.Errorf("FILE: %w; choose another file name", err)
 	}
 	// If the power fails here, the file may be missing. That is acceptable, because the command has
 	// not reported success yet.

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -31,7 +32,8 @@ type backupJSON struct {
 	Lacks    string       `json:"lacks,omitempty"`
 	LockAway []string     `json:"lock_away,omitempty"` // files that are in no backup
 
-	root risk.Hash
+	root  risk.Hash
+	lacks i18n.Text // the same as Lacks, for a person
 }
 
 type ownDataJSON struct {
@@ -75,8 +77,7 @@ const recentLoss = 7 * 24 * time.Hour
 // setOwnData describes a backup's own data. m is nil if it has none.
 func (b *backupJSON) setOwnData(m *backup.Manifest) {
 	if m == nil {
-		b.Lacks = "all own data, such as exceptions, escrows, holds and warnings, the inbox, watched merchants, " +
-			"drafts, closed days, stored answers, alerts and habits"
+		b.setLacks(i18n.Textf("all own data, such as exceptions, escrows, holds and warnings, the inbox, watched merchants, drafts, closed days, stored answers, alerts and habits"))
 		return
 	}
 	own := &ownDataJSON{Institution: m.Institution, Node: m.Node, MadeAt: apiv1.FormatMillis(m.MadeAtMs)}
@@ -94,7 +95,7 @@ func (b *backupJSON) setOwnData(m *backup.Manifest) {
 	slices.SortFunc(own.Kinds, func(a, b ownKindJSON) int { return cmp.Compare(a.Kind, b.Kind) })
 	b.OwnData, b.Lacks = own, ""
 	if m.LostAtMs != 0 && (m.IsLossOpen || m.MadeAtMs-m.LostAtMs < recentLoss.Milliseconds()) {
-		b.Lacks = "what the node had lost at " + apiv1.FormatMillis(m.LostAtMs) + "; an older backup may have it"
+		b.setLacks(i18n.Textf("what the node had lost at %s; an older backup may have it", apiv1.FormatMillis(m.LostAtMs)))
 	}
 }
 
@@ -102,28 +103,28 @@ func (b *backupJSON) setOwnData(m *backup.Manifest) {
 func (b backupJSON) emit(cmd *cobra.Command, verb string) error {
 	return emit(cmd, b, func(w io.Writer) {
 		if b.Root == "" {
-			fmt.Fprintf(w, "%s %s: only the own data\n", verb, b.File)
+			printf(w, "%s: only the own data\n", b.heading(verb))
 		} else {
-			fmt.Fprintf(w, "%s %s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
-				verb, b.File, formatCount(b.Listings), b.Size, b.Root[:16], b.LedgerFrom, formatCount(b.Bytes))
+			printf(w, "%s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
+				b.heading(verb), formatCount(b.Listings), b.Size, b.Root[:16], b.LedgerFrom, formatCount(b.Bytes))
 		}
 		if b.OwnData != nil {
 			b.OwnData.print(w)
 		}
 		if b.Lacks != "" {
-			fmt.Fprintf(w, "it lacks %s\n", b.Lacks)
+			printf(w, "it lacks %s\n", b.lacks)
 		}
 		if len(b.LockAway) > 0 {
-			fmt.Fprintf(w, "keys are not in it; lock away %s\n", strings.Join(b.LockAway, ", "))
+			printf(w, "keys are not in it; lock away %s\n", b.lockAwayList())
 		}
 	})
 }
 
 func (own *ownDataJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "own data of %s at node %s, as of %s: %s bytes", own.Institution, own.Node, own.MadeAt,
+	printf(w, "own data of %s at node %s, as of %s: %s bytes", own.Institution, own.Node, own.MadeAt,
 		formatCount(own.Bytes))
 	if own.Added != nil {
-		fmt.Fprintf(w, ", of which %s are new (%.2f s)", formatCount(own.Added.Bytes), own.Added.Seconds)
+		printf(w, ", of which %s are new (%.2f s)", formatCount(own.Added.Bytes), own.Added.Seconds)
 	}
 	fmt.Fprintln(w)
 	var empty []string
@@ -135,11 +136,11 @@ func (own *ownDataJSON) print(w io.Writer) {
 		if kind.Bytes == 0 {
 			empty = append(empty, kind.Kind)
 		} else {
-			fmt.Fprintf(w, "  %-18s %11s %15s bytes\n", kind.Kind, count, formatCount(kind.Bytes))
+			printf(w, "  %-18s %11s %15s bytes\n", kind.Kind, count, formatCount(kind.Bytes))
 		}
 	}
 	if len(empty) > 0 {
-		fmt.Fprintf(w, "  empty: %s\n", strings.Join(empty, ", "))
+		printf(w, "  empty: %s\n", strings.Join(empty, ", "))
 	}
 }
 
@@ -159,4 +160,30 @@ func newLossJSON(loss *apiv1.DataLoss) *lossJSON {
 		Node: loss.Node, Kinds: append([]string{}, loss.Kinds...),
 		CopiedUntil: apiv1.FormatMillis(loss.CopiedUntilMs), PausesEscrows: loss.PausesEscrows,
 	}
+}
+
+// setLacks says what the backup lacks.
+func (b *backupJSON) setLacks(text i18n.Text) { b.Lacks, b.lacks = text.String(), text }
+
+// heading says what was done with the backup. The verb is saved, verified, restored or rewrote.
+func (b *backupJSON) heading(verb string) string {
+	switch verb {
+	case "saved":
+		return tr("{backup}saved %s", b.File)
+	case "verified":
+		return tr("{backup}verified %s", b.File)
+	case "restored":
+		return tr("{backup}restored %s", b.File)
+	}
+	return tr("{backup}rewrote %s", b.File)
+}
+
+func (b *backupJSON) lockAwayList() (list i18n.List) {
+	for _, file := range b.LockAway {
+		if isDescription := strings.Contains(file, " "); isDescription {
+			file = tr(file)
+		}
+		list = append(list, file)
+	}
+	return list
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -141,7 +140,7 @@ is not included.`,
 				millisAt(latencies.AllLift, 50), millisAt(latencies.AllLift, 99), *count, latencies.Nodes, latencies.Failures,
 				float64(pace.Every.Microseconds()) / 1000}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
+				printf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
 					out.Nodes, out.P50, out.P99, out.OwnNodeP50, out.LiftP50, out.LiftP99, out.Failures, 2*out.Count)
 			})
 		})
@@ -182,7 +181,7 @@ func newBenchImportCommand() *cobra.Command {
 			seconds := time.Since(start).Seconds()
 			out := benchImportJSON{float64(result.Accepted) / seconds, seconds, result.Accepted, result.Rejected, result.Size}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "%s listings per second (%s in %.1f s)\n", formatCount(int64(out.PerSecond)), formatCount(out.Accepted), out.Seconds)
+				printf(w, "%s listings per second (%s in %.1f s)\n", formatCount(int64(out.PerSecond)), formatCount(out.Accepted), out.Seconds)
 			})
 		})
 	}

@@ -178,13 +178,13 @@ func (o *benchCheckOptions) summarizeResult(r *client.LoadResult, latency *hdrhi
 }
 
 func (out *benchCheckJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
+	printf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
 		formatCount(int64(out.ChecksPerSecond)), formatCount(out.Checks), out.Seconds, formatCount(out.ServerChecks), formatCount(out.Errors), formatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
 	if out.Rate > 0 {
-		fmt.Fprintf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
+		printf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
 	}
 	if out.NotStored > 0 {
-		fmt.Fprintf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",
+		printf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",
 			formatCount(out.NotStored), formatCount(out.ServerChecks))
 	}
 }

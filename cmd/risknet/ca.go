@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )
 
@@ -69,9 +70,9 @@ certificates.`,
 			return emit(cmd, out, func(w io.Writer) {
 				files := out.Certificate
 				if out.Key != "" {
-					files += inLocale(" and ", " 和 ") + out.Key
+					files += tr(" and ") + out.Key
 				}
-				fmt.Fprintf(w, inLocale("issued %s to %s, valid until %s\n", "已签发 %s，身份 %s，有效期至 %s\n"), files, out.Identity, out.Until)
+				printf(w, "issued %s to %s, valid until %s\n", files, out.Identity, out.Until)
 			})
 		},
 	}
@@ -115,15 +116,15 @@ func (o *issueOptions) validate() error {
 func readAuthority(ca, caKey string) (*node.Authority, error) {
 	cert, err := os.ReadFile(ca)
 	if err != nil {
-		return nil, fmt.Errorf("ca: %w; specify the network's CA certificate", err)
+		return nil, problem.Errorf("ca: %w; specify the network's CA certificate", err)
 	}
 	key, err := os.ReadFile(caKey)
 	if err != nil {
-		return nil, fmt.Errorf("ca-key: %w; specify the CA's private key, which the network's founder holds", err)
+		return nil, problem.Errorf("ca-key: %w; specify the CA's private key, which the network's founder holds", err)
 	}
 	authority, err := node.LoadAuthority(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("%w (--ca %s, --ca-key %s); specify the network's CA certificate and its matching private key", err, ca, caKey)
+		return nil, problem.Errorf("%w (--ca %s, --ca-key %s); specify the network's CA certificate and its matching private key", err, ca, caKey)
 	}
 	return authority, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -110,7 +111,7 @@ func filterValidCertificates(cmd *cobra.Command, c *client.Client, certs []issue
 func readCertificate(file string) (*x509.Certificate, error) {
 	pemData, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("%w; specify a PEM file", err)
+		return nil, problem.Errorf("%w; specify a PEM file", err)
 	}
 	cert, err := parseCertificate(pemData)
 	if err != nil {
@@ -122,7 +123,7 @@ func readCertificate(file string) (*x509.Certificate, error) {
 func parseCertificate(pemData []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(pemData)
 	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("contains no PEM certificate; check the file name")
+		return nil, problem.Errorf("contains no PEM certificate; check the file name")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }

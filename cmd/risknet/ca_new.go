@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )
 
@@ -46,8 +47,7 @@ For the exact commands, see "Renew the CA" in docs/operations.md.`,
 			return err
 		}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, inLocale("created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n",
-				"已生成 %s 和 %s（须保密），即 %s 的新 CA，有效期至 %s；目前尚无节点信任它\n"), out.Certificate, out.Key, out.Network, out.Until)
+			printf(w, "created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n", out.Certificate, out.Key, out.Network, out.Until)
 		})
 	}
 	return cmd
@@ -61,13 +61,13 @@ func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
 		return createdCAJSON{}, fmt.Errorf("ca: %w", err)
 	}
 	if !cert.IsCA {
-		return createdCAJSON{}, fmt.Errorf("ca: %s is not the certificate of a CA; specify the network's CA certificate", oldFile)
+		return createdCAJSON{}, problem.Errorf("ca: %s is not the certificate of a CA; specify the network's CA certificate", oldFile)
 	}
 	out := createdCAJSON{Network: strings.Join(cert.Subject.Organization, " "), Certificate: filepath.Join(dir, "ca.pem"),
 		Key: filepath.Join(dir, "ca.key"), Until: now.AddDate(10, 0, 0).UTC().Format(time.DateOnly)}
 	for _, file := range []string{out.Certificate, out.Key} {
 		if _, err := os.Lstat(file); err == nil {
-			return out, fmt.Errorf("out: %s exists, and a CA's files are never overwritten; choose another directory", file)
+			return out, problem.Errorf("out: %s exists, and a CA's files are never overwritten; choose another directory", file)
 		}
 	}
 	authority, err := node.NewAuthority(out.Network, now)

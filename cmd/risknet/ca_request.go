@@ -7,7 +7,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
@@ -63,8 +63,7 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 				return err
 			}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, inLocale("created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n",
-					"已生成 %s，请交给清算机构；%s 须保密，留在本机\n密钥指纹：%s\n"), out.Request, out.Key, out.Fingerprint)
+				printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n", out.Request, out.Key, out.Fingerprint)
 			})
 		},
 	}
@@ -89,7 +88,7 @@ var requestableRoles = slices.DeleteFunc(slices.Clone(certificateRoles), func(ro
 func (o *requestOptions) run() (certificateRequestJSON, error) {
 	out := certificateRequestJSON{Request: filepath.Join(o.out, "request.pem"), Key: o.key}
 	if err := validateIdentity(o.identity); err != nil {
-		return out, usageError{err}
+		return out, problem.Usage.Wrap(err)
 	}
 	if err := os.MkdirAll(o.out, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
@@ -122,7 +121,7 @@ func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Si
 	}
 	out.Key = filepath.Join(o.out, "tls.key")
 	if _, err := os.Lstat(out.Key); err == nil {
-		return nil, fmt.Errorf("out: %s exists, and a key is never overwritten; add --key %s to renew its certificate, or choose another directory to create a new key", out.Key, out.Key)
+		return nil, problem.Errorf("out: %s exists, and a key is never overwritten; add --key %s to renew its certificate, or choose another directory to create a new key", out.Key, out.Key)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -139,13 +138,13 @@ func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Si
 func validateIdentity(id node.Identity) error {
 	switch {
 	case id.Role == node.RoleNode:
-		return errors.New("role: a node gets its certificate with an invitation (node invite, node join), not with a request")
+		return problem.Errorf("role: a node gets its certificate with an invitation (node invite, node join), not with a request")
 	case !slices.Contains(requestableRoles, id.Role):
-		return fmt.Errorf("role: %q is not known; use %s", id.Role, strings.Join(requestableRoles, ", "))
+		return problem.Errorf("role: %q is not known; use %s", id.Role, strings.Join(requestableRoles, ", "))
 	case !node.IsName(id.Institution):
-		return fmt.Errorf("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Institution)
+		return problem.Errorf("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Institution)
 	case !node.IsName(id.Name):
-		return fmt.Errorf("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Name)
+		return problem.Errorf("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Name)
 	}
 	return nil
 }
@@ -158,7 +157,7 @@ func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 	}
 	text, err := settings.ReadFile(o.request, settings.MaxBytes) // an editor may have saved it in another encoding
 	if err != nil {
-		return issuedCertificateJSON{}, fmt.Errorf("request: %w; specify the file written by ca request", err)
+		return issuedCertificateJSON{}, problem.Errorf("request: %w; specify the file written by ca request", err)
 	}
 	request, err := node.ParseCertificateRequest(text)
 	if err != nil {
@@ -199,7 +198,7 @@ func (o *issueOptions) completeIdentity(request *node.CertificateRequest) error 
 		case *field.value == "":
 			*field.value = field.requested
 		case field.requested != "" && field.requested != *field.value:
-			return fmt.Errorf("request: %s asks for the %s %q, but --%s is %q; correct the flag, or ask for a new request", o.request, field.flag, field.requested, field.flag, *field.value)
+			return problem.Errorf("request: %s asks for the %s %q, but --%s is %q; correct the flag, or ask for a new request", o.request, field.flag, field.requested, field.flag, *field.value)
 		}
 		if *field.value == "" {
 			return usagef("%s: is missing in the request; specify it with --%s", field.flag, field.flag)
@@ -209,7 +208,7 @@ func (o *issueOptions) completeIdentity(request *node.CertificateRequest) error 
 		return fmt.Errorf("request: %s: %w", o.request, err)
 	}
 	if role := o.identity.Role; !hasRoleFlag && (role == node.RoleHub || role == node.RoleAuditor) {
-		return fmt.Errorf("request: %s asks for the role %s, which has access to every institution; if that is intended, add --role %s", o.request, role, role)
+		return problem.Errorf("request: %s asks for the role %s, which has access to every institution; if that is intended, add --role %s", o.request, role, role)
 	}
 	return nil
 }
@@ -231,7 +230,7 @@ func (o *issueOptions) verifyNotRevoked(cmd *cobra.Command, key node.Fingerprint
 		}
 		for _, r := range revoked {
 			if bytes.Equal(r.Fingerprint, key[:]) {
-				return fmt.Errorf("request: the key in %s was revoked, so every node would refuse its certificate; ask for a request with a new key", o.request)
+				return problem.Errorf("request: the key in %s was revoked, so every node would refuse its certificate; ask for a request with a new key", o.request)
 			}
 		}
 		return nil

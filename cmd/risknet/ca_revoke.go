@@ -2,7 +2,6 @@ package main
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -67,7 +68,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 				return err
 			}
 			out.Size = receipt.Leaf + 1
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s is revoked\n", certificateText(out)) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "%s is revoked\n", certificateText(out)) })
 		})
 	}
 	return cmd
@@ -77,7 +78,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
-			return errors.New("institution: revoking all of your own institution's certificates would cut off your nodes; use --certificate to revoke a single certificate")
+			return problem.Errorf("institution: revoking all of your own institution's certificates would cut off your nodes; use --certificate to revoke a single certificate")
 		}
 		issued, err := readCertificateCopies(c.Profile().CA)
 		if err != nil {
@@ -85,7 +86,7 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		}
 		issued = slices.DeleteFunc(issued, func(i issuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
-			return fmt.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate", issuedDir(c.Profile().CA), institution)
+			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate", issuedDir(c.Profile().CA), institution)
 		}
 		valid, err := filterValidCertificates(cmd, c, issued)
 		if err != nil {
@@ -93,23 +94,23 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		}
 		out := []revokedJSON{}
 		if len(valid) > 0 {
-			if err := confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", certificateHolderNames(valid), countText(len(valid), "certificate")); err != nil {
+			if err := confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", certificateHolderNames(valid), i18n.Count(len(valid), "certificate")); err != nil {
 				return err
 			}
 		}
 		for _, one := range valid {
 			receipt, err := signer.Do(cmd.Context(), &risk.RevokeCertificate{Fingerprint: risk.Hash(one.Fingerprint), Reason: reason}, nil, nil)
 			if err != nil {
-				return fmt.Errorf("%s: %w; run the command again to revoke the others", one.Identity, err)
+				return problem.Errorf("%s: %w; run the command again to revoke the others", one.Identity, err)
 			}
 			out = append(out, revokedJSON{risk.Hash(one.Fingerprint).String(), one.Identity.String(), receipt.Leaf + 1})
 		}
 		return emit(cmd, out, func(w io.Writer) {
 			for _, one := range out {
-				fmt.Fprintf(w, "%s is revoked\n", certificateText(one))
+				printf(w, "%s is revoked\n", certificateText(one))
 			}
 			if len(out) == 0 {
-				fmt.Fprintf(w, "%s has no valid certificates left\n", institution)
+				printf(w, "%s has no valid certificates left\n", institution)
 			}
 		})
 	})
@@ -127,7 +128,7 @@ func certificateHolderNames(list []issuedCertificate) string {
 
 func certificateText(r revokedJSON) string {
 	if r.Identity == "" {
-		return "the certificate with key fingerprint " + r.Fingerprint
+		return tr("the certificate with key fingerprint %s", r.Fingerprint)
 	}
 	return r.Identity
 }
@@ -160,7 +161,7 @@ func refuseOwnCertificate(p *client.Profile, fingerprint node.Fingerprint) error
 		return fmt.Errorf("profile: certificate: %w", err)
 	}
 	if node.FingerprintOf(pair.Leaf) == fingerprint {
-		return errors.New("certificate: your profile uses this certificate to connect; switch the profile to a new certificate first")
+		return problem.Errorf("certificate: your profile uses this certificate to connect; switch the profile to a new certificate first")
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -54,7 +53,7 @@ func printCases(w io.Writer, listings []listingJSON) {
 		if l.CaseID == "" {
 			continue
 		}
-		fmt.Fprintf(w, inLocale("%s is a case with these identifiers: %s; matched: %s\n", "%s 属于同一案件，包含：%s；命中：%s\n"),
+		printf(w, "%s is a case with these identifiers: %s; matched: %s\n",
 			l.ID, kindList(identifierKinds(l.Identifiers)), kindList(l.Matched))
 	}
 }
@@ -71,16 +70,16 @@ func kindList(names []string) string {
 	for i, name := range names {
 		texts[i] = kindText(name)
 	}
-	return strings.Join(texts, inLocale(", ", "、"))
+	return strings.Join(texts, tr("{cases}, "))
 }
 
-// kindText returns the localized name of a kind.
+// kindText returns the name of a kind, beside the Chinese one in a Chinese locale.
 func kindText(name string) string {
 	kind, err := risk.ParseKind(name)
 	if err != nil {
 		return name
 	}
-	return inLocale(name, rules.KindInChinese(kind))
+	return termBeside(name, kind.Chinese())
 }
 
 // matchedText formats the identifiers of a case that also appear in the payment. It returns "" if
@@ -93,14 +92,18 @@ func matchedText(matched []apiv1.AnswerMatched) string {
 	for _, m := range matched {
 		parts = append(parts, subjectText(m.Role, m.Kind))
 	}
-	return fmt.Sprintf(inLocale(" (one case, matched: %s)", "（同一案件，命中：%s）"), strings.Join(parts, inLocale(", ", "、")))
+	return tr(" (one case, matched: %s)", strings.Join(parts, tr("{cases}, ")))
 }
 
 // subjectText formats a subject's role and kind, such as "payee merchant".
 func subjectText(roleName, kind string) string {
-	text := kindText(kind)
-	if role, err := risk.ParseRole(roleName); err == nil && role != risk.RoleOther {
-		text = inLocale(roleName+" "+text, rules.RoleInChinese(role)+text)
+	role, err := risk.ParseRole(roleName)
+	if err != nil || role == risk.RoleOther {
+		return kindText(kind)
 	}
-	return text
+	parsedKind, err := risk.ParseKind(kind)
+	if err != nil {
+		return roleName + " " + kind
+	}
+	return termBeside(roleName+" "+kind, rules.RoleInChinese(role)+parsedKind.Chinese())
 }

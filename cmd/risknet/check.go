@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -71,7 +72,7 @@ without a payee.`,
 		o.setKind(*kind)
 		o.question.MaxAge = time.Duration(*maxAge)
 		if err := cmp.Or(o.readFlags(cmd), o.table.refuseUnusedZone(o.file)); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if o.file != "" {
@@ -80,7 +81,7 @@ without a payee.`,
 			}
 			answer, err := c.Check(cmd.Context(), &o.question)
 			if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Kind == risk.BadField {
-				return usageError{err} // a card without a Luhn digit is not listed
+				return problem.Usage.Wrap(err) // a card without a Luhn digit is not listed
 			}
 			if err != nil {
 				return err
@@ -132,11 +133,10 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
 		if !ok || value == "" && o.file != "" {
-			return bilingualUsage("主体写法有误，请按 类型=标识 填写，如 ip=203.0.113.9", "subject: expected KIND=VALUE, such as ip=203.0.113.9")
+			return usagef("subject: expected KIND=VALUE, such as ip=203.0.113.9")
 		}
 		if role, kind, hasRole := strings.Cut(field, "."); hasRole && isKind(kind) && !isRole(role) {
-			return bilingualUsage("%[2]s 不是交易中的角色：请用 payer（付款方）、payee（收款方）或 other（其他方）",
-				"%s: %s is not a role; use payer, payee or other", field, role)
+			return usagef("%s: %s is not a role; use payer, payee or other", field, role)
 		}
 		if err := setField(field, value); err != nil {
 			return err
@@ -146,10 +146,10 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 	case o.file != "":
 		return nil
 	case len(o.subjects) == 0 && !o.question.NoSubjects:
-		return bilingualUsage("请用 --subject 类型=标识 指定要查询的主体，或用 --file 指定文件；确无主体时请加 --no-subjects", "subject: is missing; use --subject KIND=VALUE or --file, or add --no-subjects if the payment has no identifiers")
+		return usagef("subject: is missing; use --subject KIND=VALUE or --file, or add --no-subjects if the payment has no identifiers")
 	}
 	if payment := o.question.Payment; (payment.GetAmount() != 0 || payment.GetAmountDecimal() != "") && payment.GetCurrency() == "" {
-		return bilingualUsage("金额缺少币种：请加 --currency，例如 --currency CNY", "currency: an amount requires a currency, such as --currency CNY")
+		return usagef("currency: an amount requires a currency, such as --currency CNY")
 	}
 	return o.question.Validate()
 }

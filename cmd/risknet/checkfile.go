@@ -3,8 +3,6 @@ package main
 import (
 	"bufio"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -12,6 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 type answerJSON struct {
@@ -38,7 +38,7 @@ type failedCheckJSON struct {
 // with -o json, and otherwise one object per line.
 func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	if o.question.Explain {
-		return bilingualUsage("--explain 仅用于单次查询，请用 --subject 查询该行", "explain: this flag cannot be used with --file; use --subject to check a single payment")
+		return usagef("explain: this flag cannot be used with --file; use --subject to check a single payment")
 	}
 	file, size, _, err := openInput(cmd, o.file)
 	if err != nil {
@@ -55,7 +55,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 		return err
 	}
 	if o.question.Amounts == "" && !lines.InYuan() && slices.ContainsFunc(lines.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
-		note(cmd, "%s", inLocale("amounts are read as fen (minor units); if they are in yuan, add --amounts yuan", "金额按“分”读取；如果单位是元，请加 --amounts yuan"))
+		note(cmd, "amounts are read as fen (minor units); if they are in yuan, add --amounts yuan")
 	}
 	out := &answerWriter{rows: newRowWriter(cmd)}
 	checker := &client.Checker{Client: c, Template: o.question, Progress: m.update, Answer: out.writeAnswer}
@@ -66,8 +66,8 @@ func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	noteTableWarnings(cmd, warnings)
 	noteSkippedRows(cmd, lines)
 	if n := lines.RowsWithoutAmount(); n > 0 {
-		note(cmd, "%s", inLocale("warning: "+countText(n, "row")+" without an amount, so rules about amounts did not apply; add the amounts and check again",
-			"警告："+formatCount(n)+" 行没有金额，与金额有关的规则未对其判断；请补充后重新查询"))
+		note(cmd, "warning: %s without an amount, so rules about amounts did not apply; add the amounts and check again",
+			i18n.Count(n, "row"))
 	}
 	noteZone(cmd, c, lines.AssumedZone())
 	if err := out.rows.finish(err); err != nil {
@@ -129,7 +129,7 @@ func (w *answerWriter) writeAnswer(a client.Answer) error {
 
 func (w *answerWriter) failedChecksError(answered int) error {
 	if w.failedCount > 0 {
-		return fmt.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer", formatCount(w.failedCount), formatCount(answered))
+		return problem.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer", formatCount(w.failedCount), formatCount(answered))
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (w *rowWriter) finish(err error) error {
 		_, _ = io.WriteString(w.out, "]\n")
 	}
 	if flushErr := w.out.Flush(); flushErr != nil && err == nil {
-		err = errors.New("output: write failed: " + flushErr.Error())
+		err = problem.Errorf("output: write failed: %v", flushErr.Error())
 	}
 	return err
 }

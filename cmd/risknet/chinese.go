@@ -1,7 +1,7 @@
 package main
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -9,36 +9,60 @@ import (
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
-// isChineseLocale reports whether the locale is Chinese. The locale never affects JSON output or the first
-// line of an error.
-func isChineseLocale() bool {
-	for _, name := range []string{"LC_ALL", "LC_MESSAGES", "LANG"} {
-		if value := os.Getenv(name); value != "" {
-			return strings.HasPrefix(value, "zh")
-		}
-	}
-	return false
+// localeName returns the locale for messages, such as zh_CN.UTF-8.
+func localeName() string {
+	return cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG"))
 }
 
-// inLocale returns the text in the user's language, falling back to English if chineseText is
-// empty.
+// isChineseLocale reports whether the locale is Chinese. The locale never affects JSON output, or the first
+// line of an error in a pipe.
+func isChineseLocale() bool { return strings.HasPrefix(localeName(), "zh") }
+
+// isUTF8Locale reports whether the terminal can show the Chinese that this program prints.
+func isUTF8Locale() bool {
+	name := cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), localeName())
+	return strings.Contains(strings.ReplaceAll(strings.ToLower(name), "-", ""), "utf8")
+}
+
+// outputFlag is --output of the running command.
+var outputFlag *pflag.Flag
+
+// tr returns a text of the catalogue in the user's language; see [i18n.Textf]. If the output is for a
+// program, all texts but errors are English, so that no translation can get into JSON.
+func tr(english string, args ...any) string {
+	isForProgram := outputFlag != nil && outputFlag.Value.String() != "human"
+	text := i18n.Textf(english, args...)
+	if onText != nil {
+		onText(text)
+	}
+	return text.In(isChineseLocale() && !isForProgram, nil)
+}
+
+// onText is set by tests, to see each text and error that is shown.
+var onText func(i18n.Text)
+
+// columns returns the header of a table in the user's language.
+func columns(titles ...string) table.Row {
+	header := make(table.Row, len(titles))
+	for i, title := range titles {
+		header[i] = tr("{column}" + title)
+	}
+	return header
+}
+
+// inLocale chooses from a pair of texts that a node or a code table provides. It falls back to English
+// if chineseText is empty.
 func inLocale(english, chineseText string) string {
 	if chineseText != "" && isChineseLocale() {
 		return chineseText
-	}
-	return english
-}
-
-// headerInLocale returns the table header in the user's language.
-func headerInLocale(english, chineseHeader table.Row) table.Row {
-	if isChineseLocale() {
-		return chineseHeader
 	}
 	return english
 }
@@ -52,26 +76,38 @@ func adviceText(name string) string {
 	return colourize(name)
 }
 
-// errorInChinese returns the translation to print below an English error, or "" if there is none.
+// errorInChinese returns the line to print below an English error.
 func errorInChinese(cmd *cobra.Command, err error, isUsageError bool) string {
-	translation := bilingual.Chinese(err)
+	return cmp.Or(problem.Chinese(err), summaryInChinese(cmd, err, isUsageError))
+}
+
+// errorInChineseAlone returns the text for a user who does not see the English error. If the catalogue
+// lacks the error, it stays English, behind a Chinese sentence.
+func errorInChineseAlone(cmd *cobra.Command, err error, isUsageError bool) string {
+	if problem.Chinese(err) != "" {
+		return problem.ChineseAlone(err)
+	}
+	return summaryInChinese(cmd, err, isUsageError) + "\n" + errorInEnglish(err)
+}
+
+// summaryInChinese says what has failed, for an error that has no translation.
+func summaryInChinese(cmd *cobra.Command, err error, isUsageError bool) string {
 	refusedErr, isRefused := errors.AsType[*client.RefusedError](err)
 	callErr, isCallError := errors.AsType[*client.CallError](err)
-	switch {
-	case errors.Is(err, context.Canceled):
-		return "已中断"
-	case translation != "":
-		return translation
+	summary := i18n.Textf("%s has failed", cmd.CommandPath())
+	switch field := problem.FieldOf(err); {
+	case isUsageError && field != "":
+		summary = i18n.Textf("%s is wrong; see %s --help", field, cmd.CommandPath())
 	case isUsageError:
-		return usageInChinese(cmd, err.Error())
+		summary = i18n.Textf("the command line is wrong; see %s --help", cmd.CommandPath())
 	case isRefused:
-		return "网络拒绝了该命令：" + client.RefusalInChinese(refusedErr.Receipt.Result)
+		summary = i18n.Textf("the network has refused the command: %s", client.RefusalInChinese(refusedErr.Receipt.Result))
 	case isCallError:
 		return client.CallInChinese(callErr)
 	case errors.Is(err, os.ErrNotExist):
-		return "文件不存在：请检查文件名和当前目录"
+		summary = i18n.Textf("the file does not exist; check its name and the current directory")
 	case errors.Is(err, os.ErrPermission):
-		return "没有访问该文件的权限"
+		summary = i18n.Textf("you may not access the file")
 	}
-	return ""
+	return summary.Chinese()
 }

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/ledger"
 )
 
@@ -95,10 +96,10 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 		}
 		out = append(out, s)
 		if s.Role == "down" {
-			lines = append(lines, table.Row{s.Name, colourize(s.Role), s.Institution, "–", "–", "–", "–", "–", "–", "–"})
+			lines = append(lines, table.Row{s.Name, nodeRoleInStatus(s.Role), s.Institution, "–", "–", "–", "–", "–", "–", "–"})
 			continue
 		}
-		lines = append(lines, table.Row{s.Name, colourize(s.Role), s.Institution, s.Size, s.Root[:min(16, len(s.Root))], s.Lag,
+		lines = append(lines, table.Row{s.Name, nodeRoleInStatus(s.Role), s.Institution, s.Size, s.Root[:min(16, len(s.Root))], s.Lag,
 			ageText(s.AgeMS), inForceText(&s), s.RulesVersion, s.LedgerFrom})
 	}
 	for _, warning := range append(certificateWarnings(rows, time.Now()), missingReporterWarnings(rows)...) {
@@ -111,7 +112,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 		}
 	}
 	return emit(cmd, out, func(w io.Writer) {
-		printTable(w, table.Row{"node", "role", "institution", "size", "root", "lag", "age", "in force", "rules", "ledger from"}, lines)
+		printTable(w, columns("node", "role", "institution", "size", "root", "lag", "age", "in force", "rules", "ledger from"), lines)
 	})
 }
 
@@ -145,11 +146,14 @@ func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []str
 		if r.CertificateExpiresAtMs == 0 || remaining >= certificateWarningPeriod {
 			continue
 		}
-		text := fmt.Sprintf("expires at %s, in %s", timeText(r.CertificateExpiresAtMs), countText(int(remaining/(24*time.Hour)), "day"))
+		expiry := timeText(r.CertificateExpiresAtMs)
+		warning := tr("warning: the certificate of %s (%s) expires at %s, in %s",
+			r.Name, r.Institution, expiry, i18n.Count(int(remaining/(24*time.Hour)), "day"))
 		if remaining <= 0 {
-			text = "expired at " + timeText(r.CertificateExpiresAtMs)
+			warning = tr("warning: the certificate of %s (%s) expired at %s", r.Name, r.Institution, expiry)
 		}
-		warnings = append(warnings, fmt.Sprintf("warning: the certificate of %s (%s) %s; issue a new one with risknet ca issue and replace the old one; you do not need to restart the node", r.Name, r.Institution, text))
+		warning = tr("%s; issue a new one with risknet ca issue and replace the old one; you do not need to restart the node", warning)
+		warnings = append(warnings, warning)
 	}
 	return warnings
 }
@@ -161,10 +165,18 @@ const unknownAgeThresholdMs = 100 * 365 * 24 * 3600 * 1000
 // ageText formats the time since a node last confirmed that its data was up to date.
 func ageText(ms int64) string {
 	if ms > unknownAgeThresholdMs {
-		return "unknown"
+		return tr("{age}unknown")
 	}
 	if ms >= 10_000 {
 		return (time.Duration(ms) * time.Millisecond).Round(time.Second).String()
 	}
 	return fmt.Sprintf("%d ms", ms)
+}
+
+var statusRolesInChinese = map[string]string{
+	"leader": "主节点", "voter": "投票节点", "follower": "跟随节点", "candidate": "候选节点", "down": "离线",
+}
+
+func nodeRoleInStatus(role string) string {
+	return termBeside(colourize(role), statusRolesInChinese[role])
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -55,7 +54,7 @@ to --raise. See docs/upgrading.md.`,
 				return err
 			}
 			out := protocolJSON{*raise, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "protocol %d is in force\n", out.Protocol) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "protocol %d is in force\n", out.Protocol) })
 		})
 	}
 	return cmd
@@ -69,7 +68,7 @@ func showProtocol(cmd *cobra.Command) error {
 		}
 		out := protocolJSON{network.Protocol, network.Head.GetSize()}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, "protocol %d is in force; this program supports versions up to %d\n", out.Protocol, risk.ProtocolVersion)
+			printf(w, "protocol %d is in force; this program supports versions up to %d\n", out.Protocol, risk.ProtocolVersion)
 		})
 	})
 }

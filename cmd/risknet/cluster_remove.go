@@ -1,12 +1,12 @@
 package main
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -43,7 +43,7 @@ JSON: {"name","size"}.`,
 				return err
 			}
 			out := removedJSON{*name, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s was removed\n", out.Name) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "%s was removed\n", out.Name) })
 		})
 	}
 	return cmd
@@ -60,5 +60,5 @@ func findNodeID(cmd *cobra.Command, c *client.Client, name string) (risk.ID, err
 			return risk.ParseID(n.Id)
 		}
 	}
-	return risk.ID{}, fmt.Errorf("node: the network has no node %q; see cluster status", name)
+	return risk.ID{}, problem.Errorf("node: the network has no node %q; see cluster status", name)
 }

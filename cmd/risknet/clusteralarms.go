@@ -7,12 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/alarmtext"
 )
 
 // printAlarms prints each distinct alarm once, along with the nodes that raised it.
 func printAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
-	if warning := severalLeadersWarning(nodes); warning != "" && !hasTwoNetworksAlarm(nodes) {
-		note(cmd, "warning: %s", warning)
+	if leaders := claimedLeaders(nodes); len(leaders) > 1 && !hasTwoNetworksAlarm(nodes) {
+		note(cmd, "warning: %s", severalLeadersText(leaders))
 	}
 	var alarms []string // in order of first appearance
 	nodesByAlarm := map[string][]string{}
@@ -25,6 +26,6 @@ func printAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
 		}
 	}
 	for _, alarm := range alarms {
-		note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), oneLine(alarm))
+		note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), alarmtext.Of(oneLine(alarm)))
 	}
 }

@@ -68,6 +68,7 @@ func newCodesJSON(codes []risk.CodeName) (list []codeJSON) {
 }
 
 func printCodes(w io.Writer, out codesJSON) {
+	header := table.Row{tr("{codes}code"), tr("{codes}name"), "中文"}
 	var personTypes []codeJSON
 	for _, c := range out.PersonRiskTypes {
 		personTypes = append(personTypes, c.codeJSON)
@@ -75,21 +76,25 @@ func printCodes(w io.Writer, out codesJSON) {
 	for _, section := range []struct {
 		title string
 		codes []codeJSON
-	}{{"Risk types (--code)", out.RiskTypes}, {"Risk types for persons (--code)", personTypes}, {"Handling results (--handling)", out.HandlingResults}} {
+	}{
+		{tr("Risk types (--code)"), out.RiskTypes},
+		{tr("Risk types for persons (--code)"), personTypes},
+		{tr("Handling results (--handling)"), out.HandlingResults},
+	} {
 		var rows []table.Row
 		for _, c := range section.codes {
 			rows = append(rows, table.Row{fmt.Sprintf("%02d", c.Code), c.EN, c.ZH})
 		}
 		fmt.Fprintln(w, section.title)
-		printTable(w, table.Row{"code", "name", "中文"}, rows)
+		printTable(w, header, rows)
 		fmt.Fprintln(w)
 	}
 	var rows []table.Row
 	for _, c := range out.SourceChannels {
 		rows = append(rows, table.Row{c.Code, c.EN, c.ZH})
 	}
-	fmt.Fprintln(w, "Source channels (--channel)")
-	printTable(w, table.Row{"code", "name", "中文"}, rows)
+	printf(w, "Source channels (--channel)\n")
+	printTable(w, header, rows)
 }
 
 // explainCodes prints a legend for the risk codes in a table.
@@ -97,7 +102,21 @@ func explainCodes(w io.Writer, codes ...uint32) {
 	slices.Sort(codes)
 	for _, code := range slices.Compact(codes) {
 		if name, ok := risk.RiskTypeOf(uint16(min(code, math.MaxUint16))); ok {
-			fmt.Fprint(w, inLocale(fmt.Sprintf("code %d: %s (%s)\n", code, name.English, name.Chinese), fmt.Sprintf("类型 %02d：%s\n", code, name.Chinese)))
+			printf(w, "code %d: %s (%s)\n", code, name.English, name.Chinese)
 		}
 	}
+}
+
+// termBeside returns the English name of a state or kind. In a Chinese locale, it appends the Chinese
+// name from a code table, if there is one.
+func termBeside(english, chinese string) string {
+	if chinese == "" {
+		return english
+	}
+	return inLocale(english, english+"（"+chinese+"）")
+}
+
+// termFromTable is like termBeside, and looks up the Chinese name.
+func termFromTable(chineseNames map[string]string, name string) string {
+	return termBeside(name, chineseNames[name])
 }

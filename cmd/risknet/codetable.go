@@ -29,7 +29,7 @@ func readCodeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
 	}
 	table, err := risk.ParseCodeTable(name)
 	if err != nil {
-		return 0, bilingualUsage("--code-table 只能是 merchant（商户）或 person（个人），不能是 %q", "code-table: %q is neither merchant nor person", name)
+		return 0, usagef("code-table: %q is neither merchant nor person", name)
 	}
 	return table, nil
 }
@@ -41,7 +41,8 @@ func newCodeTablePrompt(cmd *cobra.Command) func(*client.AmbiguousTypeError) (ri
 		return nil
 	}
 	return func(ambiguousErr *client.AmbiguousTypeError) (risk.CodeTable, error) {
-		answer, err := askLine(cmd, "%s\nAre these risk types for merchants or for persons? [merchant/person] ", ambiguousErr)
+		question := tr("%s\nAre these risk types for merchants or for persons? [merchant/person] ", ambiguousErr)
+		answer, err := askLine(cmd, "%s", question)
 		if err != nil {
 			return 0, err
 		}
@@ -50,7 +51,7 @@ func newCodeTablePrompt(cmd *cobra.Command) func(*client.AmbiguousTypeError) (ri
 				return table, nil
 			}
 		}
-		return 0, bilingualUsage("未执行任何操作：请用 --code-table merchant（商户）或 --code-table person（个人）说明编号属于哪类风险类型", "code: nothing was done; choose the table of risk types with --code-table merchant or --code-table person")
+		return 0, usagef("code: nothing was done; choose the table of risk types with --code-table merchant or --code-table person")
 	}
 }
 
@@ -121,7 +122,7 @@ func (t *riskTypeReader) read(text string) (uint32, error) {
 	}
 	if !slices.Contains(t.warnedNumbers, ambiguousErr.Code) {
 		t.warnedNumbers = append(t.warnedNumbers, ambiguousErr.Code)
-		warnMerchantTypeAssumed(t.cmd, ambiguousErr.Code, "use --code-table person")
+		warnMerchantTypeAssumed(t.cmd, ambiguousErr.Code, tr("use --code-table person"))
 	}
 	return uint32(report.Item.Code), nil
 }
@@ -152,7 +153,7 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	}
 	prompt := newCodeTablePrompt(cmd)
 	if prompt == nil {
-		warnMerchantTypeAssumed(cmd, ambiguousErr.Code, "use --code-table person")
+		warnMerchantTypeAssumed(cmd, ambiguousErr.Code, tr("use --code-table person"))
 		return nil
 	}
 	if template.CodeTable, err = prompt(ambiguousErr); err != nil {
@@ -167,7 +168,8 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 func warnMerchantTypeAssumed(cmd *cobra.Command, code uint16, hint string) {
 	merchant, _ := risk.RiskTypeOf(code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + code)
-	note(cmd, "code %02d was read as a merchant risk type: %s; if you meant the person risk type (%s), %s", code, merchant.English, person.English, hint)
+	note(cmd, "code %02d was read as a merchant risk type: %s; if you meant the person risk type (%s), %s", code,
+		inLocale(merchant.English, merchant.Chinese), inLocale(person.English, person.Chinese), hint)
 }
 
 // noteAmbiguousTypes warns about each imported number that may have been meant as a person risk
@@ -176,11 +178,11 @@ func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportRes
 	if result.AmbiguousCodes == nil { // no ambiguous code was imported
 		return
 	}
-	hint := "lift these listings and import again with --code-table person"
+	hint := tr("lift these listings and import again with --code-table person")
 	if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun {
-		hint = "import with --code-table person"
+		hint = tr("import with --code-table person")
 	} else if path != "-" && cmd.Flags().Lookup("sync") != nil {
-		hint = "import the file again with --code-table person --sync, which also ends these listings"
+		hint = tr("import the file again with --code-table person --sync, which also ends these listings")
 	}
 	for _, code := range slices.Sorted(maps.Keys(result.AmbiguousCodes.Records)) {
 		warnMerchantTypeAssumed(cmd, code, hint)

@@ -42,6 +42,8 @@ type complaintStepJSON struct {
 	Text         string                `json:"text,omitempty"`
 	Papers       []client.DocumentInfo `json:"papers,omitempty"`
 	DecryptError string                `json:"sealed,omitempty"`
+
+	decryptCause error
 }
 
 func newComplaintJSON(c *apiv1.Complaint, names namesByReporterID) complaintJSON {
@@ -54,9 +56,9 @@ func newComplaintJSON(c *apiv1.Complaint, names namesByReporterID) complaintJSON
 // reason.
 func (j *complaintJSON) stateText() string {
 	if j.State == risk.Confirmed.String() {
-		return j.State + " " + j.Basis
+		return termFromTable(complaintStateTerms, j.State) + " " + termFromTable(complaintBasisTerms, j.Basis)
 	}
-	return j.State
+	return termFromTable(complaintStateTerms, j.State)
 }
 
 // addSteps adds each step with its decrypted text.
@@ -65,7 +67,7 @@ func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
 		step := complaintStepJSON{Act: cmp.Or(c.Steps[i].Act, c.State), At: apiv1.FormatMillis(c.Steps[i].AtMs)}
 		switch {
 		case decrypted.Err != nil:
-			step.DecryptError = decrypted.Err.Error()
+			step.DecryptError, step.decryptCause = decrypted.Err.Error(), decrypted.Err
 		case decrypted.Words != nil:
 			step.Text, step.Papers = decrypted.Words.Text, decrypted.Words.Papers
 		}
@@ -119,20 +121,23 @@ The hub and the auditor see all complaints.`,
 
 func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 	if len(complaints) == 0 {
-		fmt.Fprintln(w, "no matching complaints")
+		printf(w, "no matching complaints\n")
 		return
 	}
 	var rows []table.Row
 	for _, c := range complaints {
 		due := c.Due
 		if c.IsLate {
-			due += " (late)"
+			due = tr("{complaint}%s (late)", due)
 		}
-		rows = append(rows, table.Row{c.ID, c.Listing, c.Ground, c.State, c.WaitsFor, due, cmp.Or(c.Name, c.Reporter)})
+		rows = append(rows, table.Row{
+			c.ID, c.Listing, termFromTable(complaintGroundTerms, c.Ground), termFromTable(complaintStateTerms, c.State),
+			termFromTable(complaintPartyTerms, c.WaitsFor), due, cmp.Or(c.Name, c.Reporter),
+		})
 	}
-	printTable(w, table.Row{"complaint", "listing", "ground", "state", "waits for", "due", "reporter"}, rows)
+	printTable(w, columns("complaint", "listing", "ground", "state", "waits for", "due", "reporter"), rows)
 	if int(total) > len(complaints) {
-		fmt.Fprintf(w, "showing %d of %d; raise --limit to see more\n", len(complaints), total)
+		printf(w, "showing %d of %d; raise --limit to see more\n", len(complaints), total)
 	}
 }
 
@@ -150,7 +155,7 @@ The person or merchant who complained has a receipt number. Any institution can 
 	receipt := cmd.Flags().String("receipt", "", "look up the complaint by its receipt number (32 hex `digits`) instead of its ID")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*receipt == "") {
-			return bilingualUsage("请填写异议编号，或用 --receipt 填写受理编号", "ID: specify either a complaint ID or --receipt")
+			return usagef("ID: specify either a complaint ID or --receipt")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			names, err := reporterNames(cmd, c)
@@ -189,36 +194,68 @@ type receiptJSON struct {
 }
 
 func (j receiptJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "ground:  %s\nstate:   %s\n", j.Ground, j.State)
-	if j.WaitsFor != "" {
-		fmt.Fprintf(w, "next:    %s, by %s%s\n", j.WaitsFor, j.Due, map[bool]string{true: ", late"}[j.IsLate])
-	}
+	printf(w, "ground:  %s\nstate:   %s\n",
+		termFromTable(complaintGroundTerms, j.Ground), termFromTable(complaintStateTerms, j.State))
+	printComplaintDeadline(w, j.WaitsFor, j.Due, j.IsLate)
 }
 
 func (j *complaintJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "complaint %s about listing %s of %s\n", j.ID, j.Listing, cmp.Or(j.Name, j.Reporter))
-	fmt.Fprintf(w, "ground:  %s\nstate:   %s\n", j.Ground, j.stateText())
-	if j.WaitsFor != "" {
-		lateText := ""
-		if j.IsLate {
-			lateText = ", late"
-		}
-		fmt.Fprintf(w, "next:    %s, by %s%s\n", j.WaitsFor, j.Due, lateText)
-	}
+	printf(w, "complaint %s about listing %s of %s\n", j.ID, j.Listing, cmp.Or(j.Name, j.Reporter))
+	printf(w, "ground:  %s\nstate:   %s\n", termFromTable(complaintGroundTerms, j.Ground), j.stateText())
+	printComplaintDeadline(w, j.WaitsFor, j.Due, j.IsLate)
 	if j.Ends != "" {
-		fmt.Fprintf(w, "listing: ends at %s if its reporter does not answer\n", j.Ends)
+		printf(w, "listing: ends at %s if its reporter does not answer\n", j.Ends)
 	}
 	for _, s := range j.Steps {
-		fmt.Fprintf(w, "%s  %s", s.At, s.Act)
+		fmt.Fprintf(w, "%s  %s", s.At, complaintStepText(s.Act))
 		if s.Text != "" {
 			fmt.Fprintf(w, ": %s", strings.ReplaceAll(s.Text, "\n", "\n    ")) // indent, so that no line looks like a new step
 		}
 		if s.DecryptError != "" {
-			fmt.Fprintf(w, " (%s)", s.DecryptError)
+			printf(w, " (%v)", s.decryptCause)
 		}
 		fmt.Fprintln(w)
 		for _, p := range s.Papers {
-			fmt.Fprintf(w, "    paper: %s %s %s\n", p.Name, p.SHA256, p.Holder)
+			printf(w, "    paper: %s %s %s\n", p.Name, p.SHA256, p.Holder)
 		}
+	}
+}
+
+// The Chinese names of the terms of complaints.
+var (
+	complaintGroundTerms = map[string]string{
+		"not_me": "非本人", "identity_stolen": "身份被冒用", "wrong_facts": "事实有误", "cured": "情形已消除",
+		"no_reason_given": "未告知理由",
+	}
+	complaintBasisTerms = map[string]string{
+		"identity_checked": "已核实身份", "facts_checked": "已核实事实", "with_police": "公安机关办理中",
+		"not_cured": "情形未消除",
+	}
+	complaintStateTerms = map[string]string{
+		"open": "待答复", "more_papers": "待补充材料", "confirmed": "已维持原报送", "referred": "已转清算机构",
+		"conceded": "已认可异议", "upheld": "已维持名单记录", "amended": "已减轻措施", "overturned": "已解除名单记录",
+		"cancelled": "已取消", "lapsed": "逾期失效", "void": "已失效",
+	}
+	complaintActTerms = map[string]string{
+		"open": "提出申诉", "concede": "认可异议", "confirm": "维持原报送", "ask_papers": "要求补充材料",
+		"send_papers": "材料已补充", "cancel": "取消申诉", "uphold": "维持名单记录", "amend": "减轻措施",
+		"overturn": "解除名单记录", "share": "开放内容查看",
+	}
+	complaintPartyTerms = map[string]string{"reporter": "报送机构", "filer": "申诉提交机构", "hub": "清算机构"}
+)
+
+// complaintStepText names a step by its act, or by the state that it led to.
+func complaintStepText(name string) string {
+	return termBeside(name, cmp.Or(complaintActTerms[name], complaintStateTerms[name]))
+}
+
+// printComplaintDeadline prints who must act next, if anybody must.
+func printComplaintDeadline(w io.Writer, waitsFor, due string, isLate bool) {
+	switch party := termFromTable(complaintPartyTerms, waitsFor); {
+	case waitsFor == "":
+	case isLate:
+		printf(w, "next:    %s, by %s, late\n", party, due)
+	default:
+		printf(w, "next:    %s, by %s\n", party, due)
 	}
 }

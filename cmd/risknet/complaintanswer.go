@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -60,7 +63,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 		for _, id := range ids {
 			complaint, err := c.Complaint(cmd.Context(), id.String(), 0)
 			if err != nil {
-				return fmt.Errorf("complaint %s: %w", id, err)
+				return problem.Errorf("complaint %s: %w", id, err)
 			}
 			if file, _ := cmd.Flags().GetString("draft"); isNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
 				return usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
@@ -82,18 +85,18 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 func (j answeredComplaintsJSON) print(w io.Writer) {
 	for _, answer := range j.Complaints {
 		if answer.Refusal != "" {
-			fmt.Fprintf(w, "%s: refused: %s\n", answer.ID, explainAnswerRefusal(answer.Refusal))
+			printf(w, "%s: refused: %s\n", answer.ID, explainAnswerRefusal(answer.Refusal))
 			continue
 		}
-		fmt.Fprintf(w, "%s: %s\n", answer.ID, answer.State)
+		fmt.Fprintf(w, "%s: %s\n", answer.ID, termBeside(answer.State, cmp.Or(complaintStateTerms[answer.State], complaintActTerms[answer.State])))
 		answer.Holds.print(w, answer.ID)
 	}
 }
 
 // explainAnswerRefusal explains why the network refused an answer to a complaint.
-func explainAnswerRefusal(name string) string {
+func explainAnswerRefusal(name string) i18n.Text {
 	if err := client.ExplainActRefusal(name); err != nil {
-		return err.Error()
+		return i18n.Textf("%v", err)
 	}
 	return explainComplaintRefusal(name)
 }
@@ -140,12 +143,12 @@ answer, so that no other institution learns that the answer came from you.`,
 	cmd.MarkFlagsOneRequired(append(flagNames, "confirm")...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (o.receipt == "") {
-			return bilingualUsage("请填写异议编号，或用 --receipt 填写一个受理编号", "ID: specify either complaint IDs or a single --receipt")
+			return usagef("ID: specify either complaint IDs or a single --receipt")
 		}
 		if *basis != "" {
 			parsed, err := risk.ParseBasis(*basis)
 			if err != nil {
-				return bilingualUsage("--confirm 有误：%v", "confirm: %v", err)
+				return usagef("confirm: %v", err)
 			}
 			o.answer.Act, o.answer.Basis = risk.ConfirmListing, parsed
 		}
@@ -196,7 +199,7 @@ save the decision in a file. The auditor signs the file with "risknet sign FILE"
 		if *strictestAdvice != "" {
 			var err error
 			if o.answer.AtMost, err = risk.ParseAdvice(*strictestAdvice); err != nil || o.answer.AtMost == risk.Deny {
-				return bilingualUsage("--at-most 只能是 allow、observe、step_up、limit、delay_settlement 或 hold_funds", "at-most: must be allow, observe, step_up, limit, delay_settlement or hold_funds")
+				return usagef("at-most: must be allow, observe, step_up, limit, delay_settlement or hold_funds")
 			}
 		}
 		return o.run(cmd, args)

@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -51,7 +52,9 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(cmd, o.yes, "This permanently erases the contents of %s on every node, even if a complaint is still unanswered. Continue?", countText(len(records.Listings), "listing")+" and "+countText(len(records.Complaints), "complaint")); err != nil {
+	if err := confirm(cmd, o.yes,
+		"This permanently erases the contents of %s and %s on every node, even if a complaint is still unanswered. Continue?",
+		i18n.Count(len(records.Listings), "listing"), i18n.Count(len(records.Complaints), "complaint")); err != nil {
 		return err
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -67,15 +70,15 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 		}
 		erasedCount := len(out.Listings) + len(out.Complaints)
 		if err := emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, "erased: %d of %d (ledger size %d)\n", erasedCount, erasedCount+len(out.Refused), out.Size)
+			printf(w, "erased: %d of %d (ledger size %d)\n", erasedCount, erasedCount+len(out.Refused), out.Size)
 			for _, text := range out.Refused {
-				fmt.Fprintf(w, "refused: %s\n", text)
+				printf(w, "refused: %s\n", text)
 			}
 		}); err != nil {
 			return err
 		}
 		if len(out.Refused) > 0 {
-			return fmt.Errorf("%s not erased: only listings that have ended can be erased", countText(len(out.Refused), "record"))
+			return problem.Errorf("%s not erased: only listings that have ended can be erased", i18n.Count(len(out.Refused), "record"))
 		}
 		return nil
 	})
@@ -142,8 +145,7 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 		}
 		out.Size = receipt.Leaf + 1
 		if len(receipt.Outcomes) != len(batchIDs) {
-			return nil, bilingual.Errorf("命令已写入账本（第 %d 条），但节点为 %[3]d 条记录返回了 %[2]d 个结果：请升级节点后重新执行",
-				"receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d records; upgrade the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
+			return nil, problem.Errorf("receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d records; upgrade the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
 		}
 		for i, outcome := range receipt.Outcomes {
 			switch {

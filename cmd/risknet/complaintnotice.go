@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 func newComplaintNoticeCommand() *cobra.Command {
@@ -28,9 +29,9 @@ command does not print one.`,
 	contact := cmd.Flags().String("contact", "", "address or phone number that the person can use to object")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {
-			return bilingualUsage("--lang 只能是 zh 或 en", "lang: must be zh or en")
+			return usagef("lang: must be zh or en")
 		}
-		chinese := *language == "zh" || *language == "" && inLocale("", "zh") != ""
+		chinese := *language == "zh" || *language == "" && isChineseLocale()
 		return withNode(cmd, func(c *client.Client) error {
 			d, err := c.Decision(cmd.Context(), args[0])
 			if err != nil {
@@ -38,7 +39,7 @@ command does not print one.`,
 			}
 			for i, text := range *receipts {
 				if _, err := client.ParseReceipt(text); err != nil {
-					return usageError{err}
+					return problem.Usage.Wrap(err)
 				}
 				(*receipts)[i] = strings.TrimSpace(text)
 			}

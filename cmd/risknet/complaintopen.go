@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -79,7 +81,7 @@ Values for --ground:
 	cmd.MarkFlagsMutuallyExclusive("own", "request")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.decision != "" && len(args) > 0 {
-			return bilingualUsage("--decision 与名单记录编号只能二选一，请去掉其中一项", "decision: cannot be combined with listing ids; use either --decision or listing ids")
+			return usagef("decision: cannot be combined with listing ids; use either --decision or listing ids")
 		}
 		o.listings = append(o.listings, args...)
 		return o.run(cmd)
@@ -90,7 +92,7 @@ Values for --ground:
 func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 	ground, err := risk.ParseGround(o.ground)
 	if err != nil {
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		ids, err := o.listingIDs(cmd, c)
@@ -99,7 +101,7 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 		}
 		if o.request != "" {
 			if len(ids) > maxComplaintsPerBatch {
-				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file can contain at most %d complaints; specify fewer listings, or omit --request", maxComplaintsPerBatch)
+				return usagef("request: a file can contain at most %d complaints; specify fewer listings, or omit --request", maxComplaintsPerBatch)
 			}
 			complaints, err := o.newComplaints(cmd, c, ground, ids)
 			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
@@ -146,7 +148,7 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 	printErr := emit(cmd, result, func(w io.Writer) {
 		result.print(w)
 		if result.Passed != "" {
-			fmt.Fprintf(w, "hub node %s received the complaints; the hub will open them\n", result.Passed)
+			printf(w, "hub node %s received the complaints; the hub will open them\n", result.Passed)
 		}
 	})
 	if err := errors.Join(sendErr, printErr); err != nil {
@@ -229,7 +231,7 @@ func hashDocuments(cmd *cobra.Command, c *client.Client, files []string) (papers
 // warnAuditorsCanRead warns the user that auditors can read the text.
 func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
 	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
-		note(cmd, inLocale("the auditor (%s) can also read the text", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
+		note(cmd, "the auditor (%s) can also read the text", strings.Join(sealer.Auditors, ", "))
 	}
 }
 
@@ -239,13 +241,13 @@ func warnAboutMissingKeys(cmd *cobra.Command, sealer *client.Sealer, keyless []s
 	for _, institution := range keyless {
 		switch {
 		case institution == sealer.Own:
-			note(cmd, "%s", inLocale("you have no sealing key, so you will not be able to read this text later; see risknet key seal", "本机构尚无加密密钥，此后无法查看该内容；见 risknet key seal"))
+			note(cmd, "you have no sealing key, so you will not be able to read this text later; see risknet key seal")
 		case institution == sealer.Hub:
-			note(cmd, "%s", inLocale("the hub has no sealing key, so it cannot read the text", "清算机构尚无加密密钥，无法查看该内容"))
+			note(cmd, "the hub has no sealing key, so it cannot read the text")
 		case sealer.HasKey(sealer.Hub):
-			note(cmd, inLocale("institution %s has no sealing key, so it has to ask the hub for the text", "机构 %s 尚无加密密钥，须向清算机构索取该内容"), institution)
+			note(cmd, "institution %s has no sealing key, so it has to ask the hub for the text", institution)
 		default:
-			note(cmd, inLocale("institution %s has no sealing key, so it cannot read the text", "机构 %s 尚无加密密钥，无法查看该内容"), institution)
+			note(cmd, "institution %s has no sealing key, so it cannot read the text", institution)
 		}
 	}
 }
@@ -259,7 +261,7 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 	}
 	f, err := os.OpenFile(o.request, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("request: %w; choose another file name", err)
+		return problem.Errorf("request: %w; choose another file name", err)
 	}
 	_, err = f.Write(append(text, '\n'))
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -268,7 +270,7 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 	out.Request = o.request
 	return emit(cmd, out, func(w io.Writer) {
 		out.print(w)
-		fmt.Fprintf(w, "give %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
+		printf(w, "give %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
 	})
 }
 
@@ -287,42 +289,42 @@ func (j *openedComplaintsJSON) refusalError() error {
 	case 0:
 		return nil
 	case len(j.Complaints):
-		return fmt.Errorf("no complaint was opened: listing %s: %s", firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+		return problem.Errorf("no complaint was opened: listing %s: %s", firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 	}
-	return fmt.Errorf("failed to open %s of %s; first failure: listing %s: %s", formatCount(refusedCount), countText(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+	return problem.Errorf("failed to open %s of %s; first failure: listing %s: %s", formatCount(refusedCount), i18n.Count(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 }
 
 func (j openedComplaintsJSON) print(w io.Writer) {
 	for _, complaint := range j.Complaints {
 		if complaint.Refusal != "" {
-			fmt.Fprintf(w, "listing %s: not opened: %s\n", complaint.Listing, explainComplaintRefusal(complaint.Refusal))
+			printf(w, "listing %s: not opened: %s\n", complaint.Listing, explainComplaintRefusal(complaint.Refusal))
 			continue
 		}
-		fmt.Fprintf(w, "listing %s: complaint %s\n", complaint.Listing, complaint.ID)
+		printf(w, "listing %s: complaint %s\n", complaint.Listing, complaint.ID)
 		if complaint.Receipt != "" {
-			fmt.Fprintf(w, "  receipt for the subject: %s\n", client.ReceiptText(complaint.Receipt))
+			printf(w, "  receipt for the subject: %s\n", client.ReceiptText(complaint.Receipt))
 		}
 	}
 }
 
 // explainComplaintRefusal explains why the network refused a complaint.
-func explainComplaintRefusal(name string) string {
+func explainComplaintRefusal(name string) i18n.Text {
 	switch name {
 	case risk.AlreadyExists.String():
-		return "a complaint about this listing is already open; see risknet complaint list --listing"
+		return i18n.Textf("a complaint about this listing is already open; see risknet complaint list --listing")
 	case risk.TooMany.String():
-		return "either too many of your complaints are open, or the last complaint about this listing ended less than 90 days ago and nothing new was reported"
+		return i18n.Textf("either too many of your complaints are open, or the last complaint about this listing ended less than 90 days ago and nothing new was reported")
 	case risk.Ended.String():
-		return "it has already ended"
+		return i18n.Textf("it has already ended")
 	case risk.NotPermitted.String():
-		return "the listing is either your own (lift it instead) or an authority's (only the authority can change it)"
+		return i18n.Textf("the listing is either your own (lift it instead) or an authority's (only the authority can change it)")
 	case risk.NotFound.String():
-		return "not found in the network"
+		return i18n.Textf("not found in the network")
 	case risk.BadField.String():
-		return "the complaint's state does not allow this action; see risknet complaint show"
+		return i18n.Textf("the complaint's state does not allow this action; see risknet complaint show")
 	case risk.NeedsCosigner.String():
-		return "the complaint is about one of the hub's own listings, so an auditor must also sign"
+		return i18n.Textf("the complaint is about one of the hub's own listings, so an auditor must also sign")
 	default:
-		return name
+		return i18n.Pair(name, client.RefusalInChinese(name))
 	}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"slices"
 
@@ -16,7 +15,7 @@ func parseComplaintIDs(args []string) (ids []risk.ID, err error) {
 	for _, arg := range args {
 		id, err := risk.ParseID(arg)
 		if err != nil {
-			return nil, bilingualUsage("异议编号不正确，请从 risknet complaint list 复制", "ID: %v; see complaint list", err)
+			return nil, usagef("ID: %v; see complaint list", err)
 		}
 		if !slices.Contains(ids, id) {
 			ids = append(ids, id)
@@ -34,7 +33,7 @@ type answerSentToHubJSON struct {
 // complaint for this institution, so the network accepts them only from the hub.
 func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
-		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
+		return usagef("receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
 	}
 	complaint, err := c.ComplaintByReceipt(cmd.Context(), o.receipt)
 	if err != nil {
@@ -45,7 +44,7 @@ func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client,
 		return err
 	}
 	return emit(cmd, answerSentToHubJSON{complaint.Id, node}, func(w io.Writer) {
-		fmt.Fprintf(w, "hub node %s received the answer; the hub will forward it\n", node)
+		printf(w, "hub node %s received the answer; the hub will forward it\n", node)
 	})
 }
 

@@ -1,13 +1,12 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -36,7 +35,7 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 	institutions := cmd.Flags().StringSlice("with", nil, "name or reporting id of an `institution` that may read the notes (hub only)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(*institutions) > 0 && len(args) == 0 {
-			return bilingualUsage("请填写异议编号，以指定共享哪些说明", "ID: --with requires the ids of the complaints to share")
+			return usagef("ID: --with requires the ids of the complaints to share")
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sharer, err := newTextSharer(cmd, c, *institutions)
@@ -47,11 +46,14 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 			if err != nil {
 				return err
 			}
-			if sharer.undecryptableCount > 0 {
-				note(cmd, "%s texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
+			switch count := i18n.Count(sharer.undecryptableCount, "open complaint"); {
+			case sharer.undecryptableCount == 1:
+				note(cmd, "%s has texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", count)
+			case sharer.undecryptableCount > 1:
+				note(cmd, "%s have texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", count)
 			}
 			if len(shares) == 0 && sharer.undecryptableCount > 0 {
-				return errors.New("nothing was shared")
+				return problem.Errorf("nothing was shared")
 			}
 			return sendComplaintSteps(cmd, c, signer, shares)
 		})
@@ -77,12 +79,12 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 			return nil, err
 		}
 		if !sharer.HasKey(reporter) {
-			return nil, fmt.Errorf("with: %s has no sealing key; ask that institution to create one with risknet key seal", name)
+			return nil, problem.Errorf("with: %s has no sealing key; ask that institution to create one with risknet key seal", name)
 		}
 		sharer.readers = append(sharer.readers, reporter)
 	}
 	if !sharer.HasKey(sharer.Own) {
-		return nil, errors.New("profile: your institution has no sealing key; create one with risknet key seal")
+		return nil, problem.Errorf("profile: your institution has no sealing key; create one with risknet key seal")
 	}
 	return sharer, nil
 }
@@ -104,7 +106,7 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, signer *client.Author, ar
 	for _, id := range ids {
 		complaint, err := s.client.Complaint(cmd.Context(), id.String(), 0)
 		if err != nil {
-			return nil, fmt.Errorf("complaint %s: %w", id, err)
+			return nil, problem.Errorf("complaint %s: %w", id, err)
 		}
 		if selectAll {
 			lacksKey, isUndecryptable, err := s.client.Profile().KeyCoverage(complaint, s.Key(s.Own))
@@ -121,7 +123,7 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, signer *client.Author, ar
 		share := newComplaintStep(complaint, risk.ShareKeys, id, signer, s.Hub)
 		if share.wrongParty == nil {
 			if share.act, err = s.PrepareShare(s.client.Profile(), complaint, s.readers...); err != nil {
-				return nil, fmt.Errorf("complaint %s: %w", id, err)
+				return nil, problem.Errorf("complaint %s: %w", id, err)
 			}
 		}
 		shares = append(shares, share)

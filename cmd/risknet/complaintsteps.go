@@ -1,14 +1,13 @@
 package main
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -63,7 +62,7 @@ func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Send
 	}
 	if err := emit(cmd, out, func(w io.Writer) {
 		if out.print(w); len(steps) == 0 {
-			fmt.Fprintln(w, "your newest key can already decrypt the texts of all open complaints")
+			printf(w, "your newest key can already decrypt the texts of all open complaints\n")
 		}
 	}); err != nil {
 		return err
@@ -76,11 +75,11 @@ func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Send
 func refusedStepsError(steps []complaintStep, refusedCount int) error {
 	for _, step := range steps {
 		if step.wrongParty != nil {
-			return bilingual.Errorf("%[2]d 件中有 %[1]d 件被拒绝；对申诉 %[3]s 的操作未发送：%[4]v", "%d of %d were refused; the step for complaint %s was not sent: %w", refusedCount, len(steps), step.complaint, step.wrongParty)
+			return problem.Errorf("%d of %d were refused; the step for complaint %s was not sent: %w", refusedCount, len(steps), step.complaint, step.wrongParty)
 		}
 	}
 	if refusedCount > 0 {
-		return fmt.Errorf("%d of %d were refused", refusedCount, len(steps))
+		return problem.Errorf("%d of %d were refused", refusedCount, len(steps))
 	}
 	return nil
 }

@@ -1,13 +1,14 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 func newComplaintTakeCommand() *cobra.Command {
@@ -40,7 +41,7 @@ The ledger records the complaints in the hub's name, so it does not reveal which
 func readComplaintRequest(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err == nil && info.Size() > client.MaxComplaintRequestBytes {
-		err = errors.New("the file is too large to be a complaint request")
+		err = problem.Errorf("the file is too large to be a complaint request")
 	}
 	var text []byte
 	if err == nil {
@@ -61,7 +62,7 @@ func submitForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *cli
 		if err := out.submitRequestContents(cmd, signer, request.Text); err != nil {
 			return err
 		}
-		note(cmd, "passed on by %s: %s", oneLine(request.Institution), countText(len(out.Complaints)-countBefore, "complaint"))
+		note(cmd, "passed on by %s: %s", oneLine(request.Institution), i18n.Count(len(out.Complaints)-countBefore, "complaint"))
 		return nil
 	})
 	if err == nil && waitingCount == 0 {

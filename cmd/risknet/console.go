@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 type consoleJSON struct {
@@ -43,7 +43,7 @@ JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each pag
 		if len(args) > 0 {
 			var err error
 			if page, err = console.ParsePage(args[0]); err != nil {
-				return usageError{err}
+				return problem.Usage.Wrap(err)
 			}
 		}
 		return withNode(cmd, func(c *client.Client) error {
@@ -55,7 +55,7 @@ JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each pag
 			defer listener.Close()
 			link := server.Link(page)
 			if err := emit(cmd, consoleJSON{link, server.Pages()}, func(w io.Writer) {
-				fmt.Fprintf(w, inLocale("The console is open until you press Ctrl-C. This link works once:\n%s\n", "控制台已启动，按 Ctrl-C 结束。以下链接只能使用一次：\n%s\n"), link)
+				printf(w, "The console is open until you press Ctrl-C. This link works once:\n%s\n", link)
 			}); err != nil {
 				return err
 			}
@@ -74,7 +74,7 @@ JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each pag
 func newConsole(ctx context.Context, c *client.Client, profile string) (*console.Console, net.Listener, error) {
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, nil, fmt.Errorf("console: failed to listen on 127.0.0.1: %w", err)
+		return nil, nil, problem.Errorf("console: failed to listen on 127.0.0.1: %w", err)
 	}
 	server := console.New(c, listener.Addr().String(), filepath.Dir(profile))
 	server.SetProfilePath(profile)

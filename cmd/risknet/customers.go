@@ -2,13 +2,13 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -39,7 +39,7 @@ func (f *customerFileFlags) kindOrDefault() (risk.Kind, error) {
 type customerList struct {
 	identifiers client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
 	tokens      []risk.TokenLookup        // set only if keepIdentifiers is false
-	lineErrors  []string                  // errors for the first few unreadable lines
+	lineErrors  []i18n.Text               // errors for the first few unreadable lines
 	errorCount  int                       // number of unreadable lines
 
 	creditCodes *client.CreditCodes // merchants' credit codes; set only if keepIdentifiers is false
@@ -66,7 +66,7 @@ func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path stri
 	customers := &customerList{}
 	reject := func(line int, err error) {
 		if customers.errorCount++; customers.errorCount <= maxShownLines {
-			customers.lineErrors = append(customers.lineErrors, fmt.Sprintf("line %d: %v", line, err))
+			customers.lineErrors = append(customers.lineErrors, i18n.Textf("line %d: %v", line, err))
 		}
 	}
 	if keepIdentifiers {
@@ -76,7 +76,7 @@ func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path stri
 	}
 	noteSkippedRows(cmd, rows)
 	if err == nil && len(customers.tokens)+len(customers.identifiers) == 0 {
-		err = fmt.Errorf("file: %s has no readable lines: %s", path, customers.errorSummary())
+		err = problem.Errorf("file: %s has no readable lines: %s", path, customers.errorSummary())
 	}
 	return customers, err
 }
@@ -84,10 +84,15 @@ func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path stri
 // maxShownLines limits how many unreadable lines a message shows.
 const maxShownLines = 3
 
-func (customers *customerList) errorSummary() string {
-	text := strings.Join(customers.lineErrors, "; ")
+func (customers *customerList) errorSummary() (text i18n.Text) {
+	for i, lineError := range customers.lineErrors {
+		if i > 0 {
+			lineError = i18n.Textf("{unreadable lines}%s; %s", text, lineError)
+		}
+		text = lineError
+	}
 	if omitted := customers.errorCount - maxShownLines; omitted > 0 {
-		text += fmt.Sprintf("; and %d more", omitted)
+		return i18n.Textf("{unreadable lines}%s; and %d more", text, omitted)
 	}
 	return text
 }
@@ -95,7 +100,7 @@ func (customers *customerList) errorSummary() string {
 // noteSkippedLines prints how many lines were skipped, with the first few errors.
 func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string) {
 	if customers.errorCount > 0 {
-		note(cmd, "skipped %s in %s: %s", countText(customers.errorCount, "line"), path, customers.errorSummary())
+		note(cmd, "skipped %s in %s: %s", i18n.Count(customers.errorCount, "line"), path, customers.errorSummary())
 	}
 }
 
@@ -104,7 +109,7 @@ func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string)
 // institution still has to confirm or reject each match.
 func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
 	if codes := customers.creditCodes; codes != nil && codes.Unreadable > 0 {
-		note(cmd, "warning: failed to read %s, so the affected merchants are not compared with reported cases: %v", countText(codes.Unreadable, "credit code"), codes.FirstError)
+		note(cmd, "warning: failed to read %s, so the affected merchants are not compared with reported cases: %v", i18n.Count(codes.Unreadable, "credit code"), codes.FirstError)
 	}
 	matches, merchantNumbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
 	if client.IsLinksServiceUnavailable(err) { // the node is too old to find such matches

@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -117,13 +119,13 @@ func localTime(millis int64) string {
 // printDecision prints a stored payment check: the request, the answer and its reasons.
 func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
-	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("(no transaction id)", "无交易号")))
-	fmt.Fprintf(w, inLocale("decision %s from node %s, requested by %s\n", "决策 %s，应答节点 %s，查询程序 %s\n"), out.ID, out.Node, out.Program)
-	fmt.Fprintf(w, "%s: %s\n", inLocale("asked", "查询内容"), strings.Join(queryText(d), ", "))
+	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), tr("(no transaction id)")))
+	printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
+	fmt.Fprintf(w, "%s: %s\n", tr("asked"), strings.Join(queryText(d), ", "))
 	printCheckAnswer(w, out.Answer)
 	printRules(w, out.Answer, conditions)
 	if len(out.Facts) > 0 {
-		fmt.Fprintln(w, inLocale("facts used by the rules, in addition to the payment's fields:", "规则读取的事实（交易信息除外）："))
+		fmt.Fprintln(w, tr("facts used by the rules, in addition to the payment's fields:"))
 	}
 	for i, f := range out.Facts {
 		text, subjects := factsText(f.Facts), f.About // one line for all subjects with the same facts
@@ -137,7 +139,7 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 		}
 	}
 	for _, o := range d.Outcomes {
-		fmt.Fprintf(w, "%s: %s  %s  %s\n", inLocale("outcome", "交易结果"), o.Result, localTime(o.AtMs), oneLine(o.Note))
+		fmt.Fprintf(w, "%s: %s  %s  %s\n", tr("outcome"), termFromTable(paymentOutcomeTerms, o.Result), localTime(o.AtMs), oneLine(o.Note))
 	}
 }
 
@@ -147,10 +149,16 @@ func queryText(d *apiv1.Decision) (parts []string) {
 	if p.GetAmount() != 0 {
 		parts = append(parts, client.AmountText(p.Amount, p.Currency))
 	}
-	for _, field := range []struct{ english, chinese, value string }{{"mcc", "商户类别码", p.GetMcc()}, {"channel", "渠道", p.GetChannel()}, {"scene", "场景", p.GetScene()},
-		{"country", "受理国家或地区", p.GetCountry()}, {"payer country", "付款账户所在国家或地区", p.GetPayerCountry()}, {"phase", "阶段", p.GetPhase()}} {
+	for _, field := range []struct{ label, value string }{
+		{tr("{payment}mcc"), p.GetMcc()},
+		{tr("{payment}channel"), p.GetChannel()},
+		{tr("{payment}scene"), p.GetScene()},
+		{tr("{payment}country"), p.GetCountry()},
+		{tr("{payment}payer country"), p.GetPayerCountry()},
+		{tr("{payment}phase"), p.GetPhase()},
+	} {
 		if field.value != "" {
-			parts = append(parts, inLocale(field.english, field.chinese)+" "+oneLine(field.value))
+			parts = append(parts, field.label+" "+oneLine(field.value))
 		}
 	}
 	for _, s := range d.Subjects {
@@ -166,7 +174,7 @@ func queryText(d *apiv1.Decision) (parts []string) {
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
 		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) {
-			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
+			printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}
 }
@@ -217,10 +225,10 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*transaction == "") {
-			return bilingualUsage("请填写查询编号，或用 --transaction 填写交易号", "id: specify either a decision_id or --transaction")
+			return usagef("id: specify either a decision_id or --transaction")
 		}
 		if len(args) == 1 && len(args[0]) != decisionIDDigits {
-			return bilingualUsage("%q 不是查询编号（应为 %d 位十六进制数）；如为交易号，请写成 --transaction %s", "id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
+			return usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			var d *apiv1.Decision
@@ -241,7 +249,7 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
 				out.SimilarRefusals.print(w)
 				if len(olderDecisions) > 0 {
-					fmt.Fprintln(w, inLocale("other checks of the same payment:", "同一交易的其他查询："))
+					fmt.Fprintln(w, tr("other checks of the same payment:"))
 					printDecisions(w, olderDecisions)
 				}
 			})
@@ -263,7 +271,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	}
 	noteMissingDecisions(cmd, lastPage, len(decisions) == 0)
 	if len(decisions) == 0 {
-		return nil, nil, fmt.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
+		return nil, nil, problem.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
 	}
 	return decisions[0], decisions[1:], nil
 }
@@ -271,30 +279,30 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 // noteMissingDecisions explains why a list of decisions may be incomplete.
 func noteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
-		note(cmd, inLocale("%s cannot be reached, so its answers are not included", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
+		note(cmd, "%s cannot be reached, so its answers are not included", strings.Join(page.Unreachable, ", "))
 	}
 	if page.LeftOut > 0 {
-		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
-			"所查询的整个时段内有 "+formatCount(page.LeftOut)+" 条应答未保存：节点当时来不及写入，或磁盘空间不足；结果可能不完整"))
+		note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
+			i18n.Count(int(page.LeftOut), "answer"))
 	}
-	if retentionText := inLocale(page.KeptSince(localTime), keptSinceInChinese(page)); showRetention && retentionText != "" {
+	if retentionText := decisionRetentionText(page); showRetention && retentionText != "" {
 		note(cmd, "%s", retentionText)
 	}
 }
 
-// keptSinceInChinese is the Chinese version of page.KeptSince. Stored "allow" answers go back to
+// decisionRetentionText is page.KeptSince in the user's language. Stored "allow" answers go back to
 // AllowedFromMs, and stricter answers to AdvisedFromMs.
-func keptSinceInChinese(page *apiv1.ListDecisionsResponse) string {
+func decisionRetentionText(page *apiv1.ListDecisionsResponse) string {
 	allowedFrom, advisedFrom := localTime(page.AllowedFromMs), localTime(page.AdvisedFromMs)
 	switch {
 	case page.AllowedFromMs > 0 && page.AdvisedFromMs > 0:
-		return "建议放行的应答自 " + allowedFrom + " 起保存，其余应答自 " + advisedFrom + " 起保存"
+		return tr("stored allow answers go back to %s, and all other answers to %s", allowedFrom, advisedFrom)
 	case page.AllowedFromMs > 0:
-		return "建议放行的应答自 " + allowedFrom + " 起保存，其余应答全部保留"
+		return tr("stored allow answers go back to %s; no other answers have been removed", allowedFrom)
 	case page.AdvisedFromMs > 0:
-		return "建议严于放行的应答自 " + advisedFrom + " 起保存"
+		return tr("stored answers other than allow go back to %s", advisedFrom)
 	case page.KeptFromMs > 0:
-		return "应答自 " + localTime(page.KeptFromMs) + " 起保存"
+		return tr("stored answers go back to %s", localTime(page.KeptFromMs))
 	}
 	return ""
 }
@@ -307,13 +315,19 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		for _, r := range d.Answer.GetReasons() {
 			reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 		}
-		outcome := strings.TrimSpace(d.Authorization().GetResult() + " " + d.LastFinding().GetResult())
+		authorization := termFromTable(paymentOutcomeTerms, d.Authorization().GetResult())
+		finding := termFromTable(paymentOutcomeTerms, d.LastFinding().GetResult())
+		outcome := strings.TrimSpace(authorization + " " + finding)
 		amount := ""
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
 		}
-		rows = append(rows, table.Row{localTime(d.AtMs), colourize(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
+		rows = append(rows, table.Row{localTime(d.AtMs), adviceText(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
 	}
-	printTable(w, headerInLocale(table.Row{"time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"},
-		table.Row{"时间", "建议", "交易号", "金额", "阶段", "理由", "交易结果", "编号"}), rows)
+	printTable(w, columns("time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"), rows)
+}
+
+var paymentOutcomeTerms = map[string]string{
+	"approved": "批准", "declined": "未通过", "charged_back": "拒付", "confirmed_fraud": "确认欺诈",
+	"confirmed_good": "确认正常",
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -70,9 +70,8 @@ func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
 			rows = append(rows, table.Row{localTime(counts.Hours[i].AtMs), formatCount(h.Payments), formatCount(h.Allow), formatCount(h.Observe), formatCount(h.StepUp), formatCount(h.Limit), formatCount(h.DelaySettlement), formatCount(h.HoldFunds), formatCount(h.Deny)})
 		}
 		if len(rows) > 0 {
-			printColumns(w, 1, headerInLocale(table.Row{"hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"},
-				table.Row{"时间", "交易", "放行", "观察", "核身", "限额", "延迟结算", "冻结", "拒绝"}), rows)
+			printColumns(w, 1, columns("hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
 		}
-		fmt.Fprintln(w, inLocale(countText(int(total), "payment"), formatCount(total)+" 笔交易"))
+		printf(w, "%s\n", i18n.Count(int(total), "payment"))
 	})
 }

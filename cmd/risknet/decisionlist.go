@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 
@@ -10,6 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -41,7 +42,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 
 func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
 	if o.since != "" && o.from != "" {
-		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: --since and --from mean the same; use only one of them")
+		return nil, usagef("since: --since and --from mean the same; use only one of them")
 	}
 	var err error
 	if o.request.FromMs, o.request.ToMs, err = parsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {
@@ -50,7 +51,7 @@ func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*ap
 	if o.subject != "" {
 		field, value, ok := strings.Cut(o.subject, "=")
 		if !ok || value == "" {
-			return nil, bilingualUsage("主体写法有误，请按 类型=标识 填写，如 payee.merchant=0102/M-100", "subject: expected KIND=VALUE, such as payee.merchant=0102/M-100")
+			return nil, usagef("subject: expected KIND=VALUE, such as payee.merchant=0102/M-100")
 		}
 		if o.request.Subject, err = c.DecisionSubject(cmd.Context(), field, value); err != nil {
 			return nil, err
@@ -90,7 +91,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 	limit := cmd.Flags().Uint32("limit", 50, "maximum number of answers per page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > maxPageSize {
-			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be between 1 and %s; use --after to get more results", formatCount(maxPageSize))
+			return usagef("limit: must be between 1 and %s; use --after to get more results", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			req, err := o.buildRequest(cmd, c)
@@ -105,7 +106,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 				return nil
 			})
 			if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.IsInvalidRequest() {
-				return usageError{callErr}
+				return problem.Usage.Wrap(callErr)
 			}
 			if err != nil && len(decisions) == 0 {
 				return err
@@ -131,9 +132,9 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		if len(decisions) > 0 {
 			printDecisions(w, decisions)
 		}
-		fmt.Fprintln(w, inLocale(countText(len(decisions), "answer"), formatCount(len(decisions))+" 条决策"))
+		printf(w, "%s\n", i18n.Count(len(decisions), "answer"))
 		if next != "" {
-			fmt.Fprintln(w, inLocale("for the next page, add: ", "查看下一页请加：")+"--after "+next)
+			printf(w, "for the next page, add: --after %s\n", next)
 		}
 	})
 }

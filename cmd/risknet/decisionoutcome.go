@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -13,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -26,6 +27,8 @@ type outcomesJSON struct {
 	Read       int               `json:"read"`
 	Recorded   int               `json:"noted"`
 	LineErrors []failedCheckJSON `json:"faults"`
+
+	causesByLine map[int]error // the errors of the lines that were not sent
 }
 
 func newDecisionOutcomeCommand() *cobra.Command {
@@ -66,7 +69,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			if err := client.SetOutcome(&o.outcome, "result", args[0]); err != nil {
-				return usageError{err}
+				return problem.Usage.Wrap(err)
 			}
 		}
 		var err error
@@ -90,7 +93,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []failedCheckJSON{}}
 			return emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
-				fmt.Fprintln(w, o.outcome.Result+inLocale(" recorded for "+countText(int(answers), "answer"), "：已登记，涉及 "+formatCount(uint64(answers))+" 条应答"))
+				printf(w, "%s recorded for %s\n", termFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
 			})
 		})
 	}
@@ -101,15 +104,15 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 // that share a transaction id.
 func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) error {
 	if err := client.SetOutcome(&o.outcome, "transaction_date", resolvePastTime(paidAt, wallclock.Now())); err != nil {
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	}
 	for _, text := range subjects {
 		field, value, hasValue := strings.Cut(text, "=")
 		if _, kind, hasRole := strings.Cut(field, "."); !hasValue || value == "" || !isKind(field) && (!hasRole || !isKind(kind)) {
-			return bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payee.merchant=0102/M-100", "subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
+			return usagef("subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
 		}
 		if err := client.SetOutcome(&o.outcome, field, value); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		// Unread holds the parse error if the value is not a valid identifier.
 		if subject := o.outcome.Subjects[len(o.outcome.Subjects)-1]; subject.Unread != "" {
@@ -128,9 +131,9 @@ func (o *outcomeOptions) validate() error {
 	}
 	switch {
 	case selectorCount != 1:
-		return bilingualUsage("请用 --transaction 指定交易号，或用 --decision 指定一次查询，或用 --file 指定文件", "transaction: specify exactly one of --transaction, --decision or --file")
+		return usagef("transaction: specify exactly one of --transaction, --decision or --file")
 	case o.file == "" && o.outcome.Result == "":
-		return bilingualUsage("请填写交易结果：%s", "result: no outcome was specified; use one of: %s", strings.Join(client.PaymentResults, ", "))
+		return usagef("result: no outcome was specified; use one of: %s", strings.Join(client.PaymentResults, ", "))
 	}
 	return nil
 }
@@ -142,7 +145,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		return err
 	}
 	defer closeFile()
-	out := outcomesJSON{LineErrors: []failedCheckJSON{}}
+	out := outcomesJSON{LineErrors: []failedCheckJSON{}, causesByLine: map[int]error{}}
 	var batch []*apiv1.PaymentOutcome
 	var lineNumbers []int // line numbers of the outcomes in batch
 	undatedCount := 0
@@ -170,6 +173,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		}
 		if rowErr != nil {
 			out.LineErrors = append(out.LineErrors, failedCheckJSON{row.Line, rowErr.Error()})
+			out.causesByLine[row.Line] = rowErr
 			continue
 		}
 		if outcome.AtMs == 0 {
@@ -183,7 +187,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return fmt.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, formatCount(out.Recorded), formatCount(out.Read))
+		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, formatCount(out.Recorded), formatCount(out.Read))
 	}
 	noteSkippedRows(cmd, rows)
 	noteZone(cmd, c, rows.AssumedZone())
@@ -192,7 +196,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
 	}
-	return fmt.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.LineErrors)), countText(out.Read, "outcome"))
+	return problem.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
 }
 
 func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, outcomeConflictIndex, func(), error) {
@@ -230,10 +234,10 @@ func (o *outcomeOptions) requireColumns(rows *client.RowReader) error {
 		hasColumn[c.Field] = true
 	}
 	if !hasColumn["transaction_id"] && !hasColumn["decision_id"] {
-		return bilingualUsage("文件缺少交易号列，请用 --column 列名=transaction_id 指定", "column: no column contains the transaction id; select the column with --column NAME=transaction_id")
+		return usagef("column: no column contains the transaction id; select the column with --column NAME=transaction_id")
 	}
 	if !hasColumn["result"] && o.outcome.Result == "" {
-		return bilingualUsage("文件缺少交易结果列，请用 --column 列名=result 指定", "column: no column contains the result; select the column with --column NAME=result, or pass one RESULT argument for all payments")
+		return usagef("column: no column contains the result; select the column with --column NAME=result, or pass one RESULT argument for all payments")
 	}
 	return nil
 }
@@ -255,7 +259,7 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 	case outcome.DecisionId != "":
 		outcome.TransactionId = "" // the decision id is more precise
 	case outcome.TransactionId == "":
-		return nil, errors.New("transaction_id: the line has neither a transaction id nor a decision_id; fill in one of them")
+		return nil, problem.Errorf("transaction_id: the line has neither a transaction id nor a decision_id; fill in one of them")
 	}
 	return outcome, nil
 }
@@ -264,11 +268,11 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 const maxShownErrors = 10
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	fmt.Fprintf(w, inLocale("%s read: %s recorded, %s failed\n", "共 %s 条：已登记 %s，未登记 %s\n"), formatCount(out.Read), formatCount(out.Recorded), formatCount(len(out.LineErrors)))
+	printf(w, "%s read: %s recorded, %s failed\n", formatCount(out.Read), formatCount(out.Recorded), formatCount(len(out.LineErrors)))
 	for _, f := range out.LineErrors[:min(maxShownErrors, len(out.LineErrors))] {
-		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), f.Line, f.Error)
+		printf(w, "  line %d: %s\n", f.Line, cmp.Or(out.causesByLine[f.Line], errors.New(f.Error)))
 	}
 	if omitted := len(out.LineErrors) - maxShownErrors; omitted > 0 {
-		fmt.Fprintf(w, inLocale("  and %s more; use -o json to see all errors\n", "  另有 %s 条；全部内容见 -o json\n"), formatCount(omitted))
+		printf(w, "  and %s more; use -o json to see all errors\n", formatCount(omitted))
 	}
 }

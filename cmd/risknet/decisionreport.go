@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -96,13 +95,13 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	}
 	for _, field := range o.subjects {
 		if role, kind, hasRole := strings.Cut(field, "."); !isKind(field) && (!hasRole || !isRole(role) || !isKind(kind)) {
-			return bilingualUsage("%q 不是交易中的主体字段，请使用 payee.merchant 等", "subject: %q is not a subject field; use a field such as payee.merchant", field)
+			return usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
 		}
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		reporter, err := risk.ParseID(c.Profile().Reporter)
 		if err != nil {
-			return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+			return usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 		}
 		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, UserFields: map[string]bool{}}
 		for _, f := range reportFlags {
@@ -126,7 +125,7 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		if o.dryRun || chosenCount == 0 {
 			return emit(cmd, out, func(io.Writer) {})
 		}
-		if err := confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", countText(chosenCount, "subject"), template.Item.List); err != nil {
+		if err := confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", i18n.Count(chosenCount, "subject"), glossedLists.text(template.Item.List.String())); err != nil {
 			return err
 		}
 		return sendFraudSubjects(cmd, template, finder, out)
@@ -141,7 +140,7 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 		return nil, err
 	}
 	defer file.Close()
-	progress := newMeter(cmd, "payments", size)
+	progress := newMeter(cmd, tr("{progress}payments"), size)
 	defer progress.finish()
 	rows, err := o.table.open(cmd, progress.countBytes(file), (&checkOptions{}).openRows)
 	if err != nil {
@@ -153,14 +152,14 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 		return nil, err
 	}
 	if len(unreachableNodes) > 0 {
-		note(cmd, inLocale("%s cannot be reached; frauds recorded only on that node are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachableNodes, ", "))
+		note(cmd, "%s cannot be reached; frauds recorded only on that node are missing", strings.Join(unreachableNodes, ", "))
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.
 		out.Subjects = append(out.Subjects, fraudSubjectJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
 	})
 	if finder.Unread > 0 {
-		note(cmd, inLocale("failed to read %s of the file; run risknet check --file for details", "文件中有 %s 行无法读取；原因见 risknet check --file"), inLocale(countText(finder.Unread, "line"), formatCount(finder.Unread)))
+		note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
 	}
 	out.NotInFile = append([]string{}, finder.Missing()...)
 	return out, err
@@ -169,18 +168,24 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	var rows []table.Row
 	for _, subject := range out.Subjects {
-		plan := cmp.Or(subject.WhyNotReported, inLocale("to be reported", "待报送"))
+		plan := tr("to be reported")
+		if subject.WhyNotReported != "" {
+			plan = subject.WhyNotReported
+			if i18n.KeyOf(plan).IsTranslated() { // a reason that names a listing comes as finished English
+				plan = tr(plan)
+			}
+		}
 		if subject.Cause != "" {
-			plan += inLocale(": "+subject.Cause, "："+subject.causeInChinese)
+			plan = tr("{fraud cause}%s: %s", plan, i18n.Pair(subject.Cause, subject.causeInChinese))
 		}
 		rows = append(rows, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, subject.Subject, plan})
 	}
 	if len(rows) > 0 {
-		printTable(w, headerInLocale(table.Row{"line", "transaction", "confirmed", "subject", ""}, table.Row{"行", "交易号", "确认时间", "主体", ""}), rows)
+		printTable(w, columns("line", "transaction", "confirmed", "subject", ""), rows)
 	}
-	fmt.Fprintln(w, inLocale(countText(out.Frauds, "confirmed fraud")+", "+countText(chosenCount, "subject")+" to be reported", "已确认欺诈 "+formatCount(out.Frauds)+" 笔，待报送主体 "+formatCount(chosenCount)+" 个"))
+	printf(w, "%s, %s to be reported\n", i18n.Count(out.Frauds, "confirmed fraud"), i18n.Count(chosenCount, "subject"))
 	if n := len(out.NotInFile); n > 0 {
-		fmt.Fprintf(w, inLocale("not in the file: %s\n", "文件中没有：%s\n"), strings.Join(out.NotInFile[:min(n, maxShownErrors)], ", "))
+		printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, maxShownErrors)], ", "))
 	}
 }
 
@@ -196,7 +201,7 @@ func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *clien
 	}
 	var rejectErrs []error
 	importer := &client.Importer{Template: template, Reject: func(r client.Reject) error {
-		rejectErrs = append(rejectErrs, errors.New(r.Reason))
+		rejectErrs = append(rejectErrs, rejectedRecordError(r))
 		return nil
 	}}
 	c, err := prepareImport(cmd, importOptions{yes: true, format: client.FormatNDJSON}, fraudSource, importer)

@@ -9,7 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -66,12 +67,11 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 		return err
 	}
 	if policy.RestThreshold == 0 {
-		return bilingual.Errorf("当前共享策略未设置 rest，案件不会转入静止；清算机构可用 risknet policy set 设置",
-			"rest: this setting is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
+		return problem.Errorf("rest: this setting is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
 	}
 	reporter, err := risk.ParseID(c.Profile().Reporter)
 	if err != nil {
-		return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+		return usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 	}
 	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
 	if err != nil {
@@ -97,11 +97,11 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 
 func (j *cleanPlacesJSON) print(w io.Writer) {
 	for i, id := range j.Listings {
-		status := inLocale("would be reported", "待报送")
+		status := tr("would be reported")
 		if len(j.Statuses) > 0 {
-			status = j.Statuses[i]
+			status = glossedFeedback.inLocale(j.Statuses[i])
 		}
 		fmt.Fprintf(w, "%s: %s\n", id, status)
 	}
-	fmt.Fprintln(w, inLocale("terminals and shops that appear free of fraud again: "+countText(len(j.Listings), "listing"), "交易已恢复正常的场所涉及名单记录 "+formatCount(len(j.Listings))+" 条"))
+	printf(w, "terminals and shops that appear free of fraud again: %s\n", i18n.Count(len(j.Listings), "listing"))
 }

@@ -67,8 +67,8 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 	group, groupCtx := errgroup.WithContext(ctx)
 	var links strings.Builder
 	var serve []func() error
-	for _, console := range []struct{ profile, name, chinese string }{
-		{"member-1", "acquirer", "收单机构"}, {"hub", "hub", "清算机构"}, {"auditor", "auditor", "审计机构"},
+	for _, console := range []struct{ profile, name string }{
+		{"member-1", tr("{demo console}acquirer")}, {"hub", tr("{demo console}hub")}, {"auditor", tr("{demo console}auditor")},
 	} {
 		path := profiles[console.profile]
 		profile, err := client.LoadProfile(path)
@@ -86,11 +86,10 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 		}
 		defer listener.Close()
 		server.MarkDemo()
-		fmt.Fprintf(&links, "   %s: %s\n", inLocale(console.name, console.chinese), server.Link(""))
+		fmt.Fprintf(&links, "   %s: %s\n", console.name, server.Link(""))
 		serve = append(serve, func() error { return server.Serve(groupCtx, listener) })
 	}
-	fmt.Fprintf(out, "   %s\n%s", inLocale("payments keep arriving: open a console in your browser to see its pending tasks; each link works once",
-		"交易持续进行：请在浏览器中打开控制台，查看待办事项；每个链接只能使用一次"), links.String())
+	fmt.Fprintf(out, "   %s\n%s", tr("payments keep arriving: open a console in your browser to see its pending tasks; each link works once"), links.String())
 	for _, serveConsole := range serve {
 		group.Go(serveConsole)
 	}

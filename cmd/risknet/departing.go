@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,6 +28,9 @@ type member struct {
 }
 
 func (m *member) String() string { return explain.InstitutionText(m.name, m.Reporter).String() }
+
+// Chinese is like String, but in Chinese.
+func (m *member) Chinese() string { return explain.InstitutionText(m.name, m.Reporter).Chinese() }
 
 // loadMembers returns all institutions with their names and nodes.
 func loadMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
@@ -90,7 +93,7 @@ func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*member,
 	}
 	index := slices.IndexFunc(members, func(m member) bool { return m.Reporter == reporter })
 	if index < 0 {
-		return nil, fmt.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
+		return nil, problem.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
 	}
 	return &members[index], nil
 }
@@ -107,20 +110,21 @@ func addDepartureWarnings(warnings []string, members []member) (cleanupWarnings 
 			continue
 		}
 		if len(m.certificates) > 0 {
-			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but %s still valid (%s); run: risknet ca revoke --institution %s", &m, countNounWithIsOrAre(len(m.certificates), "certificate"), certificateHolderNames(m.certificates), m.name))
+			cleanupWarnings = append(cleanupWarnings, m.validCertificatesWarning())
 		}
 		for _, node := range m.nodes {
-			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but its node %s is still in the network; run: risknet cluster remove --node %s", &m, node, node))
+			cleanupWarnings = append(cleanupWarnings, tr("%s has left, but its node %s is still in the network; run: risknet cluster remove --node %s", &m, node, node))
 		}
 	}
 	return append(warnings, cleanupWarnings...)
 }
 
-func countNounWithIsOrAre(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun + " is"
+func (m *member) validCertificatesWarning() string {
+	holders := certificateHolderNames(m.certificates)
+	if len(m.certificates) == 1 {
+		return tr("%s has left, but 1 certificate is still valid (%s); run: risknet ca revoke --institution %s", m, holders, m.name)
 	}
-	return countText(n, noun) + " are"
+	return tr("%s has left, but %s certificates are still valid (%s); run: risknet ca revoke --institution %s", m, formatCount(len(m.certificates)), holders, m.name)
 }
 
 // institutionNamesFile returns the path of the file that lists institution names.
@@ -137,7 +141,7 @@ func noteWarningsAndCleanup(cmd *cobra.Command, c *client.Client, warnings []str
 	}
 	members, _ := loadMembers(cmd, c)
 	if err := addValidCertificates(cmd, c, members); err != nil {
-		note(cmd, "warning: institutions that have left may still have valid certificates: %v", err)
+		note(cmd, "warning: institutions that have left may still have valid certificates: %v", causeForNote(err))
 	}
 	for _, warning := range addDepartureWarnings(warnings, members) {
 		note(cmd, "warning: %s", oneLine(warning))
@@ -229,18 +233,18 @@ func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, ye
 	if !forGood && !isInteractive { // scripts always get the suspension they ask for
 		return suspended, nil
 	}
-	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none known")
+	nodes := cmp.Or(strings.Join(institution.nodes, ", "), tr("{nodes of an institution}none known"))
 	switch {
 	case canBeUndone:
-		return suspended, confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?", institution, institution.Stage, nodes)
+		return suspended, confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?", institution, glossedStages.text(institution.Stage), nodes)
 	case forGood:
-		return suspended, confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?", institution, institution.Stage, nodes)
+		return suspended, confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?", institution, glossedStages.text(institution.Stage), nodes)
 	case isLive:
 		return risk.StageQuarantined.String(), confirm(cmd, yes, "%s is live (nodes: %s). Once quarantined, it cannot send reports. You can undo the quarantine. Quarantine it?", institution, nodes)
 	case institution.Stage == risk.StageQuarantined.String():
-		return "", fmt.Errorf("reporter: %s is already quarantined and cannot send reports; to suspend it permanently, add --for-good", institution)
+		return "", problem.Errorf("reporter: %s is already quarantined and cannot send reports; to suspend it permanently, add --for-good", institution)
 	}
-	return suspended, confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?", institution, institution.Stage)
+	return suspended, confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?", institution, glossedStages.text(institution.Stage))
 }
 
 // confirmSuspension asks for confirmation if the command would suspend an institution and runs at a
@@ -269,7 +273,7 @@ func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		if err := confirm(cmd, !isTerminal(os.Stdin), "%s is %s. An institution that has left can never return. Remove it from the network?", institution, institution.Stage); err != nil {
+		if err := confirm(cmd, !isTerminal(os.Stdin), "%s is %s. An institution that has left can never return. Remove it from the network?", institution, glossedStages.text(institution.Stage)); err != nil {
 			return err
 		}
 		id, err := risk.ParseID(o.reporter)
@@ -284,6 +288,6 @@ func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
 			noteWarningsAndCleanup(cmd, c, status.Warnings)
 		}
 		out := stageJSON{o.reporter, risk.StageExited.String(), receipt.Leaf + 1}
-		return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s has left\n", institution) })
+		return emit(cmd, out, func(w io.Writer) { printf(w, "%s has left\n", institution) })
 	})
 }

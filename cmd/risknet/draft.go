@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -34,7 +35,7 @@ func withDraftFlag(cmd *cobra.Command) *cobra.Command {
 			return suggestDraft(run(cmd, args))
 		}
 		if _, err := os.Lstat(file); err == nil && !isNodeDraft(file) {
-			return fmt.Errorf("draft: %s already exists; choose another file name", file)
+			return problem.Errorf("draft: %s already exists; choose another file name", file)
 		}
 		err := run(cmd, args)
 		if draftedErr, ok := errors.AsType[*client.AddedToDraftError](err); ok {
@@ -59,7 +60,7 @@ func writesDraft(cmd *cobra.Command) bool {
 // second signature.
 func suggestDraft(err error) error {
 	if refusedErr, ok := errors.AsType[*client.RefusedError](err); ok && refusedErr.Receipt.Result == risk.NeedsCosigner.String() && !strings.Contains(err.Error(), "--draft") {
-		return fmt.Errorf("%w. If another person has that key, save the command for them to sign with --draft FILE", err)
+		return problem.Errorf("%w. If another person has that key, save the command for them to sign with --draft FILE", err)
 	}
 	return err
 }
@@ -99,11 +100,11 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draf
 		out.Reporter, out.Salt = admission.Reporter.String(), fmt.Sprintf("%x", admission.Salt)
 	}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "drafted %s; the command has not been sent yet\n", out.File)
+		printf(w, "drafted %s; the command has not been sent yet\n", out.File)
 		if out.Salt != "" {
-			fmt.Fprintf(w, "reporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Reporter, out.Salt)
+			printf(w, "reporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Reporter, out.Salt)
 		}
-		fmt.Fprintf(w, "to be signed by key %s before %s; the signer runs: risknet sign %s\n", strings.Join(out.ToSign, ", "), out.EndsAt, out.File)
+		printf(w, "to be signed by key %s before %s; the signer runs: risknet sign %s\n", strings.Join(out.ToSign, ", "), out.EndsAt, out.File)
 	})
 }
 
@@ -131,7 +132,7 @@ func writeDraft(file string, draft *client.CommandDraft) error {
 	}
 	out, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600)
 	if err != nil {
-		return fmt.Errorf("draft: %w", err)
+		return problem.Errorf("draft: %w", err)
 	}
 	_, err = out.Write(text)
 	return errors.Join(err, out.Close())
@@ -183,7 +184,7 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []ri
 		case err != nil:
 			return nil, err
 		case !slices.Contains(otherKeys, id):
-			return nil, fmt.Errorf("cosigner: %s is not one of your institution's other active keys; use one of: %s", id, strings.Join(idTexts(otherKeys), ", "))
+			return nil, problem.Errorf("cosigner: %s is not one of your institution's other active keys; use one of: %s", id, strings.Join(idTexts(otherKeys), ", "))
 		case !slices.Contains(chosen, id):
 			chosen = append(chosen, id)
 		}
@@ -193,13 +194,13 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []ri
 	case len(chosen) > 0 && missingCount <= 0:
 		return chosen, nil
 	case missingCount <= 0:
-		return nil, fmt.Errorf("draft: the %d keys of this profile are enough to send the command; omit --draft, or choose a cosigner with --cosigner", len(ownKeys))
+		return nil, problem.Errorf("draft: the %d keys of this profile are enough to send the command; omit --draft, or choose a cosigner with --cosigner", len(ownKeys))
 	case len(chosen) == 0 && len(otherKeys) == missingCount:
 		return otherKeys, nil
 	case len(chosen) == 0 && len(usualCosigners) == missingCount:
 		return usualCosigners, nil
 	case len(otherKeys) < len(chosen)+missingCount:
-		return nil, fmt.Errorf("draft: %d more keys must sign, but only these keys are in use: %s; add a key with risknet key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
+		return nil, problem.Errorf("draft: %d more keys must sign, but only these keys are in use: %s; add a key with risknet key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
 	}
 	return nil, usagef("cosigner: %d more keys must sign; choose them from %s", missingCount, strings.Join(idTexts(otherKeys), ", "))
 }
@@ -211,7 +212,7 @@ func parseKeyID(text string) (risk.ID, error) {
 	}
 	key, err := client.PublicKeyFromPEMFile(text)
 	if err != nil {
-		return risk.ID{}, fmt.Errorf("cosigner: %w; specify a key id from risknet key list, or a public key file", err)
+		return risk.ID{}, problem.Errorf("cosigner: %w; specify a key id from risknet key list, or a public key file", err)
 	}
 	return key.ID(), nil
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -69,11 +69,11 @@ only a hash of the key. The output shows this hash as "commitment".`,
 		key := node.TokenKey{Epoch: epoch}
 		_, _ = rand.Read(key.Secret[:]) // never fails since Go 1.24
 		if err := appendTokenKey(*file, key); err != nil {
-			return fmt.Errorf("append: %w", err)
+			return problem.Errorf("append: %w", err)
 		}
 		out := newEpochJSON{uint32(epoch), *file, risk.CommitEpochKey(key.Secret).String()}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, "the key of epoch %d is in %s\ncommitment: %s\n", out.Number, out.File, out.Commitment)
+			printf(w, "the key of epoch %d is in %s\ncommitment: %s\n", out.Number, out.File, out.Commitment)
 		})
 	}
 	return cmd
@@ -93,7 +93,7 @@ func appendTokenKey(file string, key node.TokenKey) error {
 			return err
 		}
 		if slices.ContainsFunc(keys, func(k node.TokenKey) bool { return k.Epoch == key.Epoch }) {
-			return fmt.Errorf("%s already contains a key for epoch %d; open that epoch, or use the next number", file, key.Epoch)
+			return problem.Errorf("%s already contains a key for epoch %d; open that epoch, or use the next number", file, key.Epoch)
 		}
 	}
 	if len(text) > 0 && !strings.HasSuffix(string(text), "\n") {
@@ -139,7 +139,7 @@ start the node again after you have given it the right key.`,
 		}
 		key, found := findTokenKey(keys, epoch)
 		if !found {
-			return fmt.Errorf("token-keys: %s contains no key for epoch %d; create the key with risknet epoch new", *file, epoch)
+			return problem.Errorf("token-keys: %s contains no key for epoch %d; create the key with risknet epoch new", *file, epoch)
 		}
 		commitment := risk.CommitEpochKey(key.Secret)
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
@@ -217,7 +217,7 @@ func changeEpoch(cmd *cobra.Command, params risk.Params, epoch risk.Epoch, state
 			return err
 		}
 		out := epochChangeJSON{uint32(epoch), state, receipt.Leaf + 1}
-		return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "epoch %d is %s\n", out.Number, out.State) })
+		return emit(cmd, out, func(w io.Writer) { printf(w, "epoch %d is %s\n", out.Number, glossedEpochStates.text(out.State)) })
 	})
 }
 
@@ -251,9 +251,10 @@ A closed epoch is shown only if it still has listings in force. Checks do not fi
 						row.State = "live"
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.Number, row.State, formatCount(row.Listings), row.Reporters})
+					lines = append(lines, table.Row{row.Number, glossedEpochStates.inLocale(row.State), formatCount(row.Listings), row.Reporters})
 				}
-				return emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"epoch", "state", "in force", "reporters"}, lines) })
+				header := table.Row{tr("{epoch column}epoch"), tr("{column}state"), tr("{epoch column}in force"), tr("{epoch column}reporters")}
+				return emit(cmd, out, func(w io.Writer) { printTable(w, header, lines) })
 			})
 		}}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -35,9 +34,9 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
-		return " This also ends exceptions that were hashed only with this epoch's key."
+		return tr(" This also ends exceptions that were hashed only with this epoch's key.")
 	case len(ignoredNodes) > 0:
-		return fmt.Sprintf(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
+		return tr(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
 	}
 	return ""
 }

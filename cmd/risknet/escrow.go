@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -45,7 +46,7 @@ func findEscrow(ctx context.Context, c *client.Client, idOrMerchant string) (fou
 		return nil, err
 	}
 	if len(escrows) == 0 {
-		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: no escrow matches this id or merchant; see risknet escrow list")
+		return nil, problem.Errorf("escrow: no escrow matches this id or merchant; see risknet escrow list")
 	}
 	return escrows[0], nil
 }
@@ -71,37 +72,35 @@ func emitEscrow(cmd *cobra.Command, v *apiv1.Escrow, err error) error {
 func escrowStateText(v *apiv1.Escrow) string {
 	switch v.State {
 	case escrow.Ended:
-		return fmt.Sprintf("ended at %s: %s", localTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
+		return tr("{escrow}ended at %s: %s", localTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
 	case escrow.Suspended:
-		return "suspended: the escrow accepts no new orders, and ends at " + localTime(v.SuspendedUntilMs) +
-			" unless the listings come back into force"
+		return tr("suspended: the escrow accepts no new orders, and ends at %s unless the listings come back into force", localTime(v.SuspendedUntilMs))
 	}
-	return fmt.Sprintf("%s; manual decision due by %s", oneLine(v.State), localTime(v.DecideByMs))
+	return tr("%s; manual decision due by %s", glossedEscrowStates.text(oneLine(v.State)), localTime(v.DecideByMs))
 }
 
 func printEscrow(w io.Writer, v *apiv1.Escrow) {
-	fmt.Fprintf(w, "%s  escrow since %s\n  %s\n", v.Id, localTime(v.StartedAtMs), escrowStateText(v))
+	printf(w, "%s  escrow since %s\n  %s\n", v.Id, localTime(v.StartedAtMs), escrowStateText(v))
 	if v.Words != "" {
-		fmt.Fprintf(w, "  decision: %s\n", oneLine(v.Words))
+		printf(w, "{escrow}  decision: %s\n", oneLine(v.Words))
 	}
-	fmt.Fprintf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
+	printf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		fmt.Fprintf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, "+
-			"the withheld money goes to the merchant 72 hours later\n", localTime(v.ExpiresAtMs))
+		printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money goes to the merchant 72 hours later\n", localTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
-		fmt.Fprintf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
+		printf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
 	}
 	if v.Orders == 0 {
-		fmt.Fprintln(w, "  no orders")
+		fmt.Fprintln(w, tr("  no orders"))
 		return
 	}
-	fmt.Fprintf(w, "  %s: %s kept, %s to pay out or return now\n", countText(int(v.Orders), "order"), formatCount(int(v.KeptOrders)), formatCount(int(v.ToDoOrders)))
+	printf(w, "  %s: %s kept, %s to pay out or return now\n", i18n.Count(int(v.Orders), "order"), formatCount(int(v.KeptOrders)), formatCount(int(v.ToDoOrders)))
 	for _, sum := range v.Sums {
 		money := func(minor int64) string { return figures.Money(minor, sum.Currency) }
-		fmt.Fprintf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
+		printf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
 		if sum.Excess > 0 {
-			fmt.Fprintf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
+			printf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
 		}
 	}
 }
@@ -145,7 +144,7 @@ func newEscrowListCommand() *cobra.Command {
 
 func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
 	if len(escrows) == 0 {
-		fmt.Fprintln(w, "there are no escrows")
+		fmt.Fprintln(w, tr("there are no escrows"))
 		return
 	}
 	var rows []table.Row
@@ -156,7 +155,7 @@ func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
 		}
 		rows = append(rows, table.Row{v.Id, v.Orders, strings.Join(openAmounts, ", "), escrowStateText(v)})
 	}
-	printTable(w, table.Row{"id", "orders", "open", "state"}, rows)
+	printTable(w, table.Row{tr("{column}id"), tr("{escrow column}orders"), tr("{escrow column}open"), tr("{column}state")}, rows)
 }
 
 func newEscrowShowCommand() *cobra.Command {
@@ -189,7 +188,7 @@ does not name the institutions that reported the merchant.
 	cmd.Flags().StringVar(&in.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if in.Language == "" {
-			in.Language = inLocale("en", "zh")
+			in.Language = tr("en")
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
 			in.Id = v.Id
@@ -227,20 +226,19 @@ move the money.
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
-			return bilingualUsage("决定只能是 pay（结算）、return（退回）或 keep（继续监管）", "decision: must be pay, return or keep")
+			return usagef("decision: must be pay, return or keep")
 		}
 		if in.Orders, err = parseOrderNumbers(args[2:]); err != nil {
 			return err
 		}
 		if *until != "" {
 			if in.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
-				return bilingualUsage("--until 的日期无法识别，请按 2027-12-31 填写", "until: %v", err)
+				return usagef("until: %v", err)
 			}
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
 			if in.Id = v.Id; in.Change != escrow.Postpone && len(in.Orders) == 0 && v.KeptOrders > 0 {
-				receiver := map[string]string{escrow.Pay: "the merchant", escrow.Return: "the buyers"}[in.Change]
-				if err := confirm(cmd, *yes, "The money for %s will go to %s. Continue?", countText(int(v.KeptOrders), "withheld order"), receiver); err != nil {
+				if err := confirmEscrowDecision(cmd, *yes, in.Change, int(v.KeptOrders)); err != nil {
 					return err
 				}
 			}
@@ -266,7 +264,7 @@ a lift as an error, or the hub's finding of abuse or its protection, and otherwi
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if err := confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?", countText(int(v.KeptOrders), "withheld order")); err != nil {
+			if err := confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?", i18n.Count(int(v.KeptOrders), "withheld order")); err != nil {
 				return err
 			}
 			in.Id = v.Id
@@ -293,4 +291,12 @@ ID is the id of the escrow. You need it only if the network has already stopped 
 				return emitEscrow(cmd, v, err)
 			})
 		}}
+}
+
+func confirmEscrowDecision(cmd *cobra.Command, yes bool, decision string, orderCount int) error {
+	orders := i18n.Count(orderCount, "withheld order")
+	if decision == escrow.Pay {
+		return confirm(cmd, yes, "The money for %s will go to the merchant. Continue?", orders)
+	}
+	return confirm(cmd, yes, "The money for %s will go to the buyers. Continue?", orders)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -17,7 +16,8 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -88,7 +88,7 @@ func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*
 	for batch := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
 		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: batch, DryRun: isDryRun})
 		if err != nil && !isDryRun && out.Added > 0 {
-			note(cmd, "added %s before this error; run the command again to add the rest", countText(int(out.Added), "order"))
+			note(cmd, "added %s before this error; run the command again to add the rest", i18n.Count(int(out.Added), "order"))
 		}
 		if err != nil {
 			return out, err
@@ -109,11 +109,13 @@ func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		amounts = append(amounts, partner.Amount(sums[currency], currency))
 	}
-	verb := "added"
+	count, total := i18n.Count(len(orders), "order"), strings.Join(amounts, tr("{amounts} and "))
+	added, known := formatCount(int(out.Added)), formatCount(int(out.AlreadyInEscrow))
 	if out.DryRun {
-		verb = "would be added"
+		printf(w, "%s totaling %s: %s would be added, %s already in the escrow\n", count, total, added, known)
+		return
 	}
-	fmt.Fprintf(w, "%s totaling %s: %s %s, %s already in the escrow\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.AlreadyInEscrow)))
+	printf(w, "%s totaling %s: %s added, %s already in the escrow\n", count, total, added, known)
 }
 
 func (a *escrowAddOptions) defaults() fields.Texts {
@@ -123,9 +125,9 @@ func (a *escrowAddOptions) defaults() fields.Texts {
 func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewEscrowOrder, error) {
 	switch {
 	case (a.path == "") == (len(args) == 0):
-		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: specify either one order number or --file")
+		return nil, usagef("order: specify either one order number or --file")
 	case a.path != "" && *a.amount != (amountFlags{}):
-		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: this flag applies only to a single order; with --file, put the amounts in the file")
+		return nil, usagef("amount: this flag applies only to a single order; with --file, put the amounts in the file")
 	case a.path != "":
 		return a.readTable(cmd)
 	}
@@ -136,7 +138,7 @@ func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*api
 		o.Amount, err = a.amount.minorUnits(o.Currency, "amount")
 	}
 	if err := cmp.Or(err, escrow.ValidateNewOrder(o)); err != nil {
-		return nil, usageError{err}
+		return nil, problem.Usage.Wrap(err)
 	}
 	return []*apiv1.NewEscrowOrder{o}, nil
 }
@@ -168,7 +170,7 @@ func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 			return a.parseOrderRows(cmd, rows.Columns, table)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("file: line %d: %w", rows.LineOf(row), err)
+			return nil, problem.Errorf("file: line %d: %w", rows.LineOf(row), err)
 		}
 		table = append(table, row)
 	}
@@ -190,7 +192,7 @@ func (a *escrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.C
 		}
 		o, err := a.parseOrderRow(columns, row)
 		if earlierLine := lineByOrder[o.Order]; err == nil && earlierLine != 0 {
-			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same order number; correct the number, or remove one of the two lines", earlierLine)
+			err = problem.Errorf("order: line %d has the same order number; correct the number, or remove one of the two lines", earlierLine)
 		}
 		if err == nil {
 			err = cmp.Or(a.merchant.compare(columns, row), states.classifyRow(columns, row, o.Amount, o.Currency))
@@ -202,10 +204,9 @@ func (a *escrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.C
 	}
 	switch {
 	case len(orders) == 0:
-		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", file.name())
+		return nil, problem.Errorf("file: %s has no orders below its header", inputName(file.name()))
 	case len(lineErrs) == 0 && orderNumbersLookRounded(lines):
-		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制",
-			"order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
+		return nil, problem.Errorf("order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", inputName(file.name()))
 	}
 	if len(lineErrs) > 0 {
 		return nil, file.joinLineErrors(lineErrs)
@@ -233,7 +234,7 @@ func (first *firstMerchant) compare(columns []client.Column, row *client.Row) er
 	case first.name == "":
 		*first = firstMerchant{row.Cells[i], row.Line}
 	case !strings.EqualFold(first.name, row.Cells[i]):
-		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: line %d has a different merchant; an escrow covers only one merchant, so remove the other merchants' orders", first.line)
+		return problem.Errorf("merchant: line %d has a different merchant; an escrow covers only one merchant, so remove the other merchants' orders", first.line)
 	}
 	return nil
 }
@@ -250,24 +251,22 @@ func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrow
 		merchant = acquirer + "/" + merchant
 	}
 	if !strings.Contains(merchant, "/") {
-		return bilingual.Errorf("第 %d 行的商户号不含收单机构代码；请用商户（如 0102/4711）而不是编号指定资金监管",
-			"merchant: line %d has no acquirer code; specify the escrow by its merchant, such as 0102/4711, instead of by its id", first.line)
+		return problem.Errorf("merchant: line %d has no acquirer code; specify the escrow by its merchant, such as 0102/4711, instead of by its id", first.line)
 	}
 	escrows, err := c.EscrowsOf(ctx, merchant)
 	if err != nil || slices.ContainsFunc(escrows, func(e *apiv1.Escrow) bool { return e.Id == escrowID }) {
 		return err
 	}
-	return bilingual.Errorf("第 %d 行的商户不是本项资金监管的商户；请提供该商户的订单",
-		"merchant: the merchant in line %d does not match the escrow; include only orders of the escrow's merchant", first.line)
+	return problem.Errorf("merchant: the merchant in line %d does not match the escrow; include only orders of the escrow's merchant", first.line)
 }
 
 func (a *escrowAddOptions) parseOrderRow(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
 	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
 	if row.Fault != "" {
-		return o, errors.New(row.Fault)
+		return o, row.Err()
 	}
 	if _, hasOrder := orderCell(columns, row); !hasOrder {
-		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: the order number is missing or has no digits; fill it in, or remove the line if it is a totals row")
+		return o, problem.Errorf("order: the order number is missing or has no digits; fill it in, or remove the line if it is a totals row")
 	}
 	for i, c := range columns {
 		texts[c.Field] = cmp.Or(row.Cells[i], texts[c.Field])

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // These commands are for a buyer's institution. They concern orders for which the merchant's
@@ -37,7 +37,7 @@ the orders of other institutions' customers. Your node does not store the answer
 				return err
 			}
 			return emit(cmd, fields.CustomerOrder.Objects(list), func(w io.Writer) {
-				printEscrowOrders(w, list, "your customers have no open orders in escrow at "+oneLine(*acquirer))
+				printEscrowOrders(w, list, tr("your customers have no open orders in escrow at %s", oneLine(*acquirer)))
 			})
 		})
 	}
@@ -70,7 +70,7 @@ orders are not affected.`,
 			if err != nil || len(refused) == 0 {
 				return err
 			}
-			return bilingual.Errorf("%s 未接受其中 %d 笔订单；其监管的订单见 risknet escrow customers", "order: %s has refused %d of the confirmations; to list the orders in its escrows, run risknet escrow customers", refused[0].Partner, len(refused))
+			return problem.Errorf("order: %s has refused %d of the confirmations; to list the orders in its escrows, run risknet escrow customers", refused[0].Partner, len(refused))
 		})
 	}
 	return cmd
@@ -92,13 +92,13 @@ func newEscrowConfirmationsCommand() *cobra.Command {
 func emitConfirmations(cmd *cobra.Command, confirmations []*apiv1.DeliveryConfirmation) error {
 	return emit(cmd, fields.Confirmation.Objects(confirmations), func(w io.Writer) {
 		if len(confirmations) == 0 {
-			fmt.Fprintln(w, "you have not confirmed any deliveries")
+			fmt.Fprintln(w, tr("you have not confirmed any deliveries"))
 			return
 		}
 		var rows []table.Row
 		for _, d := range confirmations {
-			rows = append(rows, table.Row{oneLine(d.Partner), oneLine(d.Order), fields.ConfirmationStates.Text(d.State).String()})
+			rows = append(rows, table.Row{oneLine(d.Partner), oneLine(d.Order), tr("%s", fields.ConfirmationStates.Text(d.State))})
 		}
-		printTable(w, table.Row{"partner", "order", "state"}, rows)
+		printTable(w, columns("partner", "order", "state"), rows)
 	})
 }

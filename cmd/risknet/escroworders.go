@@ -12,6 +12,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -20,7 +22,7 @@ func parseOrderNumbers(texts []string) (numbers []string, err error) {
 	for _, text := range texts {
 		number, err := client.OrderNumber(text)
 		if err != nil {
-			return nil, usageError{err}
+			return nil, problem.Usage.Wrap(err)
 		}
 		numbers = append(numbers, number)
 	}
@@ -29,21 +31,21 @@ func parseOrderNumbers(texts []string) (numbers []string, err error) {
 
 // escrowOrderText returns the state of an order in an escrow, with its reason.
 func escrowOrderText(o *apiv1.EscrowOrder) string {
-	text := fields.OrderStates.Text(o.State).String()
+	text := tr("%s", fields.OrderStates.Text(o.State))
 	if o.Open > 0 && o.Open != o.Amount {
-		text += ", " + partner.Amount(o.Open, o.Currency) + " open"
+		text += tr(", %s open", partner.Amount(o.Open, o.Currency))
 	}
 	if o.Reason != "" && (o.Open > 0 || o.State == escrow.PaidOut) {
-		text += ": " + fields.OrderReasons.Text(o.Reason).String()
+		text += tr("{escrow order}: %s", fields.OrderReasons.Text(o.Reason))
 		if o.Reference != "" {
-			text += " (" + o.Reference + ")"
+			text += tr("{escrow order} (%s)", o.Reference)
 		}
 	}
 	if o.Hold != "" {
-		text += "; blocked by hold " + o.Hold
+		text += tr("; blocked by hold %s", o.Hold)
 	}
 	if o.Excess > 0 {
-		text += "; WARNING: " + partner.Amount(o.Excess, o.Currency) + " may have been transferred twice"
+		text += tr("; WARNING: %s may have been transferred twice", partner.Amount(o.Excess, o.Currency))
 	}
 	return oneLine(text)
 }
@@ -57,7 +59,7 @@ func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage st
 	for _, o := range orders {
 		rows = append(rows, table.Row{oneLine(o.Order), oneLine(o.PaidBy), oneLine(partner.Amount(o.Amount, o.Currency)), escrowOrderText(o)})
 	}
-	printTable(w, table.Row{"order", "paid by", "amount", "state"}, rows)
+	printTable(w, columns("order", "paid by", "amount", "state"), rows)
 }
 
 func newEscrowOrdersCommand() *cobra.Command {
@@ -103,9 +105,11 @@ change.`,
 			if in.ToDo && len(list) == 0 {
 				noteWithheldTasks(cmd, c)
 			}
-			return emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) {
-				printEscrowOrders(w, list, map[bool]string{true: "your settlement system has nothing to do", false: "no orders found"}[in.ToDo])
-			})
+			emptyMessage := tr("no orders found")
+			if in.ToDo {
+				emptyMessage = tr("{escrow}your settlement system has nothing to do")
+			}
+			return emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) { printEscrowOrders(w, list, emptyMessage) })
 		})
 	}
 	return cmd
@@ -160,7 +164,7 @@ func setUpEscrowOrdersCommand(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersR
 					printEscrowOrder(w, o)
 				}
 				if req.Change == escrow.Remove {
-					fmt.Fprintf(w, "%s removed\n", countText(len(req.Orders), "order"))
+					printf(w, "{escrow}%s removed\n", i18n.Count(len(req.Orders), "order"))
 				}
 			})
 		})
@@ -176,11 +180,11 @@ func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, flags 
 		return 0, err
 	}
 	if len(orders) == 0 {
-		return 0, bilingualUsage("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any of your escrows; see risknet escrow orders", order)
+		return 0, usagef("orders: %s is not in any of your escrows; see risknet escrow orders", order)
 	}
 	amount, err := flags.minorUnits(orders[0].Currency, "amount")
 	if err == nil && amount <= 0 {
-		err = bilingualUsage("金额须大于 0", "amount: must be more than 0")
+		err = usagef("amount: must be more than 0")
 	}
 	return amount, err
 }
@@ -254,8 +258,7 @@ func noteWithheldTasks(cmd *cobra.Command, c *client.Client) {
 	// The orders were read, so a profile that cannot read the inbox gets no error.
 	_ = c.Inbox(cmd.Context(), 0, []string{"new", "taken"}, func(e *apiv1.InboxEntry) error {
 		if e.Loss.GetPausesEscrows() {
-			note(cmd, inLocale("after a restore, all tasks are withheld until the inbox entry %s is closed",
-				"数据恢复后，在待办 %s 办结之前不下发任何结算任务"), e.Id)
+			note(cmd, "after a restore, all tasks are withheld until the inbox entry %s is closed", e.Id)
 		}
 		return nil
 	})

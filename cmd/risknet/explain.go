@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // commandEffectJSON describes the effect of a command on the network.
@@ -18,28 +19,33 @@ type commandEffectJSON struct {
 	Does     []string `json:"does"` // the effect in one sentence, followed by its details
 	Warnings []string `json:"warnings,omitempty"`
 	Trial    string   `json:"trial,omitempty"` // describes how a new rule set or policy would have treated past payments
+
+	doesTexts, warningTexts []explain.Text
+	trialText               explain.Text
 }
 
 func newCommandEffectJSON(effect *explain.Effect) commandEffectJSON {
 	out := commandEffectJSON{ID: effect.ID, Kind: effect.Kind, Does: explain.Strings(effect.Does), Warnings: explain.Strings(effect.Warnings)}
+	out.doesTexts, out.warningTexts = effect.Does, effect.Warnings
 	switch {
 	case effect.Set != 0: // version of the rule set that was tried
-		out.Trial = fmt.Sprintf("%s. This result comes from the person who drafted the command; to check it yourself, run: risknet rules try %d", effect.Trial, effect.Set)
+		out.trialText = i18n.Textf("%s. This result comes from the person who drafted the command; to check it yourself, run: risknet rules try %d", effect.Trial, effect.Set)
 	case effect.Trial != "":
-		out.Trial = effect.Trial + ". This result comes from the person who drafted the command; to check it yourself, ask for the policy file and run: risknet policy try FILE"
+		out.trialText = i18n.Textf("%s. This result comes from the person who drafted the command; to check it yourself, ask for the policy file and run: risknet policy try FILE", effect.Trial)
 	}
+	out.Trial = out.trialText.String()
 	return out
 }
 
 func (j *commandEffectJSON) print(w io.Writer) {
-	for i, line := range j.Does {
-		fmt.Fprintf(w, "%s%s\n", strings.Repeat("  ", min(i, 1)+1), oneLine(line))
+	for i, line := range j.doesTexts {
+		fmt.Fprintf(w, "%s%s\n", strings.Repeat("  ", min(i, 1)+1), oneLine(tr("%s", line)))
 	}
-	for _, warning := range j.Warnings {
-		fmt.Fprintf(w, "    warning: %s\n", oneLine(warning))
+	for _, warning := range j.warningTexts {
+		printf(w, "    warning: %s\n", oneLine(tr("%s", warning)))
 	}
 	if j.Trial != "" {
-		fmt.Fprintf(w, "    trial: %s\n", j.Trial)
+		printf(w, "    trial: %s\n", j.trialText)
 	}
 }
 
@@ -68,15 +74,15 @@ func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjec
 	for _, text := range texts {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 merchant=0102/4711", "subject: %q is not in the form kind=value, such as merchant=0102/4711", text)
+			return nil, usagef("subject: %q is not in the form kind=value, such as merchant=0102/4711", text)
 		}
 		kind, err := parseKind(name)
 		if err != nil {
-			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
+			return nil, usagef("subject: %v", err)
 		}
 		subjectToken, err := keys.ListingToken(kind, value)
 		if err != nil {
-			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
+			return nil, usagef("subject: %v", err)
 		}
 		subjects = append(subjects, &explain.Subject{Text: text, Asked: subjectToken}) // Asked is the token
 	}

@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -53,12 +55,12 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 	var err error
 	if o.action != "" {
 		if action, err = risk.ParseAdvice(o.action); err != nil {
-			return usagef("%s", strings.Replace(err.Error(), "advice:", "action:", 1))
+			return problem.Usage.Wrap(problem.Rename(err, "advice", "action"))
 		}
 	}
 	if o.result != "" {
 		if result, err = risk.ParseFindingResult(o.result); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 	}
 	ids, err := o.listings.read(cmd, slices.Concat(o.listingIDs, args))
@@ -101,10 +103,10 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 // print writes a line for each listing. For more than maxShownIDs listings, it writes a line for
 // each status.
 func (j *feedbackJSON) print(w io.Writer) {
-	text := strings.TrimSpace(j.Action + " " + j.Result)
+	text := strings.TrimSpace(glossedAction(j.Action) + " " + glossedFeedback.inLocale(j.Result))
 	if len(j.Listings) <= maxShownIDs {
 		for i, id := range j.Listings {
-			fmt.Fprintf(w, "%s: %s %s\n", id, text, j.Statuses[i])
+			fmt.Fprintf(w, "%s: %s %s\n", id, text, glossedFeedback.inLocale(j.Statuses[i]))
 		}
 		return
 	}
@@ -113,6 +115,6 @@ func (j *feedbackJSON) print(w io.Writer) {
 		counts[status]++
 	}
 	for _, status := range slices.Sorted(maps.Keys(counts)) {
-		fmt.Fprintf(w, "%s: %s %s\n", inLocale(countText(counts[status], "listing"), formatCount(counts[status])+" 条名单记录"), text, status)
+		printf(w, "{feedback}%s: %s %s\n", i18n.Count(counts[status], "listing"), text, glossedFeedback.text(status))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // addFormFlags adds a flag for each form field whose FlagUsage is set. If names is not empty, it
@@ -45,4 +46,11 @@ func fillableColumns[M any](form fields.Form[M]) string {
 		}
 	}
 	return strings.Join(names, ", ")
+}
+
+// withFlagForField makes a command's errors about a field of the API name the flag that sets the field.
+func withFlagForField(cmd *cobra.Command, field, flag string) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return problem.Rename(run(cmd, args), field, flag) }
+	return cmd
 }

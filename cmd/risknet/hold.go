@@ -14,17 +14,18 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
 
 func newHoldCommand() *cobra.Command {
-	return withHoldFlagErrors(newCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
+	return newCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
 		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
 		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
 		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
-		withGroupWithdrawal(newHoldWithdrawCommand()), newHoldExtendCommand()))
+		withGroupWithdrawal(newHoldWithdrawCommand()), newHoldExtendCommand())
 }
 
 func direction(received bool) string {
@@ -38,21 +39,22 @@ func direction(received bool) string {
 // delay the payout for a purchase order. h.Words and h.AnswerWords are the notes in the request
 // and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
-	requestText := fmt.Sprintf(inLocale("you ask %s", "本机构请求 %s "), h.Partner)
+	amount, order := partner.Amount(h.Amount, h.Currency), oneLine(h.Order)
 	if h.Received {
-		requestText = h.Partner + inLocale(" asks you", " 请求本机构")
+		printf(w, "%s  %s asks you to hold %s of order %s\n", h.Id, h.Partner, amount, order)
+	} else {
+		printf(w, "%s  you ask %s to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	}
-	fmt.Fprintf(w, inLocale("%s  %s to hold %s of order %s\n", "%[1]s  %[2]s止付订单 %[4]s 的 %[3]s\n"), h.Id, requestText, partner.Amount(h.Amount, h.Currency), oneLine(h.Order))
 	fmt.Fprintf(w, "  %s\n", holdText(h))
-	fmt.Fprintf(w, "  %s\n", inLocale("why: "+reasonText(h.Code, h.Words), "原因："+reasonInChinese(h.Code, h.Words)))
+	printf(w, "{hold}  why: %s\n", reasonText(h.Code, h.Words))
 	if h.Reference != "" {
-		fmt.Fprintf(w, inLocale("  reference %s, until %s\n", "  文书编号 %s，止付至 %s\n"), oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
+		printf(w, "  reference %s, until %s\n", oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
 	}
 	if h.Group != "" {
-		fmt.Fprintf(w, inLocale("  requested together with other orders of the merchant, in group %s\n", "  与该商户的其他订单一并请求，批量止付请求编号 %s\n"), h.Group)
+		printf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
 	}
 	if h.AnswerWords != "" {
-		fmt.Fprintf(w, inLocale("  answer: %s\n", "  答复：%s\n"), oneLine(h.AnswerWords))
+		printf(w, "  answer: %s\n", oneLine(h.AnswerWords))
 	}
 }
 
@@ -63,7 +65,7 @@ func reasonText(code uint32, comment string) string {
 	if comment != "" {
 		text += ": " + oneLine(comment)
 	}
-	return text
+	return inLocale(text, reasonInChinese(code, comment))
 }
 
 // localTimeIfSet formats Unix milliseconds in the local time zone, which --until also uses. It
@@ -80,38 +82,36 @@ func localTimeIfSet(millis int64) string {
 func holdText(h *apiv1.Hold) string {
 	// h.Said is the number of messages about the hold. h.Waits says why the last one is undelivered.
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
-		return inLocale("request not delivered yet: ", "请求尚未送达：") + holdDelayText(h)
+		return tr("request not delivered yet: %s", holdDelayText(h))
 	}
 	text := holdStateText(h)
 	if next := nextStepText(h); next != "" {
-		text += inLocale("; ", "；") + next
+		text += tr("; ") + next
 	}
 	if h.Waits != "" {
-		text += inLocale("; not delivered yet: ", "；尚未送达：") + holdDelayText(h)
+		text += tr("; not delivered yet: %s", holdDelayText(h))
 	}
 	return text
 }
 
 func holdStateText(h *apiv1.Hold) string {
-	if isChineseLocale() {
-		return holdStateInChinese(h)
-	}
-	state := strings.ReplaceAll(strings.TrimSpace(h.State+" "+h.Reason), "_", " ")
+	state := holdStateName(h)
 	switch {
 	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHoldHours:
-		return fmt.Sprintf("asked for %s, answer due by %s", countText(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
+		return tr("asked for %s, answer due by %s", i18n.Count(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Asked:
-		return "asked, answer due by " + localTimeIfSet(h.AnswerByMs)
+		return tr("asked, answer due by %s", localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
-		return fmt.Sprintf("%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
+		return tr("{hold}%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
 	case h.ReturnedAtMs != 0 && h.EndedAs == partner.Expired:
-		return fmt.Sprintf("money returned at %s, after the hold had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
+		return tr("money returned at %s, after the hold had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
 	case h.ReturnedAtMs != 0:
-		return fmt.Sprintf("money returned at %s, after the hold was %s at %s", localTimeIfSet(h.ReturnedAtMs), h.EndedAs, localTimeIfSet(h.EndedAtMs))
+		endedAs := i18n.Pair(h.EndedAs, fields.HoldStates.Text(h.EndedAs).Chinese())
+		return tr("money returned at %s, after the hold was %s at %s", localTimeIfSet(h.ReturnedAtMs), endedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:
-		return "withdrawn at " + localTimeIfSet(h.EndedAtMs)
+		return tr("{hold}withdrawn at %s", localTimeIfSet(h.EndedAtMs))
 	}
-	return fmt.Sprintf("%s at %s", state, localTimeIfSet(h.EndedAtMs))
+	return tr("{hold}%s at %s", state, localTimeIfSet(h.EndedAtMs))
 }
 
 // nextStepText describes the next step for a hold, or reports a refused extension. It returns "" if
@@ -119,23 +119,23 @@ func holdStateText(h *apiv1.Hold) string {
 func nextStepText(h *apiv1.Hold) string {
 	switch {
 	case h.ToDo == partner.ToLookUpOrder:
-		return inLocale("allow or refuse it", "请批准或拒绝")
+		return tr("allow or refuse it")
 	case h.ToDo == partner.ToHold:
-		return fmt.Sprintf(inLocale("allowed by %s: hold the money, then confirm with risknet hold place", "%s 已批准：请止付资金，再用 risknet hold place 登记"), oneLine(h.AllowedBy))
+		return tr("allowed by %s: hold the money, then confirm with risknet hold place", oneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
-		return fmt.Sprintf(inLocale("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", "%s 已批准延长至 %s：请继续止付，再用 risknet hold place 登记"), oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
+		return tr("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
-		return h.Partner + inLocale(" no longer needs the hold: release the money, then confirm with risknet hold release", " 已不再需要止付：请解除止付，再用 risknet hold release 登记")
+		return tr("%s no longer needs the hold: release the money, then confirm with risknet hold release", h.Partner)
 	case h.EndedAtMs != 0:
 		return ""
 	case h.Withdrawn:
-		return fmt.Sprintf(inLocale("withdrawn: %s must release the money", "已撤回：等待 %s 解除止付"), h.Partner)
+		return tr("withdrawn: %s must release the money", h.Partner)
 	case h.Longer == partner.Asked && h.Received: // h.Longer is the state of the extension request
-		return fmt.Sprintf(inLocale("%s asks to extend the hold until %s: allow or refuse the extension", "%s 请求延长止付至 %s：请批准或拒绝"), h.Partner, localTimeIfSet(h.WantedUntilMs))
+		return tr("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
-		return fmt.Sprintf(inLocale("you asked to extend the hold until %s: waiting for %s to decide", "本机构已请求延长止付至 %s：等待 %s 决定"), localTimeIfSet(h.WantedUntilMs), h.Partner)
+		return tr("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)
 	case h.Longer == partner.Refused:
-		return inLocale("the extension was refused", "延长请求被拒绝")
+		return tr("the extension was refused")
 	}
 	return ""
 }
@@ -229,16 +229,16 @@ To see all details, give the id of a hold or an order number.`,
 				holds = append(holds, h)
 				return nil
 			}); err != nil {
-				return err
+				return problem.Rename(err, "states", "state")
 			}
 			return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
 				switch {
 				case len(args) == 0:
 					printHolds(w, holds, req.ToDo)
 				case len(holds) == 0 && req.ToDo:
-					fmt.Fprintf(w, inLocale("your settlement system has nothing to do about %s; see risknet hold list %s\n", "结算系统无需处理 %s；见 risknet hold list %s\n"), args[0], args[0])
+					printf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
 				case len(holds) == 0:
-					fmt.Fprintf(w, inLocale("no hold for %s matches the other flags; see risknet hold list %s\n", "%s 没有符合其他参数的止付请求；见 risknet hold list %s\n"), args[0], args[0])
+					printf(w, "no hold for %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
 				default:
 					for _, h := range holds {
 						printHold(w, h)
@@ -265,23 +265,23 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 			return req, err
 		}
 	}
-	return nil, bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q does not match any hold id or order number; see risknet hold list", text)
+	return nil, problem.Errorf("id: %q does not match any hold id or order number; see risknet hold list", text)
 }
 
 func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 	if len(holds) == 0 && onlyOpenTasks {
-		fmt.Fprintln(w, inLocale("your settlement system has nothing to do", "结算系统没有待处理的止付请求"))
+		fmt.Fprintln(w, tr("your settlement system has nothing to do"))
 		return
 	}
 	if len(holds) == 0 {
-		fmt.Fprintln(w, inLocale("no holds found", "没有止付请求"))
+		fmt.Fprintln(w, tr("no holds found"))
 		return
 	}
 	var rows []table.Row
 	for _, h := range holds {
-		rows = append(rows, table.Row{h.Id, inLocale(direction(h.Received), map[bool]string{true: "收到", false: "发出"}[h.Received]), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
+		rows = append(rows, table.Row{h.Id, holdDirectionText(h), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
 	}
-	printTable(w, headerInLocale(table.Row{"id", "", "partner", "order", "amount", "state"}, table.Row{"编号", "", "合作机构", "订单号", "金额", "状态"}), rows)
+	printTable(w, columns("id", "", "partner", "order", "amount", "state"), rows)
 }
 
 func newHoldWatchCommand() *cobra.Command {
@@ -319,6 +319,7 @@ Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for
 				}
 				return errors.Join(out.write(fields.Hold.Object(h)), out.flush(true))
 			})
+			err = problem.Rename(err, "states", "state")
 			if cmd.Context().Err() != nil {
 				err = nil
 			}
@@ -329,4 +330,11 @@ Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for
 		})
 	}
 	return cmd
+}
+
+func holdDirectionText(h *apiv1.Hold) string {
+	if h.Received {
+		return tr("{hold}received")
+	}
+	return tr("{hold}sent")
 }

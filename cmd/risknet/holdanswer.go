@@ -1,14 +1,18 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -35,14 +39,14 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 			if req.Id, err = findHoldID(cmd.Context(), c, idOrOrder, cmd.Name()); err != nil {
 				return nil, err
 			}
-			currency := ""
-			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error { currency = h.Currency; return nil }); err != nil {
+			hold := &apiv1.Hold{}
+			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error { hold = h; return nil }); err != nil {
 				return nil, err
 			}
-			if err := applyFlags(currency); err != nil {
+			if err := applyFlags(hold.Currency); err != nil {
 				return nil, err
 			}
-			if h, err = c.AnswerHold(cmd.Context(), req); err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
+			if h, err = sendHoldAnswer(cmd.Context(), c, hold, req); err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
 				warnIfEscrowAlreadyPaid(cmd, c, h)
 			}
 			return h, err
@@ -61,10 +65,10 @@ func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold
 	}
 	// Excess is the amount that may have been moved twice.
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
-		note(cmd, inLocale("WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant", "警告：资金监管已向商户支付 %s（订单 %s）；如退回付款人而未向商户追回，将重复支付"),
+		note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
 			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
 	} else if o.Excess > 0 {
-		note(cmd, inLocale("WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", "警告：资金监管也登记了订单 %s 的退款或退回，付款人可能重复收到 %s"), oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
+		note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
 	}
 }
 
@@ -117,7 +121,7 @@ more than was requested or paid.`,
 				req.Answer = partner.Held
 				if *until != "" {
 					if req.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
-						return bilingualUsage("--until 的时间无法识别，请按 2026-12-31 18:00 填写", "until: %v", err)
+						return usagef("until: %v", err)
 					}
 				}
 				if req.Amount, err = heldAmount.minorUnits(currency, "amount"); err != nil {
@@ -173,7 +177,7 @@ requested the hold.`,
 	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if req.Language == "" {
-			req.Language = inLocale("en", "zh")
+			req.Language = tr("en")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			var err error
@@ -182,10 +186,47 @@ requested the hold.`,
 			}
 			text, err := c.HoldNotice(cmd.Context(), req)
 			if err != nil {
-				return err
+				return problem.Rename(err, "language", "lang")
 			}
 			return emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
 		})
 	}
 	return cmd
+}
+
+// holdReasonsByAnswer has the values of --reason.
+var holdReasonsByAnswer = map[string][]string{partner.Refused: partner.Refusals, partner.Released: partner.Releases}
+
+// validateHoldReason returns an error if the answer takes a reason, and --reason is not one of its reasons.
+func validateHoldReason(answer, reason string) error {
+	reasons := holdReasonsByAnswer[answer]
+	switch {
+	case reasons == nil, slices.Contains(reasons, reason):
+		return nil
+	case reason == "":
+		return problem.Errorf("reason: is missing; set --reason to one of %s", strings.Join(reasons, ", "))
+	}
+	return problem.Errorf("reason: %q is not known; set --reason to one of %s", reason, strings.Join(reasons, ", "))
+}
+
+// sendHoldAnswer answers a hold. Its errors name flags and commands, where the node names the fields and
+// answers of the API.
+func sendHoldAnswer(ctx context.Context, c *client.Client, hold *apiv1.Hold, req *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
+	reasonErr := validateHoldReason(req.Answer, req.Reason)
+	refusesRequest := req.Answer == partner.Refused && hold.State == partner.Asked // refusing an extension needs no reason
+	releasesMoney := req.Answer == partner.Released && fields.IsHeld(hold)
+	if reasonErr != nil && hold.Received && (refusesRequest || releasesMoney) {
+		return nil, reasonErr
+	}
+	answered, err := c.AnswerHold(ctx, req)
+	endsHold := req.Answer == partner.Released || req.Answer == partner.Returned
+	switch field := problem.FieldOf(err); {
+	case field == "reason" && reasonErr != nil: // only the node knows whether an earlier refusal can still be changed
+		return nil, reasonErr
+	case field == "id" && endsHold && hold.Received && hold.State == partner.Asked && !hold.Withdrawn:
+		return nil, problem.Errorf("id: no money is held yet; answer with risknet hold place or risknet hold refuse")
+	}
+	err = problem.Rename(err, "paid_by", "paid-by")
+	err = problem.Rename(err, "order_amount", "order-amount")
+	return answered, problem.Rename(err, "words", "note")
 }

@@ -12,6 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 )
@@ -31,14 +33,14 @@ func addAmountFlags(cmd *cobra.Command, name, usage string) *amountFlags {
 
 func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 	if (m.decimal == "") == (m.minor == 0) {
-		return 0, bilingualUsage("请填写金额：--%s-decimal 500.00（元），或 --%s 50000（分）", "%s: specify either --%s-decimal, such as 500.00, or --%s in minor units, such as 50000", name, name, name)
+		return 0, usagef("%[1]s: specify either --%[1]s-decimal, such as 500.00, or --%[1]s in minor units, such as 50000", name)
 	}
 	if m.decimal == "" {
 		return m.minor, nil
 	}
 	minor, err := fields.Amount(name, m.decimal, currency)
 	if err != nil {
-		return 0, usageError{err}
+		return 0, problem.Usage.Wrap(err)
 	}
 	return minor, nil
 }
@@ -76,7 +78,7 @@ func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 		return nil, err
 	}
 	if req.Reference != "" && req.Hours != 0 {
-		return nil, bilingualUsage("--hours 不能与 --reference 同时使用：凭文书止付至 --until 指定的日期，请去掉 --hours", "hours: cannot be used with --reference, because the money is then held until the --until date; omit --hours")
+		return nil, usagef("hours: cannot be used with --reference, because the money is then held until the --until date; omit --hours")
 	}
 	if usesAmountFlags {
 		req.Amount, err = defaults.amount.minorUnits(req.Currency, "amount")
@@ -88,7 +90,7 @@ func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 // It also resolves a relative end date in texts.
 func validateReference(texts fields.Texts) error {
 	if (texts["reference"] == "") != (texts["until"] == "") {
-		return bilingualUsage("--reference 与 --until 须同时填写，即文书编号及其载明的截止日期", "reference: --reference and --until must be used together; specify the document's number and its end date")
+		return usagef("reference: --reference and --until must be used together; specify the document's number and its end date")
 	}
 	texts["until"] = resolveFutureTime(texts["until"], wallclock.Now())
 	return nil
@@ -97,7 +99,7 @@ func validateReference(texts fields.Texts) error {
 // validateNote returns a usage error if the note is too long.
 func validateNote(note string) error {
 	if err := fields.ValidNote(note); err != nil {
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	}
 	return nil
 }
@@ -139,7 +141,7 @@ holds that have the same risk type. Holds backed by a police or court document a
 			return storedOrders.requestHolds(cmd, defaults)
 		}
 		if (len(args) == 1) == (file.path != "") {
-			return bilingualUsage("请填写一个订单号，或用 --file 指定订单文件", "order: specify either one order number or --file")
+			return usagef("order: specify either one order number or --file")
 		}
 		if err := file.table.refuseUnusedZone(file.path); err != nil {
 			return err
@@ -156,7 +158,7 @@ holds that have the same risk type. Holds backed by a police or court document a
 		}
 		req, err := defaults.buildRequest(defaults.texts)
 		if err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		return callAndPrintHold(cmd, func(c *client.Client) (*apiv1.Hold, error) { return requestOneHold(cmd, c, req) })
 	}
@@ -170,7 +172,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	}
 	holds, err := c.AskHolds(cmd.Context(), []*apiv1.AskHoldRequest{req})
 	if err != nil {
-		return nil, err
+		return nil, problem.Rename(err, "words", "note")
 	}
 	hold := holds[0]
 	if req.Merchant != "" && len(hold.MerchantTokens) == 0 {
@@ -178,7 +180,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	}
 	noteMerchantMismatches(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
-		note(cmd, inLocale("cannot tell whether %s has received the request: %v; see risknet hold list %s", "无法确认 %s 是否已收到请求：%v；见 risknet hold list %s"), hold.Partner, inLocale(err.Error(), errorInChinese(cmd, err, false)), hold.Id)
+		note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, causeForNote(err), hold.Id)
 	}
 	return hold, nil
 }
@@ -187,8 +189,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 // specified.
 func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
-		note(cmd, "%s", sprintfInLocale("the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release",
-			"%s未记录商户：原请求未填写商户，或本机构节点版本较旧", bilingualCount(count, "hold", "笔止付")))
+		note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release", i18n.Count(count, "hold"))
 	}
 }
 
@@ -262,11 +263,11 @@ institution agrees.`,
 			return err
 		}
 		if texts["reference"] == "" {
-			return bilingualUsage("请用 --reference 填写文书编号，并用 --until 填写其载明的截止日期", "reference: a police or court document is required; specify its number with --reference and its end date with --until")
+			return usagef("reference: a police or court document is required; specify its number with --reference and its end date with --until")
 		}
 		until, err := client.ParseUntil(texts["until"])
 		if err != nil {
-			return bilingualUsage("--until 的日期无法识别，请按 2026-12-31 填写", "until: %v", err)
+			return usagef("until: %v", err)
 		}
 		return callAndPrintHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
 			id, err := findHoldID(cmd.Context(), c, args[0], partner.Extend)

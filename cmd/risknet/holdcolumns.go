@@ -8,6 +8,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // openRows opens a table of orders. A column is optional if a flag supplies its value.
@@ -29,14 +30,14 @@ func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.F
 	}
 	if code, err := client.CurrencyCode(currency); err == nil {
 		if err := rows.RefuseOtherCurrency(code); err != nil {
-			return nil, usageError{err}
+			return nil, problem.Usage.Wrap(err)
 		}
 	}
 	rows.SetDefaultUnit(string(client.AmountsYuan))
 	for _, c := range rows.Columns {
 		title := strings.ToLower(c.Name)
 		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
-			return nil, bilingualUsage("列 %q 以分为单位，请改为以元填写，如 500.00", "column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
+			return nil, usagef("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
 		}
 	}
 	return rows, nil

@@ -13,7 +13,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -91,13 +92,12 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 	case field == "":
 		line.coveredBy = previous
 	case previous.State == partner.Asked:
-		return bilingual.Errorf("%[2]s 已收到订单 %[4]s 的止付请求（%[3]s），尚未答复；请删除该行，或先撤回该请求（risknet hold withdraw %[6]s）再重新运行",
-			"%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
+		return problem.Errorf("%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
 			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
 	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
-		return bilingual.Errorf("%s 已就订单 %s 止付至 %s；请删除该行，并用 risknet hold extend 申请延长", "reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, localTime(previous.HeldUntilMs), previous.Id)
+		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, localTime(previous.HeldUntilMs), previous.Id)
 	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
-		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
+		return problem.Errorf("reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
 	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
 		line.coveredBy, line.ignoredChangedField = previous, field
 	}
@@ -106,7 +106,7 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 
 // firstDifference returns the first field in which the line differs from h, and a description of
 // h's value.
-func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
+func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, detail i18n.Text) {
 	text, reference := client.MaskRequestText(line.request.Words, line.request.Reference)
 	hours := line.request.Hours
 	if hours == 0 && reference == "" {
@@ -115,26 +115,26 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
 	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // extended with `risknet hold extend`
 	switch {
 	case line.request.Amount != h.Amount || line.request.Currency != h.Currency:
-		return "amount", ""
+		return "amount", i18n.Text{}
 	case line.request.Code != h.Code:
-		return "code", fmt.Sprintf(" because of risk type %d", h.Code)
+		return "code", i18n.Textf(" because of risk type %d", h.Code)
 	case isExtended:
 	case reference != h.Reference && h.Reference == "":
-		return "reference", " without a reference"
+		return "reference", i18n.Textf(" without a reference")
 	case reference != h.Reference:
-		return "reference", " with " + oneLine(h.Reference)
+		return "reference", i18n.Textf("{hold request} with %s", oneLine(h.Reference))
 	case line.request.UntilMs != h.WantedUntilMs:
-		return "until", " until " + localTime(h.WantedUntilMs)
+		return "until", i18n.Textf("{hold request} until %s", localTime(h.WantedUntilMs))
 	case hours != h.Hours && reference == "":
-		return "hours", " for " + countText(int(h.Hours), "hour")
+		return "hours", i18n.Textf("{hold request} for %s", i18n.Count(int(h.Hours), "hour"))
 	}
 	switch {
 	case text == h.Words:
-		return "", ""
+		return "", i18n.Text{}
 	case h.Words == "":
-		return "note", " without a note"
+		return "note", i18n.Textf(" without a note")
 	}
-	return "note", " with a different note"
+	return "note", i18n.Textf(" with a different note")
 }
 
 // sendHoldRequests sends the new requests and prints the state of all requests.
@@ -175,7 +175,7 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			unsent = append(unsent, i)
 		}
 	}
-	progress, done := newMeter(cmd, "holds", int64(len(lines))), len(lines)-len(unsent)
+	progress, done := newMeter(cmd, tr("{progress}holds"), int64(len(lines))), len(lines)-len(unsent)
 	defer progress.finish()
 	for batch := range slices.Chunk(unsent, partner.MaxGroup) {
 		requests := make([]*apiv1.AskHoldRequest, len(batch))
@@ -188,7 +188,7 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			s.add(&lines[batch[i]], h)
 		}
 		if askErr != nil {
-			err = fmt.Errorf("%w; run the command again to send the remaining lines; the %s already sent will not be repeated", askErr, countText(len(s.requests), "request"))
+			err = problem.Errorf("%w; run the command again to send the remaining lines; the %s already sent will not be repeated", problem.Rename(askErr, "words", "note"), i18n.Count(len(s.requests), "request"))
 			break
 		}
 		done += len(batch)
@@ -219,18 +219,18 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 // summary returns a sentence with the number of requests in each state.
 func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
-	text := sprintfInLocale("%s requested", "已请求 %s", bilingualCount(len(s.requests)-len(newlyUndelivered), "hold", "笔止付"))
+	text := tr("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))
 	switch {
 	case s.replacedWithdrawnCount == 1:
-		text += inLocale(", 1 of them replacing a withdrawn request", "，其中 1 笔替代已撤回的请求")
+		text += tr(", 1 of them replacing a withdrawn request")
 	case s.replacedWithdrawnCount > 1:
-		text += fmt.Sprintf(inLocale(", %s of them replacing withdrawn requests", "，其中 %s 笔替代已撤回的请求"), formatCount(s.replacedWithdrawnCount))
+		text += tr(", %s of them replacing withdrawn requests", formatCount(s.replacedWithdrawnCount))
 	}
 	if s.replacedLapsedCount > 0 {
-		text += fmt.Sprintf(inLocale(", %s of them repeated because the earlier request went unanswered", "，其中 %s 笔因此前未获答复而重新提出"), formatCount(s.replacedLapsedCount))
+		text += tr(", %s of them repeated because the earlier request went unanswered", formatCount(s.replacedLapsedCount))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
-		text += fmt.Sprintf(inLocale(", %s already requested earlier", "，%s 笔此前已请求"), formatCount(previousCount))
+		text += tr(", %s already requested earlier", formatCount(previousCount))
 	}
 	return text + undeliveredHoldsText(undelivered)
 }
@@ -240,8 +240,8 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
 		if line.ignoredChangedField != "" {
-			note(cmd, inLocale("line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s", "第 %d 行：%s与 %s 已答复的请求不同，该变更未发送；订单 %s 的状态：%s"),
-				line.number, inLocale(line.ignoredChangedField, holdFieldInChinese(line.ignoredChangedField)), line.coveredBy.Partner, line.coveredBy.Order, inLocale(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
+			note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s",
+				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner, line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
 		}
 	}
 }
@@ -260,7 +260,7 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 		if tokens[merchant] == nil {
 			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
 			if err != nil {
-				note(cmd, inLocale("cannot tell whether your earlier requests specified the same merchant: %v", "无法确认此前的请求是否填写了同一商户：%v"), inLocale(err.Error(), errorInChinese(cmd, err, false)))
+				note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", causeForNote(err))
 				return
 			}
 			tokens[merchant] = subject.Tokens
@@ -271,7 +271,6 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 		}
 	}
 	if len(orders) > 0 {
-		note(cmd, "%s", sprintfInLocale("the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
-			"%s的商户未更新（如订单 %s）：此前的请求填写了其他商户；如需更正，请撤回请求（risknet hold withdraw）后重新提出", bilingualCount(len(orders), "hold", "笔止付"), oneLine(orders[0])))
+		note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again", i18n.Count(len(orders), "hold"), oneLine(orders[0]))
 	}
 }

@@ -9,7 +9,6 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
 )
 
 // affectedHoldsJSON lists the ids of the holds (requests to delay a payout) that a conceded
@@ -27,8 +26,8 @@ type affectedHoldsJSON struct {
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*affectedHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {
-		note(cmd, inLocale("cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail", "无法确认该商户订单的止付请求是否已撤回：%s；请查看 risknet inbox tail"),
-			inLocale(err.Error(), bilingual.Chinese(err)))
+		note(cmd, "cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail",
+			causeForNote(err))
 		return nil, err
 	}
 	if len(out.Withdrawn)+len(out.Kept)+len(out.Unmatched) == 0 {
@@ -49,11 +48,11 @@ func (j *affectedHoldsJSON) print(w io.Writer, complaint string) {
 	}
 	printCount := func(kind string, ids []string) {
 		if text := explain.ComplaintHolds(kind, len(ids)); len(ids) > 0 {
-			fmt.Fprintf(w, "  %s\n", inLocale(text.String(), text.Chinese()))
+			printf(w, "  %s\n", text)
 		}
 	}
 	printCount("holds_conceded", j.Withdrawn)
 	printCount("holds_kept", j.Kept)
 	printCount("holds_unmatched", j.Unmatched)
-	fmt.Fprintf(w, "  %srisknet hold list --complaint %s\n", inLocale("see ", "查看命令："), complaint)
+	fmt.Fprintln(w, " ", tr("see risknet hold list --complaint %s", complaint))
 }

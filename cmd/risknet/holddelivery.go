@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -87,7 +86,7 @@ func undeliveredHoldsText(undelivered []*apiv1.Hold) string {
 	}
 	reason := holdDelayText(undelivered[len(undelivered)-1])
 	if reason == "" {
-		reason = undelivered[0].Partner + inLocale(" has not received the request", " 尚未收到请求")
+		reason = tr("%s has not received the request", undelivered[0].Partner)
 	}
-	return fmt.Sprintf(inLocale(", %s not delivered yet, and your node keeps trying: %s", "，%s 笔尚未送达，节点将继续重试：%s"), formatCount(len(undelivered)), oneLine(reason))
+	return tr(", %s not delivered yet, and your node keeps trying: %s", formatCount(len(undelivered)), oneLine(reason))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -14,7 +13,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 var holdFileHelp = `With --file, you can request holds for many orders at once. The file is CSV, XLSX or NDJSON, and can
@@ -50,7 +50,7 @@ type holdLine struct {
 func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) error {
 	if merchant := defaults.texts["merchant"]; merchant != "" {
 		if err := client.ValidMerchant(merchant); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 	}
 	lines, err := f.readLines(cmd, defaults)
@@ -58,8 +58,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "%s", sprintfInLocale("ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead",
-			"%s的商户不是 0102/4711 这样的商户号，已忽略；节点将从已保存的查询中查找商户", bilingualCount(defaults.invalidMerchantCount, "line", "行")))
+		note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", i18n.Count(defaults.invalidMerchantCount, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
@@ -73,7 +72,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 
 func (f *holdFile) name() string {
 	if f.path == "-" {
-		return "standard input"
+		return string(standardInputName)
 	}
 	return f.path
 }
@@ -85,14 +84,14 @@ func (f *holdFile) joinLineErrors(lineErrs []error) error {
 	}
 	shown := lineErrs[:min(len(lineErrs), maxShownErrors)]
 	if omitted := len(lineErrs) - len(shown); omitted > 0 {
-		shown = append(slices.Clone(shown), bilingual.Errorf("另有 %d 行", "and %d more", omitted))
+		shown = append(slices.Clone(shown), problem.Errorf("and %d more", omitted))
 	}
 	var english, chinese []string
 	for _, lineErr := range shown {
-		english, chinese = append(english, lineErr.Error()), append(chinese, bilingual.Chinese(lineErr))
+		english, chinese = append(english, lineErr.Error()), append(chinese, problem.ChineseAlone(lineErr))
 	}
-	return bilingual.Errorf("未发送任何请求：%[2]s 中有 %[4]d 行有误\n  %[5]s", "file: nothing was sent, because %[1]s of %[2]s must be corrected:\n  %[3]s",
-		countText(len(lineErrs), "line"), f.name(), strings.Join(english, "\n  "), len(lineErrs), strings.Join(chinese, "\n  "))
+	details := i18n.Pair(strings.Join(english, "\n  "), strings.Join(chinese, "\n  "))
+	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s", i18n.Count(len(lineErrs), "line"), inputName(f.name()), details)
 }
 
 func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines []holdLine, err error) {
@@ -114,7 +113,7 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("file: line %d: %w", rows.LineOf(row), err)
+			return nil, problem.Errorf("file: line %d: %w", rows.LineOf(row), err)
 		}
 		allRows = append(allRows, row)
 	}
@@ -130,14 +129,14 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
-			note(cmd, inLocale("skipping line %d: it has no order number, and its amount is the total of the other lines", "已跳过第 %d 行：该行没有订单号，金额为其他各行的合计"), row.Line)
+			note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
 			break
 		}
 		request, err := defaults.readRequest(f.header, row)
 		if err == nil {
 			key := [2]string{strings.ToLower(request.Partner), request.Order}
 			if previousLine := lineByOrder[key]; previousLine != 0 {
-				err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same order number; correct the number, or remove one of the two lines", previousLine)
+				err = problem.Errorf("order: line %d has the same order number; correct the number, or remove one of the two lines", previousLine)
 			}
 			lineByOrder[key] = row.Line
 		}
@@ -150,10 +149,10 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 		lines = append(lines, holdLine{number: row.Line, request: request})
 	}
 	if len(lines) == 0 {
-		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", f.name())
+		return nil, problem.Errorf("file: %s has no orders below its header", inputName(f.name()))
 	}
 	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
-		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制", "order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", f.name())
+		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", inputName(f.name()))
 	}
 	if len(lineErrs) > 0 {
 		return lines, f.joinLineErrors(lineErrs)
@@ -186,10 +185,10 @@ func orderNumbersLookRounded(lines []holdLine) bool {
 // flags.
 func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.Row) (*apiv1.AskHoldRequest, error) {
 	if _, hasOrder := orderCell(columns, row); !hasOrder && hasTotalWord(row) {
-		return nil, bilingual.Errorf("该行为合计行，没有订单号，请从表中删除", "order: this line is a total and has no order number; remove totals from the table")
+		return nil, problem.Errorf("order: this line is a total and has no order number; remove totals from the table")
 	}
 	if row.Fault != "" {
-		return nil, errors.New(row.Fault)
+		return nil, row.Err()
 	}
 	texts := fields.Texts{}
 	maps.Copy(texts, defaults.texts)
@@ -201,14 +200,14 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 		}
 	}
 	if texts["amount"] == "" && defaults.amount == (amountFlags{}) {
-		return nil, bilingual.Errorf("请填写金额", "amount: no amount was given; enter an amount")
+		return nil, problem.Errorf("amount: no amount was given; enter an amount")
 	}
 	request, err := defaults.buildRequest(texts)
 	if err != nil {
 		return nil, err
 	}
 	if !strings.ContainsAny(request.Order, "0123456789") {
-		return nil, bilingual.Errorf("%q 中没有数字，请填写订单号；如为合计行，请从表中删除", "order: %q contains no digits; enter the order number, or remove the line if it is a total", request.Order)
+		return nil, problem.Errorf("order: %q contains no digits; enter the order number, or remove the line if it is a total", request.Order)
 	}
 	return request, fields.ValidHoldRequest(request)
 }
@@ -249,10 +248,10 @@ func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) boo
 // withLineNumber prefixes err with the line number, and with the column title if that differs from
 // the field name in err.
 func withLineNumber(columns []client.Column, line int, err error) error {
-	field, _, _ := strings.Cut(err.Error(), ":")
+	field := problem.FieldOf(err)
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == field })
-	if index < 0 || strings.EqualFold(columns[index].Name, field) {
-		return bilingual.Errorf("第 %d 行：%v", "line %d: %w", line, err)
+	if field == "" || index < 0 || strings.EqualFold(columns[index].Name, field) {
+		return problem.Errorf("line %d: %w", line, err)
 	}
-	return bilingual.Errorf("第 %d 行“%s”列：%v", "line %d, column %q: %w", line, columns[index].Name, err)
+	return problem.Errorf("line %d, column %q: %w", line, columns[index].Name, err)
 }

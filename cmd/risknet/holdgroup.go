@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -11,7 +12,8 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -27,7 +29,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 			return validateArgs(cmd, args)
 		}
 		if len(args) > 0 {
-			return bilingualUsage("--group 不能与订单号或请求编号同时使用", "group: specify either --group or individual holds, not both")
+			return usagef("group: specify either --group or individual holds, not both")
 		}
 		return nil
 	}
@@ -44,7 +46,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 				return err
 			}
 			if len(group) == 0 {
-				return bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: group %q was not found; see risknet inbox tail", *id)
+				return problem.Errorf("group: group %q was not found; see risknet inbox tail", *id)
 			}
 			return run(c, group, *yes)
 		})
@@ -54,35 +56,38 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 
 // orderCountAndTotalText returns the count and total amount of holds, which must all be in the same currency.
 func orderCountAndTotalText(holds []*apiv1.Hold) explain.Text {
-	return explain.Textf("%s totaling %s", "%s（合计 %s）", bilingualCount(len(holds), "order", "笔订单"), partner.Amount(partner.Sum(holds)))
+	return i18n.Textf("%s totaling %s", i18n.Count(len(holds), "order"), partner.Amount(partner.Sum(holds)))
 }
 
 // withGroupAnswer adds --group to the command that allows or refuses a hold.
 func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
 		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
-		verb, result := explain.Textf("allow", "批准"), inLocale("allowed: %s; your settlement system must now hold the money and confirm each order\n", "已批准：%s；请由结算系统止付资金并逐笔登记\n")
 		if answer == partner.Refused {
-			verb, result, in.Reason = explain.Textf("refuse", "拒绝"), inLocale("refused: %s\n", "已拒绝：%s\n"), cmd.Flag("reason").Value.String()
+			in.Reason = cmd.Flag("reason").Value.String()
 		}
-		if err := validateNote(in.Words); err != nil {
+		if err := cmp.Or(validateNote(in.Words), validateHoldReason(answer, in.Reason)); err != nil {
 			return err
 		}
 		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
 			in.Count = uint32(len(answerable))
 			in.Amount, _ = partner.Sum(answerable)
-			question := explain.Textf("%s the request from %s to hold %s for %s?", "确认%s %s 的请求：止付 %s，时长 %s？",
-				verb, answerable[0].Partner, orderCountAndTotalText(answerable), bilingualCount(int(answerable[0].Hours), "hour", "小时"))
-			if err := confirmInLocale(cmd, yes, question); err != nil {
+			if err := confirmGroupAnswer(cmd, yes, answer, answerable); err != nil {
 				return err
 			}
 		}
 		holds, err := c.AnswerHoldGroup(cmd.Context(), in)
 		if err != nil {
-			return err
+			return problem.Rename(err, "words", "note")
 		}
 		total := orderCountAndTotalText(holds)
-		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) { fmt.Fprintf(w, result, inLocale(total.String(), total.Chinese())) })
+		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+			if answer == partner.Refused {
+				printf(w, "refused: %s\n", total)
+				return
+			}
+			printf(w, "allowed: %s; your settlement system must now hold the money and confirm each order\n", total)
+		})
 	})
 }
 
@@ -95,23 +100,23 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				note(cmd, inLocale("order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", "订单 %s 由公安机关或法院要求止付，未撤回；如需一并撤回，请执行：risknet hold withdraw %s"), oneLine(h.Order), h.Id)
+				note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", oneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
-			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
+			return problem.Errorf("group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := confirmInLocale(cmd, yes, explain.Textf("withdraw your request that %s hold %s?", "确认撤回向 %s 提出的止付请求：%s？", withdrawable[0].Partner, orderCountAndTotalText(withdrawable))); err != nil {
+		if err := confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
 			return err
 		}
 		for i, h := range withdrawable {
 			var err error
 			if withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
-				return fmt.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
+				return problem.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
 			}
 		}
 		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) {
-			fmt.Fprintln(w, sprintfInLocale("withdrawn: %s", "已撤回：%s", orderCountAndTotalText(withdrawable)))
+			fmt.Fprintln(w, tr("withdrawn: %s", orderCountAndTotalText(withdrawable)))
 		})
 	})
 }
@@ -131,7 +136,7 @@ func groupsText(holds []*apiv1.Hold) string {
 	}
 	var text strings.Builder
 	for _, id := range ids {
-		fmt.Fprintln(&text, sprintfInLocale("one request to %s for %s: group %s", "已向 %s 批量请求止付 %s，编号 %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
+		fmt.Fprintln(&text, tr("one request to %s for %s: group %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
 	}
 	return text.String()
 }
@@ -142,11 +147,19 @@ func (j inboxJSON) nextHoldCommand() string {
 	switch {
 	case j.State == "done":
 	case j.Group != "" && j.What == "hold_asked":
-		return inLocale("answer with ", "答复命令：") + "risknet hold allow|refuse --group " + j.Group
+		return tr("answer with risknet hold allow|refuse --group %s", j.Group)
 	case j.Group != "":
-		return inLocale("see ", "查看命令：") + "risknet hold list --group " + j.Group
+		return tr("see risknet hold list --group %s", j.Group)
 	case j.Complaint != "" && strings.HasPrefix(j.What, "holds_"):
-		return inLocale("see ", "查看命令：") + "risknet hold list --complaint " + j.Complaint
+		return tr("see risknet hold list --complaint %s", j.Complaint)
 	}
 	return ""
+}
+
+func confirmGroupAnswer(cmd *cobra.Command, yes bool, answer string, holds []*apiv1.Hold) error {
+	asker, total, hours := holds[0].Partner, orderCountAndTotalText(holds), i18n.Count(int(holds[0].Hours), "hour")
+	if answer == partner.Refused {
+		return confirm(cmd, yes, "refuse the request from %s to hold %s for %s?", asker, total, hours)
+	}
+	return confirm(cmd, yes, "allow the request from %s to hold %s for %s?", asker, total, hours)
 }

@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -69,10 +69,12 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	}
 	holds = filterHolds(holds, command)
 	switch {
+	case len(holds) == 0 && directionName == direction(true):
+		return "", problem.Errorf("id: %q is not the id or order number of any hold that you have received; see risknet hold list", text)
 	case len(holds) == 0:
-		return "", bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q is not the id or order number of any hold that you have %s; see risknet hold list", text, directionName)
+		return "", problem.Errorf("id: %q is not the id or order number of any hold that you have sent; see risknet hold list", text)
 	case len(holds) > 1:
-		return "", bilingual.Errorf("订单 %[2]q 有 %[1]d 个未办结的止付请求，请填写其中一个的编号（见 risknet hold list）", "id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)", len(holds), text, text, holds[0].Id, holds[0].Partner)
+		return "", problem.Errorf("id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)", len(holds), text, text, holds[0].Id, holds[0].Partner)
 	}
 	return holds[0].Id, nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -13,10 +12,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/figures"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
@@ -62,12 +61,12 @@ type paidOrderJSON struct {
 
 // paidOrderOf builds an order from stored answers that share a transaction id. If no hold can be
 // requested for the order, reason explains why.
-func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string) {
+func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSkipReason) {
 	var outcomes []*apiv1.PaymentOutcome
 	for _, d := range answers {
 		outcomes = append(outcomes, d.Outcomes...)
 		if p := d.Payment; p.Amount > 0 && order.minor != 0 && (p.Amount != order.minor || p.Currency != order.Currency) {
-			return order, "its checks have different amounts"
+			return order, "{hold skip}its checks have different amounts"
 		} else if p.Amount > 0 {
 			order = paidOrderJSON{Order: p.TransactionId, Amount: strings.ReplaceAll(figures.Money(p.Amount, p.Currency), ",", ""), Currency: p.Currency, minor: p.Amount, paidAt: cmp.Or(p.TimeMs, d.AtMs)}
 		}
@@ -84,13 +83,15 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string)
 	order.isApproved = authorization == "approved" || authorization == "" && finding == "confirmed_fraud"
 	switch {
 	case order.minor == 0 || order.Currency == "":
-		return order, "it has no amount"
+		return order, "{hold skip}it has no amount"
 	case authorization == "declined":
-		return order, "it was declined"
-	case finding == "charged_back" || finding == "confirmed_good":
-		return order, "it was " + strings.Replace(strings.Replace(finding, "confirmed_", "confirmed as ", 1), "_", " ", 1)
+		return order, "{hold skip}it was declined"
+	case finding == "charged_back":
+		return order, "{hold skip}it was charged back"
+	case finding == "confirmed_good":
+		return order, "{hold skip}it was confirmed as good"
 	case !order.isApproved && answers[0].Answer.GetAdvice() == risk.Deny.String():
-		return order, "it was denied"
+		return order, "{hold skip}it was denied"
 	}
 	return order, ""
 }
@@ -132,32 +133,31 @@ func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, tem
 	if err != nil {
 		return nil, err
 	}
-	leftOut := map[string]int{}
+	leftOut := map[holdSkipReason]int{}
 	for id, decisions := range answers {
 		order, reason := paidOrderOf(decisions)
 		switch number, err := client.OrderNumber(id); {
 		case id == "":
-			leftOut["it has no transaction id"] += len(decisions)
+			leftOut["{hold skip}it has no transaction id"] += len(decisions)
 		case reason != "":
 			leftOut[reason]++
 		case template.Currency != "" && order.Currency != template.Currency:
-			leftOut["it is in a different currency"]++
+			leftOut["{hold skip}it is in a different currency"]++
 		case err != nil || fields.ValidHoldRequest(order.request(template, number)) != nil:
-			leftOut["its transaction id is not a valid order number"]++
+			leftOut["{hold skip}its transaction id is not a valid order number"]++
 		default:
 			order.Order = number
 			orders = append(orders, order)
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
-		note(cmd, "%s", sprintfInLocale("%s left out, each because %s", "%s未列入：%s", bilingualCount(leftOut[reason], "payment", "笔交易"), inLocale(reason, cmp.Or(skipReasonsInChinese[reason], reason))))
+		note(cmd, "%s left out, each because %s", i18n.Count(leftOut[reason], "payment"), i18n.Textf(string(reason)))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
 	})
 	if len(orders) == 0 {
-		return nil, bilingual.Errorf("已保存的应答中没有该商户在此期间可止付的订单；请核对商户号和时间，或用 --file 提供订单",
-			"merchant: your stored answers contain no eligible order from this merchant since %s; check --merchant and --since, or pass the orders with --file", o.since)
+		return nil, problem.Errorf("merchant: your stored answers contain no eligible order from this merchant since %s; check --merchant and --since, or pass the orders with --file", o.since)
 	}
 	return orders, nil
 }
@@ -174,8 +174,7 @@ func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefau
 		return nil, err
 	}
 	if defaults.amount != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
-		return nil, bilingualUsage("--since 按支付金额止付最多 72 小时，不能与金额或文书同时使用；如有需要，请用 --file",
-			"since: this flag always requests a hold on the amount paid, for at most 72 hours; to set an amount or a reference, pass the orders with --file")
+		return nil, usagef("since: this flag always requests a hold on the amount paid, for at most 72 hours; to set an amount or a reference, pass the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
 	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid
@@ -184,7 +183,7 @@ func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefau
 		err = fields.ValidHoldRequest(template)
 	}
 	if err != nil {
-		return nil, usageError{err}
+		return nil, problem.Usage.Wrap(err)
 	}
 	if defaults.texts["currency"] == "" {
 		template.Currency = ""
@@ -227,16 +226,15 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 			}
 		}
 		if covered := len(orders) - len(newOrders); covered > 0 && (o.dryRun || len(newOrders) > 0) {
-			note(cmd, "%s", sprintfInLocale("%s left out, because of your earlier hold requests", "%s未列入：此前已请求止付", bilingualCount(covered, "order", "笔订单")))
+			note(cmd, "%s left out, because of your earlier hold requests", i18n.Count(covered, "order"))
 		}
 		if o.dryRun {
 			return emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
 		}
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
-			question := explain.Textf("ask %s to hold the money from %s for %s?", "确认请求 %s 止付 %s的资金，时长 %s？",
-				template.Partner, bilingualCount(len(newOrders), "order", "笔订单"), bilingualCount(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour", "小时"))
-			if err := confirmInLocale(cmd, o.yes, question); err != nil {
+			hours := i18n.Count(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")
+			if err := confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?", template.Partner, i18n.Count(len(newOrders), "order"), hours); err != nil {
 				return err
 			}
 		}
@@ -248,21 +246,21 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 	var rows []table.Row
 	sums := map[string]int64{}
 	for _, order := range orders {
-		outcome := inLocale("not reported", "未登记")
+		outcome := tr("not reported")
 		if order.isApproved {
-			outcome = inLocale("approved", "批准")
+			outcome = tr("approved")
 		}
 		sums[order.Currency] += order.minor
 		rows = append(rows, table.Row{oneLine(order.Order), localTime(order.paidAt), partner.Amount(order.minor, order.Currency), outcome})
 	}
 	if len(rows) > 0 {
-		printTable(w, headerInLocale(table.Row{"order", "paid", "amount", "outcome"}, table.Row{"订单号", "支付时间", "金额", "交易结果"}), rows)
+		printTable(w, columns("order", "paid", "amount", "outcome"), rows)
 	}
-	parts := []string{inLocale(countText(len(orders), "order"), formatCount(len(orders))+" 笔订单")}
+	parts := i18n.List{i18n.Count(len(orders), "order")}
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		parts = append(parts, partner.Amount(sums[currency], currency))
 	}
-	fmt.Fprintln(w, strings.Join(parts, inLocale(", ", "，")))
+	printf(w, "%s\n", parts)
 }
 
 // refuseUnusedFlags refuses --dry-run without --since, because the flag would be ignored and the
@@ -270,9 +268,12 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 func (o *storedOrdersFlags) refuseUnusedFlags(hasOrderOrFile bool) error {
 	switch {
 	case o.since == "" && o.dryRun:
-		return bilingualUsage("--dry-run 只能与 --since 同时使用", "dry-run: this flag works only with --since; omit --dry-run to send the request")
+		return usagef("dry-run: this flag works only with --since; omit --dry-run to send the request")
 	case o.since != "" && hasOrderOrFile:
-		return bilingualUsage("--since 不能与订单号或 --file 同时使用", "since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
+		return usagef("since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
 	}
 	return nil
 }
+
+// holdSkipReason says why `hold ask --since` leaves out a payment. It is a key of the catalogue.
+type holdSkipReason string

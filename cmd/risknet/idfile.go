@@ -5,7 +5,6 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -15,12 +14,14 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // idFile reads ids from a file. The file may be a plain list, JSON or NDJSON command output, or a
 // table from the console.
 type idFile struct {
-	name         string
+	name         inputName
 	fields       []string // JSON fields or column titles to try, in order
 	ids          []inputID
 	skippedCount int  // number of records without an id
@@ -34,9 +35,9 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, er
 		return nil, err
 	}
 	defer in.Close()
-	f := &idFile{name: path, fields: fields}
+	f := &idFile{name: inputName(path), fields: fields}
 	if path == "-" {
-		f.name = "standard input"
+		f.name = standardInputName
 	}
 	if err := f.read(in); err != nil {
 		return nil, err
@@ -45,7 +46,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, er
 		note(cmd, "%s has only the first page of results from \"risknet list find\"; to get all listings, use \"risknet list export\"", f.name)
 	}
 	if len(f.ids) == 0 {
-		return nil, fmt.Errorf("file: %s has no ids; nothing was sent", f.name)
+		return nil, problem.Errorf("file: %s has no ids; nothing was sent", f.name)
 	}
 	if f.skippedCount > 0 {
 		note(cmd, "records left out (%s): %s has no %s value for them", formatCount(f.skippedCount), f.name, fields[0])
@@ -60,7 +61,7 @@ func (f *idFile) read(in io.Reader) error {
 		return err
 	}
 	if text.Sheet != "" {
-		return fmt.Errorf("file: %s is a workbook, and spreadsheets change ids such as 41.10 to 41.1; use the CSV file exported by the console, or a plain text file of ids", f.name)
+		return problem.Errorf("file: %s is a workbook, and spreadsheets change ids such as 41.10 to 41.1; use the CSV file exported by the console, or a plain text file of ids", f.name)
 	}
 	for lineNumber := 1; ; lineNumber++ {
 		line, err := text.ReadString('\n')
@@ -96,14 +97,14 @@ func (f *idFile) readLines(in io.Reader, lineNumber int) error {
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return fmt.Errorf("file: line %d of %s: %w", lineNumber, f.name, err)
+		return problem.Errorf("file: line %d of %s: %w", lineNumber, f.name, err)
 	}
 	return nil
 }
 
 func (f *idFile) add(text string, line int) {
 	id := normalizeID(text)
-	f.ids = append(f.ids, inputID{text: id, location: fmt.Sprintf("line %d of %s", line, f.name), isUnquoted: !strings.ContainsAny(text, `'"`)})
+	f.ids = append(f.ids, inputID{text: id, location: i18n.Textf("line %d of %s", line, f.name), isUnquoted: !strings.ContainsAny(text, `'"`)})
 }
 
 // normalizeID strips quotes and invisible characters from an id, and converts full-width characters
@@ -151,7 +152,7 @@ func (f *idFile) readTable(in io.Reader, separator rune, column, firstLine int) 
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("file: %s: %w", f.name, err)
+			return problem.Errorf("file: %s: %w", f.name, err)
 		}
 		switch {
 		case isTitleLine:
@@ -173,16 +174,16 @@ func (f *idFile) readJSON(in io.Reader) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		location := fmt.Sprintf("record %d of %s", recordNumber, f.name)
+		location := i18n.Textf("record %d of %s", recordNumber, f.name)
 		if err != nil {
-			return fmt.Errorf("file: %s is not JSON: %w; nothing was sent", location, err)
+			return problem.Errorf("file: %s is not JSON: %w; nothing was sent", location, err)
 		}
 		f.collect(record, location)
 	}
 }
 
 // collect adds the ids in a JSON value, which may be an id, a record, or an array of either.
-func (f *idFile) collect(value any, location string) {
+func (f *idFile) collect(value any, location i18n.Text) {
 	switch v := value.(type) {
 	case string:
 		f.ids = append(f.ids, inputID{text: v, location: location})

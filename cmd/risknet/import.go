@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -14,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -141,7 +142,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	if err != nil {
 		return err
 	}
-	m := newMeter(cmd, "import", size)
+	m := newMeter(cmd, tr("{progress}import"), size)
 	defer m.finish()
 	lines, err := o.openRows(cmd, &template, m.countBytes(in), modTime)
 	if err == nil {
@@ -219,13 +220,13 @@ func onlyLiftingFailed(err error) bool {
 // noteUnfinished prints the result of an import that was interrupted, or that was written as a draft.
 func noteUnfinished(cmd *cobra.Command, r client.ImportResult, rejects *rejectsFile) {
 	if r.Accepted > 0 {
-		note(cmd, "%s", inLocale("import: "+countText(r.Accepted, "listing")+" accepted before the interruption; run the command again to continue", "导入中断前已报送 "+formatCount(r.Accepted)+" 条；请再次运行以继续"))
+		note(cmd, "import: %s accepted before the interruption; run the command again to continue", i18n.Count(r.Accepted, "listing"))
 	} else if r.CanUndo {
-		note(cmd, "%s", inLocale("import: some listings were changed before the interruption; run the command again to continue", "导入中断前已变更部分名单记录；请再次运行以继续"))
+		note(cmd, "import: some listings were changed before the interruption; run the command again to continue")
 	}
 	noteUndoCommand(cmd, r)
 	if writesDraft(cmd) && r.Rejected > 0 {
-		note(cmd, inLocale("import: the draft omits %s of %s records; see %s for the reasons", "有 %s 条（共 %s 条）未写入草稿；逐行原因见 %s"), formatCount(r.Rejected), formatCount(r.Read), rejects.name())
+		note(cmd, "import: the draft omits %s of %s records; see %s for the reasons", formatCount(r.Rejected), formatCount(r.Read), rejects.name())
 	}
 }
 
@@ -235,7 +236,7 @@ func allRejectedError(r client.ImportResult, rejects *rejectsFile) error {
 	if r.Rejected == 0 || r.Rejected < r.Read {
 		return nil
 	}
-	return fmt.Errorf("import: nothing was accepted: %s read, all rejected; see %s for the reasons", formatCount(r.Read), rejects.name())
+	return problem.Errorf("import: nothing was accepted: %s read, all rejected; see %s for the reasons", formatCount(r.Read), rejects.name())
 }
 
 // openRows begins to read the file. It returns an error if the kind of its identifiers is unknown.
@@ -261,8 +262,7 @@ func unknownKindError(lines *client.RowReader) error {
 	rows := lines.Peek()
 	for _, separator := range []string{",", ";", "\t"} {
 		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) && strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
-			return bilingualUsage("未识别出标识所在的列：请用 --column 指明，如 --column '联系号码=phone'；如每行为一个标识，请用 --kind 指明类型",
-				"kind: no column title was recognised; specify which column contains the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
+			return usagef("kind: no column title was recognised; specify which column contains the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
 		}
 	}
 	_, err := parseKind("")
@@ -275,7 +275,7 @@ func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.
 		return nil, usagef("draft: --draft cannot be used with --sync or --here, which depend on the results of the reports; omit --sync and --here")
 	}
 	if path != "-" && !o.dryRun && isTerminal(os.Stdin) && isTerminal(os.Stderr) {
-		if err := confirm(cmd, o.yes, "Add the identifiers in %s to the network's shared %s list?", path, im.Template.Item.List); err != nil {
+		if err := confirm(cmd, o.yes, "Add the identifiers in %s to the network's shared %s list?", path, glossedLists.text(im.Template.Item.List.String())); err != nil {
 			return nil, err
 		}
 	}
@@ -331,7 +331,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 	}
 	advice, err := risk.ParseAdvice(name)
 	if err != nil {
-		return nil, bilingualUsage("--here 的值 %q 无法识别，请使用：%s", "here: %q is not known; use one of %s", name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
+		return nil, usagef("here: %q is not known; use one of %s", name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
 	}
 	if advice == risk.Allow {
 		return nil, usagef("here: \"allow\" has no effect on an identifier that you list; choose stricter advice, or allow an identifier with \"risknet override put\"")
@@ -344,7 +344,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 func capExpiryAtNetworkLimit(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
 	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {
-		return bilingualUsage("风险类型 %d 的名单记录在本网络最长 %d 天，请将 --expires 设为 %dd 或更短", "expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
+		return usagef("expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
 	}
 	return err
 }
@@ -372,7 +372,7 @@ func reportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 			value = client.OriginOf(format)
 		}
 		if err := template.Set(strings.ReplaceAll(f.name, "-", "_"), resolveReportTime(f.name, value, wallclock.Now())); err != nil {
-			return client.Report{}, usageError{err}
+			return client.Report{}, problem.Usage.Wrap(err)
 		}
 	}
 	return template, chooseCodeTable(cmd, &template)
@@ -388,28 +388,26 @@ func isOnePerLine(format client.Format) bool {
 func noteInterpretation(cmd *cobra.Command, path string, im *client.Importer, result client.ImportResult) {
 	sourceDay := time.UnixMilli(im.Template.Item.SourceDate).Format(time.DateOnly)
 	if result.Zone != "" {
-		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), result.Zone)
+		note(cmd, "dates are read in the time zone %s", result.Zone)
 	}
 	if result.Unnamed != nil { // unknown risk codes
 		records := result.Unnamed.Records
 		for _, code := range slices.Sorted(maps.Keys(records)) {
-			note(cmd, inLocale("code %d (used in %s) is not a PCAC risk type; the nearest is %d; see risknet codes", "代码 %d（%s 条记录）不是支付清算协会的风险类型，最接近的是 %d；见 risknet codes"),
-				code, inLocale(countText(records[code], "record"), formatCount(records[code])), rules.NearestRiskCode(int64(code)))
+			note(cmd, "code %d (used in %s) is not a PCAC risk type; the nearest is %d; see risknet codes",
+				code, i18n.Count(records[code], "record"), rules.NearestRiskCode(int64(code)))
 		}
 	}
 	noteAmbiguousTypes(cmd, path, result)
 	if result.Unlisted != nil { // institution codes that are not in the directory
-		for _, line := range result.Unlisted.Lines(im.Keys) {
+		for _, line := range result.Unlisted.LineTexts(im.Keys) {
 			note(cmd, "%s", line)
 		}
 	}
 	if result.Stale > 0 {
-		note(cmd, inLocale("%s has not changed since %s, so it is too old to renew its listings; download the file again, or set --source-date if the file is up to date",
-			"%s 自 %s 起没有更新，已超过名单记录的有效期，因此不会续期；请重新获取，如确为最新请加 --source-date"), path, sourceDay)
+		note(cmd, "%s has not changed since %s, so it is too old to renew its listings; download the file again, or set --source-date if the file is up to date", path, sourceDay)
 	}
 	if result.Kept > 0 {
-		note(cmd, inLocale("kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date",
-			"文件中没有的 %s 条名单记录已保留：其报送时间晚于文件生成日期 %s；如文件为最新请用 --source-date 指定更晚的日期"), inLocale(countText(result.Kept, "listing"), formatCount(result.Kept)), sourceDay)
+		note(cmd, "kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date", i18n.Count(result.Kept, "listing"), sourceDay)
 	}
 }
 
@@ -441,27 +439,39 @@ func newImportJSON(r client.ImportResult, rejects *rejectsFile, duration time.Du
 }
 
 func printImport(w io.Writer, r client.ImportResult, rejects *rejectsFile, dry bool) {
-	accepted, lifted := inLocale("accepted", "新增"), inLocale("lifted", "已撤销")
+	counts := []any{formatCount(r.Read), formatCount(r.Accepted), formatCount(r.Unchanged), formatCount(r.Revised), formatCount(r.Extended), formatCount(r.Rejected)}
 	if dry {
-		accepted, lifted = inLocale("would be accepted", "将新增"), inLocale("would be lifted", "将撤销")
+		printf(w, "%s read: %s would be accepted, %s unchanged, %s revised, %s extended, %s rejected\n", counts...)
+	} else {
+		printf(w, "%s read: %s accepted, %s unchanged, %s revised, %s extended, %s rejected\n", counts...)
 	}
-	fmt.Fprintf(w, inLocale("%[1]s read: %[2]s %[3]s, %[4]s unchanged, %[5]s revised, %[6]s extended, %[7]s rejected\n", "共 %[1]s 条：%[3]s %[2]s，无变化 %[4]s，修订 %[5]s，延期 %[6]s，拒收 %[7]s\n"),
-		formatCount(r.Read), formatCount(r.Accepted), accepted, formatCount(r.Unchanged), formatCount(r.Revised), formatCount(r.Extended), formatCount(r.Rejected))
-	printCount := func(n int, noun, english, chineseText string) {
-		if n > 0 {
-			fmt.Fprintf(w, inLocale(english, chineseText)+"\n", inLocale(countText(n, noun), formatCount(n)))
-		}
+	switch lifted := i18n.Count(r.Lifted, "standing listing"); {
+	case r.Ended+r.Lifted == 0:
+	case dry:
+		printf(w, "%s had ended at the source; %s would be lifted\n", formatCount(r.Ended), lifted)
+	default:
+		printf(w, "%s had ended at the source; %s lifted\n", formatCount(r.Ended), lifted)
 	}
-	if r.Ended+r.Lifted > 0 {
-		fmt.Fprintf(w, inLocale("%s had ended at the source; ", "来源处已终止 %s 条；"), formatCount(r.Ended))
-		fmt.Fprintln(w, inLocale(countText(r.Lifted, "standing listing")+" "+lifted, lifted+" "+formatCount(r.Lifted)+" 条名单记录"))
+	if r.Own > 0 {
+		printf(w, "your nodes keep %s for as long as the listings are in force\n", i18n.Count(r.Own, "exception"))
 	}
-	printCount(r.Own, "exception", "your nodes keep %s for as long as the listings are in force", "保留 %s 条自定义例外，直至名单记录终止")
-	printCount(r.Masked, "record", "personal numbers masked in the notes of %s, because every member can read the notes", "%s 条记录的备注含个人号码，已遮盖：备注对所有成员机构可见")
-	printCount(r.Moved, "listing", "ended %s under the old token key; the identifiers were reported again with the new key", "旧令牌密钥下的 %s 条名单记录已终止，已改用新密钥")
+	if r.Masked > 0 {
+		printf(w, "personal numbers masked in the notes of %s, because every member can read the notes\n", i18n.Count(r.Masked, "record"))
+	}
+	if r.Moved > 0 {
+		printf(w, "ended %s under the old token key; the identifiers were reported again with the new key\n", i18n.Count(r.Moved, "listing"))
+	}
 	rejects.print(w)
 	if r.Size > 0 {
-		fmt.Fprintf(w, inLocale("done (ledger size %d)\n", "已完成（账本大小 %d）\n"), r.Size)
+		printf(w, "done (ledger size %d)\n", r.Size)
 	}
 	printUndoCommand(w, r)
 }
+
+// rejectedRecordError is the error for a rejected record that is not written to a rejects file.
+type rejectedRecordError client.Reject
+
+func (e rejectedRecordError) Error() string { return e.Reason }
+
+// Chinese returns the reason in Chinese, or "" if there is no translation.
+func (e rejectedRecordError) Chinese() string { return e.InChinese }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -33,12 +34,11 @@ func noteEarlierRuns(cmd *cobra.Command, c *client.Client, reporter risk.ID, res
 		flag = " --as-errors"
 	}
 	for _, run := range runs[:min(len(runs), maxEarlierRuns)] {
-		note(cmd, inLocale("the import of %s reported %s of them; if that was an interrupted run of this file, a full undo also needs: %s", "%s 的导入报送了其中 %s 条；如果那是本文件中断的一次导入，完全撤回还需执行：%s"),
+		note(cmd, "the import of %s reported %s of them; if that was an interrupted run of this file, a full undo also needs: %s",
 			timeWithZone(run.At), formatCount(run.ChangedReports), client.UndoCommand(run.From, run.To)+flag)
 	}
 	if len(runs) == 0 || len(runs) > maxEarlierRuns {
-		note(cmd, inLocale(`if an earlier run of this file was interrupted, "risknet list undo --since TIME%s" covers all your changes since that time, from all lists`,
-			"如果本文件此前的导入曾中断，可用 risknet list undo --since TIME%s 撤回该时间以来本机构所有名单的变更"), flag)
+		note(cmd, `if an earlier run of this file was interrupted, "risknet list undo --since TIME%s" covers all your changes since that time, from all lists`, flag)
 	}
 }
 
@@ -49,6 +49,6 @@ func noteListedBefore(cmd *cobra.Command, result client.ImportResult) bool {
 	if n == 0 || result.UndoCommand() == "" || result.CoversInterruptedRuns {
 		return false
 	}
-	note(cmd, inLocale("an undo of this run does not end %s of this file that existed before", "本文件有 %s 条名单记录在本次导入前已存在，撤回本次导入不会终止这些记录"), inLocale(countText(n, "listing"), formatCount(n)))
+	note(cmd, "an undo of this run does not end %s of this file that existed before", i18n.Count(n, "listing"))
 	return true
 }

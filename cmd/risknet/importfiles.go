@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,11 +18,11 @@ import (
 // list (OFAC). It also rejects an --expires value that lacks a unit.
 func validateImportArgs(cmd *cobra.Command, args []string) error {
 	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && lacksUnit(expiry) { // longer numbers are parsed as times
-		return translateMissingUnit(expiry, usagef("expires: %q has no unit; write %sd", expiry, expiry))
+		return usagef("expires: %q has no unit; write %sd", expiry, expiry)
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {
-		return bilingualUsage("一次只能导入一个文件；文件名含空格时请加引号（仅 ofac-sdn 由 sdn.csv 和 alt.csv 两个文件组成）", "file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)", countText(len(args), "file"))
+		return usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)", i18n.Count(len(args), "file"))
 	}
 	if len(args) == 2 {
 		return nil
@@ -102,12 +103,11 @@ func noteSkippedRecordsAndAliases(cmd *cobra.Command, rows *client.RowReader, re
 		note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
 	}
 	if result.KeptUnnamed > 0 {
-		note(cmd, inLocale("kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
-			"已保留本机构 %s 条未命名名单中的记录；请用 --source 为每份名单命名并重新导入，其余记录可用 risknet list lift 撤销"),
-			inLocale(countText(result.KeptUnnamed, "listing"), formatCount(result.KeptUnnamed)))
+		note(cmd, "kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
+			i18n.Count(result.KeptUnnamed, "listing"))
 	}
 	if result.Elsewhere > 0 { // listings kept because the missing file may have them
-		note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", countText(result.Elsewhere, "listing"), rows.MissingFile())
+		note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", i18n.Count(result.Elsewhere, "listing"), rows.MissingFile())
 	}
 }
 
@@ -122,7 +122,7 @@ const firstProtocolWithSources = 3
 func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {
-		return bilingualUsage("--source 与 --origin 只能二选一，请去掉其中一项", "source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
+		return usagef("source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
 	}
 	hasName = hasName || o.source != ""
 	if !hasName && (o.format.Source() == "" || cmd.Flags().Changed("code")) {

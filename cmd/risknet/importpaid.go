@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -50,7 +51,7 @@ func (o *importOptions) compareWithPaymentsInDryRun(cmd *cobra.Command, path str
 		err = c.PrepareImport(cmd.Context(), &dryImporter, reporter)
 	}
 	if err != nil {
-		note(cmd, "the list was not compared with payments: %v", err)
+		note(cmd, "the list was not compared with payments: %v", causeForNote(err))
 		return nil, cmd.Context().Err()
 	}
 	comparison, err := o.compareWithPayments(cmd, c, &dryImporter, rows, in)
@@ -87,7 +88,7 @@ func (o *importOptions) compareWithPayments(cmd *cobra.Command, c *client.Client
 		return nil, seekErr
 	}
 	if err != nil {
-		note(cmd, "the list was not compared with payments: %v", err)
+		note(cmd, "the list was not compared with payments: %v", causeForNote(err))
 		return nil, cmd.Context().Err()
 	}
 	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.acceptsRecentPayees, dryRun: o.dryRun}
@@ -115,7 +116,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 			note(cmd, "%s", p.paidSubjectsText())
 		}
 		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
-			note(cmd, "the list contains %s; the largest earlier import of this list contained %s", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
+			note(cmd, "the list contains %s; the largest earlier import of this list contained %s", i18n.Count(int(p.Subjects), "subject"), formatCount(p.LargestImport))
 		}
 		return nil
 	case p.dryRun: // nothing is sent, so nobody has to confirm it
@@ -123,7 +124,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 		p.confirmed = true
 		return confirm(cmd, false, "%s, which is unusual for this list. Report them anyway?", p.paidSubjectsText())
 	case p.BlocksUnattendedImports: // the institution blocks unattended unusual imports
-		return fmt.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.paidSubjectsText())
+		return problem.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.paidSubjectsText())
 	}
 	note(cmd, "%s, which is unusual for this list", p.paidSubjectsText())
 	return nil
@@ -146,7 +147,7 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 	defer cancel()
 	var err error
 	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, result.From, result.Size, p.confirmed); err != nil {
-		note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v", err)
+		note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v", causeForNote(err))
 	}
 	return out
 }

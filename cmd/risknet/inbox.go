@@ -12,6 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -111,46 +113,46 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 // print writes an entry on one line: the event, its subject and the next step.
 func (j inboxJSON) print(w io.Writer) {
 	var parts []string
-	for _, part := range []string{j.Kind, j.Value} {
+	for _, part := range []string{glossedKind(j.Kind), j.Value} {
 		if part != "" {
 			parts = append(parts, oneLine(part))
 		}
 	}
 	if j.Listing != "" {
-		parts = append(parts, "listing "+j.Listing)
+		parts = append(parts, tr("{inbox}listing %s", j.Listing))
 	}
 	if j.Advice != "" {
-		parts = append(parts, "checks advise "+j.Advice)
+		parts = append(parts, tr("checks advise %s", glossedAction(j.Advice)))
 	}
 	if j.Product != "" {
-		parts = append(parts, oneLine(j.Product)+" for acquirer "+oneLine(j.Acquirer))
+		parts = append(parts, tr("{inbox}%s for acquirer %s", oneLine(j.Product), oneLine(j.Acquirer)))
 	}
 	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // j.texts already mentions the partner
 		parts = append(parts, j.partnerText())
 	}
 	if j.Outcome != "" && j.Partner == "" && !strings.HasPrefix(j.What, "holds_") {
-		parts = append(parts, "outcome "+strings.ReplaceAll(j.Outcome, "_", " "))
+		parts = append(parts, tr("{inbox}outcome %s", glossedOutcomes.inWords(j.Outcome)))
 	}
 	if j.Payments > 0 {
-		parts = append(parts, countText(int(j.Payments), "payment"))
+		parts = append(parts, tr("%s", i18n.Count(int(j.Payments), "payment")))
 	}
 	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // an example helps to identify the payee
-		parts = append(parts, "such as "+oneLine(j.TransactionID))
+		parts = append(parts, tr("{inbox}such as %s", oneLine(j.TransactionID)))
 	}
 	if j.RulesVersion > 0 {
-		parts = append(parts, fmt.Sprintf("rule set %d", j.RulesVersion))
+		parts = append(parts, tr("{inbox}rule set %d", j.RulesVersion))
 	}
 	if j.Due != "" && (j.What == "complaint_waits" || j.What == "hold_asked") {
-		parts = append(parts, "answer by "+j.Due)
+		parts = append(parts, tr("{inbox}answer by %s", j.Due))
 	}
 	if j.Due != "" && j.What == "complaint_late" {
-		parts = append(parts, "the listing ends at "+j.Due)
+		parts = append(parts, tr("the listing ends at %s", j.Due))
 	}
 	if j.Due != "" && j.What == "hold_ending" {
-		parts = append(parts, inLocale("ends at ", "止付截止 ")+j.Due)
+		parts = append(parts, tr("{hold}ends at %s", j.Due))
 	}
 	for _, text := range j.texts {
-		parts = append(parts, inLocale(text.String(), text.Chinese()))
+		parts = append(parts, tr("%s", text))
 	}
 	if command := j.nextHoldCommand(); command != "" {
 		parts = append(parts, command)
@@ -159,35 +161,33 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = []string{j.Link.text()}
 	}
 	if j.Undo != "" {
-		parts = append(parts, "to undo: "+j.Undo)
+		parts = append(parts, tr("{inbox}to undo: %s", j.Undo))
 	}
-	state := strings.TrimSpace(j.State + " " + oneLine(j.By) + " " + j.Result)
-	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, inboxHeading(j.What), strings.Join(parts, ", "), state, j.ID)
+	state := strings.TrimSpace(glossedEntryStates.inLocale(j.State) + " " + oneLine(j.By) + " " + glossedFeedback.inLocale(j.Result))
+	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, inboxHeading(j.What), strings.Join(parts, tr("{inbox}, ")), state, j.ID)
 }
 
 // partnerText describes the partner, the order and the amount of a hold or warning.
 func (j inboxJSON) partnerText() string {
 	switch {
 	case j.What == "partner_resumed":
-		return oneLine(j.Partner) + " is no longer suspended"
+		return tr("%s is no longer suspended", oneLine(j.Partner))
 	case j.What == "holds_not_theirs":
-		return fmt.Sprintf("%s has requested holds on %s not paid by its own customers", j.Partner, countText(int(j.Count), "order"))
+		return tr("%s has requested holds on %s not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
+	case j.Warning != "" && j.Count > 1:
+		return tr("%s, order %s and %d more", j.Partner, oneLine(j.Order), j.Count-1)
 	case j.Warning != "":
-		suffix := ""
-		if j.Count > 1 {
-			suffix = fmt.Sprintf(" and %d more", j.Count-1)
-		}
-		return fmt.Sprintf("%s, order %s%s", j.Partner, oneLine(j.Order), suffix)
+		return tr("%s, order %s", j.Partner, oneLine(j.Order))
 	}
-	text := fmt.Sprintf("%s, order %s, %s", j.Partner, oneLine(j.Order), partner.Amount(j.Amount, j.Currency))
+	text := tr("%s, order %s, %s", j.Partner, oneLine(j.Order), partner.Amount(j.Amount, j.Currency))
 	if j.Group != "" {
-		text = j.Partner + ", " + partner.Amount(j.Amount, j.Currency)
+		text = j.Partner + tr("{inbox}, ") + partner.Amount(j.Amount, j.Currency)
 	}
 	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
-		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
+		text += tr("{inbox}, ") + strings.TrimSpace(glossedOutcomes.inWords(j.Outcome)+" "+glossedOutcomes.inWords(j.Reason))
 	}
 	if j.ExtensionState != "" {
-		text += ", extension: " + j.ExtensionState
+		text += tr(", extension: %s", glossedOutcomes.text(j.ExtensionState))
 	}
 	return text
 }
@@ -261,7 +261,7 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 		return out.finish(err)
 	}
 	if err == nil && printedCount == 0 {
-		fmt.Fprintln(cmd.OutOrStdout(), "nothing waits for you")
+		fmt.Fprintln(cmd.OutOrStdout(), tr("nothing waits for you"))
 	}
 	return err
 }
@@ -306,7 +306,7 @@ reported each action and result, but not their names.`,
 		if *action != "" {
 			var err error
 			if actionTaken, err = risk.ParseAdvice(*action); err != nil {
-				return usagef("%s", strings.Replace(err.Error(), "advice:", "action:", 1))
+				return problem.Usage.Wrap(problem.Rename(err, "advice", "action"))
 			}
 		}
 		return handleEntries(cmd, args, *file, &apiv1.HandleEntryRequest{State: "done", By: *person, Result: *result, Anyway: *anyway}, actionTaken)
@@ -322,7 +322,7 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		entries, errs := []inboxJSON{}, []error{}
-		showProgress, stop := startProgress(cmd, "entries", len(ids))
+		showProgress, stop := startProgress(cmd, tr("{progress}entries"), len(ids))
 		defer stop()
 		for i, idArg := range ids {
 			id := idArg.text
@@ -357,7 +357,7 @@ type watchedSubjectsJSON struct {
 }
 
 func (j *watchedSubjectsJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s watched\n", countText(int(j.Watched), "subject"))
+	printf(w, "%s watched\n", i18n.Count(int(j.Watched), "subject"))
 	for _, line := range linkQuestionLines(j.LinkQuestions) {
 		fmt.Fprintln(w, line)
 	}
@@ -399,8 +399,8 @@ it is the same merchant. See "risknet link list --help".`,
 					return err
 				}
 				if customers.errorCount > 0 && !*partial {
-					return fmt.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct the file, or add --partial to watch the rest",
-						countText(customers.errorCount, "line"), args[0], customers.errorSummary())
+					return problem.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct the file, or add --partial to watch the rest",
+						i18n.Count(customers.errorCount, "line"), args[0], customers.errorSummary())
 				}
 				customers.noteSkippedLines(cmd, args[0])
 			}

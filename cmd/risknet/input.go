@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -42,17 +44,17 @@ func openInput(cmd *cobra.Command, path string) (in io.ReadCloser, size int64, m
 // enforced while reading.
 func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadCloser, size int64, modTime time.Time, err error) {
 	if path == "-" {
-		return newInput(cmd.Context(), io.NopCloser(cmd.InOrStdin()), "standard input", limit), 0, time.Time{}, nil
+		return newInput(cmd.Context(), io.NopCloser(cmd.InOrStdin()), string(standardInputName), limit), 0, time.Time{}, nil
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, 0, time.Time{}, fmt.Errorf("file: %w; specify a readable file", err)
+		return nil, 0, time.Time{}, problem.Errorf("file: %w; specify a readable file", err)
 	}
 	info, err := file.Stat()
 	if err == nil && !info.IsDir() && info.Size() > limit {
 		err = tooLargeError(path, limit)
 	} else if err != nil || info.IsDir() {
-		err = fmt.Errorf("file: %s is not a readable file", path)
+		err = problem.Errorf("file: %s is not a readable file", path)
 	}
 	if err != nil {
 		_ = file.Close()
@@ -62,7 +64,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 }
 
 func tooLargeError(name string, limit int64) error {
-	return fmt.Errorf("file: %s has more than %s MiB, the limit for this command; split it into smaller files", name, formatCount(limit>>20))
+	return problem.Errorf("file: %s has more than %s MiB, the limit for this command; split it into smaller files", inputName(name), formatCount(limit>>20))
 }
 
 // input is a size-limited reader that fails once its context is canceled.
@@ -144,7 +146,7 @@ func openSeekable(cmd *cobra.Command, path string) (io.ReadSeekCloser, error) {
 		return nil, err
 	}
 	if len(text) > maxPipedBytes {
-		return nil, fmt.Errorf("file: more than %d MiB came from a pipe, which is too much to buffer, and this command must read its input twice; pass a file name instead", maxPipedBytes>>20)
+		return nil, problem.Errorf("file: more than %d MiB came from a pipe, which is too much to buffer, and this command must read its input twice; pass a file name instead", maxPipedBytes>>20)
 	}
 	return memoryInput{bytes.NewReader(text)}, nil
 }
@@ -152,3 +154,16 @@ func openSeekable(cmd *cobra.Command, path string) (io.ReadSeekCloser, error) {
 type memoryInput struct{ *bytes.Reader }
 
 func (memoryInput) Close() error { return nil }
+
+// inputName is the path of an input file, or standardInputName, as an argument of a message.
+type inputName string
+
+const standardInputName inputName = "standard input"
+
+// Chinese returns the name in Chinese. A path stays as it is.
+func (n inputName) Chinese() string {
+	if n == standardInputName {
+		return i18n.Textf("{input name}standard input").Chinese()
+	}
+	return string(n)
+}

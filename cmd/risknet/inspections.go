@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 
@@ -45,7 +44,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 		if o.file != "" {
 			return rejects.add(result)
 		}
-		flagErr = errors.New(result.Reason)
+		flagErr = rejectedRecordError(result)
 		return nil
 	}}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -64,7 +63,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			return err
 		}
 		if result.Unlisted != nil { // some rows have unknown institution codes
-			for _, line := range result.Unlisted.Lines(importer.Keys) {
+			for _, line := range result.Unlisted.LineTexts(importer.Keys) {
 				note(cmd, "%s", line)
 			}
 		}
@@ -83,7 +82,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 }
 
 func printInspections(w io.Writer, result *inspectionsJSON, rejects *rejectsFile) {
-	fmt.Fprintf(w, inLocale("%s read: %s on the watch list now, %s changed, %s unchanged, %s ended, %s rejected\n", "共 %s 条巡检结果：新列入观察名单 %s，更新 %s，无变化 %s，终止 %s，拒收 %s\n"),
+	printf(w, "%s read: %s on the watch list now, %s changed, %s unchanged, %s ended, %s rejected\n",
 		formatCount(result.Read), formatCount(result.Listed), formatCount(result.Changed), formatCount(result.Unchanged), formatCount(result.Ended), formatCount(result.Rejected))
 	rejects.print(w)
 }
@@ -131,15 +130,15 @@ func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
 	case err != nil:
 		return nil, err
 	case len(o.subjects) != 1:
-		return nil, bilingualUsage("请用 --subject merchant=0102/4711 指定一个商户，或用 --file 指定文件", "subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
+		return nil, usagef("subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
 	case !passed && o.nextInspection == "":
-		return nil, bilingualUsage("请用 --next 填写下次巡检日期，如 2027-01-15", "next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
+		return nil, usagef("next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
 	case passed && o.nextInspection != "":
-		return nil, bilingualUsage("--next 仅用于巡检未通过；巡检通过后名单记录即终止，请去掉 --next", "next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
+		return nil, usagef("next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
 	}
 	field, value, ok := strings.Cut(o.subjects[0], "=")
 	if field = strings.TrimPrefix(field, "payee."); !ok || value == "" || field != "merchant" {
-		return nil, bilingualUsage("巡检对象须为商户，请按 --subject merchant=0102/4711 填写", "subject: only merchants are inspected; use the form --subject merchant=0102/4711")
+		return nil, usagef("subject: only merchants are inspected; use the form --subject merchant=0102/4711")
 	}
 	record, err := json.Marshal(client.Inspection{Merchant: value, Result: o.inspection, Next: o.nextInspection, Note: o.note})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -57,10 +58,12 @@ from "good" and "errors", as docs/sharing.md explains.`,
 					return err
 				}
 				out, lines, labels := []institutionJSON{}, []table.Row{}, names.labels(list, c.Profile())
-				header := table.Row{"reporter", "role", "stage", "purposes", "reported", "errors", "keys", "entered", "name"}
+				header := table.Row{tr("{column}reporter"), tr("{institution column}role"), tr("{institution column}stage"),
+					tr("{institution column}purposes"), tr("{institution column}reported"), tr("{institution column}errors"),
+					tr("{institution column}keys"), tr("{institution column}entered"), tr("{institution column}name")}
 				for _, i := range list {
 					out = append(out, institutionJSON{i.Reporter, i.Role, i.Keys, timeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage, i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter]})
-					lines = append(lines, table.Row{i.Reporter, i.Role, i.Stage, i.Purposes, i.Reported, i.Errors, i.Keys, timeText(i.AdmittedAtMs), labels[i.Reporter]})
+					lines = append(lines, table.Row{i.Reporter, glossedInstitutionRoles.inLocale(i.Role), glossedStages.inLocale(i.Stage), i.Purposes, i.Reported, i.Errors, i.Keys, timeText(i.AdmittedAtMs), labels[i.Reporter]})
 				}
 				return emit(cmd, out, func(w io.Writer) {
 					printTable(w, header, lines)
@@ -98,13 +101,13 @@ JSON: {"name","role","reporter","salt","size"}.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		role, err := risk.ParseInstitutionRole(*roleName)
 		if err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		admission := client.Admission{Name: *name, Role: role}
 		for _, path := range *files {
 			key, err := client.LoadPublicKey(path)
 			if err != nil {
-				return fmt.Errorf("reporter-key: %w", err)
+				return problem.Errorf("reporter-key: %w", err)
 			}
 			admission.Keys = append(admission.Keys, key)
 		}
@@ -115,7 +118,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			}
 			out := admittedInstitutionJSON{*name, role.String(), reporterAndSalt.Reporter.String(), fmt.Sprintf("%x", reporterAndSalt.Salt), receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, out.Role, out.Reporter, out.Salt)
+				printf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, glossedInstitutionRoles.text(out.Role), out.Reporter, out.Salt)
 			})
 		})
 	}

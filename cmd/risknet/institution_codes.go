@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -52,7 +52,9 @@ func newInstitutionCodeJSON(institution *risk.InstitutionCodeEntry) institutionC
 	return out
 }
 
-const noCodesMessage = "there are no codes yet; the hub can add them with \"risknet institution code add\""
+func printNoInstitutionCodes(w io.Writer) {
+	printf(w, "there are no codes yet; the hub can add them with \"risknet institution code add\"\n")
+}
 
 func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 	var rows []table.Row
@@ -65,15 +67,15 @@ func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 	}
 	return emit(cmd, out, func(w io.Writer) {
 		if len(rows) > 0 {
-			printTable(w, table.Row{"code", "other names", "kinds"}, rows)
+			printTable(w, table.Row{tr("{institution column}code"), tr("{institution column}other names"), tr("{institution column}kinds")}, rows)
 		}
 		switch {
 		case out.Version == 0:
-			fmt.Fprintln(w, noCodesMessage)
+			printNoInstitutionCodes(w)
 		case out.Closed:
-			fmt.Fprintln(w, "the directory is closed: imports refuse unknown codes")
+			fmt.Fprintln(w, tr("the directory is closed: imports refuse unknown codes"))
 		default:
-			fmt.Fprintln(w, "the directory is open: imports warn about unknown codes")
+			fmt.Fprintln(w, tr("the directory is open: imports warn about unknown codes"))
 		}
 	})
 }
@@ -82,7 +84,7 @@ func retiredText(name institutionNameJSON) string {
 	if name.RetiredAt == "" {
 		return ""
 	}
-	return " (retired)"
+	return tr("{institution code} (retired)")
 }
 
 func newCodeListCommand() *cobra.Command {
@@ -107,7 +109,7 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 					out.Institutions = append(out.Institutions, newInstitutionCodeJSON(&directory.List[i]))
 				}
 				if len(directory.List) == 0 && !directory.Closed {
-					return emit(cmd, out, func(w io.Writer) { fmt.Fprintln(w, noCodesMessage) })
+					return emit(cmd, out, printNoInstitutionCodes)
 				}
 				return emitInstitutionCodes(cmd, out)
 			})
@@ -125,7 +127,7 @@ func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) (
 		change := client.NewCodesChange(directory)
 		changedEntries, err := edit(change)
 		if err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		receipt, err := change.Send(cmd.Context(), signer)
 		if err != nil {
@@ -209,14 +211,14 @@ func newCodeAddCommand() *cobra.Command {
 func readInstitutionCodes(path string) ([][]string, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("file: %w", err)
+		return nil, problem.Errorf("file: %w", err)
 	}
 	defer file.Close()
 	reader := csv.NewReader(file)
 	reader.FieldsPerRecord, reader.TrimLeadingSpace = -1, true
 	records, err := reader.ReadAll()
 	if err != nil {
-		return nil, fmt.Errorf("file: %s: %w; write one institution per line, with commas between its names", path, err)
+		return nil, problem.Errorf("file: %s: %w; write one institution per line, with commas between its names", path, err)
 	}
 	for i, names := range records {
 		for len(names) > 1 && names[len(names)-1] == "" { // spreadsheets pad short lines with empty cells
@@ -288,7 +290,7 @@ Checks with unknown codes are still answered. To reopen the directory, pass --un
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) ([]institutionCodeJSON, error) {
 			if len(change.After.List) == 0 && !*undo {
-				return nil, errors.New("code: the directory is empty; add the institution codes before closing it")
+				return nil, problem.Errorf("code: the directory is empty; add the institution codes before closing it")
 			}
 			change.After.Closed = !*undo
 			return []institutionCodeJSON{}, nil

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -111,7 +110,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	}
 	out := purposesJSON{reporter, params.To.String(), params.From.String(), receipt.Leaf + 1}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s may now use the shared data for %s (previously: %s)\n", institution, out.Purposes, out.Before)
+		printf(w, "%s may now use the shared data for %s (previously: %s)\n", institution, out.Purposes, out.Before)
 	})
 }
 
@@ -121,7 +120,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())
 	if err != nil {
-		note(cmd, "warning: cannot tell whether all nodes of the institution enforce its purposes: %v", err)
+		note(cmd, "warning: cannot tell whether all nodes of the institution enforce its purposes: %v", causeForNote(err))
 	}
 	for _, row := range rows {
 		if row.ReporterMissing && (institution == "" || row.Institution == institution) {

@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -110,7 +111,9 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 			return err
 		}
 		out := stageJSON{o.reporter, params.To.String(), receipt.Leaf + 1}
-		return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s is %s now\n", out.Reporter, out.Stage) })
+		return emit(cmd, out, func(w io.Writer) {
+			printf(w, "{institution}%s is %s now\n", out.Reporter, glossedStages.text(out.Stage))
+		})
 	})
 }
 
@@ -137,10 +140,10 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 		}
 		text, err := os.ReadFile(o.proof)
 		if err != nil {
-			return fmt.Errorf("proof: %w; specify the report file written by `institution conformance`", err)
+			return problem.Errorf("proof: %w; specify the report file written by `institution conformance`", err)
 		}
 		if params.Proof, err = c.ProveNode(cmd.Context(), node, text); err != nil {
-			return fmt.Errorf("proof: %s: %w", o.proof, err)
+			return problem.Errorf("proof: %s: %w", o.proof, err)
 		}
 		return nil
 	}
@@ -219,7 +222,7 @@ Step 3 prints {"name","role","reporter","salt","size"}.`,
 func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 	role, err := risk.ParseInstitutionRole(o.role)
 	if err != nil {
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	}
 	if o.draft == "" && o.signingKey == "" {
 		return usagef("draft: is missing; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
@@ -244,7 +247,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		}
 		key, err := client.LoadSigningKey(o.signingKey)
 		if err != nil {
-			return fmt.Errorf("signing-key: %w", err)
+			return problem.Errorf("signing-key: %w", err)
 		}
 		if err := app.Cosign(key, admission); err != nil {
 			return err
@@ -260,10 +263,14 @@ func (o *applyOptions) writeDraft(cmd *cobra.Command, file string, app *client.A
 		return err
 	}
 	if err := os.WriteFile(file, text, 0o600); err != nil {
-		return fmt.Errorf("draft: %w", err)
+		return problem.Errorf("draft: %w", err)
 	}
 	return emit(cmd, stageJSON{Reporter: app.Reporter, Stage: verb}, func(w io.Writer) {
-		fmt.Fprintf(w, "%s %s for %s\n", verb, file, app.Reporter)
+		if verb == "signed" {
+			printf(w, "signed %s for %s\n", file, app.Reporter)
+			return
+		}
+		printf(w, "drafted %s for %s\n", file, app.Reporter)
 	})
 }
 
@@ -271,7 +278,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	role, err := risk.ParseInstitutionRole(o.role)
 	switch {
 	case err != nil:
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	case o.signingKey == "":
 		return usagef("signing-key: is missing; specify the applicant's private key file")
 	case o.name == "":
@@ -283,7 +290,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	}
 	key, err := client.LoadSigningKey(o.signingKey)
 	if err != nil {
-		return fmt.Errorf("signing-key: %w", err)
+		return problem.Errorf("signing-key: %w", err)
 	}
 	keys, err := o.publicKeys()
 	if err != nil {
@@ -296,7 +303,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n", o.name, role, network)
+	printf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n", o.name, glossedInstitutionRoles.text(role.String()), network)
 	return o.writeDraft(cmd, o.cosign, app, "signed")
 }
 
@@ -304,7 +311,7 @@ func (o *applyOptions) publicKeys() (keys []risk.PublicKey, err error) {
 	for _, path := range o.keys {
 		key, err := client.PublicKeyFromPEMFile(path)
 		if err != nil {
-			return nil, fmt.Errorf("reporter-key: %w", err)
+			return nil, problem.Errorf("reporter-key: %w", err)
 		}
 		keys = append(keys, key)
 	}
@@ -329,7 +336,7 @@ func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
 func readApplication(file string) (*client.Application, *risk.RecordApplication, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, nil, fmt.Errorf("application: %w; specify the file written by `institution apply --draft`", err)
+		return nil, nil, problem.Errorf("application: %w; specify the file written by `institution apply --draft`", err)
 	}
 	return client.ParseApplication(text)
 }
@@ -340,7 +347,7 @@ func (o *applyOptions) printApplicationResult(cmd *cobra.Command, app *client.Ap
 	}
 	out := admittedInstitutionJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, "the institution"), out.Reporter, out.Salt)
+		printf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, tr("{applicant}the institution")), out.Reporter, out.Salt)
 	})
 }
 
@@ -392,7 +399,7 @@ func publishConformance(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		return emit(cmd, map[string]int{"listed": count}, func(w io.Writer) { fmt.Fprintf(w, "%s identifiers are listed\n", formatCount(count)) })
+		return emit(cmd, map[string]int{"listed": count}, func(w io.Writer) { printf(w, "%s identifiers are listed\n", formatCount(count)) })
 	})
 }
 
@@ -411,16 +418,16 @@ func runConformance(cmd *cobra.Command, file string) error {
 			return err
 		}
 		if err := os.WriteFile(file, text, 0o644); err != nil {
-			return fmt.Errorf("report: %w", err)
+			return problem.Errorf("report: %w", err)
 		}
 		err = emit(cmd, report, func(w io.Writer) {
-			fmt.Fprintf(w, "%d probes, %d failed; the report is in %s\n", report.Probes, len(report.Failures), file)
+			printf(w, "%d probes, %d failed; the report is in %s\n", report.Probes, len(report.Failures), file)
 			for _, failure := range report.Failures {
 				fmt.Fprintln(w, " ", failure)
 			}
 		})
 		if err == nil && len(report.Failures) > 0 {
-			err = fmt.Errorf("conformance: %d of %d probes failed", len(report.Failures), report.Probes)
+			err = problem.Errorf("conformance: %d of %d probes failed", len(report.Failures), report.Probes)
 		}
 		return err
 	})

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -71,6 +70,6 @@ func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *cli
 	}
 	out := strikeJSON{Reporter: reporter, Struck: o.errors, Errors: institution.Errors - o.errors, Size: receipt.Leaf + 1}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, inLocale("struck out %d of the %d errors of %s\n", "已核销 %d 次误报（原有 %d 次）：%s\n"), out.Struck, institution.Errors, institution)
+		printf(w, "struck out %d of the %d errors of %s\n", out.Struck, institution.Errors, institution)
 	})
 }

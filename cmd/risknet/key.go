@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -47,7 +48,7 @@ the file to the hub.`,
 		}
 		out := keyFileJSON{*file, *file + ".pub", fmt.Sprintf("%x", public.Bytes), public.ID().String()}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, "made %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
+			printf(w, "made %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
 		})
 	}
 	return cmd
@@ -64,7 +65,7 @@ func newKeyShowCommand() *cobra.Command {
 				return fmt.Errorf("FILE: %w", err)
 			}
 			out := keyFileJSON{File: args[0], Public: fmt.Sprintf("%x", public.Bytes), ID: public.ID().String()}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "id:     %s\npublic: %s\n", out.ID, out.Public) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "id:     %s\npublic: %s\n", out.ID, out.Public) })
 		}}
 }
 
@@ -114,8 +115,8 @@ the profile, or use --draft to collect signatures from the key holders.`,
 		if err != nil {
 			return err
 		}
-		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
-			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, "can now sign commands"
+		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, i18n.Text) {
+			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, i18n.Textf("key %s of %s can now sign commands", key.ID(), reporterID)
 		})
 	}
 	return cmd
@@ -162,15 +163,18 @@ to sign that command. Retiring one of the hub's own keys requires the full numbe
 		if *after < 0 {
 			return usagef("after: the delay must not be negative; omit --after to retire the key at once")
 		}
-		retireAt, result := int64(0), "is retired"
+		retireAt := int64(0)
 		if *after > 0 {
 			retireAt = wallclock.Now().Add(time.Duration(*after)).UnixMilli()
-			result = "is retired as of " + timeText(retireAt)
 		}
 		if err := confirmIfLastKey(cmd, *yes, resolveReporter, id); err != nil {
 			return err
 		}
-		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
+		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, i18n.Text) {
+			result := i18n.Textf("key %s of %s is retired", id, reporterID)
+			if retireAt != 0 {
+				result = i18n.Textf("key %s of %s is retired as of %s", id, reporterID, timeText(retireAt))
+			}
 			return &risk.RetireKey{Reporter: reporterID, Key: id, At: retireAt}, keyChangeJSON{ID: id.String()}, result
 		})
 	}
@@ -201,9 +205,9 @@ func confirmIfLastKey(cmd *cobra.Command, yes bool, resolveReporter func(risk.ID
 
 // changeKeys signs and sends a command that changes an institution's keys, and prints the result.
 // buildChange receives the institution's id. It returns the command's parameters, the JSON output,
-// and a phrase for the text output, such as "is retired".
+// and a sentence for the text output.
 func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, error),
-	buildChange func(risk.ID) (risk.Params, keyChangeJSON, string)) error {
+	buildChange func(risk.ID) (risk.Params, keyChangeJSON, i18n.Text)) error {
 	if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
 		return err
 	}
@@ -218,7 +222,7 @@ func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, erro
 			return err
 		}
 		out.Reporter, out.Size = reporterID.String(), receipt.Leaf+1
-		return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "key %s of %s %s\n", out.ID, out.Reporter, result) })
+		return emit(cmd, out, func(w io.Writer) { printf(w, "%s\n", result) })
 	})
 }
 
@@ -255,9 +259,11 @@ func newKeyListCommand() *cobra.Command {
 			for _, k := range keys {
 				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), timeText(k.FromMs), timeText(k.RetiredAtMs)}
 				out = append(out, row)
-				lines = append(lines, table.Row{row.ID, colourize(row.State), row.From, row.RetiredAt})
+				lines = append(lines, table.Row{row.ID, signingKeyStates.label(row.State), row.From, row.RetiredAt})
 			}
-			return emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"id", "state", "from", "retired"}, lines) })
+			return emit(cmd, out, func(w io.Writer) {
+				printTable(w, append(columns("id", "state"), tr("{key}from"), tr("{key}retired")), lines)
+			})
 		})
 	}
 	return cmd

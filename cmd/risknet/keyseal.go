@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -40,14 +41,14 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil, nil)
 			if err != nil {
-				return fmt.Errorf("%w\nthe key file %s was written, but is not in use; remove it", err, *file)
+				return problem.Errorf("%w\nthe key file %s was written, but is not in use; remove it", err, *file)
 			}
 			return emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
 				keyPath := *file
 				if path, err := filepath.Abs(*file); err == nil { // a profile resolves relative paths against its own directory
 					keyPath = path
 				}
-				fmt.Fprintf(w, "other institutions now encrypt texts for you with the key in %s\nadd this key to your profile, ahead of any older keys: sealing_keys: [%s]\n", *file, keyPath)
+				printf(w, "other institutions now encrypt texts for you with the key in %s\nadd this key to your profile, ahead of any older keys: sealing_keys: [%s]\n", *file, keyPath)
 			})
 		})
 	}

@@ -63,14 +63,12 @@ func newLinksJSON(links []*apiv1.MerchantLink, names client.IdentifiersByToken) 
 // text describes a link on one line. If the link needs a decision, it adds the commands that accept
 // or reject it.
 func (j *linkJSON) text() string {
-	subject := inLocale("merchant", "商户")
+	text := tr("{link}merchant: %s", explain.Link(j.link))
 	if j.Value != "" {
-		subject += " " + j.Value
+		text = tr("{link}merchant %s: %s", j.Value, explain.Link(j.link))
 	}
-	state := explain.Link(j.link)
-	text := subject + inLocale(": ", "：") + inLocale(state.String(), state.Chinese())
 	if commands, mustDecide := explain.LinkCommands(j.link); mustDecide {
-		text += inLocale(" ("+commands.String()+")", "（"+commands.Chinese()+"）")
+		text = tr("{link}%s (%s)", text, commands)
 	}
 	return oneLine(text)
 }
@@ -81,7 +79,7 @@ func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
 			fmt.Fprintf(w, "%s  %-7s  %s\n", oneLine(row.ID), oneLine(row.State), row.text())
 		}
 		if len(rows) == 0 {
-			fmt.Fprintln(w, inLocale("no links are waiting for a decision", "没有待处理的商户关联"))
+			fmt.Fprintln(w, tr("no links are waiting for a decision"))
 		}
 	})
 }
@@ -97,7 +95,7 @@ func linkQuestionLines(rows []*linkJSON) (lines []string) {
 		lines = append(lines, row.text())
 	}
 	if more := len(rows) - maxShownQuestions; more > 0 {
-		lines = append(lines, fmt.Sprintf(inLocale("and %d more: risknet link list", "另有 %d 项：risknet link list"), more))
+		lines = append(lines, tr("and %d more: risknet link list", more))
 	}
 	return lines
 }
@@ -112,7 +110,7 @@ func printOnboardingQuestions(cmd *cobra.Command, c *client.Client, o *checkOpti
 	}
 	questions, err := c.LinkQuestions(cmd.Context(), &o.question)
 	if err != nil && !client.IsLinksServiceUnavailable(err) {
-		note(cmd, inLocale("warning: failed to fetch the questions about merchants that may have changed acquirers; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
+		note(cmd, "warning: failed to fetch the questions about merchants that may have changed acquirers; see risknet link list: %v", err)
 	}
 	for _, line := range linkQuestionLines(newLinksJSON(questions, nil)) {
 		note(cmd, "%s", line)

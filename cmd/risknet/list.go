@@ -14,7 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -43,7 +43,7 @@ func parseKind(text string) (risk.Kind, error) {
 	}
 	kind, err := risk.ParseKind(text)
 	if err != nil {
-		return 0, usageError{err}
+		return 0, problem.Usage.Wrap(err)
 	}
 	return kind, nil
 }
@@ -188,7 +188,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 			return err
 		}
 		if l == nil {
-			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回或销毁、已终止满半年，或已被同一报送方对该主体的新记录取代；可用 list get 加主体标识查询", "listing: there is no listing %s; it may have been undone, erased or replaced by a newer listing from the same reporter, or it may have ended over six months ago; to search by identifier, use list get --kind", id)
+			return problem.Errorf("listing: there is no listing %s; it may have been undone, erased or replaced by a newer listing from the same reporter, or it may have ended over six months ago; to search by identifier, use list get --kind", id)
 		}
 		names, err := reporterNames(cmd, c)
 		if err != nil {
@@ -202,19 +202,18 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 
 func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJSON) {
 	if len(out.Listings) == 0 {
-		fmt.Fprintln(w, inLocale("not listed", "未列入名单"))
+		fmt.Fprintln(w, tr("not listed"))
 	}
-	lines := listingRows(out.Listings, "itself")
+	lines := listingRows(out.Listings, tr("{matched by}itself"))
 	for _, l := range out.Around {
-		lines = append(lines, listingRows([]listingJSON{l}, cmp.Or(matchedRange(kind, value, l.Scope), "its "+l.Kind))...)
+		lines = append(lines, listingRows([]listingJSON{l}, cmp.Or(matchedRange(kind, value, l.Scope), tr("{matched by}its %s", l.Kind)))...)
 	}
 	if len(lines) > 0 {
-		printTable(w, headerInLocale(table.Row{"id", "code", "level", "list", "advice", "state", "origin", "tier", "reporter", "reported", "expires", "taken", "matched by"},
-			table.Row{"编号", "类型", "等级", "名单", "建议", "状态", "来源", "证据等级", "报送机构", "报送时间", "截止时间", "已处置", "匹配方式"}), lines)
+		printTable(w, columns("id", "code", "level", "list", "advice", "state", "origin", "tier", "reporter", "reported", "expires", "taken", "matched by"), lines)
 	}
 	for _, l := range slices.Concat(out.Listings, out.Around) {
 		if l.Why != "" {
-			fmt.Fprintf(w, inLocale("%s is %s: %s\n", "%s 的状态为 %s：%s\n"), l.ID, l.State, oneLine(l.Why))
+			printf(w, "%s is %s: %s\n", l.ID, listingStateNames.plainLabel(l.State), oneLine(l.Why))
 		}
 	}
 	printCases(w, out.Listings)
@@ -227,7 +226,7 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 
 func listingRows(list []listingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, colourize(l.Advice), colourize(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
+		lines = append(lines, table.Row{l.ID, l.Code, l.Level, listTypeNames.plainLabel(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
 	}
 	return lines
 }

@@ -13,7 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,7 +22,7 @@ func parseItemIDs(arguments []string) (ids []risk.ItemID, err error) {
 	for _, argument := range arguments {
 		id, err := risk.ParseItemID(argument)
 		if err != nil {
-			return nil, usageError{err}
+			return nil, problem.Usage.Wrap(err)
 		}
 		ids = append(ids, id)
 	}
@@ -62,8 +62,7 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 			change := &bulkListingChange{cmd, c, verb, func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
 				receipt, err := client.Suspend(cmd.Context(), signer, op, *reason, batch...)
 				if i := slices.IndexFunc(receipt.GetOutcomes(), isRefusedAsNotPermitted); i >= 0 {
-					err = fmt.Errorf("listing %s: %s: only the hub %ss listings; contact the hub, or use the hub's profile", batch[min(i, len(batch)-1)], risk.NotPermitted, verb)
-					return nil, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录：请联系清算机构；本机构报送的记录可用 list lift 撤销", "%w", err)
+					return nil, onlyHubSuspendsError(op, batch[min(i, len(batch)-1)])
 				}
 				return receipt, err
 			}}
@@ -74,7 +73,7 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 			out := suspensionJSON{result.changed, state.String(), result.LedgerSize, result.ended}
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Listings) > 0 {
-					fmt.Fprintf(w, "%s: %s\n", abbreviateIDList(out.Listings), out.State)
+					fmt.Fprintf(w, "%s: %s\n", abbreviateIDList(out.Listings), listingStateNames.plainLabel(out.State))
 				}
 			})
 		})
@@ -163,6 +162,13 @@ func emitLifetimes(cmd *cobra.Command, lifetimes []risk.MaxLifetime, otherDays u
 		out.Lifetimes = append(out.Lifetimes, lifetimeJSON(l))
 		lines = append(lines, table.Row{fmt.Sprintf("%02d", l.Code), l.Days})
 	}
-	lines = append(lines, table.Row{"all others", otherDays})
-	return emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"code", "days"}, lines) })
+	lines = append(lines, table.Row{tr("{risk types}all others"), otherDays})
+	return emit(cmd, out, func(w io.Writer) { printTable(w, columns("code", "days"), lines) })
+}
+
+func onlyHubSuspendsError(op risk.ItemOp, id risk.ListingID) error {
+	if op == risk.ItemResume {
+		return problem.Errorf("listing %s: %s: only the hub resumes listings; contact the hub, or use the hub's profile", id, risk.NotPermitted)
+	}
+	return problem.Errorf("listing %s: %s: only the hub suspends listings; contact the hub, or use the hub's profile", id, risk.NotPermitted)
 }

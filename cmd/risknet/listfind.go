@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 
@@ -13,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -69,7 +70,7 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 	if o.code != "" {
 		riskType, err := risk.ParseRiskType(o.code, 0)
 		if err != nil {
-			return nil, bilingualUsage("风险类型 %q 不正确，请填写编号或名称，见 risknet codes", "code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
+			return nil, usagef("code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
 		}
 		req.Code = new(uint32(riskType.Code))
 	}
@@ -90,7 +91,7 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 		}
 	}
 	if zone != "" {
-		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), zone)
+		note(cmd, "dates are read in the time zone %s", zone)
 	}
 	var err error
 	req.Reporter, err = resolveReporterID(cmd, c, o.reporter)
@@ -114,9 +115,9 @@ func resolveReporterID(cmd *cobra.Command, c *client.Client, name string) (strin
 	case !isKnown && letters != nil:
 		return findReporterByLetters(cmd, c, letters[1])
 	case !isKnown:
-		return "", bilingualUsage("找不到名为 %q 的报送机构，请填写 institution list 中的机构编号", "reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or see --help", name)
+		return "", usagef("reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or see --help", name)
 	case len(ids) != 1:
-		return "", fmt.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporting id instead", len(ids), name)
+		return "", problem.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporting id instead", len(ids), name)
 	}
 	return ids[0], nil
 }
@@ -148,7 +149,7 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 		progress.finish()
 	}
 	if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.IsInvalidRequest() {
-		err = usageError{callErr}
+		err = problem.Usage.Wrap(callErr)
 	}
 	return next, err
 }
@@ -181,7 +182,7 @@ the same fields as in "risknet list get". With -o ndjson, the cursor is printed 
 	cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.limit < 1 || o.limit > maxPageSize {
-			return bilingualUsage("--limit 须为 1 至 %s；如需全部，请使用 list export", "limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"", formatCount(maxPageSize))
+			return usagef("limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			names, err := reporterNames(cmd, c)
@@ -211,22 +212,21 @@ func emitListingPage(cmd *cobra.Command, out listingPageJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for _, l := range out.Listings {
-			rows = append(rows, table.Row{l.ID, l.Kind, l.Code, l.Level, l.List, colourize(l.Advice), colourize(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{l.ID, listedKindLabel(l.Kind), l.Code, l.Level, listTypeNames.plainLabel(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
 		if len(rows) > 0 {
-			printTable(w, headerInLocale(table.Row{"id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"},
-				table.Row{"编号", "主体类型", "类型", "等级", "名单", "建议", "状态", "来源", "报送机构", "报送时间", "截止时间"}), rows)
+			printTable(w, columns("id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)
 		}
-		fmt.Fprintln(w, inLocale(countText(len(rows), "listing"), formatCount(len(rows))+" 条名单记录"))
+		printf(w, "%s\n", i18n.Count(len(rows), "listing"))
 		if out.Next != "" {
-			fmt.Fprintln(w, inLocale("for the next page, add: ", "查看下一页请加：")+"--after "+out.Next)
+			printf(w, "for the next page, add: --after %s\n", out.Next)
 		}
 	})
 }
 
 func noteNextCursor(cmd *cobra.Command, next string) {
 	if next != "" {
-		note(cmd, inLocale("to continue, add: --after %s", "继续查看请加：--after %s"), next)
+		note(cmd, "to continue, add: --after %s", next)
 	}
 }
 

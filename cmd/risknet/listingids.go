@@ -2,13 +2,14 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -79,7 +80,7 @@ func (l *bulkListingChange) run(ids []risk.ListingID, ownOnly bool) (result chan
 	result.ListingOutcomes, err = client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }, showProgress)
 	if err != nil {
 		if n := len(result.Outcomes); len(ids) > risk.MaxItems && n > 0 {
-			note(l.cmd, "%s of %s were sent before the interruption; run the command again to continue", formatCount(n), countText(len(ids), "listing"))
+			note(l.cmd, "%s of %s were sent before the interruption; run the command again to continue", formatCount(n), i18n.Count(len(ids), "listing"))
 		}
 		return result, err
 	}
@@ -108,7 +109,7 @@ func (l *bulkListingChange) verifyListings(ids []risk.ListingID, ownOnly bool) e
 	ownReporter := l.c.Profile().Reporter
 	for i, reporter := range reporters {
 		if ownOnly && reporter != ownReporter && l.c.Profile().Role() != "hub" {
-			return fmt.Errorf("listing %s: %s: the listing belongs to another institution, so only the hub may do this; nothing was sent", ids[i], risk.NotPermitted)
+			return problem.Errorf("listing %s: %s: the listing belongs to another institution, so only the hub may do this; nothing was sent", ids[i], risk.NotPermitted)
 		}
 	}
 	return nil
@@ -129,26 +130,26 @@ const maxShownIDs = 20
 // abbreviateIDList joins the first maxShownIDs ids and counts the rest.
 func abbreviateIDList(ids []string) string {
 	if omitted := len(ids) - maxShownIDs; omitted > 0 {
-		return strings.Join(ids[:maxShownIDs], ", ") + " and " + formatCount(omitted) + " more"
+		return tr("{ids}%s and %s more", strings.Join(ids[:maxShownIDs], ", "), formatCount(omitted))
 	}
 	return strings.Join(ids, ", ")
 }
 
 // inputID is a record id as the user supplied it.
 type inputID struct {
-	text, location string // location is a position in a file; empty for an argument
-	isUnquoted     bool   // a spreadsheet may have altered an unquoted id
+	text       string
+	location   i18n.Text // a position in a file; empty for an argument
+	isUnquoted bool      // a spreadsheet may have altered an unquoted id
 }
 
 func (id inputID) lineError(err error) error {
-	if id.location == "" {
-		return usageError{err}
+	if id.location.String() == "" {
+		return problem.Usage.Wrap(err)
 	}
-	hint := ""
 	if !strings.Contains(id.text, ".") && strings.Trim(id.text, "0123456789") == "" {
-		hint = "; a spreadsheet writes 41.0 as 41 and 41.10 as 41.1, so use the original file"
+		return problem.Errorf("file: %s: %w; a spreadsheet writes 41.0 as 41 and 41.10 as 41.1, so use the original file; nothing was sent", id.location, err)
 	}
-	return fmt.Errorf("file: %s: %w%s; nothing was sent", id.location, err, hint)
+	return problem.Errorf("file: %s: %w; nothing was sent", id.location, err)
 }
 
 // readIDs reads ids from the arguments and from a file. The argument "-" means standard input. For
@@ -170,9 +171,9 @@ func readIDs(cmd *cobra.Command, arguments []string, file string, fields ...stri
 	}
 	if len(paths)+len(ids) == 0 {
 		if len(fields) == 1 {
-			return nil, bilingualUsage("请填写待办编号（见 inbox tail），或用 --file 指定编号文件", "id: no entry was specified; pass an id from \"risknet inbox tail\", or use --file")
+			return nil, usagef("id: no entry was specified; pass an id from \"risknet inbox tail\", or use --file")
 		}
-		return nil, bilingualUsage("请填写名单记录编号（见 list get 和 list find），或用 --file 指定编号文件", "listing: no listing was specified; pass an id from \"risknet list get\" or \"risknet list find\", or use --file")
+		return nil, usagef("listing: no listing was specified; pass an id from \"risknet list get\" or \"risknet list find\", or use --file")
 	}
 	for _, path := range paths {
 		fromFile, err := readIDFile(cmd, path, fields)

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -57,11 +58,11 @@ cannot be restored, and the network refuses the same report from then on.
 func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 	reason, err := risk.ParseLiftReason(o.reason)
 	if err != nil {
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	}
 	if o.keepRestOfCase {
 		if reason == risk.LiftWrongReport {
-			return bilingualUsage("误报适用于整个案件，请去掉 --alone 或 --reason error", "alone: --reason error always applies to the whole case; leave out --alone or --reason error")
+			return usagef("alone: --reason error always applies to the whole case; leave out --alone or --reason error")
 		}
 		reason = risk.LiftKeepingCase
 	}
@@ -71,7 +72,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	} else if len(args) != 1 || o.listings.file != "" {
-		return bilingualUsage("--kind 须与一个标识同时使用；撤销多条名单记录时请填写其编号", "kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
+		return usagef("kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var listings []*apiv1.Listing
@@ -94,15 +95,15 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if reason != risk.LiftWrongReport && len(out.Lifted) > 0 {
 			out.Undo = o.undoArgument(cmd, c, result.ListingOutcomes)
 			if reason == risk.LiftWithdrawn {
-				note(cmd, "%s", inLocale("if the subject is still in a list that you import, the next import will report it again; remove the subject from that list too", "如果导入的名单中仍有该主体，下次导入会重新报送；请同时从该名单中删除"))
+				note(cmd, "if the subject is still in a list that you import, the next import will report it again; remove the subject from that list too")
 			}
 		}
 		return emit(cmd, out, func(w io.Writer) {
 			if len(out.Lifted) > 0 {
-				fmt.Fprintln(w, inLocale("lifted ", "已撤销 ")+abbreviateIDList(out.Lifted))
+				printf(w, "{ids}lifted %s\n", abbreviateIDList(out.Lifted))
 			}
 			if out.Undo != "" {
-				fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), client.UndoCommand(result.FirstLeaf, result.LedgerSize))
+				printf(w, "to take this back: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
 			}
 		})
 	})
@@ -140,12 +141,12 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier,
 			return nil, nil, err
 		}
 		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			note(cmd, inLocale("%s is a case with these identifiers: %s; all its listings will end, unless you add --alone", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
+			note(cmd, "%s is a case with these identifiers: %s; all its listings will end, unless you add --alone", l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
 		}
 		ownListings, ids = append(ownListings, l), append(ids, id)
 	}
 	if len(ids) == 0 {
-		return nil, nil, fmt.Errorf("%s: your institution has no listing in force for this identifier; see list get", kind)
+		return nil, nil, problem.Errorf("%s: your institution has no listing in force for this identifier; see list get", kind)
 	}
 	return ownListings, ids, nil
 }

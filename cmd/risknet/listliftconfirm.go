@@ -29,9 +29,9 @@ func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing,
 	} else {
 		fmt.Fprintln(w, abbreviateIDList(listingIDTexts(ids)))
 	}
-	question := fmt.Sprintf(inLocale("End all %s?", "确认终止全部 %s 条？"), formatCount(len(ids)))
+	question := tr("End all %s?", formatCount(len(ids)))
 	if reason == risk.LiftWrongReport {
-		question = fmt.Sprintf(inLocale("End all %s as false reports? This cannot be undone.", "确认将全部 %s 条作误报撤销？误报撤销后不能恢复。"), formatCount(len(ids)))
+		question = tr("End all %s as false reports? This cannot be undone.", formatCount(len(ids)))
 	}
 	return confirm(cmd, false, "%s", question)
 }
@@ -71,14 +71,14 @@ func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
 		if index < 0 {
 			index, sources = len(sources), append(sources, source)
 		}
-		name := fmt.Sprintf(inLocale("list %d", "名单 %d"), index+1)
+		name := tr("list %d", index+1)
 		if l.Origin != risk.OriginOwn.String() {
 			name = source
 		}
-		fmt.Fprintf(w, inLocale("%s, reported %s, from %s%s\n", "%s，报送于 %s，来自%s%s\n"), l.Id, time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
+		printf(w, "%s, reported %s, from %s%s\n", l.Id, time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
 	}
 	if newest := listings[len(listings)-1]; len(listings) > 1 {
-		fmt.Fprintf(w, inLocale("to end only the newest: %s\n", "仅终止最新一条：%s\n"), "risknet list lift "+newest.Id)
+		printf(w, "to end only the newest: %s\n", "risknet list lift "+newest.Id)
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -73,7 +74,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	case o.note != "" && !o.suspend && !o.resume:
 		return r, usagef("note: this flag works only with --suspend or --resume; omit --note")
 	case (len(args) == 0) == (o.since == ""): // neither or both were given
-		return r, bilingualUsage("请填写变更范围（见 list import 输出的末尾，如 51-57），或使用 --since", "range: specify either --since or the FROM-TO range printed by list import")
+		return r, usagef("range: specify either --since or the FROM-TO range printed by list import")
 	case o.since != "" && o.allSources:
 		return r, usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
 	}
@@ -85,9 +86,9 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		case err != nil:
 			return r, timeError("since", err)
 		case r.Since.After(now):
-			return r, bilingualUsage("%s 尚未到来，请填写过去的时间", "since: %s is in the future; specify a time in the past", timeWithZone(r.Since))
+			return r, usagef("since: %s is in the future; specify a time in the past", timeWithZone(r.Since))
 		}
-		note(cmd, inLocale("since %s, %s ago", "自 %s 起（%s前）"), timeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
+		note(cmd, "since %s, %s ago", timeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
 		return r, nil
 	}
 	from, to, hasDash := strings.Cut(args[0], "-")
@@ -97,10 +98,10 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		r.To, parseErrs[1] = strconv.ParseUint(to, 10, 64)
 	}
 	if errors.Join(parseErrs[:]...) != nil || !hasDash {
-		return r, bilingualUsage("%q 不是有效的变更范围，请从 list import 输出的末尾复制（如 51-57），或使用 --since", "range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
+		return r, usagef("range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
 	}
 	if to != "" && r.To <= r.From {
-		return r, bilingualUsage("变更范围 %s 的两端颠倒，请对调", "range: %s ends before it begins; list import prints the smaller number first", args[0])
+		return r, usagef("range: %s ends before it begins; list import prints the smaller number first", args[0])
 	}
 	return r, nil
 }
@@ -122,7 +123,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 			return translateUndoError(err)
 		}
 		if plan.IsEstimate && !undoRange.SkipsPreview && protocol >= client.UndoProtocol {
-			note(cmd, "%s", inLocale("the node could not try the undo, so the following is an estimate", "节点无法试算本次撤回，以下为估计值"))
+			note(cmd, "the node could not try the undo, so the following is an estimate")
 		}
 		out, changeCount := newUndoJSON(plan), o.countChanges(plan)
 		if o.dryRun {
@@ -139,10 +140,10 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		}
 		if writesDraft(cmd) {
 			if omitted := plan.FitDraft(); omitted > 0 {
-				note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", countText(omitted, "listing"))
+				note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", i18n.Count(omitted, "listing"))
 			}
 		}
-		if err := confirm(cmd, o.yes, "%s", inLocale("Do this on all nodes of the network?", "确认在全网节点执行？")); err != nil {
+		if err := confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
 			return err
 		}
 		return o.send(cmd, signer, plan, changeCount, out)
@@ -152,7 +153,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *client.UndoPlan, out *undoJSON) error {
 	changeCount := o.countChanges(plan)
 	if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
-		note(cmd, inLocale("without --dry-run, this command would be refused: %v", "不加 --dry-run 时，本命令将被拒绝：%v"), err)
+		note(cmd, "without --dry-run, this command would be refused: %v", err)
 	}
 	if o.suspend || o.resume {
 		out.applyResult(client.UndoResult{Ended: changeCount})
@@ -169,7 +170,7 @@ func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *cli
 
 func printNothingToUndo(w io.Writer, plan *client.UndoPlan) {
 	if incompleteUndoError(plan.Refusals, plan.Refusals) == nil {
-		fmt.Fprintln(w, inLocale("there is nothing to do", "无需处理"))
+		fmt.Fprintln(w, tr("there is nothing to do"))
 	}
 	printListingsToReportAgain(w, plan.Refusals)
 }
@@ -194,9 +195,9 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, undoRange.Reporter != signer.Reporter
 	switch {
 	case isOtherReporter && !isHub:
-		return 0, bilingual.Errorf("只有清算机构可以撤回其他机构的变更：请联系清算机构", "reporter: only the hub can undo changes of another institution; ask the hub")
+		return 0, problem.Errorf("reporter: only the hub can undo changes of another institution; ask the hub")
 	case (o.suspend || o.resume) && !isHub:
-		return 0, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录", "suspend: only the hub suspends and resumes listings; to undo your own changes, omit --suspend and --resume")
+		return 0, problem.Errorf("suspend: only the hub suspends and resumes listings; to undo your own changes, omit --suspend and --resume")
 	case o.isAbuse && !isOtherReporter:
 		return 0, usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
 	}
@@ -213,11 +214,12 @@ func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) e
 	case !isOld:
 		return usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
 	}
-	text := fmt.Sprintf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.", protocol, client.UndoProtocol)
 	if n := plan.NewListings.Total(); n > 0 {
-		text += fmt.Sprintf(" Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone", countText(n, "new listing"))
+		return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol. "+
+			"Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone",
+			protocol, client.UndoProtocol, i18n.Count(n, "new listing"))
 	}
-	return errors.New(text)
+	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.", protocol, client.UndoProtocol)
 }
 
 // countChanges returns the number of listings that the command changes.

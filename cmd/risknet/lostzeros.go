@@ -1,12 +1,13 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -19,19 +20,19 @@ const minIDsToDetectLostZeros = 50
 // fewer than minIDsToDetectLostZeros ids, verifyTrailingZeros asks the node whether any id also
 // exists with zeros appended.
 func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
-	locations := map[risk.ListingID]string{}
+	locations := map[risk.ListingID]i18n.Text{}
 	var ids []risk.ListingID
 	for _, rawID := range f.ids {
 		id, err := risk.ParseItemID(rawID.text)
 		if err != nil || strings.HasSuffix(rawID.text, "0") {
 			return nil // not a listing id, or the zeros are intact
 		}
-		if rawID.isUnquoted && locations[id] == "" {
+		if _, isSeen := locations[id]; rawID.isUnquoted && !isSeen {
 			locations[id], ids = rawID.location, append(ids, id)
 		}
 	}
 	if len(ids) >= minIDsToDetectLostZeros {
-		return fmt.Errorf("file: none of the %s ids in %s ends in 0, which suggests that a spreadsheet has changed ids such as 41.10 to 41.1; %s", formatCount(len(ids)), f.name, lostZerosHint)
+		return problem.Errorf("file: none of the %s ids in %s ends in 0, which suggests that a spreadsheet has changed ids such as 41.10 to 41.1; %s", formatCount(len(ids)), f.name, lostZerosHint)
 	}
 	if !f.isTable {
 		return nil
@@ -56,11 +57,11 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		}
 		for i, reporter := range reporters {
 			if id := unpaddedIDs[paddedIDs[i]]; reporter != "" {
-				return fmt.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, paddedIDs[i], lostZerosHint)
+				return problem.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, paddedIDs[i], lostZerosHint)
 			}
 		}
 		return nil
 	})
 }
 
-const lostZerosHint = "use the original file, or put an apostrophe before each id, as in '41.1; nothing was sent"
+var lostZerosHint = i18n.Textf("use the original file, or put an apostrophe before each id, as in '41.1; nothing was sent")

@@ -15,7 +15,9 @@ import (
 	"syscall"
 	_ "time/tzdata" // without zone files, Go would ignore TZ and use UTC
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/ownwrites"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 func main() { os.Exit(run(os.Args[1:])) }
@@ -29,6 +31,7 @@ func run(args []string) int {
 	defer stdout.Close()
 	defer stderr.Close()
 	root := newRootCommand()
+	outputFlag = root.PersistentFlags().Lookup("output")
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -36,7 +39,7 @@ func run(args []string) int {
 	var writes ownwrites.Tracker
 	cmd, err := root.ExecuteContextC(writes.Track(ctx))
 	if isTerminal(os.Stdin) && isTerminal(os.Stderr) && writes.Wait(ctx) {
-		fmt.Fprintln(stderr, inLocale(ownwrites.Warning, ownwrites.WarningInChinese))
+		fmt.Fprintln(stderr, tr(ownwrites.Warning))
 	}
 	if err == nil {
 		return 0
@@ -44,23 +47,36 @@ func run(args []string) int {
 	if status, ok := errors.AsType[adviceStatus](err); ok {
 		return int(status)
 	}
-	err = rewordRefusedTime(unknownCommandError(root, err))
-	_, isUsageError := errors.AsType[usageError](err)
-	text := err.Error()
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		text = "interrupted"
+		err = problem.Errorf("interrupted")
 	}
-	// The node's retry hint is meant for programs. Rephrase it for a person.
-	text = strings.ReplaceAll(text, "send the same bytes again", "run the same command again")
+	err = rewordRefusedTime(unknownCommandError(root, err))
+	isUsageError := problem.KindOf(err) == problem.Usage
+	if onText != nil {
+		onText(i18n.Textf("%s", problem.ChineseAlone(err)))
+	}
+	english := errorInEnglish(err)
 	if !isUsageError && !*commandStarted { // cobra's own errors do not say what to do
-		text += "; see --help"
+		english += "; see --help"
+		isUsageError = true
 	}
-	fmt.Fprintln(stderr, "risknet: "+text)
-	if explanation := errorInChinese(cmd, err, isUsageError || !*commandStarted); explanation != "" && isChineseLocale() {
-		fmt.Fprintln(stderr, explanation)
+	switch {
+	case !isChineseLocale():
+		fmt.Fprintln(stderr, "risknet: "+english)
+	case isTerminal(os.Stderr) && isUTF8Locale():
+		fmt.Fprintln(stderr, "risknet: "+errorInChineseAlone(cmd, err, isUsageError))
+	default:
+		fmt.Fprintln(stderr, "risknet: "+english)
+		fmt.Fprintln(stderr, errorInChinese(cmd, err, isUsageError))
 	}
-	if isUsageError || !*commandStarted {
+	if isUsageError {
 		return 2
 	}
 	return 1
+}
+
+// errorInEnglish returns the text of an error for a person. A node's advice to repeat a command is
+// worded for programs, so it is replaced.
+func errorInEnglish(err error) string {
+	return strings.ReplaceAll(err.Error(), nodeRetryAdvice, "run the same command again")
 }

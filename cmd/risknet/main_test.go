@@ -35,7 +35,10 @@ func TestMain(m *testing.M) {
 		}
 	}
 	testscript.Main(m, map[string]func(){
-		"risknet":  main,
+		"risknet": func() {
+			alsoRenderInChinese()
+			main()
+		},
 		"jq":       func() { os.Exit(gojq.Run()) }, // for the operations guide; nobody has to install it
 		"issued":   issueOldCertificate,
 		"settle":   runSettlementSystem,
@@ -67,6 +70,7 @@ func runScripts(t *testing.T, dir string) {
 					}
 				}
 			})
+			failOnChineseFaults(env, t.Error)
 			docs, err := filepath.Abs("../../docs")
 			env.Setenv("DOCS", docs)
 			env.Setenv("PAYMENTS", os.Getenv("RISKNET_PAYMENTS")) // the number of payments in monthsums.txtar

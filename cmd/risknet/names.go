@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -13,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )
 
@@ -44,7 +45,7 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (namesByReporterID, err
 func (n namesByReporterID) labels(institutions []*apiv1.Institution, profile *client.Profile) map[string]string {
 	labels := map[string]string{}
 	for reporter, letters := range client.InstitutionLetters(institutions) {
-		labels[reporter] = cmp.Or(n[reporter], inLocale("institution ", "机构 ")+letters)
+		labels[reporter] = cmp.Or(n[reporter], tr("{label}institution %s", letters))
 	}
 	labels[profile.Reporter] = cmp.Or(profile.Institution, labels[profile.Reporter])
 	return labels
@@ -81,7 +82,7 @@ func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters str
 			return reporter, nil
 		}
 	}
-	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: institution %s was not found; see risknet institution list", wantLetters)
+	return "", usagef("reporter: institution %s was not found; see risknet institution list", wantLetters)
 }
 
 // toListingJSON converts l to its output form, with the reporter's name if that is known.
@@ -99,8 +100,9 @@ func addReporterNames(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Rea
 	}
 	for _, r := range reasons {
 		if name := names[r.Reporter]; name != "" {
-			r.Text += " (reported by " + oneLine(name) + ")"
-			r.TextZh += "（" + oneLine(name) + " 报送）"
+			text := i18n.Textf(" (reported by %s)", oneLine(name))
+			r.Text += text.String()
+			r.TextZh += text.Chinese()
 		}
 	}
 }
@@ -131,7 +133,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		file := cmp.Or(file, institutionNamesFile(cmd))
 		if _, err := os.Stat(file); err != nil {
-			return fmt.Errorf("openings: %w; the hub maintains this file and shares it with the auditor", err)
+			return problem.Errorf("openings: %w; the hub maintains this file and shares it with the auditor", err)
 		}
 		institutionNames, err := client.LoadOpenings(file)
 		if err != nil {
@@ -145,9 +147,10 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 			out, rows := []nameJSON{}, []table.Row{}
 			for _, institution := range institutions {
 				row := nameJSON{institution.Reporter, client.InstitutionName(institutionNames, institution), institution.Role, institution.Stage}
-				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, row.Role, row.Stage})
+				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, institutionRoleNames.plainLabel(row.Role), admissionStageNames.plainLabel(row.Stage)})
 			}
-			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, rows) }); err != nil {
+			header := append(columns("reporter"), tr("{institution}name"), tr("{institution}role"), tr("{institution}stage"))
+			if err := emit(cmd, out, func(w io.Writer) { printTable(w, header, rows) }); err != nil {
 				return err
 			}
 			for _, nameEntry := range institutionNames {
@@ -157,7 +160,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 					continue
 				}
 				if !slices.ContainsFunc(institutions, nameEntry.Matches) {
-					return fmt.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub", file, nameEntry.Reporter, oneLine(nameEntry.Name))
+					return problem.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub", file, nameEntry.Reporter, oneLine(nameEntry.Name))
 				}
 			}
 			return nil

@@ -1,13 +1,13 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules/industry"
 )
 
@@ -45,10 +45,10 @@ keys offline.`,
 			}
 			created, err := enrol.CreateNetwork(o)
 			if err != nil {
-				return usageError{err}
+				return problem.Usage.Wrap(err)
 			}
 			return emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
-				fmt.Fprintf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
+				printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
 			})
 		},
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -101,7 +101,7 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 			t.Address, o.terms.Name, o.terms.Institution, timeText(t.Expires.UnixMilli()))
 		joined, err := invitation.Wait(cmd.Context())
 		if err != nil && cmd.Context().Err() != nil {
-			return errors.New("canceled: no node was accepted; if a node was joining, invite it again with --replace")
+			return problem.Errorf("canceled: no node was accepted; if a node was joining, invite it again with --replace")
 		}
 		if err != nil {
 			return err
@@ -110,7 +110,7 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 			note(cmd, "node %s is registered but did not confirm that it saved its files; if \"node join\" failed, invite the node again with --replace", o.terms.Name)
 		}
 		return emit(cmd, acceptedNodeJSON{o.terms.Name, joined.Node.String(), joined.Confirmed}, func(w io.Writer) {
-			fmt.Fprintf(w, "%s has joined as node %s\n", o.terms.Name, joined.Node)
+			printf(w, "%s has joined as node %s\n", o.terms.Name, joined.Node)
 		})
 	})
 }
@@ -150,7 +150,7 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	}
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
-		return nil, fmt.Errorf("listen: %w; specify an unused address and port on this machine", err)
+		return nil, problem.Errorf("listen: %w; specify an unused address and port on this machine", err)
 	}
 	if o.advertise == "" {
 		o.advertise = listener.Addr().String()
@@ -185,25 +185,25 @@ func (o *inviteOptions) describeReplacement(r *enrol.Request) []string {
 	if old == nil {
 		return nil
 	}
-	hadVote, voteText := old.Suffrage == risk.Voter.String(), "neither node is a voter"
+	hadVote, voteText := old.Suffrage == risk.Voter.String(), tr("neither node is a voter")
 	switch {
 	case hadVote && o.voter:
-		voteText = "the new node will also be a voter"
+		voteText = tr("the new node will also be a voter")
 	case hadVote:
-		voteText = "the old node was a voter, but the new node will NOT be"
+		voteText = tr("the old node was a voter, but the new node will NOT be")
 	case o.voter:
-		voteText = "the old node was not a voter, but the new node will be"
+		voteText = tr("the old node was not a voter, but the new node will be")
 	}
-	list := []string{fmt.Sprintf("the existing node %s will be permanently replaced; %s", old.Name, voteText)}
+	list := []string{tr("the existing node %s will be permanently replaced; %s", old.Name, voteText)}
 	if old.Institution != o.terms.Institution {
-		list = append(list, fmt.Sprintf("the node's institution changes from %s to %s", old.Institution, o.terms.Institution))
+		list = append(list, tr("the node's institution changes from %s to %s", old.Institution, o.terms.Institution))
 	}
 	if r == nil {
 		return list
 	}
 	for _, address := range []struct{ name, before, now string }{{"raft", old.Raft, r.Raft}, {"api", old.Api, r.API}, {"http", old.Http, r.HTTP}} {
 		if address.before != address.now {
-			list = append(list, fmt.Sprintf("the old %s address was %q", address.name, address.before))
+			list = append(list, tr("the old %s address was %q", address.name, address.before))
 		}
 	}
 	return list
@@ -220,9 +220,9 @@ func confirmJoinRequest(ctx context.Context, cmd *cobra.Command, o inviteOptions
 		note(cmd, "  %s", change)
 	}
 	// The log key is the new node's public key for signing its ledger. Both operators see it.
-	question := "Does the new node's operator see the same log key, and are these addresses correct?"
+	question := tr("Does the new node's operator see the same log key, and are these addresses correct?")
 	if o.replaced != nil {
-		question = "Does the new node's operator see the same log key, are these addresses correct, and should the old node be replaced?"
+		question = tr("Does the new node's operator see the same log key, are these addresses correct, and should the old node be replaced?")
 	}
 	answer := make(chan error, 1)
 	go func() {

@@ -2,12 +2,12 @@ package main
 
 import (
 	"bufio"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -44,7 +44,7 @@ must be able to reach these addresses.`,
 				token, _ = bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 			}
 			if o.Token, err = enrol.ParseToken(token); err != nil {
-				return usageError{err}
+				return problem.Usage.Wrap(err)
 			}
 			o.Tune = func(cfg *node.Config) { cfg.Reporter = reporter }
 			o.Waiting = func(t enrol.Terms, key risk.PublicKey) {
@@ -59,7 +59,7 @@ must be able to reach these addresses.`,
 			}
 			out := joinResultJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n", out.Name, out.Network, out.Config, out.LogKey)
+				printf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n", out.Name, out.Network, out.Config, out.LogKey)
 			})
 		},
 	}

@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/enrol"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -48,7 +49,7 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			}
 			index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == *name })
 			if index < 0 {
-				return fmt.Errorf("node: the network has no node %q; see risknet cluster status", *name)
+				return problem.Errorf("node: the network has no node %q; see risknet cluster status", *name)
 			}
 			record, err := newNodeRecord(network.Nodes[index])
 			if err != nil {
@@ -64,7 +65,7 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			}
 			out := movedNodeJSON{Name: record.Name, Raft: record.Raft, API: record.API, HTTP: record.HTTP, Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
+				printf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
 			})
 		})
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -72,7 +74,7 @@ func findDraft(cmd *cobra.Command, nodeDrafts *client.DraftStore, name string) (
 	prefix := strings.TrimPrefix(name, nodeDraftPrefix)
 	drafts = slices.DeleteFunc(drafts, func(d client.StoredDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
 	if len(drafts) != 1 {
-		return client.StoredDraft{}, fmt.Errorf("draft: the node has %s with the name %s; see risknet draft list", countText(len(drafts), "draft"), name)
+		return client.StoredDraft{}, problem.Errorf("draft: the node has %s with the name %s; see risknet draft list", i18n.Count(len(drafts), "draft"), name)
 	}
 	return drafts[0], nil
 }
@@ -100,6 +102,8 @@ type nodeDraftJSON struct {
 	MissingSigners []string `json:"to_sign"`
 	EndsAt         string   `json:"ends_at,omitempty"`
 	Error          string   `json:"error,omitempty"`
+
+	localDescriptions []string // in the user's language
 }
 
 func newDraftListCommand() *cobra.Command {
@@ -126,18 +130,18 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 				for _, stored := range drafts {
 					row := newNodeDraftJSON(stored)
 					out = append(out, row)
-					text := strings.Join(row.Descriptions, ", ")
+					text := strings.Join(row.localDescriptions, ", ")
 					if row.Error != "" {
-						text = row.Error
+						text = inLocale(row.Error, problem.ChineseAlone(stored.Err))
 					}
 					rows = append(rows, table.Row{row.File, text, strings.Join(row.MissingSigners, ", "), row.EndsAt, oneLine(row.Comment)})
 				}
 				return emit(cmd, out, func(w io.Writer) {
 					if len(rows) == 0 {
-						fmt.Fprintln(w, "no drafts")
+						fmt.Fprintln(w, tr("no drafts"))
 						return
 					}
-					printTable(w, table.Row{"draft", "command", "to be signed by", "until", "comment"}, rows)
+					printTable(w, columns("draft", "command", "to be signed by", "until", "comment"), rows)
 				})
 			})
 		}}
@@ -159,6 +163,7 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 		if kind := command.Params.Kind(); !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 			row.Descriptions = append(row.Descriptions, kind.Description())
+			row.localDescriptions = append(row.localDescriptions, inLocale(kind.Description(), kind.DescriptionInChinese()))
 		}
 	}
 	return row
@@ -186,7 +191,7 @@ copy, that copy can still be signed and sent.`,
 					return err
 				}
 				out := map[string]string{"removed": nodeDraftName(stored.ID)}
-				return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "removed %s\n", out["removed"]) })
+				return emit(cmd, out, func(w io.Writer) { printf(w, "{draft}removed %s\n", out["removed"]) })
 			})
 		}}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -77,28 +78,37 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 }
 
 func (out *rejoinJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s has %s that the network has lost. Of these, %s from your institution.\n", out.Node, countText(out.Commands, "command"), formatCountWithVerb(len(out.OwnCommands)))
+	lost := i18n.Count(out.Commands, "command")
+	if own := len(out.OwnCommands); own == 1 {
+		printf(w, "%s has %s that the network has lost. Of these, 1 is from your institution.\n", out.Node, lost)
+	} else {
+		printf(w, "%s has %s that the network has lost. Of these, %s are from your institution.\n", out.Node, lost, formatCount(own))
+	}
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
 			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.ItemCount, g.LiftCount})
 		}
-		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, rows)
+		printColumns(w, 5, columns("day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"), rows)
 	}
 	for _, o := range out.Others {
-		fmt.Fprintf(w, "%s from institution %s, starting at %s. That institution must resend the reports it has made since then. The hub knows its real name.\n",
-			formatCountWithVerb(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
+		since := o.Since.Format(time.RFC3339)
+		origin := tr("%s are from institution %s, starting at %s.", formatCount(o.Commands), o.Reporter, since)
+		if o.Commands == 1 {
+			origin = tr("1 is from institution %s, starting at %s.", o.Reporter, since)
+		}
+		printf(w, "%s That institution must resend the reports it has made since then. The hub knows its real name.\n", origin)
 	}
 	if !out.Done {
-		fmt.Fprintln(w, "Nothing was changed. Add --yes to move the data aside and join the network again.")
+		fmt.Fprintln(w, tr("Nothing was changed. Add --yes to move the data aside and join the network again."))
 		return
 	}
-	fmt.Fprintf(w, "The old data is in %s. Start the node now.\n", out.SavedDir)
+	printf(w, "The old data is in %s. Start the node now.\n", out.SavedDir)
 	if out.MissingCommandsFile != "" {
-		fmt.Fprintf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
+		printf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
 	}
 	for _, file := range out.EarlierFiles {
-		fmt.Fprintf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n", filepath.Base(file), file)
+		printf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n", filepath.Base(file), file)
 	}
 }
 
@@ -117,14 +127,6 @@ func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 		groups = append(groups, &c)
 	}
 	return groups
-}
-
-// formatCountWithVerb returns "1 is", "2 are", and so on.
-func formatCountWithVerb(n int) string {
-	if n == 1 {
-		return "1 is"
-	}
-	return formatCount(n) + " are"
 }
 
 func newNodeRejoinCommand() *cobra.Command {
@@ -196,7 +198,7 @@ It skips reports that you lifted afterwards. Sending a file twice changes nothin
 					return err
 				}
 				return emit(cmd, result, func(w io.Writer) {
-					fmt.Fprintf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n", formatCount(result.Accepted), formatCount(result.Refused), formatCount(result.Ended), formatCount(result.NotSendable))
+					printf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n", formatCount(result.Accepted), formatCount(result.Refused), formatCount(result.Ended), formatCount(result.NotSendable))
 				})
 			})
 		},

@@ -2,12 +2,12 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -29,7 +29,7 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case len(products) == 0:
 			return nil
 		case isCodeUnknown && revoke:
-			return fmt.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
+			return problem.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
 		case isCodeUnknown:
 			note(cmd, "cannot look up permits because %s is not in the directory of institution codes; check risknet permit list and revoke any permits manually", cmp.Or(institution.name, institution.Reporter))
 			return nil
@@ -50,7 +50,7 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case err != nil && receipt != nil && receipt.Result == risk.Accepted.String():
 			note(cmd, "warning: %v", err)
 		case err != nil:
-			return fmt.Errorf("revoke-products: the institution is suspended, but revoking its permits failed: %w", err)
+			return problem.Errorf("revoke-products: the institution is suspended, but revoking its permits failed: %w", err)
 		}
 		note(cmd, "permits for %s were revoked for the institution with code %s", strings.Join(products, ", "), code)
 		return nil

@@ -10,7 +10,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
 )
 
@@ -23,9 +24,8 @@ var orderStateColumns = []listfile.Field{
 
 // These errors tell the user how to fix a line with a partly refunded order.
 var (
-	holdRefundHint   = bilingual.Errorf("请将金额改为仍需止付的部分，并清空该行的状态和退款金额", "enter the amount that is still to be held, and clear the status and refund cells on this line")
-	escrowRefundHint = bilingual.Errorf("请清空该行的状态和退款金额，纳入订单后用 risknet escrow refunded 登记退款",
-		"clear the status and refund cells on this line, add the order, and then record the refund with risknet escrow refunded")
+	holdRefundHint   = problem.Errorf("enter the amount that is still to be held, and clear the status and refund cells on this line")
+	escrowRefundHint = problem.Errorf("clear the status and refund cells on this line, add the order, and then record the refund with risknet escrow refunded")
 )
 
 // orderStateFilter tracks the table rows to skip because the order was never paid or was fully refunded.
@@ -46,19 +46,19 @@ func (s *orderStateFilter) classifyRow(columns []client.Column, row *client.Row,
 	if text := cells["refunded_amount"]; strings.Trim(text, "0.-—/ ") != "" {
 		var err error
 		if refunded, err = client.Money(strings.TrimPrefix(text, "-"), currency); err != nil {
-			return bilingual.Errorf("退款金额有误：%v", "refunded_amount: %w", err)
+			return problem.Errorf("refunded_amount: %w", err)
 		}
 	}
 	switch result := listfile.ParsePaymentResult(state); {
 	case refunded != 0 && refunded != amount:
-		return bilingual.Errorf("该订单已有退款，且与金额不等；%v", "refunded_amount: the refund differs from the order amount; %w", s.refundHint)
+		return problem.Errorf("refunded_amount: the refund differs from the order amount; %w", s.refundHint)
 	case refunded != 0, result == "refunded", result == "unpaid", result == "declined", result == "charged_back":
 		if s.leftOut == nil {
 			s.leftOut = map[int]bool{}
 		}
 		s.leftOut[row.Line] = true
 	case mentionsRefund(state):
-		return bilingual.Errorf("状态 %.40q 未说明退款金额；如已全额退款，请删除该行，否则%v", "result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.refundHint)
+		return problem.Errorf("result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.refundHint)
 	case result == "" && state != "":
 		column := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "result" })
 		s.unknown.Add(columns[column].Name, state, 1, currency, amount)
@@ -77,7 +77,7 @@ func mentionsRefund(state string) bool {
 // reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
 func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, remaining int) error {
-	noteTableWarnings(cmd, s.unknown.Describe("orders with these unrecognised states are treated as paid"))
+	noteTableWarnings(cmd, s.unknown.Describe(tr("orders with these unrecognised states are treated as paid")))
 	if len(s.leftOut) == 0 {
 		return nil
 	}
@@ -89,9 +89,9 @@ func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, re
 		}
 		numbers = append(numbers, strconv.Itoa(line))
 	}
-	note(cmd, "%s left out as failed, closed or refunded: line %s", countText(len(s.leftOut), "order"), strings.Join(numbers, ", "))
+	note(cmd, "%s left out as failed, closed or refunded: line %s", i18n.Count(len(s.leftOut), "order"), strings.Join(numbers, ", "))
 	if remaining == 0 {
-		return bilingual.Errorf("文件 %s 中的订单均已失败、关闭或退款；请提供已付款的订单", "file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
+		return problem.Errorf("file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
 	}
 	return nil
 }

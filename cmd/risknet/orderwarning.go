@@ -14,21 +14,23 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
 
 func newWarningCommand() *cobra.Command {
-	return withHoldFlagErrors(newCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
-		newWarningSendCommand(), newWarningListCommand(), newWarningSeenCommand(), newWarningDoneCommand()))
+	return newCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
+		withFlagForField(newWarningSendCommand(), "words", "note"), withFlagForField(newWarningListCommand(), "states", "state"),
+		newWarningSeenCommand(), withFlagForField(newWarningDoneCommand(), "words", "note"))
 }
 
 func warningStateText(w *apiv1.OrderWarning) string {
 	state := strings.ReplaceAll(w.State, "_", " ")
+	state = inLocale(state, besideEnglishName(state, fields.WarningStates.Text(w.State).Chinese()))
 	for _, r := range risk.HandlingResults() {
 		if w.State == partner.Confirmed && uint32(r.Code) == w.Result {
-			state += ": " + r.English
+			return tr("{warning}%s: %s", state, inLocale(r.English, r.Chinese))
 		}
 	}
 	return state
@@ -41,19 +43,19 @@ func warningEndText(w *apiv1.OrderWarning) string {
 	case w.EndedAtMs == 0:
 		return ""
 	case w.State == partner.Confirmed || w.State == partner.NotConfirmed:
-		return ", settled at " + localTimeIfSet(w.EndedAtMs)
+		return tr(", settled at %s", localTimeIfSet(w.EndedAtMs))
 	}
-	return ", the deadline to answer was " + localTimeIfSet(w.EndedAtMs)
+	return tr(", the deadline to answer was %s", localTimeIfSet(w.EndedAtMs))
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
-	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, direction(w.Received), w.Partner, warningStateText(w), warningEndText(w))
-	fmt.Fprintf(out, "  orders %s\n  why: %s\n", oneLine(strings.Join(w.Orders, ", ")), reasonText(w.Code, w.Words))
+	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, warningDirections.translate(direction(w.Received)), w.Partner, warningStateText(w), warningEndText(w))
+	printf(out, "  orders %s\n  why: %s\n", oneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
 	if w.AnswerWords != "" {
-		fmt.Fprintf(out, "  answer: %s\n", oneLine(w.AnswerWords))
+		printf(out, "  answer: %s\n", oneLine(w.AnswerWords))
 	}
 	if w.Waits != "" { // Waits says why delivery is delayed
-		fmt.Fprintf(out, "  not delivered yet: %s\n", oneLine(w.Waits))
+		printf(out, "  not delivered yet: %s\n", oneLine(w.Waits))
 	}
 }
 
@@ -85,7 +87,7 @@ money, use "risknet hold ask".`,
 		texts, req := readFormFlags(cmd, fields.WarningRequestForm), &apiv1.SendWarningRequest{Orders: args}
 		texts["code"] = code.text
 		if err := cmp.Or(riskTypes.replaceName(texts), fields.WarningRequestForm.Read(req, texts)); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 			var err error
@@ -130,7 +132,7 @@ a warning id or an order number.`,
 				return err
 			}
 			if idOrOrder != "" && len(matches) == 0 {
-				return bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is not the id or order number of any matching warning; see risknet warning list", idOrOrder)
+				return problem.Errorf("id: %q is not the id or order number of any matching warning; see risknet warning list", idOrOrder)
 			}
 			return emit(cmd, fields.Warning.Objects(matches), func(out io.Writer) {
 				if idOrOrder == "" {
@@ -164,14 +166,15 @@ func findWarnings(ctx context.Context, c *client.Client, req *apiv1.ListWarnings
 
 func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 	if len(warnings) == 0 {
-		fmt.Fprintln(w, "no warnings found")
+		fmt.Fprintln(w, tr("no warnings found"))
 		return
 	}
 	var rows []table.Row
 	for _, warning := range warnings {
-		rows = append(rows, table.Row{warning.Id, direction(warning.Received), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningStateText(warning)})
+		rows = append(rows, table.Row{warning.Id, warningDirections.translate(direction(warning.Received)), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningStateText(warning)})
 	}
-	printTable(w, table.Row{"id", "", "partner", "orders", "state"}, rows)
+	header := slices.Concat(columns("id"), table.Row{""}, columns("partner", "orders", "state"))
+	printTable(w, header, rows)
 }
 
 // findWarningID resolves text, a warning id or an order number, to the id of a received warning. If
@@ -186,7 +189,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	case len(matches) == 0 && isPartnerMessageID(text):
 		return text, nil // looks like an id; the node may still know how that warning ended
 	case len(matches) == 0:
-		return "", bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is not the id or order number of any warning that you have received; see risknet warning list", text)
+		return "", problem.Errorf("id: %q is not the id or order number of any warning that you have received; see risknet warning list", text)
 	}
 	openWarnings := slices.DeleteFunc(slices.Clone(matches), func(w *apiv1.OrderWarning) bool { return w.EndedAtMs != 0 })
 	switch len(openWarnings) {
@@ -195,7 +198,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	case 1:
 		return openWarnings[0].Id, nil
 	}
-	return "", fmt.Errorf("id: %d open warnings mention order %q; specify a warning id instead, such as %s (from %s)", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
+	return "", problem.Errorf("id: %d open warnings mention order %q; specify a warning id instead, such as %s (from %s)", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
 }
 
 func newWarningSeenCommand() *cobra.Command {
@@ -223,7 +226,7 @@ use --not-confirmed instead.`,
 	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *notConfirmed == (req.Result != 0) {
-			return bilingualUsage("请填写处理结果编号（见 risknet codes）；经核实无异常时请使用 --not-confirmed", "result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
+			return usagef("result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
 		}
 		if err := validateNote(req.Words); err != nil {
 			return err
@@ -239,4 +242,14 @@ use --not-confirmed instead.`,
 		})
 	}
 	return cmd
+}
+
+// warningReasonText returns the risk type of a warning, and its sender's note.
+func warningReasonText(w *apiv1.OrderWarning) string {
+	riskType, _ := risk.RiskTypeOf(uint16(w.Code))
+	text := strings.TrimSpace(fmt.Sprintf("%d %s", w.Code, inLocale(riskType.English, riskType.Chinese)))
+	if w.Words == "" {
+		return text
+	}
+	return tr("{warning}%s: %s", text, oneLine(w.Words))
 }

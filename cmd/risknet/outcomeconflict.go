@@ -6,6 +6,8 @@ import (
 	"io"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // An outcome says how a payment ended, such as approved or charged_back. There are two kinds:
@@ -69,7 +71,7 @@ func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, line int) (ent
 // findConflict returns an error if the outcome conflicts with another line.
 func (outcomes outcomeConflictIndex) findConflict(o *apiv1.PaymentOutcome, line int) error {
 	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
-		return fmt.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines", entry.line, entry.contradictingLine)
+		return problem.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines", entry.line, entry.contradictingLine)
 	}
 	return nil
 }

@@ -17,6 +17,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 func formatOf(cmd *cobra.Command) (string, error) {
@@ -25,7 +27,7 @@ func formatOf(cmd *cobra.Command) (string, error) {
 	case "human", "json", "ndjson":
 		return format, nil
 	}
-	return "", bilingualUsage("没有 %q 这种输出格式，请使用 human、json 或 ndjson", "output: %q is not known; use human, json or ndjson", format)
+	return "", usagef("output: %q is not known; use human, json or ndjson", format)
 }
 
 // emit prints a result in the format selected by --output. For human-readable output, it calls human.
@@ -55,7 +57,18 @@ func emit(cmd *cobra.Command, value any, human func(io.Writer)) error {
 // note prints an informational message to standard error.
 func note(cmd *cobra.Command, format string, args ...any) {
 	defer hideBar()()
-	fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...)
+	fmt.Fprintln(cmd.ErrOrStderr(), sprintf(format, args...))
+}
+
+// printf is like [fmt.Fprintf], in the user's language.
+func printf(w io.Writer, format string, args ...any) { fmt.Fprint(w, sprintf(format, args...)) }
+
+// sprintf is like tr, but also treats a text without arguments as a format.
+func sprintf(format string, args ...any) string {
+	if len(args) == 0 {
+		return i18n.Format(tr(format), nil)
+	}
+	return tr(format, args...)
 }
 
 // printTable prints a human-readable table.
@@ -109,17 +122,17 @@ func confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 	if yes {
 		return nil
 	}
-	question := fmt.Sprintf(format, args...)
+	question := sprintf(format, args...)
 	if !isTerminal(os.Stdin) {
 		note(cmd, "%s", question)
-		return bilingualUsage("该操作需要确认，但标准输入不是终端，无法询问；同意请加 --yes", "yes: confirmation is required, but standard input is not a terminal; add --yes if you agree")
+		return usagef("yes: confirmation is required, but standard input is not a terminal; add --yes if you agree")
 	}
 	answer, err := askLine(cmd, "%s [y/N] ", question)
 	if err != nil {
 		return err
 	}
 	if answer != "y" && answer != "yes" {
-		return errors.New("canceled: nothing was done")
+		return problem.Errorf("canceled: nothing was done")
 	}
 	return nil
 }
@@ -132,6 +145,3 @@ func timeText(millis int64) string { return apiv1.FormatMillis(millis) }
 
 // formatCount formats a number with thousands separators: 120,430.
 func formatCount[N ~int | ~int64 | ~uint64](n N) string { return explain.FormatNumber(n) }
-
-// countText formats a count with its noun: 1 rule, 23 rules.
-func countText(n int, noun string) string { return explain.FormatCount(n, noun) }

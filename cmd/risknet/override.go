@@ -10,6 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -62,7 +64,7 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 		}
 	}
 	if unneeded > 0 {
-		note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove", countText(unneeded, "exception"))
+		note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove", i18n.Count(unneeded, "exception"))
 	}
 	return nil
 }
@@ -87,7 +89,7 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 		out = append(out, row)
 	}
 	if ended > 0 {
-		note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", countText(ended, "exception"))
+		note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", i18n.Count(ended, "exception"))
 	}
 	if err := markUnneededOverrides(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
 		note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
@@ -98,16 +100,16 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 func printOverrides(w io.Writer, list []overrideJSON) {
 	var lines []table.Row
 	for _, o := range list {
-		advice := colourize(o.Advice)
+		advice := adviceText(o.Advice)
 		switch {
 		case o.EpochClosed:
-			advice = "no effect (was " + o.Advice + ")"
+			advice = tr("no effect (was %s)", o.Advice)
 		case o.ListingWithdrawnAt != "":
-			advice += " (listing taken back)"
+			advice = tr("%s (listing taken back)", advice)
 		}
-		lines = append(lines, table.Row{o.Kind, o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
+		lines = append(lines, table.Row{listedKindLabel(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
 	}
-	printTable(w, table.Row{"kind", "token", "advice", "expires", "comment"}, lines)
+	printTable(w, columns("kind", "token", "advice", "expires", "comment"), lines)
 }
 
 func newOverridePutCommand() *cobra.Command {
@@ -135,10 +137,10 @@ it when it comes back. Other institutions never receive it.`,
 		}
 		advice, err := risk.ParseAdvice(*adviceName)
 		if err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		if *expires <= 0 {
-			return bilingualUsage("例外必须有到期时间，请用 --expires 填写，如 30d", "expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
+			return usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			list, err := c.PutOverride(cmd.Context(), client.Exception{Kind: kind, Value: args[0], Advice: advice,
@@ -186,7 +188,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 				return err
 			}
 			if !ended {
-				return fmt.Errorf("%s: your institution has no exception in force for this value; see risknet override list, and enter the identifier or range exactly as it was added", kind)
+				return problem.Errorf("%s: your institution has no exception in force for this value; see risknet override list, and enter the identifier or range exactly as it was added", kind)
 			}
 			return emitOverrides(cmd, c, list)
 		})
@@ -205,7 +207,7 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 			note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s", o.Kind, o.Tokens[0].Token, o.Advice, timeText(o.ExpiresAtMs), oneLine(o.Comment))
 		}
 		if len(ended) > 0 {
-			if err := confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", countText(len(ended), "exception")); err != nil {
+			if err := confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", i18n.Count(len(ended), "exception")); err != nil {
 				return err
 			}
 		}
@@ -213,7 +215,7 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 		if err != nil {
 			return err
 		}
-		note(cmd, "removed: %s", countText(removed, "exception"))
+		note(cmd, "{exceptions}removed: %s", i18n.Count(removed, "exception"))
 		list, err := c.Overrides(cmd.Context())
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ var certificateWarningOnce sync.Once
 func loadProfile(cmd *cobra.Command) (*client.Profile, error) {
 	path, _ := cmd.Flags().GetString("profile")
 	if path == "" {
-		return nil, bilingualUsage("未指定配置文件：请用 --profile 或环境变量 %s 指定", "profile: no profile was specified; use --profile or set %s", client.ProfileEnv)
+		return nil, usagef("profile: no profile was specified; use --profile or set %s", client.ProfileEnv)
 	}
 	profile, err := client.LoadProfile(path)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -68,7 +68,7 @@ func (n *partnerNames) find(text string) (string, error) {
 	case 1:
 		return matches[0], nil
 	}
-	return "", bilingual.Errorf("有 %[2]d 家机构的名称包含 %[1]q，请写明是哪一家，例如 %[3]s 或 %[4]s", "partner: %q matches %d institutions; use a full name, such as %s or %s", text, len(matches), matches[0], matches[1])
+	return "", problem.Errorf("partner: %q matches %d institutions; use a full name, such as %s or %s", text, len(matches), matches[0], matches[1])
 }
 
 // warnIfPartnerLeft warns that a suspended or departed institution may never answer. It warns only
@@ -76,7 +76,7 @@ func (n *partnerNames) find(text string) (string, error) {
 func (n *partnerNames) warnIfPartnerLeft(cmd *cobra.Command, institution string) {
 	if stage := n.departures[institution]; stage != "" {
 		text := explain.DepartureWarning(oneLine(institution), stage)
-		note(cmd, "%s", inLocale("warning: "+text.String(), "注意："+text.Chinese()))
+		note(cmd, "warning: %s", text)
 		delete(n.departures, institution)
 	}
 }
@@ -84,7 +84,11 @@ func (n *partnerNames) warnIfPartnerLeft(cmd *cobra.Command, institution string)
 // unknownError returns the error for a name that matches no institution.
 func (n *partnerNames) unknownError(text string) error {
 	const maxNames = 20
-	return bilingual.Errorf("没有名为 %q 的其他机构；可选择的机构：%s", "partner: no other institution here is called %q; institutions with a node: %s", text, cmp.Or(strings.Join(n.institutions[:min(len(n.institutions), maxNames)], ", "), "none"))
+	if len(n.institutions) == 0 {
+		return problem.Errorf("partner: no other institution here is called %q; institutions with a node: none", text)
+	}
+	names := strings.Join(n.institutions[:min(len(n.institutions), maxNames)], ", ")
+	return problem.Errorf("partner: no other institution here is called %q; institutions with a node: %s", text, names)
 }
 
 // foldInstitutionName normalizes letter case, character width and surrounding spaces.

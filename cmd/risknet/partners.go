@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"strings"
 
@@ -10,6 +9,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -65,7 +66,7 @@ func newPartnerJSON(p *apiv1.Partner) partnerJSON {
 func (p partnerJSON) acceptanceText() string {
 	var texts []string
 	for _, a := range p.Accepted {
-		texts = append(texts, fmt.Sprintf("up to %s for %s", partner.Amount(a.Amount, a.Currency), countText(int(a.Hours), "hour")))
+		texts = append(texts, tr("up to %s for %s", partner.Amount(a.Amount, a.Currency), i18n.Count(int(a.Hours), "hour")))
 	}
 	return strings.Join(texts, ", ")
 }
@@ -103,40 +104,40 @@ func printPartners(w io.Writer, list []partnerJSON) {
 	for _, p := range list {
 		title := p.Institution
 		if p.Departure != "" {
-			title += " (" + p.Departure + ")"
+			title += " (" + admissionStageNames.plainLabel(p.Departure) + ")"
 		}
-		fmt.Fprintf(w, "%s\n  received: %s\n", title, p.Received)
+		printf(w, "%s\n  received: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {
-			fmt.Fprintf(w, "  holds allowed automatically: %s\n", text)
+			printf(w, "  holds allowed automatically: %s\n", text)
 		}
-		fmt.Fprintf(w, "  sent:     %s\n", p.Sent)
+		printf(w, "  sent:     %s\n", p.Sent)
 	}
 }
 
 // String summarizes the holds and warnings by outcome.
 func (r partnerStatisticsJSON) String() string {
 	if r.Holds+r.Warnings == 0 {
-		return "nothing yet"
+		return tr("nothing yet")
 	}
-	withCounts := func(total string, countsAndLabels ...any) string {
+	withCounts := func(total string, countsAndFormats ...any) string {
 		var texts []string
-		for i := 0; i < len(countsAndLabels); i += 2 {
-			if n := countsAndLabels[i].(uint32); n > 0 {
-				texts = append(texts, fmt.Sprint(n, " ", countsAndLabels[i+1]))
+		for i := 0; i < len(countsAndFormats); i += 2 {
+			if n := countsAndFormats[i].(uint32); n > 0 {
+				texts = append(texts, tr(countsAndFormats[i+1].(string), n))
 			}
 		}
 		if len(texts) == 0 {
 			return total
 		}
-		return total + " (" + strings.Join(texts, ", ") + ")"
+		return tr("{partner}%s (%s)", total, strings.Join(texts, ", "))
 	}
 	var texts []string
 	if r.Holds > 0 {
-		texts = append(texts, withCounts(countText(int(r.Holds), "hold"), r.Open, "open", r.Right, "right", r.Wrong, "wrong", r.NotTheirs, "not theirs", r.TooLate, "too late",
-			r.Unanswered, "unanswered", r.Withdrawn, "withdrawn", r.Expired, "expired"))
+		texts = append(texts, withCounts(tr("%s", i18n.Count(int(r.Holds), "hold")), r.Open, "{partner}%d open", r.Right, "{partner}%d right", r.Wrong, "{partner}%d wrong", r.NotTheirs, "{partner}%d not theirs", r.TooLate, "{partner}%d too late",
+			r.Unanswered, "{partner}%d unanswered", r.Withdrawn, "{partner}%d withdrawn", r.Expired, "{partner}%d expired"))
 	}
 	if r.Warnings > 0 {
-		texts = append(texts, withCounts(countText(int(r.Warnings), "warning"), r.Confirmed, "confirmed", r.NotConfirmed, "not confirmed"))
+		texts = append(texts, withCounts(orderWarningCountText(r.Warnings), r.Confirmed, "{partner}%d confirmed", r.NotConfirmed, "{partner}%d not confirmed"))
 	}
 	return strings.Join(texts, ", ")
 }
@@ -158,14 +159,14 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 		texts, in := readFormFlags(cmd, fields.AcceptanceForm), &apiv1.SetAcceptanceRequest{}
 		texts["partner"] = args[0]
 		if err := fields.AcceptanceForm.Without("amount").Read(in, texts); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		if !*none {
 			if in.Amount, err = amount.minorUnits(in.Currency, "amount"); err != nil {
 				return err
 			}
 		} else if *amount != (amountFlags{}) {
-			return bilingualUsage("--none 不能与金额同时使用，请去掉其中一项", "none: --none cannot be combined with an amount; remove one of the flags")
+			return usagef("none: --none cannot be combined with an amount; remove one of the flags")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
@@ -178,10 +179,10 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 			out := newPartnerJSON(p)
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Accepted) == 0 {
-					fmt.Fprintf(w, "each hold from %s now needs a person's approval\n", out.Institution)
+					printf(w, "each hold from %s now needs a person's approval\n", out.Institution)
 					return
 				}
-				fmt.Fprintf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())
+				printf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())
 			})
 		})
 	}
@@ -192,4 +193,12 @@ func requireFlags(cmd *cobra.Command, names ...string) {
 	for _, name := range names {
 		_ = cmd.MarkFlagRequired(name)
 	}
+}
+
+// orderWarningCountText counts warnings about orders, which Chinese does not call by the word for other warnings.
+func orderWarningCountText(n uint32) string {
+	if n == 1 {
+		return tr("{order warning}1 warning")
+	}
+	return tr("{order warning}%s warnings", formatCount(int(n)))
 }

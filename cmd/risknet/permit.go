@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -135,19 +136,19 @@ func newPendingRequestJSON(request *client.WaitingPermit) pendingRequestJSON {
 func (out *permitsJSON) print(w io.Writer) {
 	var rows []table.Row
 	for _, p := range out.Permits {
-		rows = append(rows, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), p.State, p.lastDay, p.Reason})
+		rows = append(rows, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), permitStateNames.plainLabel(p.State), p.lastDay, p.Reason})
 	}
 	if len(rows) > 0 {
-		printTable(w, table.Row{"product", "acquirer", "state", "until", "reason"}, rows)
+		printTable(w, columns("product", "acquirer", "state", "until", "reason"), rows)
 	} else {
-		fmt.Fprintln(w, "no permits found")
+		fmt.Fprintln(w, tr("no permits found"))
 	}
 	for _, item := range out.Waiting {
 		if item.Error != "" {
-			fmt.Fprintf(w, "waiting: unreadable request from %s: %s\n", oneLine(item.From), item.Error)
+			printf(w, "waiting: unreadable request from %s: %s\n", oneLine(item.From), item.Error)
 			continue
 		}
-		fmt.Fprintf(w, "waiting: %s asks for %s for acquirer %s (%s)\n", oneLine(item.From), item.Product, item.Acquirer, item.At)
+		printf(w, "waiting: %s asks for %s for acquirer %s (%s)\n", oneLine(item.From), item.Product, item.Acquirer, item.At)
 	}
 }
 
@@ -159,7 +160,7 @@ func findAcquirer(cmd *cobra.Command, c *client.Client, name string) (string, er
 	}
 	code, err := client.FindAcquirer(directory, name)
 	if err != nil {
-		return "", usageError{err}
+		return "", problem.Usage.Wrap(err)
 	}
 	return code, nil
 }
@@ -192,7 +193,7 @@ JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the re
 				return err
 			}
 			return emit(cmd, sentPermitRequestJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
-				fmt.Fprintf(w, "the request is stored on the hub's node %s; to see the decision, run risknet permit list --acquirer %s\n", nodeName, code)
+				printf(w, "the request is stored on the hub's node %s; to see the decision, run risknet permit list --acquirer %s\n", nodeName, code)
 			})
 		})
 	}
@@ -214,7 +215,7 @@ func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers 
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		for name, list := range map[string][]string{"product": *products, "acquirer": *acquirers} {
 			if len(list) == 0 || !allowSeveral && len(list) > 1 {
-				return bilingualUsage("请用 --%s 指定一项", "%s: specify one value", name)
+				return usagef("%s: specify one value", name)
 			}
 		}
 		if previousPreRun != nil {
@@ -286,13 +287,17 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 	return emit(cmd, out, func(w io.Writer) {
 		for i := range out.Changes {
 			item := &out.Changes[i]
+			nextStep := ""
+			if reason := changes[i].Reason; reason != 0 {
+				nextStep = inLocale(reason.NextStep())
+			}
 			switch changes[i].Act {
 			case risk.GrantPermit:
-				fmt.Fprintf(w, "granted %s to acquirer %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
+				printf(w, "granted %s to acquirer %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
 			case risk.RefusePermit:
-				fmt.Fprintf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, item.NextStep)
+				printf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
 			default:
-				fmt.Fprintf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, item.NextStep)
+				printf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
 			}
 		}
 	})
@@ -333,7 +338,7 @@ JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		end, err := client.ParseUntil(resolveFutureTime(*until, wallclock.Now()))
 		if err != nil {
-			return bilingualUsage("--until 的日期无法识别，请按 2027-12-31 填写", "until: %v", err)
+			return usagef("until: %v", err)
 		}
 		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.GrantPermit, Until: end})
 	}
@@ -368,7 +373,7 @@ acquirer what to do next.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		parsedReason, err := risk.ParsePermitReason(*reason)
 		if err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RefusePermit, Reason: parsedReason})
 	}
@@ -390,7 +395,7 @@ acquirer what to do next.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		parsedReason, err := risk.ParsePermitReason(*reason)
 		if err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		if err := confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
 			return err
@@ -424,64 +429,7 @@ JSON: {"id","name","name_zh","size"}.`,
 				productJSON
 				Size uint64 `json:"size"`
 			}{productJSON{args[0], *name, *chinese}, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "acquirers can now apply for %s\n", out.ID) })
-		})
-	}
-	return cmd
-}
-
-type permitCheckJSON struct {
-	Allowed  bool   `json:"allowed"`
-	Product  string `json:"product"`
-	Reason   string `json:"reason"`
-	Text     string `json:"text"`
-	NextStep string `json:"way_out,omitempty"`
-	Acquirer string `json:"acquirer,omitempty"`
-	Until    string `json:"until,omitempty"`
-	Advice   string `json:"advice"`
-	Size     uint64 `json:"size"`
-}
-
-func newPermitCheckCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "check --product ID --subject merchant=CODE/NUMBER", Short: "Check whether a merchant may accept payments with a product",
-		Long: `Checks whether a merchant may accept payments with a product, such as App payment. The answer is yes
-if both of these are true:
-
-  - The merchant's acquirer has permission to offer the product.
-  - Fraud reports about the merchant do not lead to the advice hold_funds or deny.
-
-If the answer is no, the output says why and what to do next.
-
-JSON: {"allowed","product","reason","text","way_out","acquirer","until","advice","size"}. "reason"
-is granted, unknown_acquirer, retired_acquirer, none (the hub has made no decision), refused,
-revoked, expired or listed (the merchant has been reported).`,
-		Example: "  risknet permit check --product app --subject merchant=0102/4711", Args: cobra.NoArgs}
-	product := cmd.Flags().String("product", "", "`id` of the product, such as app (required)")
-	subject := cmd.Flags().String("subject", "", "the merchant, as `merchant=CODE/NUMBER`, where CODE is the acquirer's code and NUMBER is the merchant number (required)")
-	minSize := cmd.Flags().Uint64("min-size", 0, "wait until the node's ledger has at least this many entries before answering")
-	_ = cmd.MarkFlagRequired("product")
-	_ = cmd.MarkFlagRequired("subject")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		kind, value, _ := strings.Cut(*subject, "=")
-		if strings.TrimPrefix(kind, "payee.") != risk.KindMerchant.String() || value == "" {
-			return bilingualUsage("%q 不是商户，请按 merchant=0102/4711 填写，斜杠前为收单机构代码", "subject: %q is not a merchant; write merchant=0102/4711, where 0102 is the acquirer's code", *subject)
-		}
-		return withNode(cmd, func(c *client.Client) error {
-			answer, err := c.CheckPermit(cmd.Context(), *product, value, *minSize)
-			if err != nil {
-				return err
-			}
-			out := permitCheckJSON{answer.Allowed, *product, answer.Reason, answer.Text, answer.WayOut, answer.Acquirer, timeText(answer.UntilMs), answer.Advice, answer.Size}
-			return emit(cmd, out, func(w io.Writer) {
-				text := out.Text
-				if out.Until != "" { // show the date in the local time zone
-					text = strings.ReplaceAll(text, out.Until, client.LastDay(answer.UntilMs))
-				}
-				fmt.Fprintf(w, "%s: %s\n", map[bool]string{true: "yes", false: "no"}[out.Allowed], text)
-				if out.NextStep != "" {
-					fmt.Fprintf(w, "next step: %s\n", out.NextStep)
-				}
-			})
+			return emit(cmd, out, func(w io.Writer) { printf(w, "acquirers can now apply for %s\n", out.ID) })
 		})
 	}
 	return cmd

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -10,7 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -80,7 +79,7 @@ network protocol 8 or later.`,
 				return err
 			}
 			out := activatedPolicyJSON{policy.Version, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "policy %d is in force\n", out.Version) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "policy %d is in force\n", out.Version) })
 		})
 	}
 	return cmd
@@ -91,13 +90,12 @@ network protocol 8 or later.`,
 func validatePolicy(active, next *risk.Policy, file string) error {
 	switch {
 	case len(explain.PolicyChanges(active, next)) == 0:
-		return bilingual.Errorf("无需处理：第 %d 版共享策略已生效，且数值相同", "policy: there is nothing to do, because policy %d is in force and has the same settings", active.Version)
+		return problem.Errorf("policy: there is nothing to do, because policy %d is in force and has the same settings", active.Version)
 	case next.Version != active.Version+1:
 		if file == "-" {
 			file = "FILE"
 		}
-		return bilingual.Errorf("该文件基于第 %d 版共享策略，而当前生效的是第 %d 版；请执行 risknet policy show > %s，并重新修改",
-			"version: the file is based on policy %d, but policy %d is in force. Recreate the file with risknet policy show > %s, then reapply your changes",
+		return problem.Errorf("version: the file is based on policy %d, but policy %d is in force. Recreate the file with risknet policy show > %s, then reapply your changes",
 			next.Version-1, active.Version, file)
 	}
 	return nil
@@ -107,7 +105,7 @@ func validatePolicy(active, next *risk.Policy, file string) error {
 func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error) {
 	file, _, _, err := openInput(cmd, name)
 	if err != nil {
-		return nil, fmt.Errorf("%w, such as one from risknet policy show > policy.yaml", err)
+		return nil, problem.Errorf("%w, such as one from risknet policy show > policy.yaml", err)
 	}
 	policy, err = client.ReadPolicy(file)
 	if err = errors.Join(err, file.Close()); err != nil {

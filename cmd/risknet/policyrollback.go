@@ -1,13 +1,12 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -58,7 +57,7 @@ and "size" is the number of ledger entries after the change.`,
 			}
 			out := policyRollbackJSON{active.Version + 1, active.Version, previous.Policy.Version, receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.RestoredVersion, out.RolledBackVersion)
+				printf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.RestoredVersion, out.RolledBackVersion)
 			})
 		})
 	}
@@ -70,13 +69,13 @@ and "size" is the number of ledger entries after the change.`,
 func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uint32, hasFromFlag bool) error {
 	switch {
 	case hasFromFlag && from != active.Version:
-		return fmt.Errorf("from: policy %d is in force, not %d; nothing was done", active.Version, from)
+		return problem.Errorf("from: policy %d is in force, not %d; nothing was done", active.Version, from)
 	case active.Version == 0:
-		return errors.New("policy: the built-in policy 0 is in force, so there is no earlier policy to go back to")
+		return problem.Errorf("policy: the built-in policy 0 is in force, so there is no earlier policy to go back to")
 	case previous == nil:
-		return fmt.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set", active.Version, active.Version)
+		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set", active.Version, active.Version)
 	case previous.RolledBack && !hasFromFlag:
-		return fmt.Errorf("policy: policy %d was already rolled back, and policy %d is now in force; nothing was done. To restore policy %d, run: risknet policy rollback --from %d",
+		return problem.Errorf("policy: policy %d was already rolled back, and policy %d is now in force; nothing was done. To restore policy %d, run: risknet policy rollback --from %d",
 			previous.Policy.Version, active.Version, previous.Policy.Version, active.Version)
 	}
 	return nil

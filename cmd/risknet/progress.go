@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"os"
 	"sync/atomic"
@@ -29,12 +28,13 @@ type progressMeter struct {
 }
 
 const (
-	barTemplate          = `{{string . "what"}} {{counters .}} {{bar .}} {{percent .}} {{speed .}} {{rtime . "%s left"}}`
+	barTemplate          = `{{string . "what"}} {{counters .}} {{bar .}} {{percent .}} {{speed .}} {{rtime . (string . "left")}}`
 	progressLineInterval = 5 * time.Second
 )
 
 // newMeter starts a progress display. A total of zero means that the total is unknown.
 func newMeter(cmd *cobra.Command, label string, total int64) *progressMeter {
+	label = progressLabelNames.translate(label)
 	m := &progressMeter{cmd: cmd, label: label, total: total, start: time.Now(), lastShown: time.Now()}
 	if isTerminal(os.Stderr) {
 		m.bar = showBar(os.Stderr, label, total)
@@ -46,7 +46,7 @@ func newMeter(cmd *cobra.Command, label string, total int64) *progressMeter {
 var shownBar atomic.Pointer[pb.ProgressBar]
 
 func showBar(out io.Writer, label string, total int64) *pb.ProgressBar {
-	bar := pb.New64(total).SetTemplateString(barTemplate).Set("what", label).SetWriter(out).Start()
+	bar := pb.New64(total).SetTemplateString(barTemplate).Set("what", label).Set("left", tr("{progress}%s left")).SetWriter(out).Start()
 	shownBar.Store(bar)
 	return bar
 }
@@ -109,7 +109,7 @@ func (m *progressMeter) update(n int) {
 	leftText := ""
 	if m.total > 0 && at > 0 {
 		timeLeft := time.Duration(float64(elapsed) * float64(m.total-at) / float64(at))
-		leftText = fmt.Sprintf(", %d%%, %s left", 100*at/m.total, timeLeft.Round(time.Second))
+		leftText = tr(", %d%%, %s left", 100*at/m.total, timeLeft.Round(time.Second))
 	}
 	note(m.cmd, "%s: %s, %s per second%s", m.label, formatCount(n), formatCount(int(float64(n)/elapsed.Seconds())), leftText)
 }
@@ -118,7 +118,7 @@ func (m *progressMeter) update(n int) {
 func (m *progressMeter) startStage(label string, total int) (done func(int)) {
 	m.finish()
 	next := newMeter(m.cmd, label, int64(total))
-	m.label, m.total, m.start, m.lastShown, m.bar, m.measuresBytes = label, next.total, next.start, next.lastShown, next.bar, false
+	m.label, m.total, m.start, m.lastShown, m.bar, m.measuresBytes = next.label, next.total, next.start, next.lastShown, next.bar, false
 	return m.update
 }
 

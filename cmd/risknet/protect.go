@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
@@ -66,7 +67,7 @@ with a minimum of two. A protection expires after a year at most.`,
 				return err
 			}
 			out := addedProtectionJSON{id, timeText(until.UnixMilli()), receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
 		})
 	}
 	return cmd
@@ -90,7 +91,7 @@ func newProtectEndCommand() *cobra.Command {
 				Ended []string `json:"ended"`
 				Size  uint64   `json:"size"`
 			}{args, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintln(w, "ended "+strings.Join(args, ", ")) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "{protection}ended %s\n", strings.Join(args, ", ")) })
 		})
 	}
 	return cmd
@@ -126,10 +127,10 @@ func newProtectListCommand() *cobra.Command {
 						row.Scope = risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String()
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.ID, row.Kind, row.Token, row.Active, row.Covers, row.Comment, row.ExpiresAt})
+					lines = append(lines, table.Row{row.ID, listedKindLabel(row.Kind), row.Token, protectionActiveNames.translate(strconv.FormatBool(row.Active)), row.Covers, row.Comment, row.ExpiresAt})
 				}
 				return emit(cmd, out, func(w io.Writer) {
-					printTable(w, table.Row{"id", "kind", "token", "active", "covers", "comment", "expires"}, lines)
+					printTable(w, columns("id", "kind", "token", "active", "covers", "comment", "expires"), lines)
 				})
 			})
 		}}

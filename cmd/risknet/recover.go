@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 )
 
@@ -86,41 +87,44 @@ second network. While this node is up, run this command on each of them before s
 The command moves the "state" and "raft" directories aside. Other files, such as your exceptions, stay in place.`
 
 func (out *recoverJSON) print(w io.Writer, name string, done bool) {
-	verb, next := "would continue as the only voter", "Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes."
+	position := tr("entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)",
+		out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)
+	next := tr("Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes.")
 	if done {
-		verb, next = "continues as the only voter (server "+out.Server+")", afterRecoveryInstructions
+		printf(w, "%s continues as the only voter (server %s) from %s\n", name, out.Server, position)
+		next = tr(afterRecoveryInstructions)
+	} else {
+		printf(w, "%s would continue as the only voter from %s\n", name, position)
 	}
-	fmt.Fprintf(w, "%s %s from entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)\n",
-		name, verb, out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)
-	fmt.Fprintf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
+	printf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.MoveCommand != "" {
-		fmt.Fprintf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
+		printf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
 	}
 	if m := out.ClaimedExtraData; m != nil {
-		fmt.Fprintf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
+		printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
 	}
 	if m := out.ProvenExtraData; m != nil && done {
-		fmt.Fprintf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
-			formatCount(m.Leaves), cmp.Or(m.Since, "an unknown time"), m.Node, m.Institution)
+		printf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
+			formatCount(m.Leaves), cmp.Or(m.Since, tr("an unknown time")), m.Node, m.Institution)
 	} else if !done && (m != nil || out.IsNetworkRunning || out.NodesRefused > 0) { // --yes alone is refused
-		next = "Nothing was changed."
+		next = tr("Nothing was changed.")
 	}
 	fmt.Fprintln(w, next)
 }
 
 func (out *recoverJSON) otherNodesText() string {
 	if out.NodesAsked == 0 {
-		return "There are no other known nodes to ask. Check manually that the network is no longer running."
+		return tr("There are no other known nodes to ask. Check manually that the network is no longer running.")
 	}
-	result := "none of them is a leader with a majority of the voters."
+	result := tr("none of them is a leader with a majority of the voters.")
 	if out.NodesRefused > 0 {
-		result = fmt.Sprintf("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.NodesRefused)
+		result = tr("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.NodesRefused)
 	}
 	if out.IsNetworkRunning {
-		result = "a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again."
+		result = tr("a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again.")
 	}
-	return fmt.Sprintf("Of %d other known nodes, %d answered; %s", out.NodesAsked, out.NodesAnswered, result)
+	return tr("Of %d other known nodes, %d answered; %s", out.NodesAsked, out.NodesAnswered, result)
 }
 
 // missingRecoverFlagError explains which flag is still needed after a run without --yes.
@@ -131,15 +135,14 @@ func missingRecoverFlagError(info *node.RecoverInfo, o node.RecoverOptions) erro
 	if info.Asked.Live || info.Asked.Refused > 0 {
 		return nil // already reported, and --yes does not help
 	}
-	finding := "no running node has proved that it has more data than this node"
+	finding := i18n.Textf("no running node has proved that it has more data than this node")
 	if m := &info.MissingData; m.Node != "" {
-		finding = fmt.Sprintf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
+		finding = i18n.Textf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
 	}
-	effect := "give up any data that only other nodes have"
 	if o.FetchFrom != "" {
-		effect = "copy the data from " + o.FetchFrom + " and then recover"
+		return usagef("yes: is missing, so nothing was changed: %s. Add --yes to copy the data from %s and then recover", finding, o.FetchFrom)
 	}
-	return usagef("yes: is missing, so nothing was changed: %s. Add --yes to %s", finding, effect)
+	return usagef("yes: is missing, so nothing was changed: %s. Add --yes to give up any data that only other nodes have", finding)
 }
 
 func newClusterRecoverCommand() *cobra.Command {

@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // refusalsJSON counts the payments that were refused for one cause: a rule, or listings with one
@@ -81,8 +82,7 @@ func countSimilarRefusals(cmd *cobra.Command, c *client.Client, d *apiv1.Decisio
 
 func (r *refusalsJSON) print(w io.Writer) {
 	if r != nil {
-		text := explain.Refusals(r.row)
-		fmt.Fprintln(w, inLocale(text.String(), text.Chinese()))
+		printf(w, "%s\n", explain.Refusals(r.row))
 	}
 }
 
@@ -98,10 +98,10 @@ func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 
 func (h *ruleMatchesJSON) printRefusals(w io.Writer) {
 	if len(h.Refusals) > 0 {
-		fmt.Fprintln(w, "\nrefused payments, in all stored checks:")
+		fmt.Fprintln(w, tr("\nrefused payments, in all stored checks:"))
 	}
 	for _, r := range h.Refusals {
-		fmt.Fprintf(w, "  %s: %s\n", explain.RefusalGroup(r.row), explain.Refusals(r.row))
+		printf(w, "{refusals}  %s: %s\n", explain.RefusalGroup(r.row), explain.Refusals(r.row))
 	}
 	if h.Network == nil {
 		return
@@ -111,7 +111,7 @@ func (h *ruleMatchesJSON) printRefusals(w io.Writer) {
 		if i > 0 {
 			fmt.Fprint(w, "  ")
 		}
-		fmt.Fprintln(w, line)
+		printf(w, "%s\n", line)
 	}
 }
 
@@ -124,5 +124,5 @@ func refusalsAnswerText(list []refusalsJSON) string {
 			withCount++
 		}
 	}
-	return fmt.Sprintf("counts for %s, and \"few\" for %d more", countText(withCount, "reason"), len(list)-withCount)
+	return tr("counts for %s, and \"few\" for %d more", i18n.Count(withCount, "reason"), len(list)-withCount)
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/csv"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // rejectsTitles holds the first three column titles of a rejects file. That file collects the lines
@@ -47,7 +47,7 @@ func defaultRejectsPath(path string) string {
 func (r *rejectsFile) add(reject client.Reject) (err error) {
 	if r.file == nil {
 		if r.file, err = os.OpenFile(r.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
-			return fmt.Errorf("rejects: %w; use --rejects to specify a writable file", err)
+			return problem.Errorf("rejects: %w; use --rejects to specify a writable file", err)
 		}
 		r.out = csv.NewWriter(r.file)
 		if err := r.writeRow(rejectsTitles, r.header); err != nil {
@@ -81,9 +81,9 @@ func (r *rejectsFile) print(w io.Writer) {
 		return
 	}
 	for _, reject := range r.firstRejects {
-		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), reject.Line, inLocale(reject.Reason, reject.InChinese))
+		printf(w, "  line %d: %s\n", reject.Line, inLocale(reject.Reason, reject.InChinese))
 	}
-	fmt.Fprintf(w, inLocale("rejected lines and reasons: %s\n", "拒收的行及原因：%s\n"), r.name())
+	printf(w, "rejected lines and reasons: %s\n", r.name())
 }
 
 func (r *rejectsFile) close() error {
@@ -118,7 +118,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		return file, usagef("file: the input has only the rejected lines of a list, but this format needs the whole list; import the original file again")
 	}
 	if o.sync {
-		note(cmd, inLocale("%s has only the rejected lines of a list, so --sync lifts nothing", "%s 只有名单中被拒收的行，因此 --sync 不撤销任何记录"), paths[0])
+		note(cmd, "%s has only the rejected lines of a list, so --sync lifts nothing", paths[0])
 		o.sync = false
 	}
 	if start[0] == 0xEF {
@@ -141,7 +141,7 @@ func verifyRejectsPath(cmd *cobra.Command, paths []string, rejectsPath string) e
 			input, err = in.Stat()
 		}
 		if err == nil && os.SameFile(input, target) {
-			return bilingualUsage("%s 就是要读取的文件，请用 --rejects 指定其他文件", "rejects: %s is also an input file; use --rejects to specify a different file", rejectsPath)
+			return usagef("rejects: %s is also an input file; use --rejects to specify a different file", rejectsPath)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/replay"
 )
 
@@ -109,7 +110,7 @@ output.`,
 		Example: "  risknet replay generate --seed 7 --days 120 > payments.csv", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := w.Check(); err != nil {
-				return usageError{err}
+				return problem.Usage.Wrap(err)
 			}
 			return replay.Write(cmd.OutOrStdout(), w.Generate())
 		}}
@@ -172,13 +173,13 @@ func replayColumns(flags []string) (map[string]string, error) {
 }
 
 func printSimulation(w io.Writer, out simulationJSON) {
-	fmt.Fprintf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
+	printf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
 	scenarios := slices.Sorted(maps.Keys(out.Scenarios))
-	header := table.Row{"policy", "frauds caught", "good payments stopped"}
+	header := columns("policy", "frauds caught", "good payments stopped")
 	for _, s := range scenarios {
-		header = append(header, fmt.Sprintf("scenario %s (%d)", s, out.Scenarios[s]))
+		header = append(header, tr("scenario %s (%d)", s, out.Scenarios[s]))
 	}
-	header = append(header, "first stop after")
+	header = append(header, columns("first stop after")...)
 	var lines []table.Row
 	for _, name := range replay.Policies() {
 		t := out.ByPolicy[name]
@@ -186,7 +187,7 @@ func printSimulation(w io.Writer, out simulationJSON) {
 		for _, s := range scenarios {
 			line = append(line, t.Scenarios[s])
 		}
-		lines = append(lines, append(line, fmt.Sprintf("%.0f h", t.ProtectedAfterHours)))
+		lines = append(lines, append(line, tr("%.0f h", t.ProtectedAfterHours)))
 	}
 	printTable(w, header, lines)
 }

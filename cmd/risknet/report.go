@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,6 +18,8 @@ import (
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/figures/workbook"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -52,6 +53,8 @@ type rowFaultJSON struct {
 	File  string `json:"file"`
 	Line  int    `json:"line"`
 	Error string `json:"error"`
+
+	chinese string
 }
 
 func newReportCloseCommand() *cobra.Command {
@@ -88,7 +91,7 @@ as a refund or a reversal. Days begin at midnight in this machine's time zone (T
 	f.StringSliceVar(&o.emptyDays, "none", nil, "close this `date` as a day without payments, such as 2026-10-01; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.files)+len(o.emptyDays) == 0 {
-			return bilingualUsage("请指定交易文件；某日没有交易时，请用 --none 填写日期", "file: no file was specified; use --file for a file of payments, or --none DATE for a day without payments")
+			return usagef("file: no file was specified; use --file for a file of payments, or --none DATE for a day without payments")
 		}
 		return o.run(cmd)
 	}
@@ -102,7 +105,7 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 	}
 	out := &closedDaysJSON{Days: []client.CloseDayResult{}, Faults: []rowFaultJSON{}}
 	for _, path := range o.files {
-		settlement.Reject = func(line int, err error) { out.Faults = append(out.Faults, rowFaultJSON{path, line, err.Error()}) }
+		settlement.Reject = func(line int, err error) { out.Faults = append(out.Faults, newRowFault(path, line, err)) }
 		if err := o.addFile(cmd, settlement, path); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
@@ -110,9 +113,9 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 	out.Read, out.Duplicates, out.Declined, out.Refunds = settlement.Read, settlement.Book.Twice, settlement.Declined, settlement.Refunds
 	if len(out.Faults) > 0 {
 		_ = emit(cmd, out, out.print)
-		return fmt.Errorf("file: %s cannot be read, so no day was closed; correct the file", countText(len(out.Faults), "row"))
+		return problem.Errorf("file: %s cannot be read, so no day was closed; correct the file", i18n.Count(len(out.Faults), "row"))
 	}
-	noteTableWarnings(cmd, settlement.Warnings())
+	noteTableWarnings(cmd, settlement.WarningTexts())
 	days, err := o.addEmptyDays(settlement.Book.Days())
 	if err != nil {
 		return err
@@ -137,14 +140,14 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 			_, err = client.CommitDays(cmd.Context(), c, signer, days[0].Date, days[len(days)-1].Date)
 		}
 		if err != nil {
-			return fmt.Errorf("the days are closed, but their hashes are not in the ledger: %w; run the command again", err)
+			return problem.Errorf("the days are closed, but their hashes are not in the ledger: %w; run the command again", err)
 		}
 		if err := emit(cmd, out, out.print); err != nil {
 			return err
 		}
 		for _, day := range out.Days {
 			if day.State == "differs" {
-				return errors.New("the files would change days that were closed earlier, so nothing was submitted; if the files contain all payments for those days, add --correct")
+				return problem.Errorf("the files would change days that were closed earlier, so nothing was submitted; if the files contain all payments for those days, add --correct")
 			}
 		}
 		return nil
@@ -169,7 +172,7 @@ func canonicalizeWalletNames(cmd *cobra.Command, c *client.Client, days []figure
 }
 
 func noteWalletWarning(cmd *cobra.Command, namer *client.WalletNamer) {
-	if warning := namer.Warning(); warning != "" {
+	if warning := namer.WarningText(); warning.String() != "" {
 		note(cmd, "warning: %s", warning)
 	}
 }
@@ -214,7 +217,7 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 	}
 	institution, err := c.FindInstitution(cmd.Context(), signer.Reporter.String())
 	if err == nil && institution.Stage != risk.StageLive.String() {
-		err = fmt.Errorf("profile: your institution is %s, but it must be live to close days", institution.Stage)
+		err = problem.Errorf("profile: your institution is %s, but it must be live to close days", institution.Stage)
 	}
 	return signer, err
 }
@@ -223,11 +226,11 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	for _, date := range o.emptyDays {
 		if _, err := time.Parse(time.DateOnly, date); err != nil {
-			return nil, bilingualUsage("%q 不是有效日期，请按 2026-10-01 填写", "none: %q is not a date like 2026-10-01", date)
+			return nil, usagef("none: %q is not a date like 2026-10-01", date)
 		}
 		index, exists := slices.BinarySearchFunc(days, date, func(d figures.Day, date string) int { return strings.Compare(d.Date, date) })
 		if exists {
-			return nil, bilingualUsage("文件中有 %s 的交易，请去掉该日期的 --none", "none: the files contain payments for %s; remove that date from --none", date)
+			return nil, usagef("none: the files contain payments for %s; remove that date from --none", date)
 		}
 		days = slices.Insert(days, index, figures.Day{Date: date})
 	}
@@ -238,15 +241,15 @@ func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 	settlement := &client.SettlementReader{Several: len(o.files) > 1}
 	var ok bool
 	if settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
-		return nil, bilingualUsage("币种 %q 无法识别，请填写 ISO 4217 代码，如 CNY", "currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
+		return nil, usagef("currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
 	}
 	var err error
 	if settlement.Amounts, err = client.ParseAmountUnit(o.amounts); err != nil {
-		return nil, usageError{err}
+		return nil, problem.Usage.Wrap(err)
 	}
 	if o.rail != "" {
 		if settlement.Rail, err = figures.ParseRail(o.rail); err != nil {
-			return nil, usageError{err}
+			return nil, problem.Usage.Wrap(err)
 		}
 	}
 	return settlement, nil
@@ -273,10 +276,10 @@ func (o *reportCloseOptions) addFile(cmd *cobra.Command, settlement *client.Sett
 func printRowFaults(w io.Writer, faults []rowFaultJSON) {
 	const maxShown = 20
 	for _, f := range faults[:min(len(faults), maxShown)] {
-		fmt.Fprintf(w, "%s:%d: %s\n", f.File, f.Line, f.Error)
+		fmt.Fprintf(w, "%s:%d: %s\n", f.File, f.Line, inLocale(f.Error, f.chinese))
 	}
 	if omitted := len(faults) - maxShown; omitted > 0 {
-		fmt.Fprintf(w, "… and %s more\n", countText(omitted, "row"))
+		printf(w, "… and %s more\n", i18n.Count(omitted, "row"))
 	}
 }
 
@@ -284,30 +287,30 @@ func (j *closedDaysJSON) print(w io.Writer) {
 	printRowFaults(w, j.Faults)
 	var rows []table.Row
 	for _, day := range j.Days {
-		state := day.State
+		state := closedDayStates.plainLabel(day.State)
 		if day.Version > 1 {
-			state += fmt.Sprintf(", version %d", day.Version)
+			state += tr(", version %d", day.Version)
 		}
 		if day.State == "differs" || strings.HasSuffix(day.State, "corrected") {
-			state += fmt.Sprintf(" (before: count %s, amount %s)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
+			state += tr(" (before: count %s, amount %s)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
 		}
 		if day.StoredWithoutWalletNames {
-			state += " (closed without wallet names; --correct adds them)"
+			state += tr(" (closed without wallet names; --correct adds them)")
 		}
 		rows = append(rows, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
 	}
 	if len(rows) > 0 {
-		printTable(w, table.Row{"day", "payments", "amount", ""}, rows)
+		printTable(w, append(columns("day", "payments", "amount"), ""), rows)
 	}
-	fmt.Fprintf(w, "%s read", countText(j.Read, "row"))
+	printf(w, "{day totals}%s read", i18n.Count(j.Read, "row"))
 	if j.Duplicates > 0 {
-		fmt.Fprintf(w, ", %s left out", countText(j.Duplicates, "duplicate"))
+		printf(w, "{day totals}, %s left out", i18n.Count(j.Duplicates, "duplicate"))
 	}
 	if j.Declined > 0 {
-		fmt.Fprintf(w, ", %s declined", formatCount(j.Declined))
+		printf(w, "{day totals}, %s declined", formatCount(j.Declined))
 	}
 	if j.Refunds > 0 {
-		fmt.Fprintf(w, ", %s left out", countText(j.Refunds, "refund"))
+		printf(w, "{day totals}, %s left out", i18n.Count(j.Refunds, "refund"))
 	}
 	fmt.Fprintln(w)
 }
@@ -343,10 +346,10 @@ variable LANG. If neither selects a language, the default is Chinese.`,
 			return err
 		}
 		if _, _, err := figures.Span(args[0]); err != nil {
-			return usageError{err}
+			return problem.Usage.Wrap(err)
 		}
 		if *file != "" && !slices.Contains([]string{".html", ".xlsx", ".csv"}, filepath.Ext(*file)) {
-			return bilingualUsage("文件名 %s 须以 .html、.xlsx 或 .csv 结尾", "out: %s must end with .html, .xlsx or .csv", *file)
+			return usagef("out: %s must end with .html, .xlsx or .csv", *file)
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			month, err := client.BuildMonthReport(cmd.Context(), c, args[0], wallclock.Now())
@@ -391,7 +394,7 @@ func reportLanguage(langFlag, path string) (figures.Language, error) {
 	case "en", "zh":
 		return figures.Language(langFlag), nil
 	}
-	return "", bilingualUsage("--lang %q 有误，只能是 zh 或 en", "lang: %q is not known; use en or zh", langFlag)
+	return "", usagef("lang: %q is not known; use en or zh", langFlag)
 }
 
 func writeMonth(cmd *cobra.Command, month *figures.Month, lang figures.Language, path string) error {
@@ -441,4 +444,8 @@ func newTableRow(cells []string) (row table.Row) {
 		row = append(row, cell)
 	}
 	return row
+}
+
+func newRowFault(file string, line int, err error) rowFaultJSON {
+	return rowFaultJSON{file, line, err.Error(), problem.ChineseAlone(err)}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 
@@ -9,6 +8,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -74,7 +75,7 @@ func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, e
 		return nil, err
 	}
 	rowErrs := []rowFaultJSON{}
-	settlement.Reject = func(line int, err error) { rowErrs = append(rowErrs, rowFaultJSON{o.file, line, err.Error()}) }
+	settlement.Reject = func(line int, err error) { rowErrs = append(rowErrs, newRowFault(o.file, line, err)) }
 	file, _, _, err := openInput(cmd, o.file)
 	if err != nil {
 		return nil, err
@@ -86,13 +87,13 @@ func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, e
 	}
 	o.totals.Figures, err = settlement.ReadTotals(rows)
 	noteSkippedRows(cmd, rows)
-	noteTableWarnings(cmd, settlement.Warnings())
+	noteTableWarnings(cmd, settlement.WarningTexts())
 	return rowErrs, err
 }
 
 func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 	if err := o.totals.ValidateDates(); err != nil {
-		return usageError{err}
+		return problem.Usage.Wrap(err)
 	}
 	rowErrs, err := o.readTotals(cmd)
 	if err != nil {
@@ -101,7 +102,7 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 	out := &earlierTotalsJSON{State: "not entered", Launched: o.totals.Launched, Until: o.totals.Until, Amounts: []figures.Sum{}, Figures: []figures.Figure{}, Faults: rowErrs}
 	if len(rowErrs) > 0 {
 		_ = emit(cmd, out, func(w io.Writer) { printRowFaults(w, rowErrs) })
-		return fmt.Errorf("file: %s cannot be read, so nothing was entered; correct the file", countText(len(rowErrs), "row"))
+		return problem.Errorf("file: %s cannot be read, so nothing was entered; correct the file", i18n.Count(len(rowErrs), "row"))
 	}
 	return withAuthor(cmd, func(c *client.Client, author *client.Author) error {
 		namer, err := client.NewWalletNamer(cmd.Context(), c)
@@ -125,7 +126,7 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 			err = emit(cmd, out, out.print)
 		}
 		if err == nil && out.State == "differs" && !o.dryRun {
-			err = errors.New("file: different totals are already on record, so nothing was changed; to replace them, add --correct")
+			err = problem.Errorf("file: different totals are already on record, so nothing was changed; to replace them, add --correct")
 		}
 		return err
 	})
@@ -134,14 +135,14 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 func (j *earlierTotalsJSON) print(w io.Writer) {
 	describe := func(launched, until string, list []figures.Figure) string {
 		sums := figures.Day{Figures: list}
-		return fmt.Sprintf("%s of %s, from %s to %s", countText(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
+		return tr("%s of %s, from %s to %s", i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
 	}
-	state := j.State
-	if j.Version > 1 && state != "differs" {
-		state += fmt.Sprintf(", version %d", j.Version)
+	state := closedDayStates.plainLabel(j.State)
+	if j.Version > 1 && j.State != "differs" {
+		state += tr(", version %d", j.Version)
 	}
 	fmt.Fprintf(w, "%s: %s\n", state, describe(j.Launched, j.Until, j.Figures))
-	if b := j.before; b != nil && (b.Version != j.Version || state == "differs") {
-		fmt.Fprintf(w, "before: %s\n", describe(b.Launched, b.Until, b.Figures))
+	if b := j.before; b != nil && (b.Version != j.Version || j.State == "differs") {
+		printf(w, "{day totals}before: %s\n", describe(b.Launched, b.Until, b.Figures))
 	}
 }

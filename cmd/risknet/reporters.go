@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -66,7 +65,7 @@ func reporterOfNode(cmd *cobra.Command, c *client.Client) (string, error) {
 func missingReporterWarnings(nodes []*apiv1.StatusRow) (warnings []string) {
 	for _, r := range nodes {
 		if r.ReporterMissing {
-			warnings = append(warnings, fmt.Sprintf("warning: %s (%s) does not know its institution's reporting id: its answers are marked as binding, even if the institution is not live yet or is suspended; set `reporter` in node.yaml and restart the node", r.Name, r.Institution))
+			warnings = append(warnings, tr("warning: %s (%s) does not know its institution's reporting id: its answers are marked as binding, even if the institution is not live yet or is suspended; set `reporter` in node.yaml and restart the node", r.Name, r.Institution))
 		}
 	}
 	return warnings

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 )
@@ -96,7 +97,7 @@ func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 		if err := writeRescue(o.request, rescue, os.O_EXCL); err != nil {
 			return fmt.Errorf("request: %w", err)
 		}
-		return showRescue(cmd, o.request, rescue, "Send %s to these operators, and read the code to each of them")
+		return showRescue(cmd, o.request, rescue, i18n.Textf("Send %s to these operators, and read the code to each of them", o.request))
 	})
 }
 
@@ -125,19 +126,19 @@ func readRescue(file string) (*client.Rescue, error) {
 	return rescue, nil
 }
 
-func showRescue(cmd *cobra.Command, file string, rescue *client.Rescue, instruction string) error {
+func showRescue(cmd *cobra.Command, file string, rescue *client.Rescue, instruction i18n.Text) error {
 	code, err := rescue.Code()
 	if err != nil {
 		return err
 	}
 	out := rescueJSON{File: file, Code: code, Missing: append([]string{}, rescue.MissingSigners()...)}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "code: %s\n", out.Code)
+		printf(w, "{rescue}code: %s\n", out.Code)
 		if len(out.Missing) == 0 {
-			fmt.Fprintln(w, "All required nodes have signed. The hub can now submit the request with --send.")
+			fmt.Fprintln(w, tr("All required nodes have signed. The hub can now submit the request with --send."))
 			return
 		}
-		fmt.Fprintf(w, instruction+": %s\n", file, strings.Join(out.Missing, ", "))
+		printf(w, "{rescue}%s: %s\n", instruction, strings.Join(out.Missing, ", "))
 	})
 }
 
@@ -171,7 +172,7 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err := writeRescue(o.agree, rescue, 0); err != nil {
 		return fmt.Errorf("agree: %w", err)
 	}
-	return showRescue(cmd, o.agree, rescue, "Signed. Send %s back to the hub. Nodes that have not signed yet")
+	return showRescue(cmd, o.agree, rescue, i18n.Textf("Signed. Send %s back to the hub. Nodes that have not signed yet", o.agree))
 }
 
 func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
@@ -206,7 +207,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 				return err
 			}
 			return emit(cmd, rescueJSON{Code: code, Missing: []string{}}, func(w io.Writer) {
-				fmt.Fprintln(w, "The hub already has these keys, so there is nothing to do")
+				fmt.Fprintln(w, tr("The hub already has these keys, so there is nothing to do"))
 			})
 		}
 		if writesDraft(cmd) {
@@ -217,7 +218,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 			return fmt.Errorf("send: %w", err)
 		}
 		return emit(cmd, rescueJSON{Code: code, Missing: []string{}, Size: receipt.Leaf + 1}, func(w io.Writer) {
-			fmt.Fprintf(w, "The hub has %d new keys, and all its old keys are retired.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
+			printf(w, "The hub has %d new keys, and all its old keys are retired.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
 		})
 	})
 }

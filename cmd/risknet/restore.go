@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 )
 
@@ -81,7 +82,7 @@ func verifyBackup(cmd *cobra.Command, path, scratchDir string) (backupJSON, erro
 func noteNewerBackups(cmd *cobra.Command, folder, chosen string) {
 	if newer := backup.ListNewer(folder, chosen); len(newer) > 0 {
 		note(cmd, "passed over %s made after the node had lost its data; for the changes since that loss, also restore %s with --own-only",
-			countText(len(newer), "newer backup"), newer[len(newer)-1])
+			i18n.Count(len(newer), "newer backup"), newer[len(newer)-1])
 	}
 }
 
@@ -118,14 +119,14 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 	case manifest == nil:
 		out.setOwnData(nil)
 	case len(result.Kinds) == 0:
-		out.Lacks = "own data: those in the backup are of " + manifest.Institution + ", and were not restored"
+		out.setLacks(i18n.Textf("own data: those in the backup are of %s, and were not restored", manifest.Institution))
 	default:
 		manifest.Kinds = slices.DeleteFunc(manifest.Kinds, func(kind backup.Kind) bool {
 			return !slices.Contains(result.Kinds, kind.Name)
 		})
 		out.setOwnData(manifest)
 		if manifest.Node != cfg.Name {
-			out.Lacks = "stored answers, alerts, habits and payers: only a node named " + manifest.Node + " takes them"
+			out.setLacks(i18n.Textf("stored answers, alerts, habits and payers: only a node named %s takes them", manifest.Node))
 		}
 	}
 	if err := out.emit(cmd, "restored"); err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -11,6 +10,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -69,6 +70,7 @@ func newCommandGroup(name, short string, verbs ...*cobra.Command) *cobra.Command
 	for _, verb := range verbs {
 		names = append(names, verb.Name())
 	}
+	choices := i18n.Pair(strings.Join(names, ", "), strings.Join(names, "、"))
 	noun := &cobra.Command{
 		Use:     name + " " + strings.Join(names, "|"),
 		Short:   short,
@@ -78,9 +80,9 @@ func newCommandGroup(name, short string, verbs ...*cobra.Command) *cobra.Command
 		ValidArgsFunction: completeInHelpOrder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return bilingualUsage("没有 %[2]q 这个子命令：请使用 %[4]s", "%[1]s: %[2]q is not a subcommand; use %[3]s", name, args[0], strings.Join(names, ", "), strings.Join(names, "、"))
+				return usagef("%[1]s: %[2]q is not a subcommand; use %[3]s", name, args[0], choices)
 			}
-			return bilingualUsage("缺少子命令：请使用 %[3]s", "%[1]s: a subcommand is required; use %[2]s", name, strings.Join(names, ", "), strings.Join(names, "、"))
+			return usagef("%[1]s: a subcommand is required; use %[2]s", name, choices)
 		},
 	}
 	noun.AddCommand(verbs...)
@@ -174,9 +176,12 @@ func enableRetries(cmd *cobra.Command, a *client.Author) {
 	}
 }
 
+// nodeRetryAdvice is how nodes of all releases tell a program to repeat a command.
+const nodeRetryAdvice = "send the same bytes again"
+
 // withoutAPIRetryHint returns err's message without the retry instructions meant for API clients.
 func withoutAPIRetryHint(err error) string {
-	text, _, _ := strings.Cut(err.Error(), "; send the same bytes again")
+	text, _, _ := strings.Cut(err.Error(), "; "+nodeRetryAdvice)
 	return text
 }
 
@@ -195,7 +200,7 @@ func (d *durationValue) Type() string   { return "duration" }
 func (d *durationValue) Set(text string) error {
 	v, err := client.ParseDuration(text)
 	if err != nil && lacksUnit(text) {
-		return translateMissingUnit(text, fmt.Errorf("%q has no unit; write %sd, %sh or %sm", text, text, text, text))
+		return problem.Errorf("%[1]q has no unit; write %[1]sd, %[1]sh or %[1]sm", text)
 	}
 	*d = durationValue(v)
 	return err
@@ -210,7 +215,7 @@ func (p *periodValue) Set(text string) error {
 	end, isPeriod, err := listfile.ParsePeriod(text, now)
 	switch {
 	case lacksUnit(text):
-		return translateMissingUnit(text, fmt.Errorf("%q has no unit; write %sd or %sh", text, text, text))
+		return problem.Errorf("%[1]q has no unit; write %[1]sd or %[1]sh", text)
 	case !isPeriod:
 		return p.durationValue.Set(text)
 	}

@@ -12,12 +12,16 @@ type warningJSON struct {
 	Rule string `json:"rule"`
 	Line int    `json:"line"`
 	Text string `json:"text"`
+
+	warning rules.Warning // for a person
 }
+
+func newWarningJSON(w rules.Warning) warningJSON { return warningJSON{w.Rule, w.Line, w.Text, w} }
 
 func warningsOf(program *rules.Program) []warningJSON {
 	out := []warningJSON{}
 	for _, w := range program.Warnings() {
-		out = append(out, warningJSON(w))
+		out = append(out, newWarningJSON(w))
 	}
 	return out
 }
@@ -25,7 +29,7 @@ func warningsOf(program *rules.Program) []warningJSON {
 // noteWarnings prints warnings with their file positions.
 func noteWarnings(cmd *cobra.Command, file string, warnings []warningJSON) {
 	for _, w := range warnings {
-		note(cmd, "%s:%d: warning: rule %q: %s", file, w.Line, w.Rule, w.Text)
+		note(cmd, "%s:%d: warning: %s", file, w.Line, w.warning)
 	}
 }
 
@@ -50,13 +54,14 @@ func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32,
 		note(cmd, "cannot show which rules would be removed: the active rule set %d requires a newer version of risknet", activeVersion)
 		return []string{}
 	}
-	changes := explain.Strings(explain.Summary(activeSet, newSet))
+	summary := explain.Summary(activeSet, newSet)
+	changes := explain.Strings(summary)
 	if len(changes) == 0 {
 		note(cmd, "the rules are the same as in rule set %d, which is in force", activeVersion)
 		return changes
 	}
 	note(cmd, "compared with rule set %d, which is in force:", activeVersion)
-	for _, change := range changes {
+	for _, change := range summary {
 		note(cmd, "  %s", change)
 	}
 	if diff := explain.Compare(activeSet, newSet); len(diff.Removed) > 0 && len(diff.Added) > 0 {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -10,7 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/rules/industry"
 	"github.com/risknet/risknet/settings"
@@ -38,7 +38,7 @@ func ruleSource(path string) ([]byte, error) {
 	}
 	source, err := settings.ReadFile(path, maxSourceBytes)
 	if err != nil {
-		return nil, fmt.Errorf("file: %w; specify a rule set file, or %q for the built-in set", err, starterName)
+		return nil, problem.Errorf("file: %w; specify a rule set file, or %q for the built-in set", err, starterName)
 	}
 	return source, nil
 }
@@ -64,7 +64,7 @@ func noteProblems(cmd *cobra.Command, err error, path string) error {
 	for _, p := range problems {
 		note(cmd, "%v", p)
 	}
-	return fmt.Errorf("rules: %s has %s; fix the errors above and try again", path, countText(len(problems), "problem"))
+	return problem.Errorf("rules: %s has %s; fix the errors above and try again", path, i18n.Count(len(problems), "problem"))
 }
 
 type problemJSON struct {
@@ -72,6 +72,8 @@ type problemJSON struct {
 	Column int    `json:"column"`
 	Rule   string `json:"rule,omitempty"`
 	Text   string `json:"text"`
+
+	problem *rules.Problem // for a person
 }
 
 type lintJSON struct {
@@ -116,10 +118,10 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 			return err
 		}
 		if failed > 0 {
-			return fmt.Errorf("rules: problems in %d of %s; fix the errors above and try again", failed, countText(len(out), "file"))
+			return problem.Errorf("rules: problems in %d of %s; fix the errors above and try again", failed, i18n.Count(len(out), "file"))
 		}
 		if *strict && warnings > 0 {
-			return fmt.Errorf("rules: %s; correct the rules, or omit --strict", countText(warnings, "warning"))
+			return problem.Errorf("rules: %s; correct the rules, or omit --strict", i18n.Count(warnings, "warning"))
 		}
 		return nil
 	}
@@ -135,7 +137,7 @@ func lint(path string) (lintJSON, error) {
 	program, err := rules.CompileNew(source)
 	if problems, ok := errors.AsType[rules.Problems](err); ok {
 		for _, p := range problems {
-			out.Problems = append(out.Problems, problemJSON{p.Line, p.Column, p.Rule, p.Text})
+			out.Problems = append(out.Problems, problemJSON{p.Line, p.Column, p.Rule, p.Text, p})
 		}
 		return out, nil
 	}
@@ -161,18 +163,14 @@ func hintIfPartialRuleSet(cmd *cobra.Command, path string) {
 func printLint(w io.Writer, out []lintJSON) {
 	for _, file := range out {
 		for _, p := range file.Problems {
-			rule := ""
-			if p.Rule != "" {
-				rule = fmt.Sprintf("rule %q: ", p.Rule)
-			}
-			fmt.Fprintf(w, "%s:%d:%d: %s%s\n", file.File, p.Line, p.Column, rule, p.Text)
+			printf(w, "%s:%s\n", file.File, p.problem)
 		}
 		if file.OK {
 			warningText := "" // goes last, because scripts match "no problem"
 			if n := len(file.Warnings); n > 0 {
-				warningText = ", but " + countText(n, "warning")
+				warningText = tr("{lint}, but %s", i18n.Count(n, "warning"))
 			}
-			fmt.Fprintf(w, "%s: %s, no problem%s\n", file.File, countText(file.Rules, "rule"), warningText)
+			printf(w, "%s: %s, no problem%s\n", file.File, i18n.Count(file.Rules, "rule"), warningText)
 		}
 	}
 }
@@ -182,6 +180,8 @@ type testJSON struct {
 	Line   int    `json:"line"`
 	Passed bool   `json:"passed"`
 	Diff   string `json:"diff,omitempty"`
+
+	diffText i18n.Text
 }
 
 func newRulesTestCommand() *cobra.Command {
@@ -208,7 +208,7 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 					return err
 				}
 				for _, r := range results {
-					out = append(out, testJSON{Name: r.Name, Line: r.Line, Passed: r.Diff == "", Diff: r.Diff})
+					out = append(out, testJSON{Name: r.Name, Line: r.Line, Passed: r.Diff == "", Diff: r.Diff, diffText: r.DiffText()})
 					if r.Diff != "" {
 						failed++
 					}
@@ -218,7 +218,7 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 				return err
 			}
 			if failed > 0 {
-				return fmt.Errorf("rules: %d of %s failed; correct the rules or the tests", failed, countText(len(out), "test"))
+				return problem.Errorf("rules: %d of %s failed; correct the rules or the tests", failed, i18n.Count(len(out), "test"))
 			}
 			return nil
 		}}
@@ -242,8 +242,7 @@ func testFiles(args []string) ([]string, error) {
 			return []string{path}, nil
 		}
 	}
-	return nil, bilingual.Errorf("没有找到测试文件：请编写 %s，或在命令中写明测试文件",
-		"tests: neither %s nor %s exists; create one of them, or specify a test file", ownTests, commonTests)
+	return nil, problem.Errorf("tests: neither %s nor %s exists; create one of them, or specify a test file", ownTests, commonTests)
 }
 
 func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {
@@ -251,7 +250,7 @@ func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {
 	if path != starterName {
 		var err error
 		if source, err = settings.ReadFile(path, maxSourceBytes); err != nil {
-			return nil, fmt.Errorf("tests: %w; specify a readable test file", err)
+			return nil, problem.Errorf("tests: %w; specify a readable test file", err)
 		}
 	}
 	results, err := rules.RunTests(program, source)
@@ -265,7 +264,7 @@ func printTests(w io.Writer, out []testJSON) {
 			passed++
 			continue
 		}
-		fmt.Fprintf(w, "FAIL line %d: %s\n  %s\n", t.Line, t.Name, strings.ReplaceAll(t.Diff, "\n", "\n  "))
+		printf(w, "FAIL line %d: %s\n  %s\n", t.Line, t.Name, strings.ReplaceAll(tr("%s", t.diffText), "\n", "\n  "))
 	}
-	fmt.Fprintf(w, "%d of %s passed\n", passed, countText(len(out), "test"))
+	printf(w, "%d of %s passed\n", passed, i18n.Count(len(out), "test"))
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -57,7 +57,7 @@ protocol 8 or later.`,
 				return changeRulesStage(cmd, c, signer, sets, params, *yes)
 			}
 			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)
-			question := fmt.Sprintf("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
+			question := tr("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
 			if err := confirmRules(cmd, c, sets, *yes, question); err != nil {
 				return err
 			}
@@ -70,7 +70,7 @@ protocol 8 or later.`,
 			}
 			out := activationJSON{Version: version, Before: sets.Active, Ended: endedRolloutVersion(sets, version), Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "rule set %d is in force\n", version)
+				printf(w, "rule set %d is in force\n", version)
 				printEndedRollout(w, out.Ended)
 			})
 		})
@@ -87,7 +87,7 @@ func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, s
 		return nil
 	}
 	if program, err := rules.Compile(source); err == nil {
-		noteWarnings(cmd, fmt.Sprintf("rule set %d", version), warningsOf(program))
+		noteWarnings(cmd, tr("rule set %d", version), warningsOf(program))
 		for _, warning := range explain.ReenabledRuleWarnings(sets, version, program.Rules()) {
 			note(cmd, "warning: %s", warning)
 		}
@@ -107,13 +107,13 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 	if len(args) > 0 {
 		if n, err := strconv.ParseUint(args[0], 10, 32); err == nil {
 			if !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(n) }) {
-				return 0, fmt.Errorf("version: there is no rule set %d; to list the rule sets, run risknet rules history", n)
+				return 0, problem.Errorf("version: there is no rule set %d; to list the rule sets, run risknet rules history", n)
 			}
 			return uint32(n), nil
 		}
 		source, err := ruleSource(args[0])
 		if errors.Is(err, fs.ErrNotExist) {
-			return 0, fmt.Errorf("version: %q is neither the number of a rule set nor a file; to list the rule sets, run risknet rules history", args[0])
+			return 0, problem.Errorf("version: %q is neither the number of a rule set nor a file; to list the rule sets, run risknet rules history", args[0])
 		}
 		if err != nil {
 			return 0, err
@@ -127,7 +127,7 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 		}
 	}
 	if version == 0 {
-		return 0, errors.New("version: no matching rule set has been published; run risknet rules publish first")
+		return 0, problem.Errorf("version: no matching rule set has been published; run risknet rules publish first")
 	}
 	return version, nil
 }

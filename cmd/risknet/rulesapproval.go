@@ -1,12 +1,11 @@
 package main
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // verifyKeysToActivate returns an error if the user has too few keys to activate a new rule set.
@@ -27,5 +26,5 @@ func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.A
 	if err != nil || explain.WasInForce(sets, ruleSetText) {
 		return err
 	}
-	return fmt.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign", network.Threshold, keyCount)
+	return problem.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign", network.Threshold, keyCount)
 }

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -72,7 +73,7 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 					fmt.Fprintln(w, noQuestionsText(cmd, c))
 					return
 				}
-				printTable(w, table.Row{"time", "hub key", "question", "answer"}, rows)
+				printTable(w, columns("time", "hub key", "question", "answer"), rows)
 			})
 		})
 	}
@@ -103,9 +104,9 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 // the hub, the text explains that only members receive queries.
 func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 	if network, err := c.Network(cmd.Context()); err == nil && network.Hub != "" && c.Profile().Reporter == network.Hub {
-		return "only members receive the hub's questions; to see them, a member must run this command with its own profile"
+		return tr("only members receive the hub's questions; to see them, a member must run this command with its own profile")
 	}
-	return "the hub has asked no questions"
+	return tr("the hub has asked no questions")
 }
 
 // questionText describes the query. For a trial of a rule set, it also lists the rules that were
@@ -113,18 +114,18 @@ func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	if q.Trial == nil {
 		if q.Refusals != nil {
-			return "daily question about the outcomes of refused payments"
+			return tr("daily question about the outcomes of refused payments")
 		}
-		return "how often rules matched, since " + q.From
+		return tr("how often rules matched, since %s", q.From)
 	}
 	if q.Policy != nil {
-		return fmt.Sprintf("trial of policy version %d on payments since %s", q.Policy.Version, q.From)
+		return tr("trial of policy version %d on payments since %s", q.Policy.Version, q.From)
 	}
 	set, err := rules.Parse([]byte(q.Source))
 	if err != nil {
-		return "trial of " + q.Hash[:12] + " on payments since " + q.From
+		return tr("trial of %s on payments since %s", q.Hash[:12], q.From)
 	}
-	text := fmt.Sprintf("trial of %s (%s) on payments since %s", oneLine(strconv.Quote(set.Name)), countText(len(set.Rules), "rule"), q.From)
+	text := tr("trial of %s (%s) on payments since %s", oneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
 	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
 		text += describeAddedOrChangedRules(oldSet, set)
 	}
@@ -152,10 +153,10 @@ func describeAddedOrChangedRules(oldSet, set *rules.Set) (text string) {
 		if len(condition) > maxConditionLength {
 			condition = append(condition[:maxConditionLength], '…')
 		}
-		text += fmt.Sprintf("\n  %s: %s when\n    %s", r.ID, r.Advice, string(condition))
+		text += tr("\n  %s: %s when\n    %s", r.ID, ruleAdviceText(r.Advice.String()), string(condition))
 	}
 	if count > maxNewRules {
-		text += fmt.Sprintf("\n  and %d more", count-maxNewRules)
+		text += tr("\n  and %d more", count-maxNewRules)
 	}
 	return text
 }
@@ -184,7 +185,7 @@ func (s *ruleSetCache) get(version uint32) *rules.Set {
 
 func (q *hubQuestionJSON) answerText() string {
 	if q.Trial != nil {
-		return explain.NewlyStopped(q.Trial.result).String()
+		return tr("%s", explain.NewlyStopped(q.Trial.result))
 	}
 	if q.Hits == nil {
 		if q.Refusals != nil {
@@ -192,5 +193,5 @@ func (q *hubQuestionJSON) answerText() string {
 		}
 		return ""
 	}
-	return fmt.Sprintf("%s payments, and counts for %s", q.Hits.Payments, countText(len(q.Hits.Rules), "rule"))
+	return tr("%s payments, and counts for %s", q.Hits.Payments, i18n.Count(len(q.Hits.Rules), "rule"))
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -11,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -31,7 +30,7 @@ func (p *percentage) Set(text string) error {
 	integer, decimals, _ := strings.Cut(number, ".")
 	millionths, err := strconv.ParseUint(integer+(decimals + "0000")[:4], 10, 32)
 	if !hasPercent || err != nil || len(decimals) > 4 || millionths == 0 || millionths > 1_000_000 {
-		return errors.New("must be above 0% and at most 100%, with up to 4 decimals, such as 3%")
+		return problem.Errorf("must be above %s and at most %s, with up to 4 decimals, such as %s", "0%", "100%", "3%")
 	}
 	*p = percentage(millionths)
 	return nil
@@ -50,11 +49,11 @@ func stopLimitText(stopLimit percentage, previousVersion uint32, trial *client.D
 	if previousVersion == 0 {
 		return ""
 	}
-	trialText := "no trial result is available"
+	trialText := tr("no trial result is available")
 	if trial != nil && trial.Stopped != nil {
-		trialText = "in the trial it stopped " + formatRoundedPercent(*trial.Stopped)
+		trialText = tr("in the trial it stopped %s", formatRoundedPercent(*trial.Stopped))
 	}
-	return fmt.Sprintf(" It may stop an extra %s of all payments, compared with rule set %d; %s.", &stopLimit, previousVersion, trialText)
+	return tr(" It may stop an extra %s of all payments, compared with rule set %d; %s.", &stopLimit, previousVersion, trialText)
 }
 
 // formatRoundedPercent formats millionths as a percentage. One decimal is enough, because a trial

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // brakeJSON is the state of a node's brake, a safeguard against faulty rules. For a day after a
@@ -85,9 +86,9 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 }
 
 func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus, off, yes bool) (*apiv1.BrakeStatus, error) {
-	question := fmt.Sprintf("Turn the brake back on for rule set %d on all your institution's nodes?", status.RulesVersion)
+	question := tr("Turn the brake back on for rule set %d on all your institution's nodes?", status.RulesVersion)
 	if off {
-		question = fmt.Sprintf("Apply all rules of rule set %d at all your nodes, however many payments they stop?", status.RulesVersion)
+		question = tr("Apply all rules of rule set %d at all your nodes, however many payments they stop?", status.RulesVersion)
 	}
 	if err := confirm(cmd, yes, "%s", question); err != nil {
 		return nil, err
@@ -109,36 +110,36 @@ func newBrakeJSON(status *apiv1.BrakeStatus) *brakeJSON {
 
 func (brake *brakeJSON) print(w io.Writer) {
 	if brake.RulesVersion == 0 {
-		fmt.Fprintln(w, "no rule set is in force")
+		fmt.Fprintln(w, tr("no rule set is in force"))
 		return
 	}
 	switch brake.State {
 	case "watching":
-		fmt.Fprintf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
+		printf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
 	case "off":
-		fmt.Fprintf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
+		printf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
 	case "over":
-		fmt.Fprintf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
+		printf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
 	default:
-		fmt.Fprintf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
+		printf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
 		return
 	}
 	if brake.NoKnownPayers {
-		fmt.Fprintln(w, "this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment")
+		fmt.Fprintln(w, tr("this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment"))
 	}
-	fmt.Fprintf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
+	printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n", i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
-		status := "as published"
+		status := tr("as published")
 		if r.BrakedSince != "" {
-			status = fmt.Sprintf("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
+			status = tr("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
 		}
 		rows = append(rows, table.Row{r.Rule, formatCount(r.Stopped), status})
 	}
 	if len(rows) > 0 {
-		printTable(w, table.Row{"rule", "payers stopped", "runs"}, rows)
+		printTable(w, columns("rule", "payers stopped", "runs"), rows)
 	}
 	for _, n := range brake.OtherNodes {
-		fmt.Fprintf(w, "%s reverted these rules to rule set %d at %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
+		printf(w, "%s reverted these rules to rule set %d at %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
 	}
 }

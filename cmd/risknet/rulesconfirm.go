@@ -1,13 +1,12 @@
 package main
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // confirmRules asks the user to confirm a change to the active or staged rule set, unless yes is
@@ -26,7 +25,7 @@ func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsRes
 	}
 	// MayStop caps the extra share of payments that a new set may stop.
 	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs || current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
-		return errors.New("rules: the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again")
+		return problem.Errorf("rules: the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again")
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -25,6 +25,8 @@ type diffJSON struct {
 	Removed []string          `json:"removed"`
 	Changed []fieldChangeJSON `json:"changed"`
 	Summary []string          `json:"summary"` // all changes in prose, including changes to the set's settings
+
+	summary []explain.Text
 }
 
 func newRulesDiffCommand() *cobra.Command {
@@ -43,7 +45,7 @@ version number of a published set. If you pass only A, the command compares the 
 					return err
 				}
 				if sets[i], err = rules.Parse(source); err != nil {
-					return fmt.Errorf("rules: %q is not a rule set; run risknet rules lint for details", name)
+					return problem.Errorf("rules: %q is not a rule set; run risknet rules lint for details", name)
 				}
 			}
 			out := diffSets(sets[0], sets[1])
@@ -74,15 +76,16 @@ func readRulesFromFileOrVersion(cmd *cobra.Command, name string) ([]byte, error)
 func activeVersion(cmd *cobra.Command, c *client.Client) (uint64, error) {
 	sets, err := c.RuleSets(cmd.Context())
 	if err == nil && sets.Active == 0 {
-		err = errors.New("rules: no set is in force; specify two files to compare")
+		err = problem.Errorf("rules: no set is in force; specify two files to compare")
 	}
 	return uint64(sets.GetActive()), err
 }
 
 func diffSets(before, after *rules.Set) diffJSON {
 	diff := explain.Compare(before, after)
+	summary := explain.Summary(before, after)
 	out := diffJSON{Added: append([]string{}, diff.Added...), Removed: append([]string{}, diff.Removed...), Changed: []fieldChangeJSON{},
-		Summary: explain.Strings(explain.Summary(before, after))}
+		Summary: explain.Strings(summary), summary: summary}
 	for _, change := range diff.Changed {
 		out.Changed = append(out.Changed, fieldChangeJSON(change))
 	}
@@ -90,8 +93,8 @@ func diffSets(before, after *rules.Set) diffJSON {
 }
 
 func printDiff(w io.Writer, out diffJSON) {
-	for _, line := range out.Summary {
-		fmt.Fprintln(w, line)
+	for _, line := range out.summary {
+		printf(w, "%s\n", line)
 	}
 	if len(out.Summary) > 0 && len(out.Removed)+len(out.Added)+len(out.Changed) > 0 {
 		fmt.Fprintln(w)
@@ -106,6 +109,6 @@ func printDiff(w io.Writer, out diffJSON) {
 		fmt.Fprintf(w, "~ %s: %s\n    - %s\n    + %s\n", c.Rule, c.Field, c.Before, c.After)
 	}
 	if len(out.Removed)+len(out.Added)+len(out.Changed) == 0 {
-		fmt.Fprintln(w, "the rules are the same")
+		fmt.Fprintln(w, tr("the rules are the same"))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -60,14 +61,17 @@ payment.channel to see that fact, and its possible values if it has a fixed set 
 	return cmd
 }
 
+// factColumns returns the header of a table of facts, which has their meanings in both languages.
+func factColumns() table.Row { return append(columns("fact", "type", "meaning"), "中文") }
+
 func printFacts(w io.Writer, facts []factJSON) {
 	var rows []table.Row
 	for _, f := range facts {
 		rows = append(rows, table.Row{f.Name, f.Type, f.EN, f.ZH})
 	}
-	printTable(w, table.Row{"fact", "type", "meaning", "中文"}, rows)
+	printTable(w, factColumns(), rows)
 	if len(facts) == 1 && len(facts[0].Values) > 0 {
-		fmt.Fprintf(w, "values: %s\n", strings.Join(facts[0].Values, ", "))
+		printf(w, "{facts}values: %s\n", strings.Join(facts[0].Values, ", "))
 	}
 }
 
@@ -91,25 +95,25 @@ func printFactGroups(w io.Writer, factCount int) {
 			rows = append(rows, table.Row{name, g.Type, g.Doc, g.Chinese})
 		}
 		fmt.Fprintln(w, heading)
-		printTable(w, table.Row{"fact", "type", "meaning", "中文"}, rows)
+		printTable(w, factColumns(), rows)
 		fmt.Fprintln(w)
 		groups = groups[n:]
 	}
-	fmt.Fprintf(w, "WINDOW is %s. There are %s in all.\nRun \"risknet rules facts NAME\" to see a subject's facts or a fact's possible values.\n",
-		strings.Join(rules.WindowNames[:], ", "), countText(factCount, "fact"))
+	printf(w, "WINDOW is %s. There are %s in all.\nRun \"risknet rules facts NAME\" to see a subject's facts or a fact's possible values.\n",
+		strings.Join(rules.WindowNames[:], ", "), i18n.Count(factCount, "fact"))
 }
 
 func factHeading(g rules.FactGroup) string {
 	if len(g.Subjects) == 0 {
 		if strings.Contains(g.Name, ".") {
-			return "The payment"
+			return tr("{facts}The payment")
 		}
-		return "Values of advice, for use in comparisons"
+		return tr("Values of advice, for use in comparisons")
 	}
 	isKind := func(subject string) bool { _, err := risk.ParseKind(subject); return err == nil }
 	firstKind := slices.IndexFunc(g.Subjects, isKind)
 	if firstKind < 0 {
-		return "SUBJECT is " + strings.Join(g.Subjects, ", ")
+		return tr("SUBJECT is %s", strings.Join(g.Subjects, ", "))
 	}
-	return fmt.Sprintf("SUBJECT is %s, or an identifier kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
+	return tr("SUBJECT is %s, or an identifier kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
 }

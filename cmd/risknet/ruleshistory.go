@@ -12,6 +12,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
+var ruleSetStatesInChinese = map[string]string{"published": "已发布", "active": "生效中", "superseded": "已被取代", "rolled_back": "已回滚"}
+
 type historyJSON struct {
 	Version     uint32 `json:"version"`
 	State       string `json:"state"`
@@ -63,16 +65,17 @@ func newRulesHistoryCommand() *cobra.Command {
 						row.addStageDetails(sets.Staged)
 					}
 					out = append(out, row)
-					rows = append(rows, table.Row{row.Version, colourize(row.State), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
+					state := codeWithChinese(colourize(row.State), ruleSetStatesInChinese[row.State])
+					rows = append(rows, table.Row{row.Version, tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
 				}
 				return emit(cmd, out, func(w io.Writer) {
-					printTable(w, table.Row{"version", "state", "author", "published", "hash"}, rows)
+					printTable(w, columns("version", "state", "author", "published", "hash"), rows)
 					if sets.Staged != nil {
-						fmt.Fprintf(w, "rule set %d is %s\n", sets.Staged.Version, explain.Stage(sets.Staged))
+						printf(w, "{stage}rule set %d is %s\n", sets.Staged.Version, explain.Stage(sets.Staged))
 					}
 					for _, h := range out {
 						for _, o := range h.Off {
-							fmt.Fprintf(w, "rule %s of rule set %d is off until %s\n", o.Rule, o.Version, o.Until)
+							printf(w, "rule %s of rule set %d is off until %s\n", o.Rule, o.Version, o.Until)
 						}
 					}
 				})

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/rules"
 )
@@ -109,7 +110,7 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 			rows = append(rows, append(tallyRow(r.Rule, &r.Live), adviceCountsText(r.ByAdvice)))
 		}
 		if r.Shadow.Payments > 0 {
-			rows = append(rows, append(tallyRow(r.Rule+" (shadow)", &r.Shadow), ""))
+			rows = append(rows, append(tallyRow(tr("%s (shadow)", r.Rule), &r.Shadow), ""))
 		}
 		switch {
 		case r.Live.Payments+r.Shadow.Payments > 0:
@@ -123,18 +124,16 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 		slices.SortStableFunc(rows, func(a, b table.Row) int {
 			return int(int64(b[1].(countJSON).Payments) - int64(a[1].(countJSON).Payments))
 		})
-		printTable(w, append(tallyHeader("rule"), "advised"), rows)
-	}
-	for _, group := range []struct {
-		name string
-		list []string
-	}{{"matched few payments or none", rulesWithFewHits}, {"matched no payments", rulesWithoutHits}} {
-		if len(group.list) > 0 {
-			fmt.Fprintf(w, "%s: %s\n", group.name, strings.Join(group.list, ", "))
-		}
+		printTable(w, append(tallyHeader(tr("{column}rule")), columns("advised")...), rows)
 	}
 	if len(rulesWithFewHits) > 0 {
-		fmt.Fprintln(w, explain.ExplanationOfFew)
+		printf(w, "matched few payments or none: %s\n", strings.Join(rulesWithFewHits, ", "))
+	}
+	if len(rulesWithoutHits) > 0 {
+		printf(w, "matched no payments: %s\n", strings.Join(rulesWithoutHits, ", "))
+	}
+	if len(rulesWithFewHits) > 0 {
+		printf(w, "%s\n", explain.ExplanationOfFew)
 	}
 	h.printStaged(w)
 	h.printRefusals(w)
@@ -152,25 +151,25 @@ func (h *ruleMatchesJSON) printStaged(w io.Writer) {
 			if h.Rules[index].Mode == rules.Shadow.String() {
 				activeTally = &h.Rules[index].Shadow
 			}
-			rows = append(rows, tallyRow(fmt.Sprintf("%s, rule set %d", id, h.InForce), activeTally))
+			rows = append(rows, tallyRow(tr("%s, rule set %d", id, h.InForce), activeTally))
 		}
-		rows = append(rows, tallyRow(fmt.Sprintf("%s, rule set %s in shadow", id, version), &r.Shadow))
+		rows = append(rows, tallyRow(tr("%s, rule set %s in shadow", id, version), &r.Shadow))
 		if r.Live.Payments+uint64(r.Live.Few) > 0 {
-			rows = append(rows, tallyRow(fmt.Sprintf("%s, rule set %s in force", id, version), &r.Live))
+			rows = append(rows, tallyRow(tr("%s, rule set %s in force", id, version), &r.Live))
 		}
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		printTable(w, tallyHeader("new or changed"), rows)
+		printTable(w, tallyHeader(tr("{column}new or changed")), rows)
 	}
 }
 
 func adviceCountsText(tallies []tallyJSON) string {
-	var parts []string
+	var parts i18n.List
 	for _, t := range tallies {
 		if t.Payments > 0 {
-			parts = append(parts, t.Name+" "+t.String())
+			parts = append(parts, i18n.Textf("%s %s", ruleAdviceText(t.Name), t.String()))
 		}
 	}
-	return strings.Join(parts, ", ")
+	return tr("%s", parts)
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -12,6 +10,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -70,16 +70,16 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 			return err
 		}
 		if sets.Active == 0 {
-			return errors.New("rules: no rule set is in force")
+			return problem.Errorf("rules: no rule set is in force")
 		}
-		question := fmt.Sprintf("Turn rule %s on again, on every node?", id)
+		question := tr("Turn rule %s on again, on every node?", id)
 		if duration > 0 {
 			rule, err := explain.RuleInForce(cmd.Context(), c, sets.Active, id)
 			if err != nil {
 				return err
 			}
-			note(cmd, "rule %s advises %s when %s", id, rule.Advice, oneLine(rule.When))
-			question = fmt.Sprintf("Turn rule %s off for %s, on every node?", id, countText(int(duration.Hours()), "hour"))
+			note(cmd, "{rules off}rule %s advises %s when %s", id, ruleAdviceText(rule.Advice.String()), oneLine(rule.When))
+			question = tr("Turn rule %s off for %s, on every node?", id, i18n.Count(int(duration.Hours()), "hour"))
 		}
 		if err := confirm(cmd, yes, "%s", question); err != nil {
 			return err
@@ -96,10 +96,10 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 		}
 		return emit(cmd, out, func(w io.Writer) {
 			if out.Until == "" {
-				fmt.Fprintf(w, "rule %s is on\n", id)
+				printf(w, "rule %s is on\n", id)
 				return
 			}
-			fmt.Fprintf(w, "rule %s is off until %s\n", id, out.Until)
+			printf(w, "rule %s is off until %s\n", id, out.Until)
 		})
 	})
 }

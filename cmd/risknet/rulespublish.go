@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -12,6 +10,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -57,7 +57,8 @@ Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 		if *activate {
 			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), activeVersion, trial)
 		}
-		if err := confirm(cmd, *yes, "Publish %q with %s to the whole network%s?", program.Name(), countText(len(program.Rules()), "rule"), activationText(cmd, *activate)); err != nil {
+		set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(out.Rules, "rule"))
+		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
 			return err
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -91,16 +92,15 @@ func validateDraftFlag(cmd *cobra.Command, activate bool) error {
 	return nil
 }
 
-// activationText returns the end of the publish prompt, which says whether the set will also be
-// activated.
-func activationText(cmd *cobra.Command, activate bool) string {
+// confirmRulesPublication asks whether to publish a set, and says whether it will also be activated.
+func confirmRulesPublication(cmd *cobra.Command, yes, activate bool, set i18n.Text) error {
 	switch {
 	case !activate:
-		return ""
+		return confirm(cmd, yes, "Publish %s to the whole network?", set)
 	case writesDraft(cmd):
-		return ", and draft the command that puts it in force"
+		return confirm(cmd, yes, "Publish %s to the whole network, and draft the command that puts it in force?", set)
 	}
-	return ", and put it in force at once"
+	return confirm(cmd, yes, "Publish %s to the whole network, and put it in force at once?", set)
 }
 
 // publishRuleSet publishes a set immediately, even with --draft. Only the activation goes into the
@@ -115,7 +115,8 @@ func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author,
 }
 
 func (p publicationJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "rule set %d is %s (%s)\n", p.Version, p.State, countText(p.Rules, "rule"))
+	state := codeWithChinese(p.State, ruleSetStatesInChinese[p.State])
+	printf(w, "rule set %d is %s (%s)\n", p.Version, state, i18n.Count(p.Rules, "rule"))
 }
 
 // activeRulesTimeout limits how long the command waits to read the active rule set before it shows
@@ -182,14 +183,15 @@ of the last 24 hours.`,
 		}
 		if out.Source = ""; len(out.Added)+len(out.Replaced) == 0 {
 			out.Version, out.State = out.Before, "active"
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "rule set %d has these rules already\n", out.Before) })
+			return emit(cmd, out, func(w io.Writer) { printf(w, "rule set %d has these rules already\n", out.Before) })
 		}
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
 			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), out.Before, trial)
 		}
-		if err := confirm(cmd, *yes, "Publish the combined set with %s to the whole network%s?", countText(out.Rules, "rule"), activationText(cmd, *activate)); err != nil {
+		set := i18n.Textf("the combined set with %s", i18n.Count(out.Rules, "rule"))
+		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
 			return err
 		}
 		if err := publishMerged(cmd, &out, source, *activate, trial); err != nil {
@@ -220,7 +222,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 		return out, err
 	}
 	if out.Before = sets.Active; out.Before == 0 {
-		return out, errors.New("rules: cannot add rules because no set is in force; publish a complete set with risknet rules publish --activate")
+		return out, problem.Errorf("rules: cannot add rules because no set is in force; publish a complete set with risknet rules publish --activate")
 	}
 	current, err := c.RuleSource(cmd.Context(), out.Before)
 	if err != nil {
@@ -243,12 +245,12 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	oldWarnings := before.Warnings()
 	for _, warning := range after.Warnings() {
 		if !slices.ContainsFunc(oldWarnings, func(o rules.Warning) bool { return o.Rule == warning.Rule && o.Text == warning.Text }) {
-			out.Warnings = append(out.Warnings, warningJSON(warning))
-			note(cmd, "warning: rule %q: %s", warning.Rule, warning.Text)
+			out.Warnings = append(out.Warnings, newWarningJSON(warning))
+			note(cmd, "warning: %s", warning)
 		}
 	}
 	if len(out.Replaced) > 0 {
-		note(cmd, "%s in the active set would be replaced: %s", countText(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
+		note(cmd, "%s in the active set would be replaced: %s", i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
 	}
 	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
 	return out, nil
@@ -264,7 +266,7 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 			return err
 		}
 		if sets.Active != out.Before {
-			return fmt.Errorf("rules: rule set %d replaced rule set %d while this command was running, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
+			return problem.Errorf("rules: rule set %d replaced rule set %d while this command was running, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
 		}
 		if activate {
 			if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {

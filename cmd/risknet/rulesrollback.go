@@ -1,8 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"io"
 	"strconv"
 	"time"
@@ -11,6 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -65,7 +65,7 @@ with protocol 4 or older do not have this safeguard.`,
 			noteRulesOff(cmd, sets)
 			out := activationJSON{Version: sets.Active, Before: replaced}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "rule set %d is in force, %d was rolled back\n", sets.Active, replaced)
+				printf(w, "rule set %d is in force, %d was rolled back\n", sets.Active, replaced)
 			})
 		})
 	}
@@ -83,7 +83,7 @@ func versionToRollBack(cmd *cobra.Command, c *client.Client, fromVersion, toVers
 		return 0, err
 	}
 	if sets.Active == 0 {
-		return 0, errors.New("rules: no rule set is in force; publish and activate one")
+		return 0, problem.Errorf("rules: no rule set is in force; publish and activate one")
 	}
 	return sets.Active, enforceRollbackCooldown(sets, toVersion, wallclock.Now())
 }
@@ -92,14 +92,14 @@ func versionToRollBack(cmd *cobra.Command, c *client.Client, fromVersion, toVers
 // prints what the rollback would change.
 func rollbackQuestion(cmd *cobra.Command, c *client.Client, fromVersion, toVersion uint32) string {
 	if toVersion == 0 {
-		return fmt.Sprintf("Roll back rule set %d and restore the previous set on every node?", fromVersion)
+		return tr("Roll back rule set %d and restore the previous set on every node?", fromVersion)
 	}
 	if sets, err := c.RuleSets(cmd.Context()); err == nil && sets.Active == fromVersion {
 		if source, err := c.RuleSource(cmd.Context(), toVersion); err == nil {
 			noteRuleChanges(cmd, c, fromVersion, source)
 		}
 	}
-	return fmt.Sprintf("Restore rule set %d in place of %d on every node?", toVersion, fromVersion)
+	return tr("Restore rule set %d in place of %d on every node?", toVersion, fromVersion)
 }
 
 // rollBack replaces the rule set fromVersion with toVersion. If toVersion is zero, it restores the
@@ -110,7 +110,7 @@ func rollBack(cmd *cobra.Command, c *client.Client, signer *client.Author, fromV
 		_, err := signer.Do(cmd.Context(), &risk.RollbackRules{From: fromVersion}, nil, nil)
 		return err
 	}
-	if err := requireProtocol(cmd, c, firstProtocolWithApproval, fmt.Sprintf("use risknet rules activate %d", toVersion)); err != nil {
+	if err := requireProtocol(cmd, c, firstProtocolWithApproval, "use risknet rules activate %d", toVersion); err != nil {
 		return err
 	}
 	_, err := client.RestoreRules(cmd.Context(), signer, fromVersion, toVersion)
@@ -125,16 +125,16 @@ func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now
 	if toVersion != 0 || sets.TookBack == 0 || elapsed >= rollbackCooldown {
 		return nil
 	}
-	return fmt.Errorf("rules: rule set %d was rolled back %s ago, and %d is in force; nothing was done. To roll back %d too, run: risknet rules rollback --from %d",
+	return problem.Errorf("rules: rule set %d was rolled back %s ago, and %d is in force; nothing was done. To roll back %d too, run: risknet rules rollback --from %d",
 		sets.TookBack, max(0, elapsed).Round(time.Second), sets.Active, sets.Active, sets.Active)
 }
 
 // requireProtocol returns an error if the network's protocol is older than minProtocol. The error
-// includes alternative, which tells the user what to do instead.
-func requireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, alternative string) error {
+// includes alternative, a format of the catalogue that tells the user what to do instead.
+func requireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, alternative string, args ...any) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil || network.Protocol >= minProtocol {
 		return err
 	}
-	return fmt.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)", minProtocol, network.Protocol, alternative)
+	return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)", minProtocol, network.Protocol, i18n.Textf(alternative, args...))
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -13,6 +11,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -98,7 +97,7 @@ func parseStage(words []string) (*risk.SetRulesStage, error) {
 
 // changeRulesStage asks for confirmation and moves a rule set to a rollout stage.
 func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage, yes bool) error {
-	if err := requireProtocol(cmd, c, firstProtocolWithStages, fmt.Sprintf("use risknet rules activate %d without --may-stop", params.Version)); err != nil {
+	if err := requireProtocol(cmd, c, firstProtocolWithStages, "use risknet rules activate %d without --may-stop", params.Version); err != nil {
 		return err
 	}
 	if err := verifyInstitutions(cmd, c, params.Institutions); err != nil {
@@ -140,8 +139,14 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 	for _, node := range nodes {
 		validNames = append(validNames, node.Institution)
 	}
-	return fmt.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status%s",
-		strings.Join(missing, ", "), rules.Suggest(strings.ToLower(missing[0]), validNames))
+	err = problem.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status", strings.Join(missing, ", "))
+	suggestion := rules.Suggest(strings.ToLower(missing[0]), validNames)
+	for _, name := range validNames {
+		if strings.Contains(suggestion, strconv.Quote(name)) {
+			return problem.Errorf("%w; did you mean %q?", err, name)
+		}
+	}
+	return err
 }
 
 // stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
@@ -150,31 +155,32 @@ func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, 
 	stopLimit, warning := percentage(params.StopLimitPPM), endedRolloutWarning(sets, params.Version)
 	switch {
 	case params.Stage == risk.RulesNotStaged:
-		return fmt.Sprintf("Stop running rule set %d, on every node?", params.Version), nil
+		return tr("Stop running rule set %d, on every node?", params.Version), nil
 	case params.Stage == risk.RulesInShadow:
-		return fmt.Sprintf("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
+		return tr("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
 	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
-		return "", errors.New("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
+		return "", problem.Errorf("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
 	case params.Version == sets.Active:
-		return fmt.Sprintf("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+		return tr("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
 	}
-	trial, scope := previewRules(cmd, c, signer, sets, params.Version, stopLimit), "on every node"
+	trial := previewRules(cmd, c, signer, sets, params.Version, stopLimit)
+	question := tr("Put rule set %d in force on every node, in place of %d?", params.Version, sets.Active)
 	if params.Stage == risk.RulesAtSomeInstitutions {
-		scope = "at " + strings.Join(params.Institutions, ", ")
+		question = tr("Put rule set %d in force at %s, in place of %d?", params.Version, strings.Join(params.Institutions, ", "), sets.Active)
 	}
-	return fmt.Sprintf("Put rule set %d in force %s, in place of %d?%s%s", params.Version, scope, sets.Active, warning, stopLimitText(stopLimit, sets.Active, trial)), nil
+	return question + warning + stopLimitText(stopLimit, sets.Active, trial), nil
 }
 
 func (s ruleStageJSON) print(w io.Writer) {
 	switch s.Stage {
 	case risk.RulesNotStaged.String():
-		fmt.Fprintf(w, "rule set %d is not running on any node; %d is in force\n", s.Version, s.InForce)
+		printf(w, "rule set %d is not running on any node; %d is in force\n", s.Version, s.InForce)
 	case risk.RulesInShadow.String():
-		fmt.Fprintf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
+		printf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
 	case risk.RulesAtSomeInstitutions.String():
-		fmt.Fprintf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n", s.Version, strings.Join(s.Institutions, ", "), s.InForce)
+		printf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n", s.Version, strings.Join(s.Institutions, ", "), s.InForce)
 	default:
-		fmt.Fprintf(w, "rule set %d is in force\n", s.Version)
+		printf(w, "rule set %d is in force\n", s.Version)
 	}
 	printEndedRollout(w, s.Ended)
 }
@@ -192,13 +198,13 @@ func endedRolloutVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint3
 // otherwise.
 func endedRolloutWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
 	if displaced := endedRolloutVersion(sets, nextVersion); displaced != 0 {
-		return fmt.Sprintf(" This ends the rollout of rule set %d.", displaced)
+		return tr(" This ends the rollout of rule set %d.", displaced)
 	}
 	return ""
 }
 
 func printEndedRollout(w io.Writer, displaced uint32) {
 	if displaced != 0 {
-		fmt.Fprintf(w, "this ended the rollout of rule set %d\n", displaced)
+		printf(w, "this ended the rollout of rule set %d\n", displaced)
 	}
 }

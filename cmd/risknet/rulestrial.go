@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -41,27 +42,29 @@ func tryRulesOnLastDay(cmd *cobra.Command, source []byte) *client.DraftTrial {
 func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRequest) *client.DraftTrial {
 	out := &client.DraftTrial{Set: hash.String(), Text: explain.NotTried}
 	if noTrial, _ := cmd.Flags().GetBool("no-trial"); noTrial {
-		out.Text += ": " + "--no-trial was given"
+		out.Text += ": --no-trial was given"
 		return out
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), previewTrialTimeout)
 	defer cancel()
 	req.FromMs, req.Seconds = wallclock.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
 	trial, err := requestTrial(ctx, cmd, req)
+	var text i18n.Text
 	switch {
 	case err != nil:
-		out.Text += ": " + oneLine(err.Error())
+		text = i18n.Textf("not tried: %s", i18n.Pair(oneLine(err.Error()), oneLine(problem.ChineseAlone(err))))
 	case trial.Payments.Payments > 0:
-		out.Text = explain.Trial(trial.result).String()
+		text = explain.Trial(trial.result)
 		if stopped, ok := explain.StoppedShare(trial.result); ok {
 			out.Stopped = &stopped
 		}
 	case len(trial.Missing) > 0:
-		out.Text += fmt.Sprintf(": %s %s", oneLine(trial.Missing[0].Name), oneLine(trial.Missing[0].Why))
+		text = i18n.Textf("not tried: %s %s", oneLine(trial.Missing[0].Name), oneLine(trial.Missing[0].Why))
 	default:
-		out.Text += ": there were too few payments in the last 24 hours"
+		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
 	}
-	note(cmd, "trial: %s", out.Text)
+	out.Text = text.String()
+	note(cmd, "trial: %s", text)
 	return out
 }
 

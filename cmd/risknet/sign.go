@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -77,9 +79,9 @@ func newDraftSendCommand() *cobra.Command {
 		}
 		defer opened.client.Close()
 		if _, missing := opened.draft.Signers(); len(missing) > 0 {
-			return fmt.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy", opened.file, strings.Join(idTexts(missing), ", "))
+			return problem.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy", opened.file, strings.Join(idTexts(missing), ", "))
 		}
-		if err := opened.confirm(cmd, o.yes, "Send it?"); err != nil {
+		if err := opened.confirm(cmd, o.yes, tr("Send it?")); err != nil {
 			return err
 		}
 		return opened.send(cmd)
@@ -114,6 +116,8 @@ type draftJSON struct {
 	EndsAt   string              `json:"ends_at"`
 	Size     uint64              `json:"size,omitempty"` // ledger size after the draft was sent
 	Outcomes []itemOutcomeJSON   `json:"outcomes,omitempty"`
+
+	author i18n.Text
 }
 
 type itemOutcomeJSON struct {
@@ -175,7 +179,8 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	}
 	signed, missing := d.draft.Signers()
 	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // removes the institution names appended to the comment
-	d.out = draftJSON{File: d.file, Author: explainer.NameInstitution(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
+	author := explainer.NameInstitution(d.draft.Author())
+	d.out = draftJSON{File: d.file, Author: author.String(), author: author, Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
 	for i := range effects {
 		d.out.Commands = append(d.out.Commands, newCommandEffectJSON(&effects[i]))
@@ -184,16 +189,16 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 }
 
 func (d *draftJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s, on behalf of %s:\n", d.File, d.Author)
+	printf(w, "%s, on behalf of %s:\n", d.File, d.author)
 	for _, effect := range d.Commands {
 		effect.print(w)
 	}
 	if d.Comment != "" {
-		fmt.Fprintf(w, "author's comment (not signed): %q\n", oneLine(d.Comment))
+		printf(w, "author's comment (not signed): %q\n", oneLine(d.Comment))
 	}
-	fmt.Fprintf(w, "signed by key %s\n", strings.Join(d.SignedBy, ", "))
+	printf(w, "signed by key %s\n", strings.Join(d.SignedBy, ", "))
 	if len(d.ToSign) > 0 {
-		fmt.Fprintf(w, "to be signed by key %s, until %s\n", strings.Join(d.ToSign, ", "), d.EndsAt)
+		printf(w, "to be signed by key %s, until %s\n", strings.Join(d.ToSign, ", "), d.EndsAt)
 	}
 }
 
@@ -225,12 +230,12 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 	}
 	if !canSign {
 		if next := opened.nextStep(); !o.send || len(opened.out.ToSign) > 0 {
-			return fmt.Errorf("draft: %s is signed with this key already; %s", file, next)
+			return problem.Errorf("draft: %s is signed with this key already; %s", file, next)
 		}
 	}
-	question := "Sign it?"
+	question := tr("Sign it?")
 	if o.send {
-		question = "Sign and send it?"
+		question = tr("Sign and send it?")
 	}
 	if err := opened.confirm(cmd, o.yes, question); err != nil {
 		return err
@@ -246,15 +251,15 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 	if o.send && len(missing) == 0 {
 		return opened.send(cmd)
 	}
-	return emit(cmd, opened.out, func(w io.Writer) { fmt.Fprintf(w, "signed %s; %s\n", file, opened.nextStep()) })
+	return emit(cmd, opened.out, func(w io.Writer) { printf(w, "signed %s; %s\n", file, opened.nextStep()) })
 }
 
 // nextStep says which keys still need to sign the draft, or that it is ready to send.
-func (d *openedDraft) nextStep() string {
+func (d *openedDraft) nextStep() i18n.Text {
 	if len(d.out.ToSign) > 0 {
-		return fmt.Sprintf("key %s has to sign it too: risknet sign %s", strings.Join(d.out.ToSign, ", "), d.file)
+		return i18n.Textf("key %s has to sign it too: risknet sign %s", strings.Join(d.out.ToSign, ", "), d.file)
 	}
-	return "all have signed; any signer can now send it: risknet draft send " + d.file
+	return i18n.Textf("all have signed; any signer can now send it: risknet draft send %s", d.file)
 }
 
 // signingKeys reads the keys from the files. If no files are given, it reads the keys of the
@@ -303,13 +308,13 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 		}
 	}
 	err = emit(cmd, d.out, func(w io.Writer) {
-		fmt.Fprintf(w, "done (ledger size %d)\n", d.out.Size)
+		printf(w, "done (ledger size %d)\n", d.out.Size)
 		for _, o := range d.out.Outcomes {
 			fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s %s %s", o.ID, o.Status, o.Refusal), " "))
 		}
 	})
 	if refusedCount > 0 {
-		return errors.Join(err, fmt.Errorf("draft: the network refused %d of %s; the reasons are above", refusedCount, countText(len(d.out.Outcomes), "item")))
+		return errors.Join(err, problem.Errorf("draft: the network refused %d of %s; the reasons are above", refusedCount, i18n.Count(len(d.out.Outcomes), "item")))
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -47,7 +48,7 @@ func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
 // not to times given in other flags.
 func (f *tableFlags) refuseUnusedZone(path string) error {
 	if path == "" && f.zone != "" {
-		return bilingualUsage("--zone 仅用于文件中的时间；请将时区写在时间后面，如 2026-12-31T10:00:00+08:00", "zone: this flag applies only to times in a --file; elsewhere, append the zone to the time, as in 2026-12-31T10:00:00+08:00")
+		return usagef("zone: this flag applies only to times in a --file; elsewhere, append the zone to the time, as in 2026-12-31T10:00:00+08:00")
 	}
 	return nil
 }
@@ -64,7 +65,7 @@ func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows tableOpener
 	if flag := cmd.Flags().Lookup("currency"); flag != nil && flag.Changed {
 		if code, ok := risk.Currencies.Canonical(strings.TrimSpace(flag.Value.String())); ok {
 			if err := rows.RefuseOtherCurrency(code); err != nil {
-				return nil, usageError{err}
+				return nil, problem.Usage.Wrap(err)
 			}
 		}
 	}
@@ -80,8 +81,8 @@ func (f *tableFlags) openQuietly(in io.Reader, openRows tableOpener) (*client.Ro
 		return nil, err
 	}
 	rows, err := openRows(in, o)
-	if _, isUsageError := errors.AsType[usageError](err); err != nil && !isUsageError {
-		err = usageError{err}
+	if err != nil && problem.KindOf(err) != problem.Usage {
+		err = problem.Usage.Wrap(err)
 	}
 	return rows, err
 }
@@ -91,20 +92,20 @@ func (f *tableFlags) options() (options client.RowOptions, err error) {
 	if options.Guess = f.format == ""; options.Guess {
 		options.Format = cmp.Or(f.defaultFormat, client.FormatCSV)
 	} else if options.Format, err = client.ParseFormat(f.format); err != nil {
-		return options, usageError{err}
+		return options, problem.Usage.Wrap(err)
 	}
 	if !f.acceptsLists && options.Format != client.FormatCSV && options.Format != client.FormatNDJSON {
 		return options, usagef("format: %s has no columns, but this command needs several; use csv or ndjson", options.Format)
 	}
 	if options.Sheet = f.sheet; f.zone != "" {
 		if options.Zone, err = client.ParseZone(f.zone); err != nil {
-			return options, bilingualUsage("时区有误，请填写 +08:00 或 Asia/Shanghai", "zone: %v", err)
+			return options, usagef("zone: %v", err)
 		}
 	}
 	for _, text := range f.columns {
 		column, err := client.ParseColumn(text)
 		if err != nil {
-			return options, usageError{err}
+			return options, problem.Usage.Wrap(err)
 		}
 		options.Columns = append(options.Columns, column)
 	}
@@ -115,31 +116,31 @@ func (f *tableFlags) options() (options client.RowOptions, err error) {
 // first rows.
 func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	var parts []string
-	if form := rows.DescribeLayout(); form != "" {
-		parts = append(parts, "read as "+form)
+	if layout := rows.LayoutText(); layout.String() != "" {
+		parts = append(parts, tr("read as %s", layout))
 	}
 	if len(rows.OtherSheets) > 0 {
-		hint := "use --sheet NAME to read one of them"
+		hint := tr("use --sheet NAME to read one of them")
 		if sheet, _ := cmd.Flags().GetString("sheet"); sheet != listfile.AllSheets {
-			hint += ", or --sheet all to read every sheet with a table"
+			hint = tr("use --sheet NAME to read one of them, or --sheet all to read every sheet with a table")
 		}
-		parts = append(parts, fmt.Sprintf("skipped sheets: %s; %s", strings.Join(rows.OtherSheets, ", "), hint))
+		parts = append(parts, tr("skipped sheets: %s; %s", strings.Join(rows.OtherSheets, ", "), hint))
 	}
 	if n := rows.HiddenRows(); n > 0 {
-		parts = append(parts, fmt.Sprintf("hidden rows included: %s", formatCount(n)))
+		parts = append(parts, tr("hidden rows included: %s", formatCount(n)))
 	}
 	for _, c := range rows.Outranked { // columns ignored in favour of a better match for the same field
 		index := slices.IndexFunc(rows.Columns, func(other client.Column) bool { return other.Field == c.Field })
-		parts = append(parts, fmt.Sprintf("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
+		parts = append(parts, tr("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}
 	if len(rows.Unused) > 0 {
-		parts = append(parts, "columns that are not used: "+strings.Join(rows.Unused, ", ")+"; to use one, add --column NAME=FIELD"+identifierColumnsHint(rows))
+		parts = append(parts, tr("columns that are not used: %s; to use one, add --column NAME=FIELD", strings.Join(rows.Unused, ", "))+identifierColumnsHint(rows))
 	}
 	if len(parts) > 0 {
-		note(cmd, "%s", strings.Join(parts, "; "))
+		note(cmd, "%s", strings.Join(parts, tr("{table notes}; ")))
 	}
 	if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
-		for _, line := range client.PreviewRows(rows, previewRowCount) {
+		for _, line := range client.PreviewRowTexts(rows, previewRowCount) {
 			note(cmd, "%s", line)
 		}
 	}
@@ -149,12 +150,12 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	skipped := rows.SkippedByReason()
 	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
-		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)
+		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), tr(reason))
 	}
-	noteTableWarnings(cmd, rows.Warnings())
+	noteTableWarnings(cmd, rows.WarningTexts())
 }
 
-func noteTableWarnings(cmd *cobra.Command, warnings []string) {
+func noteTableWarnings[T string | i18n.Text](cmd *cobra.Command, warnings []T) {
 	for _, warning := range warnings {
 		note(cmd, "warning: %s", warning)
 	}
@@ -183,5 +184,5 @@ func identifierColumnsHint(rows *client.RowReader) string {
 	if len(flags) == 0 {
 		return ""
 	}
-	return "; if that column holds identifiers, also add " + strings.Join(flags, " ")
+	return tr("; if that column holds identifiers, also add %s", strings.Join(flags, " "))
 }

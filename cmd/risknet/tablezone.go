@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/rules"
 )
 
@@ -37,7 +38,7 @@ func noteDayZone(cmd *cobra.Command, c *client.Client, settlement *client.Settle
 	if total, _ := settlement.CountZonedPayments(zone); total == 0 {
 		return
 	}
-	text := "days begin at midnight in " + client.ZoneName(zone)
+	text := i18n.Textf("days begin at midnight in %s", client.ZoneName(zone))
 	offset, ok := activeUTCOffset(cmd, c)
 	rulesZone := time.FixedZone("", int(offset.Seconds()))
 	_, moved := settlement.CountZonedPayments(rulesZone)
@@ -48,7 +49,7 @@ func noteDayZone(cmd *cobra.Command, c *client.Client, settlement *client.Settle
 	offsetText := time.Now().In(rulesZone).Format("-07:00")
 	note(cmd, "warning: %s, but the active rules use UTC%s, where %s would be on another day; "+
 		"to close the days in that zone, add --zone %s, or set TZ if the file names its zone",
-		text, offsetText, countText(moved, "payment"), offsetText)
+		text, offsetText, i18n.Count(moved, "payment"), offsetText)
 }
 
 // activeUTCOffset returns the utc_offset of the active rule set. It returns false if the set cannot

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
@@ -46,7 +46,7 @@ func newTestnetUpCommand() *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			if o.Protocol < 1 || o.Protocol > risk.ProtocolVersion {
-				return bilingualUsage("没有协议版本 %d，请填写 1 至 %d", "protocol: there is no protocol %d; specify a version from 1 to %d", o.Protocol, risk.ProtocolVersion)
+				return usagef("protocol: there is no protocol %d; specify a version from 1 to %d", o.Protocol, risk.ProtocolVersion)
 			}
 			if o.Now = time.Now(); o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
 				o.Rules = industry.Source
@@ -58,12 +58,11 @@ func newTestnetUpCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			verb := "are"
 			if len(p.Nodes) == 1 {
-				verb = "is"
+				note(cmd, "1 node is ready; profiles are in %s/profiles", p.Dir)
+				return nil
 			}
-			ready := inLocale(countText(len(p.Nodes), "node")+" "+verb+" ready; profiles are in ", formatCount(len(p.Nodes))+" 个节点已就绪；配置文件位于 ")
-			note(cmd, "%s%s/profiles", ready, p.Dir)
+			note(cmd, "%s are ready; profiles are in %s/profiles", i18n.Count(len(p.Nodes), "node"), p.Dir)
 			return nil
 		},
 	}
@@ -113,7 +112,7 @@ func newTestnetAddCommand() *cobra.Command {
 			}
 			out := addedTestNodeJSON{a.Node.Name, a.Node.Institution, a.Node.API, a.Node.HTTP, a.Node.Config, a.Profile}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, inLocale("%s of %s has joined and is ready at %s\nprofile: %s\n", "%s（%s）已加入并就绪，地址 %s\n配置文件：%s\n"), out.Name, out.Institution, out.API, out.Profile)
+				printf(w, "%s of %s has joined and is ready at %s\nprofile: %s\n", out.Name, out.Institution, out.API, out.Profile)
 			})
 		},
 	}
@@ -201,12 +200,15 @@ func restartTestNodes(ctx context.Context, p *testnet.Processes, name string) er
 	return p.Restart(ctx, name)
 }
 
+var processStatesInChinese = map[string]string{"ready": "就绪", "not ready": "未就绪", "paused": "已暂停", "down": "已停止"}
+
 func printProcesses(cmd *cobra.Command, list []testnet.ProcessStatus) error {
 	return emit(cmd, list, func(w io.Writer) {
 		var lines []table.Row
 		for _, p := range list {
-			lines = append(lines, table.Row{p.Name, p.PID, p.State, p.Note})
+			state := codeWithChinese(p.State, processStatesInChinese[p.State])
+			lines = append(lines, table.Row{p.Name, p.PID, tr("%s", state), p.Note})
 		}
-		printTable(w, headerInLocale(table.Row{"name", "pid", "state", "note"}, table.Row{"节点", "进程", "状态", "备注"}), lines)
+		printTable(w, columns("name", "pid", "state", "note"), lines)
 	})
 }

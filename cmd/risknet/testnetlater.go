@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -50,7 +49,7 @@ new time too.`,
 		now := wallclock.Now()
 		return emit(cmd, map[string]string{"now": now.Format(time.RFC3339)}, func(w io.Writer) {
 			if isTerminal(os.Stdout) { // scripts written for earlier releases expect no output
-				fmt.Fprintf(w, inLocale("the network's time is now %s\n", "网络当前时间：%s\n"), now.Format("2006-01-02 15:04"))
+				printf(w, "the network's time is now %s\n", now.Format("2006-01-02 15:04"))
 			}
 		})
 	}

@@ -1,14 +1,13 @@
 package main
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // parsePastPeriod parses the start and end of a past period into Unix milliseconds. The period from
@@ -36,42 +35,15 @@ func parsePastPeriodWithEndFlag(endFlag, from, to string, now time.Time) (start,
 		end = time.UnixMilli(end).AddDate(0, 0, 1).UnixMilli()
 	}
 	if end != 0 && end <= start || isTimeOfDay && end > now.Add(12*time.Hour).UnixMilli() {
-		return 0, 0, bilingualUsage("结束时间 %[2]s 早于开始时间 %[3]s，请对调", "%s: %s is before the start, %s; swap them", endFlag, to, from)
+		return 0, 0, usagef("%s: %s is before the start, %s; swap them", endFlag, to, from)
 	}
 	return start, end, nil
 }
 
 // timeError returns the usage error for a flag with an invalid time.
 func timeError(flag string, err error) error {
-	return bilingualUsage("--%s 有误：%v", "%s: %v", flag, err)
+	return usagef("{times}%s: %v", flag, err)
 }
-
-// These patterns match a node's refusals of the time of a payment or an outcome.
-var (
-	paymentTimeAhead = regexp.MustCompile(`^payment\.time_ms: (\S+) is more than a day ahead of this node's clock \((\S+)\)`)
-	timeOutOfRange   = regexp.MustCompile(`^(?:payment\.time_ms|at_ms): (\d+) is (?:in the year|not a time in the past)`)
-)
-
-// rewordRefusedTime rewords a node's refusal of the time in --time. The node's text is meant for
-// programs, which send milliseconds, but the user typed a date. Any other error is returned unchanged.
-func rewordRefusedTime(err error) error {
-	if match := paymentTimeAhead.FindStringSubmatch(err.Error()); match != nil {
-		return bilingual.Errorf("交易时间 %s 比节点时钟（%s）晚一天以上，请核对日期", "time: %s is more than a day ahead of the node's clock (%s); correct the date", match[1], match[2])
-	}
-	match := timeOutOfRange.FindStringSubmatch(err.Error())
-	if match == nil {
-		return err
-	}
-	millis, _ := strconv.ParseInt(match[1], 10, 64)
-	if millis < earliestAcceptedMillis {
-		return bilingual.Errorf("时间 %s 过早，请核对日期", "time: %s is too long ago; correct the date", timeWithZone(time.UnixMilli(millis)))
-	}
-	return bilingual.Errorf("时间 %s 尚未到来，请填写过去的时间", "time: %s is in the future; specify a time in the past", timeWithZone(time.UnixMilli(millis)))
-}
-
-// earliestAcceptedMillis is the earliest time of a payment or an outcome that a node accepts, in
-// September 2001.
-const earliestAcceptedMillis = 1_000_000_000_000
 
 // parseTimeOfDay parses a time of day such as 18:00 and returns its most recent occurrence.
 func parseTimeOfDay(text string, now time.Time) (t time.Time, ok bool) {
@@ -92,7 +64,7 @@ func parseTimeOfDay(text string, now time.Time) (t time.Time, ok bool) {
 func parsePastTime(text string, now time.Time) (millis int64, isDay bool, err error) {
 	millis, zone, err := client.ParseLocalTime(resolvePastTime(text, now))
 	if err != nil {
-		err = bilingual.Errorf("%q 不是有效时间，请填写 10:00、2h（两小时前）、2026-12-31 或 2026-12-31 10:00", "%q is not a time; write 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00", text)
+		err = problem.Errorf("%q is not a time; write 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00", text)
 	}
 	return millis, zone != "", err
 }

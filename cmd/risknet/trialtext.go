@@ -12,6 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
 )
 
 // coverageJSON describes which past payments a trial or `rules hits` examined. A trial replays past
@@ -131,13 +133,13 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 
 // String returns the number, or "few" if members reported only small counts.
 func (c countJSON) String() string {
-	return explain.Payments(&apiv1.Count{Payments: c.Payments, Few: c.Few}).String()
+	return tr("%s", explain.Payments(&apiv1.Count{Payments: c.Payments, Few: c.Few}))
 }
 
 func (r *coverageJSON) print(w io.Writer) {
-	fmt.Fprintln(w, explain.TrialCoverage(r.reach))
+	printf(w, "%s\n", explain.TrialCoverage(r.reach))
 	for _, gap := range explain.Gaps(r.reach) {
-		fmt.Fprintln(w, gap)
+		printf(w, "%s\n", gap)
 	}
 }
 
@@ -146,47 +148,49 @@ func (t *trialJSON) print(w io.Writer) {
 	if t.Institutions == 0 {
 		return
 	}
-	fmt.Fprintln(w, explain.NewlyStopped(t.result))
-	fmt.Fprintln(w, explain.NewlyAllowed(t.result))
-	if unknown := explain.UnknownPayments(t.result).String(); unknown != "" {
-		fmt.Fprintln(w, unknown)
+	printf(w, "%s\n", explain.NewlyStopped(t.result))
+	printf(w, "%s\n", explain.NewlyAllowed(t.result))
+	if unknown := explain.UnknownPayments(t.result); unknown.String() != "" {
+		printf(w, "%s\n", unknown)
 	}
 	for _, tally := range t.MissingCounters {
 		if tally.Payments == 0 {
 			continue
 		}
-		fmt.Fprintf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.countJSON)
+		printf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.countJSON)
 	}
-	t.Stopped.printBreakdown(w, "would stop")
-	t.NewlyAllowed.printBreakdown(w, "would let through")
+	t.Stopped.printBreakdown(w, tr("{column}would stop"))
+	t.NewlyAllowed.printBreakdown(w, tr("{column}would let through"))
 	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.NewlyAllowed.Few > 0 {
-		fmt.Fprintln(w, explain.ExplanationOfFew)
+		printf(w, "%s\n", explain.ExplanationOfFew)
 	}
 	if len(t.Examples) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\nexamples of payments that would be stopped:")
+	fmt.Fprintln(w, tr("\nexamples of payments that would be stopped:"))
 	var rows []table.Row
 	for _, e := range t.Examples {
-		rows = append(rows, table.Row{localTime(e.atMs), colourize(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.Decision})
+		outcome := codeWithChinese(e.Outcome, trialOutcomesInChinese[e.Outcome])
+		rows = append(rows, table.Row{localTime(e.atMs), adviceText(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), tr("%s", outcome), e.Decision})
 	}
-	printTable(w, table.Row{"time", "advice", "transaction", "amount", "rules", "outcome", "id"}, rows)
+	printTable(w, columns("time", "advice", "transaction", "amount", "rules", "outcome", "id"), rows)
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
 // count is zero or known only as "few".
 func (c *changedPaymentsJSON) printBreakdown(w io.Writer, title string) {
 	var rows []table.Row
-	for _, group := range []struct {
-		name    string
-		tallies []tallyJSON
-	}{{"rule", c.ByRule}, {"advice", c.ByAdvice}, {"channel", c.ByChannel}, {"amount", c.ByAmount}} {
-		for _, t := range group.tallies {
+	addRows := func(tallies []tallyJSON, label func(name string) string) {
+		for _, t := range tallies {
 			if t.Payments > 0 {
-				rows = append(rows, tallyRow(group.name+" "+t.Name, &t))
+				rows = append(rows, tallyRow(label(t.Name), &t))
 			}
 		}
 	}
+	addRows(c.ByRule, func(name string) string { return tr("{trial}rule %s", name) })
+	addRows(c.ByAdvice, func(name string) string { return tr("{trial}advice %s", ruleAdviceText(name)) })
+	addRows(c.ByChannel, func(name string) string { return tr("{trial}channel %s", name) })
+	addRows(c.ByAmount, func(name string) string { return tr("{trial}amount %s", name) })
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
 		printTable(w, tallyHeader(title), rows)
@@ -194,9 +198,30 @@ func (c *changedPaymentsJSON) printBreakdown(w io.Writer, title string) {
 }
 
 func tallyHeader(title string) table.Row {
-	return table.Row{title, "payments", "confirmed fraud", "charged back", "confirmed good", "approved", "declined"}
+	return append(table.Row{title}, columns("payments", "confirmed fraud", "charged back", "confirmed good", "approved", "declined")...)
 }
 
 func tallyRow(name string, t *tallyJSON) table.Row {
 	return table.Row{name, t.countJSON, t.ConfirmedFraud, t.ChargedBack, t.ConfirmedGood, t.Approved, t.Declined}
+}
+
+var trialOutcomesInChinese = map[string]string{
+	"approved": "批准", "declined": "未通过", "charged_back": "拒付", "confirmed_fraud": "确认欺诈", "confirmed_good": "确认正常",
+}
+
+// codeWithChinese returns a name from a code table. In Chinese, its translation follows, if it has one.
+func codeWithChinese(name, chinese string) i18n.Text {
+	if chinese == "" {
+		return i18n.Textf("%s", name)
+	}
+	return i18n.Pair(name, name+"（"+chinese+"）")
+}
+
+// ruleAdviceText is like adviceText, but without colour.
+func ruleAdviceText(name string) i18n.Text {
+	advice, err := risk.ParseAdvice(name)
+	if err != nil {
+		return codeWithChinese(name, "")
+	}
+	return codeWithChinese(name, advice.Chinese())
 }

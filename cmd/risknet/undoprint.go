@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -57,56 +58,79 @@ func (out *undoJSON) addRefusals(refusals []client.UndoRefusal) {
 
 // unchangedReasons describes each reason why an undo skips listings; see
 // [client.UndoPlan.UnchangedByReason].
-var unchangedReasons = []struct{ reason, english, chinese string }{
-	{"hub", "the hub has ended", "清算机构已终止"},
-	{"complaint", "a complaint has ended", "因异议申诉已终止"},
-	{"reporter", "the reporter has lifted as an error", "报送机构已作误报撤销"},
-	{"time", "expired in the meantime", "其间已到期"},
-	{"changed", "the reporter has since changed again", "报送机构此后又作了变更"},
-	{"source", "came from another list (add --all-sources to undo that list too)", "来自其他名单（--all-sources 可一并撤回）"},
+var unchangedReasons = []struct{ reason, format string }{
+	{"hub", "skips %s that the hub has ended"},
+	{"complaint", "skips %s that a complaint has ended"},
+	{"reporter", "skips %s that the reporter has lifted as an error"},
+	{"time", "skips %s that expired in the meantime"},
+	{"changed", "skips %s that the reporter has since changed again"},
+	{"source", "skips %s that came from another list (add --all-sources to undo that list too)"},
 }
 
 // printPlan prints the planned changes, with the number of listings and their codes.
 func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
-	printLine := func(n int, noun, english, chinese string, counts client.CodeCount) {
-		if n > 0 {
-			fmt.Fprintf(w, "%s%s\n", inLocale(fmt.Sprintf(english, countText(n, noun)), fmt.Sprintf(chinese, formatCount(n))), codesText(counts))
-		}
-	}
 	printImports(w, plan)
 	switch {
 	case o.suspend:
-		printLine(plan.InForce(), "listing", "suspends %s", "暂停 %s 条名单记录", nil)
-		printLine(plan.RevisedListings.Total(), "older listing", "the import has revised %s: a suspension takes all their effect until the import is undone", "该导入修改了 %s 条原有记录：暂停后、导入撤回前，这些记录完全不生效", nil)
-		printLine(plan.LiftedListings.Total(), "listing", "the import has lifted %s: only an undo puts them back", "该导入撤销了 %s 条记录：只有撤回导入才能恢复", nil)
+		printSuspensionPlan(w, plan)
 	case o.resume:
-		printLine(plan.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
-		printLine(plan.SuspendedOtherwise(), "listing", "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)", "保留 %s 条：并非随本范围暂停（见 risknet inbox tail 和 risknet list resume）", nil)
+		if n := plan.Suspended(); n > 0 {
+			printf(w, "brings %s back into force\n", i18n.Count(n, "suspended listing"))
+		}
+		if n := plan.SuspendedOtherwise(); n > 0 {
+			printf(w, "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)\n", i18n.Count(n, "listing"))
+		}
 	default:
-		printLine(plan.NewListings.Total(), "new listing", "ends %s", "终止 %s 条新增名单记录", plan.NewListings)
-		if o.shouldEndAsErrors {
-			break
-		}
-		printLine(plan.RevisedListings.Total(), "listing", "restores the earlier contents of %s", "恢复 %s 条记录的原内容", plan.RevisedListings)
-		printLine(plan.LiftedListings.Total(), "lifted listing", "puts %s back in force", "使 %s 条已撤销的记录重新生效", plan.LiftedListings)
-		if o.isAbuse {
-			printLine(plan.EndedByEarlierUndo(), "listing", "marks %s from an earlier undo as abuse", "将 %s 条已撤回的记录认定为滥用", nil)
-		}
+		o.printPlannedReversals(w, plan)
 	}
-	printLine(plan.AlreadyUndone, "listing", "skips %s that an earlier undo already reverted", "此前已撤回 %s 条", nil)
+	if n := plan.AlreadyUndone; n > 0 {
+		printf(w, "skips %s that an earlier undo already reverted\n", i18n.Count(n, "listing"))
+	}
 	for _, row := range unchangedReasons {
-		printLine(plan.UnchangedByReason[row.reason], "listing", "skips %s that "+row.english, "保留 %s 条："+row.chinese, nil)
+		if n := plan.UnchangedByReason[row.reason]; n > 0 {
+			fmt.Fprintln(w, tr(row.format, i18n.Count(n, "listing")))
+		}
 	}
-	printRefusals(w, inLocale("cannot undo %s: %s\n", "%s 条无法撤回：%s\n"), plan.Refusals)
+	printRefusals(w, tr("cannot undo %s: %s\n"), plan.Refusals)
 	if !o.suspend && !o.resume {
 		o.printHints(w, plan)
+	}
+}
+
+func printSuspensionPlan(w io.Writer, plan *client.UndoPlan) {
+	if n := plan.InForce(); n > 0 {
+		printf(w, "{undo}suspends %s\n", i18n.Count(n, "listing"))
+	}
+	if n := plan.RevisedListings.Total(); n > 0 {
+		printf(w, "the import has revised %s: a suspension takes all their effect until the import is undone\n", i18n.Count(n, "older listing"))
+	}
+	if n := plan.LiftedListings.Total(); n > 0 {
+		printf(w, "the import has lifted %s: only an undo puts them back\n", i18n.Count(n, "listing"))
+	}
+}
+
+func (o *undoOptions) printPlannedReversals(w io.Writer, plan *client.UndoPlan) {
+	if n := plan.NewListings.Total(); n > 0 {
+		printf(w, "{undo}ends %s%s\n", i18n.Count(n, "new listing"), codesText(plan.NewListings))
+	}
+	if o.shouldEndAsErrors {
+		return
+	}
+	if n := plan.RevisedListings.Total(); n > 0 {
+		printf(w, "restores the earlier contents of %s%s\n", i18n.Count(n, "listing"), codesText(plan.RevisedListings))
+	}
+	if n := plan.LiftedListings.Total(); n > 0 {
+		printf(w, "puts %s back in force%s\n", i18n.Count(n, "lifted listing"), codesText(plan.LiftedListings))
+	}
+	if n := plan.EndedByEarlierUndo(); o.isAbuse && n > 0 {
+		printf(w, "marks %s from an earlier undo as abuse\n", i18n.Count(n, "listing"))
 	}
 }
 
 // codesText formats listing counts by risk code, such as " (2,990 code 12 Merchant fraud, 10 code
 // 03 …)".
 func codesText(counts client.CodeCount) string {
-	var parts []string
+	var parts i18n.List
 	codes := slices.SortedFunc(maps.Keys(counts), func(a, b uint16) int {
 		if counts[a] != counts[b] {
 			return counts[b] - counts[a]
@@ -115,7 +139,7 @@ func codesText(counts client.CodeCount) string {
 	})
 	for _, code := range codes {
 		name, _ := risk.RiskTypeOf(code)
-		text := strings.TrimSpace(fmt.Sprintf(inLocale("code %02d %s", "类型 %02d %s"), code, inLocale(name.English, name.Chinese)))
+		text := strings.TrimSpace(tr("code %02d %s", code, inLocale(name.English, name.Chinese)))
 		if len(counts) > 1 {
 			text = formatCount(counts[code]) + " " + text
 		}
@@ -124,20 +148,20 @@ func codesText(counts client.CodeCount) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return " (" + strings.Join(parts, ", ") + ")"
+	return tr("{undo codes} (%s)", parts)
 }
 
 func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 	switch {
 	case o.suspend:
-		fmt.Fprintf(w, inLocale("%s suspended", "已暂停 %s 条"), formatCount(result.Ended))
+		printf(w, "%s suspended", formatCount(result.Ended))
 	case o.resume:
-		fmt.Fprintf(w, inLocale("%s in force again", "已恢复 %s 条"), formatCount(result.Ended))
+		printf(w, "%s in force again", formatCount(result.Ended))
 	default:
-		fmt.Fprintf(w, inLocale("%s ended, %s restored, %s in force again", "已终止 %s 条，恢复原内容 %s 条，重新生效 %s 条"), formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Reinstated))
+		printf(w, "%s ended, %s restored, %s in force again", formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Reinstated))
 	}
-	fmt.Fprintf(w, inLocale(" (ledger size %d)\n", "（账本大小 %d）\n"), result.LedgerSize)
-	printRefusals(w, inLocale("%s skipped: %s\n", "%s 条未处理：%s\n"), result.Refusals)
+	printf(w, " (ledger size %d)\n", result.LedgerSize)
+	printRefusals(w, tr("%s skipped: %s\n"), result.Refusals)
 	printListingsToReportAgain(w, result.Refusals)
 }
 
@@ -146,12 +170,14 @@ func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 func translateUndoError(err error) error {
 	unchangedErr, ok := errors.AsType[*client.NothingChangedError](err)
 	switch {
-	case ok && !unchangedErr.OtherReporter.IsZero():
-		return bilingual.Errorf("该范围内的变更属于其他机构：请由该机构自行撤回，或联系清算机构", "%w", err)
-	case ok:
-		return bilingual.Errorf("该范围内本机构没有变更任何名单记录：请使用 list import 结束时给出的范围，或用 --since 指定时间", "%w", err)
+	case !ok:
+		return err
+	case !unchangedErr.Since.IsZero():
+		return problem.Errorf("{nothing changed since}%[1]w", err, unchangedErr.Reporter, timeWithZone(unchangedErr.Since))
+	case !unchangedErr.OtherReporter.IsZero():
+		return problem.Errorf("{changed by another reporter}%[1]w", err, unchangedErr.From, unchangedErr.To, unchangedErr.OtherReporter)
 	}
-	return err
+	return problem.Errorf("{nothing changed in range}%[1]w", err, unchangedErr.Reporter, unchangedErr.From, unchangedErr.To)
 }
 
 // importUndoJSON has the ledger range of an import, under the key of the command that works.
@@ -176,11 +202,11 @@ func printUndoCommand(w io.Writer, result client.ImportResult) {
 	switch {
 	case !result.CanUndo:
 	case !result.LacksUndo:
-		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), command)
+		printf(w, "to take this back: %s\n", command)
 	case command == "":
-		fmt.Fprintf(w, inLocale("this cannot be undone, because the network's protocol is below %d; to correct it, import the right data\n", "网络协议低于 %d，无法撤回；如需更正，请导入正确的数据\n"), client.UndoProtocol)
+		printf(w, "this cannot be undone, because the network's protocol is below %d; to correct it, import the right data\n", client.UndoProtocol)
 	default:
-		fmt.Fprintf(w, inLocale("this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n", "网络协议低于 %d，无法撤回；如需终止新增的名单记录（每条计为一次误报）：%s\n"), client.UndoProtocol, command)
+		printf(w, "this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n", client.UndoProtocol, command)
 	}
 }
 
@@ -189,7 +215,7 @@ func printUndoCommand(w io.Writer, result client.ImportResult) {
 func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
 	noteListedBefore(cmd, result)
 	if result.UndoCommand() != "" && !result.CoversInterruptedRuns {
-		note(cmd, "%s", inLocale("keep the following command, because the undo command of the next run will not cover this run", "请保存下面的命令：再次运行时给出的撤回命令不包含本次导入"))
+		note(cmd, "keep the following command, because the undo command of the next run will not cover this run")
 	}
 	printUndoCommand(cmd.ErrOrStderr(), result)
 }

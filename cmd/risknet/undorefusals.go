@@ -8,18 +8,19 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
-// undoRefusals explains, in English and Chinese, why the network refuses to undo the change to a listing.
-var undoRefusals = map[risk.Refusal][2]string{
-	risk.Ended:         {"they were ended by a complaint, the hub or an erasure", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
-	risk.NotFound:      {"their records expired and were deleted", "记录已过期删除"},
-	risk.TooOld:        {"their earlier versions are not stored or have expired; versions are kept for 7 days, and only of changes made since protocol 8", "原内容未保存或已到期：原内容只保留 7 天，且仅限协议 8 启用后的变更"},
-	risk.AlreadyExists: {"the reporter later reported or changed these listings again; undo the later change first", "报送机构此后又报送或变更过；请先撤回后来的变更"},
-	risk.NotPermitted:  {"a complaint about them is open, or their reporter is quarantined", "有未办结的异议申诉，或报送机构处于隔离状态"},
-	risk.TooMany:       {"their cases have too many identifiers for one command; run the same command again", "案件涉及的标识过多；请再次运行同一命令"},
+// undoRefusals explains why the network refuses to undo the change to a listing.
+var undoRefusals = map[risk.Refusal]i18n.Text{
+	risk.Ended:         i18n.Textf("they were ended by a complaint, the hub or an erasure"),
+	risk.NotFound:      i18n.Textf("their records expired and were deleted"),
+	risk.TooOld:        i18n.Textf("their earlier versions are not stored or have expired; versions are kept for 7 days, and only of changes made since protocol 8"),
+	risk.AlreadyExists: i18n.Textf("the reporter later reported or changed these listings again; undo the later change first"),
+	risk.NotPermitted:  i18n.Textf("a complaint about them is open, or their reporter is quarantined"),
+	risk.TooMany:       i18n.Textf("their cases have too many identifiers for one command; run the same command again"),
 }
 
 // maxPrintedListings limits the listings to report again that are printed for a person.
@@ -32,11 +33,11 @@ func printRefusals(w io.Writer, format string, refusals []client.UndoRefusal) {
 		counts[refusal.Reason]++
 	}
 	for _, reason := range slices.Sorted(maps.Keys(counts)) {
-		texts, ok := undoRefusals[reason]
+		text, ok := undoRefusals[reason]
 		if !ok {
-			texts = [2]string{reason.String(), reason.String()}
+			text = i18n.Textf("%s", reason.String())
 		}
-		fmt.Fprintf(w, format, formatCount(counts[reason]), inLocale(texts[0], texts[1]))
+		fmt.Fprintf(w, format, formatCount(counts[reason]), tr("%s", text))
 	}
 }
 
@@ -55,12 +56,12 @@ func printListingsToReportAgain(w io.Writer, refusals []client.UndoRefusal) {
 	if len(ids) == 0 {
 		return
 	}
-	fmt.Fprintln(w, inLocale("report these listings again, for example by importing the previous file:", "请重新报送以下名单记录（例如重新导入此前的文件）："))
+	fmt.Fprintln(w, tr("report these listings again, for example by importing the previous file:"))
 	for line := range slices.Chunk(ids[:min(len(ids), maxPrintedListings)], 10) {
 		fmt.Fprintln(w, " ", strings.Join(line, " "))
 	}
 	if more := len(ids) - maxPrintedListings; more > 0 {
-		fmt.Fprintf(w, inLocale("  and %s more; -o json lists all\n", "  另有 %s 条；完整列表见 -o json\n"), formatCount(more))
+		printf(w, "  and %s more; -o json lists all\n", formatCount(more))
 	}
 }
 
@@ -76,5 +77,5 @@ func incompleteUndoError(predicted, all []client.UndoRefusal) error {
 	if n <= 0 {
 		return nil
 	}
-	return bilingual.Errorf("有 %s 条名单记录未能处理，原因和处理办法见输出", "range: %s of its listings stay as they are; the output says why, and what to do", formatCount(n))
+	return problem.Errorf("range: %s of its listings stay as they are; the output says why, and what to do", formatCount(n))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,21 +10,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 )
 
-// usageError is an error in the command line. It makes the program exit with status 2.
-type usageError struct{ error }
-
-func (e usageError) Unwrap() error { return e.error }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
-
-// bilingualUsage returns a usageError with an English and a Chinese text.
-func bilingualUsage(chinese, english string, args ...any) error {
-	return usageError{bilingual.Errorf(chinese, english, args...)}
-}
+// usagef returns an error in the command line. It makes the program exit with status 2.
+func usagef(format string, args ...any) error { return problem.Usage.Errorf(format, args...) }
 
 // flagError rewrites cobra's flag errors as usage errors that tell the user how to proceed.
 func flagError(cmd *cobra.Command, err error) error {
@@ -37,21 +28,20 @@ func flagError(cmd *cobra.Command, err error) error {
 		switch invalidErr.GetFlag().Value.Type() {
 		case "int", "int64", "uint16", "uint32", "uint64":
 			if name := invalidErr.GetFlag().Name; cmd.Flags().Lookup(name+"-decimal") != nil && !errors.Is(err, strconv.ErrRange) {
-				return bilingualUsage("--%[1]s 以分为单位，须为整数，不能是 %[2]q；以元为单位的金额请用 --%[1]s-decimal",
-					"%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal", name, invalidErr.GetValue())
+				return usagef("%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal", name, invalidErr.GetValue())
 			}
-			problem := "must be a whole number"
+			name, value := invalidErr.GetFlag().Name, invalidErr.GetValue()
 			if errors.Is(err, strconv.ErrRange) {
-				problem = "must be a smaller number"
+				return usagef("%s: must be a smaller number, and is %q; see %s --help", name, value, cmd.CommandPath())
 			}
-			return bilingualUsage("--%[1]s 须为整数且不能过大，不能是 %[3]q", "%[1]s: %[2]s, and is %[3]q; see %[4]s --help", invalidErr.GetFlag().Name, problem, invalidErr.GetValue(), cmd.CommandPath())
+			return usagef("%s: must be a whole number, and is %q; see %s --help", name, value, cmd.CommandPath())
 		}
 	}
 	if unknownErr, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		return bilingualUsage("没有名为 %[3]s 的参数：全部参数见 %[2]s --help", "%[1]v; see %[2]s --help", err, cmd.CommandPath(), unknownErr.GetSpecifiedName())
+		return usagef("%[1]v; see %[2]s --help", err, cmd.CommandPath(), unknownErr.GetSpecifiedName())
 	}
 	if valueErr, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return bilingualUsage("参数 %[3]s 缺少取值：用法见 %[2]s --help", "%[1]v; see %[2]s --help", err, cmd.CommandPath(), valueErr.GetSpecifiedName())
+		return usagef("{usage}%[1]v; see %[2]s --help", err, cmd.CommandPath(), valueErr.GetSpecifiedName())
 	}
 	return usagef("%v; see %s --help", err, cmd.CommandPath())
 }
@@ -69,10 +59,10 @@ func missingFlagsError(cmd *cobra.Command) error {
 	case 0:
 		return nil
 	case 1:
-		return bilingualUsage("缺少参数：请用 --%[1]s 指定；用法见 %[3]s --help", "%[1]s: is missing; name it with --%[2]s", missing[0], missing[0], cmd.CommandPath())
+		return usagef("%[1]s: is missing; name it with --%[1]s", missing[0], cmd.CommandPath())
 	}
-	return bilingualUsage("缺少参数：请用 --%[3]s 指定；用法见 %[4]s --help", "%[1]s: are missing; name them with --%[2]s",
-		strings.Join(missing, ", "), strings.Join(missing, " and --"), strings.Join(missing, " 和 --"), cmd.CommandPath())
+	return usagef("%[1]s: are missing; name them with --%[2]s",
+		strings.Join(missing, ", "), i18n.Pair(strings.Join(missing, " and --"), strings.Join(missing, " 和 --")), cmd.CommandPath())
 }
 
 // exclusiveFlagsError returns an error if mutually exclusive flags are set. It replaces cobra's
@@ -87,7 +77,7 @@ func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 				}
 			}
 			if len(used) > 1 {
-				err = bilingualUsage("参数 %s 不能同时使用，请只保留一个", "%s: cannot be used together; give only one of them", strings.Join(used, ", "))
+				err = usagef("%s: cannot be used together; give only one of them", strings.Join(used, ", "))
 			}
 		}
 	})
@@ -104,8 +94,8 @@ func missingChoiceError(cmd *cobra.Command) (err error) {
 				continue
 			}
 			last := len(names) - 1
-			err = bilingualUsage("请使用以下参数之一：--%[4]s；用法见 %[5]s --help", "%[1]s: one of them is required; add --%[2]s or --%[3]s",
-				strings.Join(names, ", "), strings.Join(names[:last], ", --"), names[last], strings.Join(names, "、--"), cmd.CommandPath())
+			err = usagef("%[1]s: one of them is required; add --%[2]s or --%[3]s",
+				strings.Join(names, ", "), i18n.Pair(strings.Join(names[:last], ", --"), strings.Join(names[:last], "、--")), names[last], cmd.CommandPath())
 		}
 	})
 	return err
@@ -117,7 +107,7 @@ func explainArguments(cmd *cobra.Command) {
 	if validate := cmd.Args; validate != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			err := validate(cmd, args)
-			if _, isUsageError := errors.AsType[usageError](err); err == nil || isUsageError {
+			if err == nil || problem.KindOf(err) == problem.Usage {
 				return err
 			}
 			if cmd.HasSubCommands() && strings.HasPrefix(err.Error(), "unknown command") {
@@ -139,16 +129,16 @@ func argumentCountError(cmd *cobra.Command, args []string, validate cobra.Positi
 		switch {
 		case validate(cmd, args[:count]) != nil:
 		case count == 0:
-			return bilingualUsage("多了参数 %q，正确写法：%s", "%q is not expected here; usage: %s", surplus, usage)
+			return usagef("%q is not expected here; usage: %s", surplus, usage)
 		default:
-			return bilingualUsage("多了参数 %[1]q（最多 %[4]d 个），正确写法：%[3]s", "%[1]q is not expected here, because the command takes at most %[2]s; usage: %[3]s",
-				surplus, countText(count, "argument"), usage, count)
+			return usagef("%[1]q is not expected here, because the command takes at most %[2]s; usage: %[3]s",
+				surplus, i18n.Count(count, "argument"), usage)
 		}
 	}
 	if names := requiredArguments(cmd.Use); len(args) < len(names) {
-		return bilingualUsage("缺少参数 %s，正确写法：%s", "the argument %s is missing; usage: %s", names[len(args)], usage)
+		return usagef("the argument %s is missing; usage: %s", names[len(args)], usage)
 	}
-	return bilingualUsage("缺少参数，正确写法：%s", "an argument is missing; usage: %s", usage)
+	return usagef("an argument is missing; usage: %s", usage)
 }
 
 // flagOrOptionalPart matches the parts of a usage line that are not required arguments: a flag
@@ -177,33 +167,14 @@ func unknownCommandError(root *cobra.Command, err error) error {
 	word, _ := strconv.Unquote(quoted)
 	suggestion := rules.Suggest(word, names)
 	if suggestion == "" {
-		return bilingualUsage("没有 %s 这个命令：全部命令见 risknet --help", "%s is not a command; see risknet --help", quoted)
+		return usagef("%s is not a command; see risknet --help", quoted)
 	}
 	_, name, _ := strings.Cut(suggestion, "did you mean ")
-	return bilingualUsage("没有 %[1]s 这个命令，是否想用 %[3]s？", "%[1]s is not a command%[2]s", quoted, suggestion, strings.Trim(name, `"?`))
+	return usagef("%[1]s is not a command%[2]s", quoted, suggestion, strings.Trim(name, `"?`))
 }
 
 // lacksUnit reports whether a duration is a bare number without a unit such as h or d.
 func lacksUnit(text string) bool {
 	_, err := strconv.ParseUint(text, 10, 64)
 	return err == nil && text != "0"
-}
-
-// translateMissingUnit adds a Chinese text to err, an error about a duration without a unit.
-func translateMissingUnit(text string, err error) error {
-	return bilingual.Errorf("时长缺少单位：请写成 %[2]sd（天）、%[2]sh（小时）等", "%[1]w", err, text)
-}
-
-// usageInChinese returns a Chinese summary of a usage error, with a pointer to the help.
-func usageInChinese(cmd *cobra.Command, text string) string {
-	help := "用法见 " + cmd.CommandPath() + " --help"
-	field, problem, hasField := strings.Cut(text, ": ")
-	isMissing := strings.HasPrefix(problem, "is missing") || strings.HasPrefix(problem, "are missing")
-	switch {
-	case hasField && isMissing:
-		return "缺少参数：请用 --" + strings.ReplaceAll(field, ", ", " 和 --") + " 指定；" + help
-	case hasField && !strings.Contains(field, " "):
-		return "参数 " + field + " 有误：" + help
-	}
-	return "命令写法有误：" + help
 }

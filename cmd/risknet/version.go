@@ -130,10 +130,10 @@ func describeProgram() versionJSON {
 }
 
 func (v versionJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "version    %s\n", v.Version)
+	printf(w, "{version}version    %s\n", v.Version)
 	if v.Commit != "" {
-		fmt.Fprintf(w, "commit     %s, %s\n", v.Commit, v.CommittedAt)
+		printf(w, "{version}commit     %s, %s\n", v.Commit, v.CommittedAt)
 	}
-	fmt.Fprintf(w, "built with %s for %s\n", v.GoVersion, v.Platform)
-	fmt.Fprintf(w, "protocols  %d to %d\n", v.Protocols[0], v.Protocols[len(v.Protocols)-1])
+	printf(w, "built with %s for %s\n", v.GoVersion, v.Platform)
+	printf(w, "protocols  %d to %d\n", v.Protocols[0], v.Protocols[len(v.Protocols)-1])
 }

@@ -2,15 +2,15 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 const waitPollInterval = 200 * time.Millisecond
@@ -44,32 +44,32 @@ status 1.`,
 }
 
 func waitForNodes(ctx context.Context, c *client.Client, names []string, voters int) ([]*apiv1.StatusRow, error) {
-	unmet := "no node has answered"
+	unmet := i18n.List{i18n.Textf("no node has answered")}
 	for {
 		list, err := c.Status(ctx)
 		if err == nil {
-			if unmet = describeUnmetConditions(list, names, voters); unmet == "" {
+			if unmet = unmetWaitConditions(list, names, voters); len(unmet) == 0 {
 				return list, nil
 			}
 		} else if ctx.Err() == nil {
-			unmet = err.Error()
+			unmet = i18n.List{i18n.Pair(err.Error(), problem.ChineseAlone(err))}
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes", unmet)
+			return nil, problem.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes", i18n.Textf("%s", unmet))
 		case <-time.After(waitPollInterval):
 		}
 	}
 }
 
-// describeUnmetConditions describes why the wait is not over, or returns "" if it is. The wait ends
+// unmetWaitConditions lists why the wait is not over, or returns nil if it is. The wait ends
 // when the named nodes exist and have the same state, there is exactly one leader, and there are
 // enough voters. If names is empty, all nodes must have the same state.
-func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int) string {
-	var unmet []string
+func unmetWaitConditions(list []*apiv1.StatusRow, names []string, voters int) i18n.List {
+	var unmet i18n.List
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(r *apiv1.StatusRow) bool { return r.Name == name }) {
-			unmet = append(unmet, "no node is called "+name)
+			unmet = append(unmet, i18n.Textf("no node is called %s", name))
 		}
 	}
 	size := sizeToReach(list, names)
@@ -83,27 +83,27 @@ func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int
 		switch {
 		case len(names) > 0 && !slices.Contains(names, r.Name):
 		case r.Role == "down":
-			unmet = append(unmet, r.Name+" is down")
+			unmet = append(unmet, i18n.Textf("{wait}%s is down", r.Name))
 		case r.AgeMs > unknownAgeThresholdMs:
-			unmet = append(unmet, r.Name+" has not yet confirmed with a leader that it is up to date")
+			unmet = append(unmet, i18n.Textf("%s has not yet confirmed with a leader that it is up to date", r.Name))
 		case r.Size < size:
-			unmet = append(unmet, fmt.Sprintf("%s is %d leaves behind", r.Name, size-r.Size))
+			unmet = append(unmet, i18n.Textf("%s is %d leaves behind", r.Name, size-r.Size))
 		case first != nil && string(first.Root) != string(r.Root):
-			unmet = append(unmet, fmt.Sprintf("%s and %s have different ledger roots at %d leaves", first.Name, r.Name, r.Size))
+			unmet = append(unmet, i18n.Textf("%s and %s have different ledger roots at %d leaves", first.Name, r.Name, r.Size))
 		default:
 			first = r
 		}
 	}
 	if !hasLeader {
-		unmet = append(unmet, "no node is the leader")
+		unmet = append(unmet, i18n.Textf("no node is the leader"))
 	}
-	if warning := severalLeadersWarning(list); warning != "" {
-		unmet = append(unmet, warning)
+	if leaders := claimedLeaders(list); len(leaders) > 1 {
+		unmet = append(unmet, severalLeadersText(leaders))
 	}
 	if voterCount < voters {
-		unmet = append(unmet, fmt.Sprintf("only %d of the required %d voters are present", voterCount, voters))
+		unmet = append(unmet, i18n.Textf("only %d of the required %d voters are present", voterCount, voters))
 	}
-	return strings.Join(unmet, ", ")
+	return unmet
 }
 
 // sizeToReach returns the ledger size that the nodes must reach: the largest size among the leaders

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 func TestWaitIgnoresOtherNodes(t *testing.T) {
@@ -26,4 +28,8 @@ func TestWaitIgnoresOtherNodes(t *testing.T) {
 			t.Errorf("%v: got %q, want %q", test.names, got, test.want)
 		}
 	}
+}
+
+func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int) string {
+	return i18n.Textf("%s", unmetWaitConditions(list, names, voters)).String()
 }

@@ -54,10 +54,19 @@ var catalogue = sync.OnceValue(func() map[Key]string {
 	return translations
 })
 
+// IsTranslated reports whether the catalogue has the text.
+func (k Key) IsTranslated() bool { return catalogue()[k] != "" }
+
 // Chinese returns the translation of a text. It returns the English text if the catalogue has none.
 func (k Key) Chinese() string {
 	if chinese := catalogue()[k]; chinese != "" {
 		return chinese
 	}
+	if OnMissing != nil {
+		OnMissing(k)
+	}
 	return k.English
 }
+
+// OnMissing is set by tests, to learn of each text that is wanted in Chinese, but is not in the catalogue.
+var OnMissing func(Key)

@@ -2,26 +2,37 @@ package i18n
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 )
 
-// formatVerbs finds the arguments of a format. A translation may reorder them by their index.
-var formatVerbs = regexp.MustCompile(`%(?:\[\d+\])?([dsqv])`)
-
-func verbsOf(format string) (verbs []string) {
-	for _, match := range formatVerbs.FindAllStringSubmatch(format, -1) {
-		verbs = append(verbs, match[1])
+// differentArgument describes an argument that a translation lacks or formats in another way. A
+// translation leaves out a word of English grammar, such as "is" or "are", with %.0s. It may use an
+// argument that the English lacks, such as the Chinese name from a code table.
+func differentArgument(entry Entry) string {
+	chinese := verbsByArgument(entry.Chinese)
+	for index, want := range verbsByArgument(entry.English) {
+		got := chinese[index]
+		isTextInBoth := strings.Contains("sqvw", want) && strings.Contains("sq", got)
+		switch {
+		case got == "":
+			return fmt.Sprintf("lacks argument %d", index)
+		case got == "w", got != want && got != "v" && !isTextInBoth:
+			return fmt.Sprintf("formats argument %d with %%%s, but the English with %%%s", index, got, want)
+		}
 	}
-	slices.Sort(verbs)
-	return verbs
+	return ""
 }
 
 // avoidedWords maps a word to the one that docs/glossary.md has for the same thing.
-var avoidedWords = map[string]string{"你": "您", "回溯预警": "回溯提醒", "指令": "命令", "待授权": "待签"}
+var avoidedWords = map[string]string{
+	"你": "您", "回溯预警": "回溯提醒", "指令": "命令", "待授权": "待签",
+	"撤销": "解除 (lift), 撤回 (undo), 吊销 (revoke) or 取消 (cancel)", "撤出": "解除",
+	"答案": "应答", "查询编号": "决策编号", "交易编号": "交易号", "订单编号": "订单号",
+	"到期日": "到期时间", "置信度": "可信度", "处置建议": "建议措施",
+}
 
 func TestEachTextHasOneTranslationWithItsArguments(t *testing.T) {
 	entries, err := Entries()
@@ -37,8 +48,8 @@ func TestEachTextHasOneTranslationWithItsArguments(t *testing.T) {
 		if entry.Chinese == "" || entry.Key.Chinese() != entry.Chinese {
 			t.Errorf("%s: there is no translation", entry.Place)
 		}
-		if got, want := verbsOf(entry.Chinese), verbsOf(entry.English); !slices.Equal(got, want) {
-			t.Errorf("%s: the translation has the arguments %q, but the English has %q", entry.Place, got, want)
+		if fault := differentArgument(entry); fault != "" {
+			t.Errorf("%s: the translation of %q %s", entry.Place, entry.English, fault)
 		}
 		for avoided, preferred := range avoidedWords {
 			if strings.Contains(entry.Chinese, avoided) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // CheckNode returns an error unless peer is the certificate of a node in the same network as local.
@@ -22,8 +22,7 @@ func CheckNode(local, peer *x509.Certificate) error {
 	// A local certificate from the institution's own CA has no network name. In that case, only the
 	// role is checked.
 	if peerIdentity.Role != RoleNode || ownIdentity.Network != "" && peerIdentity.Network != ownIdentity.Network {
-		return bilingual.Errorf("该地址的证书属于网络 %[2]q 的 %[1]q，不是 %[3]q 的节点：请核对地址",
-			"endpoint: the server's certificate has the role %q in network %q, but a node of network %q was expected; correct the address", peerIdentity.Role, peerIdentity.Network, ownIdentity.Network)
+		return problem.Errorf("endpoint: the server's certificate has the role %q in network %q, but a node of network %q was expected; correct the address", peerIdentity.Role, peerIdentity.Network, ownIdentity.Network)
 	}
 	return nil
 }
@@ -32,8 +31,7 @@ func CheckNode(local, peer *x509.Certificate) error {
 func CheckInstitution(peer *x509.Certificate, names []string) error {
 	id, _ := FromCertificate(peer)
 	if id.Institution == "" || !slices.Contains(names, id.Institution) {
-		return bilingual.Errorf("该地址是机构 %q 的节点，而查询只能发送至 %s 的节点：请核对地址",
-			"endpoint: the server's certificate belongs to institution %q, but checks are sent only to nodes of %s; correct the address", id.Institution, strings.Join(names, ", "))
+		return problem.Errorf("endpoint: the server's certificate belongs to institution %q, but checks are sent only to nodes of %s; correct the address", id.Institution, strings.Join(names, ", "))
 	}
 	return nil
 }
@@ -57,12 +55,10 @@ func ExplainHandshake(config *tls.Config, file, address string, err error) error
 		return explainOtherNetwork(config.Certificates[0].Leaf, peerCert, address, err)
 	}
 	if _, isWrongHost := errors.AsType[x509.HostnameError](verifyErr.Err); isWrongHost {
-		return bilingual.Errorf("节点 %s 的证书仅适用于 %s：请使用该地址，或联系该节点的运维人员重新申请证书（--host）",
-			"endpoint: the certificate of %s is valid only for %s; use one of these addresses, or ask the node's operator for a certificate that covers the address you used (--host)", address, strings.Join(certificateHosts(peerCert), ", "))
+		return problem.Errorf("endpoint: the certificate of %s is valid only for %s; use one of these addresses, or ask the node's operator for a certificate that covers the address you used (--host)", address, strings.Join(certificateHosts(peerCert), ", "))
 	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](verifyErr.Err); ok && invalid.Reason == x509.Expired {
-		return bilingual.Errorf("节点 %s 的证书有效期为 %s 至 %s，而本机时间为 %s：请联系该节点的运维人员更换证书，或校准本机时间",
-			"endpoint: the certificate of %s is valid from %s to %s, but this machine's time is %s; ask the node's operator to replace the certificate, or correct this machine's clock",
+		return problem.Errorf("endpoint: the certificate of %s is valid from %s to %s, but this machine's time is %s; ask the node's operator to replace the certificate, or correct this machine's clock",
 			address, formatTime(peerCert.NotBefore), formatTime(peerCert.NotAfter), formatTime(time.Now()))
 	}
 	return err
@@ -107,14 +103,11 @@ func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) 
 	// AlertError.
 	switch opErr.Err.Error() {
 	case alertBadCertificate.Error():
-		return bilingual.Errorf("节点 %s 拒绝了配置文件中的证书（%s）：证书已被吊销，或连接数已达上限（limits.connections_each）；如已吊销，请生成新密钥并申请新证书（risknet ca request）",
-			"profile: certificate: %s refuses %s: the certificate was revoked or has reached the node's connection limit (limits.connections_each); if it was revoked, request a certificate for a new key (risknet ca request)", address, certificateName)
+		return problem.Errorf("profile: certificate: %s refuses %s: the certificate was revoked or has reached the node's connection limit (limits.connections_each); if it was revoked, request a certificate for a new key (risknet ca request)", address, certificateName)
 	case alertExpired.Error():
-		return bilingual.Errorf("节点 %s 认为配置文件中的证书（%s）目前无效，其有效期为 %s 至 %s：请校准本机或节点的时间",
-			"profile: certificate: %s refuses %s as not valid at this time; the certificate is valid from %s to %s; check the clocks of both machines", address, certificateName, formatTime(leaf.NotBefore), formatTime(leaf.NotAfter))
+		return problem.Errorf("profile: certificate: %s refuses %s as not valid at this time; the certificate is valid from %s to %s; check the clocks of both machines", address, certificateName, formatTime(leaf.NotBefore), formatTime(leaf.NotAfter))
 	case alertUnknownCA.Error():
-		return bilingual.Errorf("节点 %s 拒绝了配置文件中的证书（%s）：证书由其他 CA 签发，请向清算机构核实并申请新证书",
-			"profile: certificate: %s refuses %s: the node does not trust the issuing CA; %s", address, certificateName, remedy)
+		return problem.Errorf("profile: certificate: %s refuses %s: the node does not trust the issuing CA; %s", address, certificateName, remedy)
 	}
 	return opErr
 }
@@ -128,12 +121,9 @@ func explainOtherNetwork(ownCert, peerCert *x509.Certificate, address string, er
 	case peerIdentity.Network == "":
 		return err
 	case ownIdentity.Network == "":
-		return bilingual.Errorf("该地址不是本网络的节点（%s，网络 %q）：请更正地址，或向该网络的清算机构获取 CA 证书",
-			"profile: %s is a node of network %q, but its CA is not in the profile's ca file; correct the address, or get that network's CA certificate from its hub", address, peerIdentity.Network)
+		return problem.Errorf("profile: %s is a node of network %q, but its CA is not in the profile's ca file; correct the address, or get that network's CA certificate from its hub", address, peerIdentity.Network)
 	case peerIdentity.Network == ownIdentity.Network:
-		return bilingual.Errorf("该地址不是本网络的节点（%s，另一网络也叫 %q）：请更正地址；如本网络已更换 CA，请向清算机构获取新的 CA 证书",
-			"profile: %s is a node of another network that is also called %q, and its CA is not in the profile's ca file; correct the address or, if your network has replaced its CA, get the new CA certificate from the hub", address, peerIdentity.Network)
+		return problem.Errorf("profile: %s is a node of another network that is also called %q, and its CA is not in the profile's ca file; correct the address or, if your network has replaced its CA, get the new CA certificate from the hub", address, peerIdentity.Network)
 	}
-	return bilingual.Errorf("该地址不是本网络的节点（%s 属于 %q，配置文件属于 %q）：请更正地址，或改用对应网络的配置文件（--profile）",
-		"profile: %s is a node of another network, %q, but this profile is for %q; correct the address, or use that network's profile", address, peerIdentity.Network, ownIdentity.Network)
+	return problem.Errorf("profile: %s is a node of another network, %q, but this profile is for %q; correct the address, or use that network's profile", address, peerIdentity.Network, ownIdentity.Network)
 }

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // CertificateEndedInChinese is the Chinese text of a [CertificateError] for an expired certificate.
@@ -89,8 +89,7 @@ func (f *ClientTLSFiles) Current() *Bundle {
 	}
 	b, err := f.Read()
 	if err == nil && !isSameCaller(&b.Certificate, &f.current.Certificate) {
-		err = bilingual.Errorf("配置文件中的证书 %s 已换为他人的证书，请重新启动程序以使用",
-			"profile: certificate: %s now contains a certificate for a different identity; restart the program to use the new certificate", f.Certificate)
+		err = problem.Errorf("profile: certificate: %s now contains a certificate for a different identity; restart the program to use the new certificate", f.Certificate)
 	}
 	if f.reloadError = err; err == nil {
 		f.current = b

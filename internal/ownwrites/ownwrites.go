@@ -14,14 +14,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// The warning for a write that no second node has confirmed.
-const (
-	Warning = "The change is saved, but no other node of your institution has confirmed a copy yet. " +
-		"Until one has it, your other nodes work without the change, and it is lost if this node's disk fails. " +
-		"Check your nodes with risknet cluster status."
-	WarningInChinese = "更改已保存，但本机构的其他节点尚未确认收到副本。" +
-		"在此之前，该更改在其他节点上不生效；如本节点磁盘损坏，该更改将丢失。请用 risknet cluster status 检查各节点。"
-)
+// Warning is for a write that no second node has confirmed.
+const Warning = "The change is saved, but no other node of your institution has confirmed a copy yet. " +
+	"Until one has it, your other nodes work without the change, and it is lost if this node's disk fails. " +
+	"Check your nodes with risknet cluster status."
 
 // callTimeout is the node's wait of two seconds, and the time to connect.
 const callTimeout = 3 * time.Second

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
@@ -36,7 +38,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 		return nil, err
 	}
 	if err := validateOutcomes(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	for _, o := range req.Outcomes { // earlier releases stored placeholders such as "null" as ids
 		o.TransactionId = serving.UsableTransactionID(o.TransactionId)
@@ -87,7 +89,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 
 func validateOutcomes(req *apiv1.ReportOutcomesRequest) error {
 	if len(req.Outcomes) > maxBatchSize {
-		return fmt.Errorf("outcomes: the request has %d items; the limit is %d", len(req.Outcomes), maxBatchSize)
+		return problem.Errorf("outcomes: the request has %d items; the limit is %d", len(req.Outcomes), maxBatchSize)
 	}
 	err := wire.KnownFieldsOnly(req)
 	for _, o := range req.Outcomes {
@@ -242,10 +244,10 @@ func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsReque
 		return nil, err
 	}
 	if err = wire.KnownFieldsOnly(req); err == nil && len(req.TransactionIds) > maxBatchSize {
-		err = fmt.Errorf("transaction_ids: the request has %d items; the limit is %d", len(req.TransactionIds), maxBatchSize)
+		err = problem.Errorf("transaction_ids: the request has %d items; the limit is %d", len(req.TransactionIds), maxBatchSize)
 	}
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if s.Archive == nil {
 		return nil, ErrDecisionsOff

@@ -17,6 +17,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/wire"
@@ -25,7 +27,7 @@ import (
 
 // ErrDecisionsOff is returned if this node is configured not to store decisions, the records of its
 // answers to checks.
-var ErrDecisionsOff = status.Error(codes.FailedPrecondition, "this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml")
+var ErrDecisionsOff = rpcerror.Errorf(problem.WrongState, "this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml")
 
 // Requester describes the caller of a Service method, and what that caller may see. The method
 // [Service.IdentifyRequester] returns it.
@@ -43,7 +45,7 @@ func (s *Service) IdentifyRequester(ctx context.Context, institution string, onl
 		return Requester{cmp.Or(institution, caller.Institution), true, true}, nil
 	}
 	if institution != "" && institution != caller.Institution {
-		return Requester{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; omit this field", caller.Institution)
+		return Requester{}, rpcerror.Errorf(problem.Forbidden, "institution: you can see only the decisions of %s; omit this field", caller.Institution)
 	}
 	return Requester{caller.Institution, onlyThisNode, false}, nil
 }
@@ -55,7 +57,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 	}
 	id, err := decisions.ParseID(strings.ToLower(req.Id))
 	if err = cmp.Or(wire.KnownFieldsOnly(req), err); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	localErr := ErrDecisionsOff
 	if s.Archive != nil {
@@ -88,7 +90,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 		wire.AddChinese(responses[0].Answer) // older nodes do not send the Chinese texts
 		return responses[0], nil
 	case len(unreachable) > 0:
-		return nil, status.Errorf(codes.Unavailable, "this answer may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
+		return nil, rpcerror.Errorf(problem.NotNow, "this answer may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
 	}
 	if notFoundErr := notFound.Load(); notFoundErr != nil {
 		localErr = *notFoundErr
@@ -99,7 +101,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 // LookupError converts an error of [decisions.Archive] to a gRPC error.
 func LookupError(err error) error {
 	if _, isNotFound := errors.AsType[*decisions.NotFoundError](err); isNotFound {
-		return status.Error(codes.NotFound, err.Error())
+		return rpcerror.From(err, problem.NotFound)
 	}
 	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return status.FromContextError(err).Err()
@@ -118,7 +120,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 	}
 	filter, err := decisions.ParseFilter(req, caller.Institution)
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	var pages []*apiv1.ListDecisionsResponse
 	if s.Archive != nil {
@@ -158,7 +160,7 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 // hashes (tokens). The identifier itself must not leave this node.
 func (s *Service) validateAndTokenize(ctx context.Context, req *apiv1.ListDecisionsRequest) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return wire.Refuse(codes.InvalidArgument, err)
+		return rpcerror.From(err, problem.Invalid)
 	}
 	return s.replaceWithTokens(ctx, req.Subject)
 }
@@ -168,18 +170,18 @@ func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject)
 		return nil
 	}
 	if len(subject.Tokens) > 0 {
-		return status.Error(codes.InvalidArgument, "subject.value: specify either the identifier or its tokens, not both")
+		return rpcerror.Errorf(problem.Invalid, "subject.value: specify either the identifier or its tokens, not both")
 	}
 	if err := s.MayUse(s.Caller(ctx), env.RawIdentifiers); err != nil {
-		return status.Errorf(codes.PermissionDenied, "subject: %v; send tokens instead of raw identifiers", err)
+		return rpcerror.Errorf(problem.Forbidden, "subject: %w; send tokens instead of raw identifiers", err)
 	}
 	kind, err := risk.ParseKind(subject.Kind)
 	if err != nil {
-		return wire.Refuse(codes.InvalidArgument, fmt.Errorf("subject.%w", err))
+		return rpcerror.From(fmt.Errorf("subject.%w", err), problem.Invalid)
 	}
 	tokens, err := s.keys.ExactTokens(kind, subject.Value)
 	if err != nil {
-		return wire.Refuse(codes.InvalidArgument, fmt.Errorf("subject.value: %w", err))
+		return rpcerror.From(fmt.Errorf("subject.value: %w", err), problem.Invalid)
 	}
 	subject.Value = ""
 	for _, t := range tokens {

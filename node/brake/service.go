@@ -7,10 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/shared"
 )
 
@@ -50,11 +49,11 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 	watched := k.watched.Load()
 	switch {
 	case watched.version == 0:
-		return nil, status.Error(codes.FailedPrecondition, "rules_version: no rule set is active")
+		return nil, rpcerror.Errorf(problem.WrongState, "rules_version: no rule set is active")
 	case req.RulesVersion != watched.version:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the active rule set on this node is %d, not %d; check the version and try again", watched.version, req.RulesVersion)
+		return nil, rpcerror.Errorf(problem.WrongState, "rules_version: the active rule set on this node is %d, not %d; check the version and try again", watched.version, req.RulesVersion)
 	case watched.formerVersion == 0:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so there is nothing to turn on or off", watched.version)
+		return nil, rpcerror.Errorf(problem.WrongState, "rules_version: the brake does not watch rule set %d, so there is nothing to turn on or off", watched.version)
 	}
 	record := shared.Record{ID: offPrefix + watched.hash.String(), IsRemoved: !req.Off}
 	if req.Off {

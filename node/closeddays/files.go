@@ -12,10 +12,9 @@ import (
 	"strings"
 	"sync"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -63,7 +62,7 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 		return false, env.InternalError(fmt.Errorf("figures: %w", err))
 	}
 	if files, err := os.ReadDir(dir); err == nil && len(files) >= maxDayFiles {
-		return false, status.Errorf(codes.ResourceExhausted, "days: this institution has reached the storage limit, with %d closed days (counting every version)", len(files))
+		return false, rpcerror.Errorf(problem.TooMuch, "days: this institution has reached the storage limit, with %d closed days (counting every version)", len(files))
 	}
 	data, err := day.MarshalVT()
 	if err == nil {
@@ -84,7 +83,7 @@ func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) erro
 	for _, d := range days {
 		file := dayFile{d.Date, folderName(institution), fmt.Sprintf("%s.%04d", d.Date, d.Version)}
 		if stored := f.read(file); stored != nil && !d.Again && stored.ClosedAtMs != d.ClosedAtMs {
-			return status.Errorf(codes.AlreadyExists, "date: a colleague has just closed %s, so your figures were not stored; close the day again to compare your figures with your colleague's", d.Date)
+			return rpcerror.Errorf(problem.Exists, "date: a colleague has just closed %s, so your figures were not stored; close the day again to compare your figures with your colleague's", d.Date)
 		}
 	}
 	return nil

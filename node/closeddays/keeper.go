@@ -14,11 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"
@@ -68,10 +67,10 @@ const (
 func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*apiv1.KeepDaysResponse, error) {
 	localInstitution, caller := k.Institution(), k.Caller(ctx)
 	if caller.Institution != localInstitution && !k.IsHubNode() {
-		return nil, status.Error(codes.FailedPrecondition, "this node stores only its own institution's closed days")
+		return nil, rpcerror.Errorf(problem.WrongState, "this node stores only its own institution's closed days")
 	}
 	if len(req.Days) > maxDaysPerRequest {
-		return nil, status.Errorf(codes.InvalidArgument, "days: the request contains %d days; at most %d are allowed at a time", len(req.Days), maxDaysPerRequest)
+		return nil, rpcerror.Errorf(problem.Invalid, "days: the request contains %d days; at most %d are allowed at a time", len(req.Days), maxDaysPerRequest)
 	}
 	for i, day := range req.Days {
 		if err := k.validateDay(i, day); err != nil {
@@ -114,15 +113,15 @@ func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {
 	date, err := time.Parse(time.DateOnly, day.Date)
 	switch {
 	case err != nil:
-		return status.Errorf(codes.InvalidArgument, "days[%d].date: %q is not a date such as 2026-12-03", i, day.Date)
+		return rpcerror.Errorf(problem.Invalid, "days[%d].date: %q is not a date such as 2026-12-03", i, day.Date)
 	case day.Version == 0 || day.Version > maxDayVersion:
-		return status.Errorf(codes.InvalidArgument, "days[%d].version: must be from 1 to %d", i, maxDayVersion)
+		return rpcerror.Errorf(problem.Invalid, "days[%d].version: must be from 1 to %d", i, maxDayVersion)
 	case day.ClosedAtMs <= 0 || day.ClosedAtMs > k.Now().UnixMilli()+risk.MaxAheadMillis:
-		return status.Errorf(codes.InvalidArgument, "days[%d].closed_at_ms: the time is missing or in the future; check the clocks on your computer and on this node", i)
+		return rpcerror.Errorf(problem.Invalid, "days[%d].closed_at_ms: the time is missing or in the future; check the clocks on your computer and on this node", i)
 	case date.AddDate(0, 0, 1).Add(-maxUTCOffset).UnixMilli() > day.ClosedAtMs:
-		return status.Errorf(codes.InvalidArgument, "days[%d].date: %s was closed before the day ended; close it after it ends", i, day.Date)
+		return rpcerror.Errorf(problem.Invalid, "days[%d].date: %s was closed before the day ended; close it after it ends", i, day.Date)
 	case len(day.Sealed) > maxDayBytes:
-		return status.Errorf(codes.InvalidArgument, "days[%d].sealed: the encrypted totals take %d bytes; at most %d are allowed", i, len(day.Sealed), maxDayBytes)
+		return rpcerror.Errorf(problem.Invalid, "days[%d].sealed: the encrypted totals take %d bytes; at most %d are allowed", i, len(day.Sealed), maxDayBytes)
 	}
 	return nil
 }
@@ -137,7 +136,7 @@ func (k *Keeper) IsHubNode() bool {
 func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRequest) (*apiv1.ListCommitmentsResponse, error) {
 	from, to := risk.DayNumber(req.From), risk.DayNumber(req.To)
 	if from == 0 || to < from {
-		return nil, status.Errorf(codes.InvalidArgument, "from: invalid range %q to %q; use dates such as 2026-12-03, with the earlier date first", req.From, req.To)
+		return nil, rpcerror.Errorf(problem.Invalid, "from: invalid range %q to %q; use dates such as 2026-12-03, with the earlier date first", req.From, req.To)
 	}
 	resp := &apiv1.ListCommitmentsResponse{}
 	if err := k.state.DayCommitments(func(d *risk.ClosedDay) {
@@ -156,11 +155,11 @@ func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRe
 func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*apiv1.ListDaysResponse, error) {
 	from, err := time.Parse(time.DateOnly, req.From)
 	if err != nil {
-		return nil, status.Errorf(codes.InvalidArgument, "from: %q is not a date such as 2026-12-03", req.From)
+		return nil, rpcerror.Errorf(problem.Invalid, "from: %q is not a date such as 2026-12-03", req.From)
 	}
 	to, err := time.Parse(time.DateOnly, req.To)
 	if err != nil || to.Before(from) || to.Sub(from) > maxDaySpan*24*time.Hour {
-		return nil, status.Errorf(codes.InvalidArgument, "to: invalid end date %q; use a date such as 2026-12-03, from 0 to %d days after the start date", req.To, maxDaySpan)
+		return nil, rpcerror.Errorf(problem.Invalid, "to: invalid end date %q; use a date such as 2026-12-03, from 0 to %d days after the start date", req.To, maxDaySpan)
 	}
 	caller := k.Caller(ctx)
 	institution := caller.Institution
@@ -168,7 +167,7 @@ func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*api
 		institution = ""
 	}
 	if caller.Role == identity.RoleAuditor && !k.IsHubNode() && caller.Institution != k.Institution() {
-		return nil, status.Error(codes.FailedPrecondition, "this node stores only its own institution's closed days; set the profile's endpoint to a hub node")
+		return nil, rpcerror.Errorf(problem.WrongState, "this node stores only its own institution's closed days; set the profile's endpoint to a hub node")
 	}
 	files, err := k.days.latestVersions(req.From, req.To, institution)
 	if err != nil {

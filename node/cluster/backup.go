@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -14,7 +14,7 @@ import (
 // by other nodes during disaster recovery.
 func (s *Service) Backup(_ *apiv1.BackupRequest, stream grpc.ServerStreamingServer[apiv1.BackupPart]) error {
 	if !s.backupMu.TryLock() {
-		return status.Error(codes.ResourceExhausted, "backup: another backup is running; wait for it to finish, because each backup needs as much disk space as the node's state")
+		return rpcerror.Errorf(problem.TooMuch, "backup: another backup is running; wait for it to finish, because each backup needs as much disk space as the node's state")
 	}
 	defer s.backupMu.Unlock()
 	now := s.Now().UnixMilli()

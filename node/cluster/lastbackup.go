@@ -11,10 +11,9 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/store"
@@ -96,7 +95,7 @@ func (tracker *backupTracker) confirm(size uint64, root string) (backupInfo, err
 		}
 		return sent, nil
 	}
-	return backupInfo{}, status.Errorf(codes.FailedPrecondition, "root: this node has no record of a backup with ledger size %d and this root hash; make a new backup with risknet node backup", size)
+	return backupInfo{}, rpcerror.Errorf(problem.WrongState, "root: this node has no record of a backup with ledger size %d and this root hash; make a new backup with risknet node backup", size)
 }
 
 func (tracker *backupTracker) save() error {
@@ -110,7 +109,7 @@ func (tracker *backupTracker) save() error {
 // ConfirmBackup records that the client has saved and verified a backup.
 func (s *Service) ConfirmBackup(_ context.Context, req *apiv1.ConfirmBackupRequest) (*apiv1.ConfirmBackupResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	backup, err := s.backups.confirm(req.Size, hex.EncodeToString(req.Root))
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 
@@ -63,21 +65,21 @@ func (s *Service) openHubRequests(records *shared.Store) (err error) {
 // PassToHub hands a sealed request to a node of the hub.
 func (s *Service) PassToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
 	if len(req.Sealed) == 0 || len(req.Sealed) > 2<<20 {
-		return nil, status.Error(codes.InvalidArgument, "sealed: the request is empty or larger than 2 MiB; create it with risknet complaint open or risknet permit ask")
+		return nil, rpcerror.Errorf(problem.Invalid, "sealed: the request is empty or larger than 2 MiB; create it with risknet complaint open or risknet permit ask")
 	}
 	if len(req.Complaints) != len(req.Listings) || len(req.Complaints) > risk.MaxItems {
-		return nil, status.Errorf(codes.InvalidArgument, "complaints: the request has %d complaints and %d listings; specify one listing per complaint, and at most %d complaints", len(req.Complaints), len(req.Listings), risk.MaxItems)
+		return nil, rpcerror.Errorf(problem.Invalid, "complaints: the request has %d complaints and %d listings; specify one listing per complaint, and at most %d complaints", len(req.Complaints), len(req.Listings), risk.MaxItems)
 	}
 	for i := range req.Complaints {
 		if _, err := risk.ParseID(req.Complaints[i]); err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "complaints: %v", err)
+			return nil, rpcerror.Errorf(problem.Invalid, "complaints: %w", err)
 		}
 		if _, err := risk.ParseItemID(req.Listings[i]); err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "listings: %v", err)
+			return nil, rpcerror.Errorf(problem.Invalid, "listings: %w", err)
 		}
 	}
 	if len(req.Product) > risk.MaxProductIDBytes || len(req.Acquirer) > risk.MaxInstitutionNameBytes || (req.Product == "") != (req.Acquirer == "") {
-		return nil, status.Errorf(codes.InvalidArgument, "product: specify the product (at most %d bytes) together with the acquirer's code (at most %d bytes)", risk.MaxProductIDBytes, risk.MaxInstitutionNameBytes)
+		return nil, rpcerror.Errorf(problem.Invalid, "product: specify the product (at most %d bytes) together with the acquirer's code (at most %d bytes)", risk.MaxProductIDBytes, risk.MaxInstitutionNameBytes)
 	}
 	resp, err := s.sendToHub(ctx, &apiv1.PassToHubRequest{Sealed: req.Sealed, About: req.About})
 	if err == nil && s.Caller(ctx).Institution == s.Institution() { // callers of other institutions have no inbox here
@@ -138,9 +140,9 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if len(unreachable) > 0 {
 		slices.Sort(unreachable)
 		// FailedPrecondition stops the client from retrying at another node, which would not help.
-		return nil, status.Errorf(codes.FailedPrecondition, "no node of the hub could be reached (%q did not answer); try again later%s", unreachable, fileHint(req))
+		return nil, withFileHint(req, problem.Errorf("no node of the hub could be reached (%q did not answer); try again later", unreachable))
 	}
-	return nil, status.Error(codes.FailedPrecondition, "no node of the hub was found; ask the hub to set \"reporter\" in node.yaml on its nodes"+fileHint(req))
+	return nil, withFileHint(req, problem.Errorf("no node of the hub was found; ask the hub to set \"reporter\" in node.yaml on its nodes"))
 }
 
 // sendToNode sends a request to another node. Only hub nodes accept it.
@@ -154,13 +156,15 @@ func (s *Service) sendToNode(ctx context.Context, node *risk.NodeRecord, req *ap
 	return apiv1.NewComplaintsClient(conn).KeepForHub(ctx, req)
 }
 
-// fileHint returns a suffix for error messages. For a complaint, it suggests delivering the request
-// as a file instead.
-func fileHint(req *apiv1.PassToHubRequest) string {
+var deliverAsFile = problem.Remedy("use --request to write a file and deliver it to the hub", "ask your technical staff to deliver the request to the hub as a file")
+
+// withFileHint returns the error for a request that did not reach the hub. For a complaint, it
+// suggests delivering the request as a file instead.
+func withFileHint(req *apiv1.PassToHubRequest, err error) error {
 	if req.About == topicPermit {
-		return ""
+		return rpcerror.From(err, problem.WrongState)
 	}
-	return ", or use --request to write a file and deliver it to the hub"
+	return rpcerror.Errorf(problem.WrongState, "{request to hub}%w, or %s", err, deliverAsFile)
 }
 
 func (s *Service) isHubNode() bool {
@@ -247,7 +251,7 @@ func (s *Service) enforceLimits(request *apiv1.PassedComplaints) error {
 		}
 	}
 	if len(pending) >= maxRequests || size > maxTotalBytes || institutionCount >= maxRequestsPerInstitution {
-		return status.Errorf(codes.ResourceExhausted, "sealed: too many requests are waiting at the hub (%d from your institution, %d in total); wait until the hub has opened some, or use --request to write a file and deliver it to the hub", institutionCount, len(pending))
+		return rpcerror.Errorf(problem.TooMuch, "sealed: too many requests are waiting at the hub (%d from your institution, %d in total); wait until the hub has opened some, or %s", institutionCount, len(pending), deliverAsFile)
 	}
 	return nil
 }

@@ -13,10 +13,9 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
@@ -79,9 +78,9 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	}
 	switch {
 	case err != nil:
-		return nil, status.Errorf(codes.InvalidArgument, "id: %v", err)
+		return nil, rpcerror.Errorf(problem.Invalid, "id: %w", err)
 	case (req.Id == "") == (req.Receipt == ""):
-		return nil, status.Error(codes.InvalidArgument, "id: specify either the complaint's id or its receipt, but not both")
+		return nil, rpcerror.Errorf(problem.Invalid, "id: specify either the complaint's id or its receipt, but not both")
 	}
 	if err := serving.AwaitSize(ctx, s.checker, req.MinSize, s.Config.Limits.SizeWait); err != nil {
 		return nil, err
@@ -91,7 +90,7 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	case err != nil:
 		return nil, env.InternalError(err)
 	case c == nil:
-		return nil, status.Error(codes.NotFound, "id: there is no such complaint; it may have been deleted because it ended more than six months ago")
+		return nil, rpcerror.Errorf(problem.NotFound, "id: there is no such complaint; it may have been deleted because it ended more than six months ago")
 	}
 	live, err := s.findLiveReporters()
 	if err != nil {
@@ -212,11 +211,11 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 	}
 	matches, err := s.newFilter(req, live, forwarded)
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	after, err := env.ParseOptional(req.After, parsePosition)
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	limit := int(min(req.Limit, maxPageSize))
 	if limit == 0 {
@@ -296,7 +295,7 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 	}
 	resp := &apiv1.SealingKeysResponse{}
 	if len(req.Listings) > risk.MaxItems {
-		return nil, status.Errorf(codes.InvalidArgument, "listings: the request contains %d listings; at most %d are allowed", len(req.Listings), risk.MaxItems)
+		return nil, rpcerror.Errorf(problem.Invalid, "listings: the request contains %d listings; at most %d are allowed", len(req.Listings), risk.MaxItems)
 	}
 	ownReporter, _ := env.ParseOptional(s.Config.Reporter, risk.ParseID) // already validated with the configuration
 	pendingListings := map[string]bool{}
@@ -306,7 +305,7 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 	for _, listingID := range req.Listings {
 		id, err := risk.ParseItemID(listingID)
 		if err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "listings: %v", err)
+			return nil, rpcerror.Errorf(problem.Invalid, "listings: %w", err)
 		}
 		reporter, err := s.state.ReporterOf(id)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/settings"
 )
@@ -268,7 +269,7 @@ const envPrefix = "RISKNET_NODE_"
 func Load(path string) (Config, error) {
 	data, err := settings.ReadFile(path, settings.MaxBytes)
 	if err != nil {
-		return Default(), fmt.Errorf("config: %s: %w; specify a readable YAML file", path, err)
+		return Default(), problem.Errorf("config: %s: %w; specify a readable YAML file", path, err)
 	}
 	cfg, err := parse(path, data, os.Environ())
 	if err != nil {
@@ -294,7 +295,7 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 		}
 		key, ok := keyByVariable[name]
 		if !ok {
-			return cfg, fmt.Errorf("environment: %s is not a setting; use %s followed by a configuration key in uppercase, with each dot replaced by _", name, envPrefix)
+			return cfg, problem.Errorf("environment: %s is not a setting; use %s followed by a configuration key in uppercase, with each dot replaced by _", name, envPrefix)
 		}
 		if err := settings.Set(&cfg, key, value); err != nil {
 			return cfg, fmt.Errorf("environment: %s: %w", name, err)

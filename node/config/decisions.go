@@ -1,8 +1,9 @@
 package config
 
 import (
-	"fmt"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Decisions: the answers that the node stores for its own institution and for those listed in the
@@ -57,20 +58,20 @@ const (
 
 func (d *Decisions) validate() error {
 	if d.Keep != 0 && (d.Keep < minDecisionKeep || d.Keep > maxDecisionKeep) {
-		return fmt.Errorf("decisions.keep: %s is out of range; use %s to %s, such as 4320h, or 0 to store no answers", shortDuration(d.Keep), shortDuration(minDecisionKeep), shortDuration(maxDecisionKeep))
+		return problem.Errorf("decisions.keep: %s is out of range; use %s to %s, such as 4320h, or 0 to store no answers", shortDuration(d.Keep), shortDuration(minDecisionKeep), shortDuration(maxDecisionKeep))
 	}
 	if d.KeepAllowed != 0 && d.Keep == 0 {
-		return fmt.Errorf("decisions.keep_allowed: %s has no effect because decisions.keep is 0; remove keep_allowed, or set decisions.keep to at least the same duration", shortDuration(d.KeepAllowed))
+		return problem.Errorf("decisions.keep_allowed: %s has no effect because decisions.keep is 0; remove keep_allowed, or set decisions.keep to at least the same duration", shortDuration(d.KeepAllowed))
 	}
 	if d.KeepAllowed != 0 && (d.KeepAllowed < minDecisionKeep || d.KeepAllowed > d.Keep) {
-		return fmt.Errorf("decisions.keep_allowed: %s is out of range; use %s to %s (the value of decisions.keep), or 0 to keep \"allow\" answers as long as other answers", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))
+		return problem.Errorf("decisions.keep_allowed: %s is out of range; use %s to %s (the value of decisions.keep), or 0 to keep \"allow\" answers as long as other answers", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))
 	}
 	if d.Bytes != 0 && d.Bytes < minDecisionBytes {
-		return fmt.Errorf("decisions.bytes: %d is too small; use %d or more, or 0 to store no answers", d.Bytes, minDecisionBytes)
+		return problem.Errorf("decisions.bytes: %d is too small; use %d or more, or 0 to store no answers", d.Bytes, minDecisionBytes)
 	}
 	// Allowed is the number of "allow" answers stored per second.
 	if d.Allowed < 0 || d.Allowed > maxAllowedPerSecond {
-		return fmt.Errorf("decisions.allowed: %d is out of range; use 0 to %d", d.Allowed, maxAllowedPerSecond)
+		return problem.Errorf("decisions.allowed: %d is out of range; use 0 to %d", d.Allowed, maxAllowedPerSecond)
 	}
 	return nil
 }
@@ -81,11 +82,11 @@ func (r *ResponseCodes) validate() error {
 	for _, setting := range []struct{ advice, code string }{{"allow", r.Allow}, {"observe", r.Observe}, {"step_up", r.StepUp}, {"limit", r.Limit},
 		{"delay_settlement", r.DelaySettlement}, {"hold_funds", r.HoldFunds}, {"deny", r.Deny}} {
 		if !isResponseCode(setting.code) {
-			return fmt.Errorf("response_codes.%s: %q is not an ISO 8583 response code; use two digits or capital letters, in quotes, such as \"05\"", setting.advice, setting.code)
+			return problem.Errorf("response_codes.%s: %q is not an ISO 8583 response code; use two digits or capital letters, in quotes, such as \"05\"", setting.advice, setting.code)
 		}
 	}
 	if r.Deny == r.Allow || r.Deny == r.Observe {
-		return fmt.Errorf("response_codes.deny: %q is also the code for allowed payments, so a denied payment would proceed; use another code, such as \"59\"", r.Deny)
+		return problem.Errorf("response_codes.deny: %q is also the code for allowed payments, so a denied payment would proceed; use another code, such as \"59\"", r.Deny)
 	}
 	return nil
 }

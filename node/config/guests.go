@@ -1,10 +1,9 @@
 package config
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -18,13 +17,13 @@ func (c *Config) Guests() (map[string]risk.ID, error) {
 	for _, entry := range c.Serves {
 		name, id, err := parseGuest(entry)
 		if err != nil {
-			return nil, fmt.Errorf("serves: %q: %w; write NAME=ID, with the guest's reporting id", entry, err)
+			return nil, problem.Errorf("serves: %q: %w; write NAME=ID, with the guest's reporting id", entry, err)
 		}
 		if earlier, isRepeated := guests[name]; isRepeated && earlier != id {
-			return nil, fmt.Errorf("serves: %s has two different entries; keep one", name)
+			return nil, problem.Errorf("serves: %s has two different entries; keep one", name)
 		}
 		if owner, isTaken := owners[id]; isTaken && owner != name {
-			return nil, fmt.Errorf("serves: %s has the reporting id of %s; use its own id", name, owner)
+			return nil, problem.Errorf("serves: %s has the reporting id of %s; use its own id", name, owner)
 		}
 		guests[name] = id
 		if !id.IsZero() {
@@ -41,7 +40,7 @@ func parseGuest(entry string) (name string, id risk.ID, err error) {
 		return name, id, nil
 	}
 	if name = strings.TrimSpace(name); name == "" {
-		return "", id, errors.New("the name is missing")
+		return "", id, problem.Errorf("the name is missing")
 	}
 	id, err = risk.ParseID(strings.TrimSpace(idText))
 	return name, id, err

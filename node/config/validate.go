@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"log/slog"
 	"math"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -45,26 +45,26 @@ func (c *Config) validate() error {
 
 func (c *Config) validateIdentity() error {
 	if c.Name == "" {
-		return errors.New("name: a node name is required, such as n1")
+		return problem.Errorf("name: a node name is required, such as n1")
 	}
 	if _, err := risk.ParseID(c.ID); err != nil {
 		return fmt.Errorf("id: %w", err)
 	}
 	if c.Reporter != "" {
 		if _, err := risk.ParseID(c.Reporter); err != nil {
-			return fmt.Errorf("reporter: %w; use the reporting id that the hub registered, or omit this setting", err)
+			return problem.Errorf("reporter: %w; use the reporting id that the hub registered, or omit this setting", err)
 		}
 	}
 	if _, err := c.Guests(); err != nil {
 		return err
 	}
 	if _, err := risk.ParseHash(c.Network); err != nil {
-		return fmt.Errorf("network: %w; use the network's id, which is the hash of the command that created the network", err)
+		return problem.Errorf("network: %w; use the network's id, which is the hash of the command that created the network", err)
 	}
 	for _, file := range []struct{ key, path string }{{"token_keys", c.TokenKeys}, {"log_key", c.LogKey},
 		{"tls.ca", c.TLS.CA}, {"tls.certificate", c.TLS.Certificate}, {"tls.key", c.TLS.Key}} {
 		if file.path == "" {
-			return fmt.Errorf("%s: a file path is required", file.key)
+			return problem.Errorf("%s: a file path is required", file.key)
 		}
 	}
 	return nil
@@ -73,20 +73,20 @@ func (c *Config) validateIdentity() error {
 func (c *Config) validateListen() error {
 	for _, listener := range []struct{ key, address string }{{"raft", c.Listen.Raft}, {"api", c.Listen.API}, {"http", c.Listen.HTTP}} {
 		if _, _, err := net.SplitHostPort(listener.address); err != nil {
-			return fmt.Errorf("listen.%s: %q is not host:port", listener.key, listener.address)
+			return problem.Errorf("listen.%s: %q is not host:port", listener.key, listener.address)
 		}
 	}
 	for _, listener := range []struct{ key, address string }{{"redis", c.Listen.Redis}, {"probe", c.Listen.Probe}} {
 		if _, _, err := net.SplitHostPort(listener.address); err != nil && listener.address != "" {
-			return fmt.Errorf("listen.%s: %q is not host:port; omit this setting to disable the listener", listener.key, listener.address)
+			return problem.Errorf("listen.%s: %q is not host:port; omit this setting to disable the listener", listener.key, listener.address)
 		}
 	}
 	// A listener without TLS must be reachable only from this machine.
 	if host, ok := isLoopback(c.Listen.Redis); c.Redis.Plain && !ok {
-		return fmt.Errorf("redis.plain: %s is not a loopback address; set listen.redis to an address such as 127.0.0.1:6379, or remove redis.plain to use TLS", host)
+		return problem.Errorf("redis.plain: %s is not a loopback address; set listen.redis to an address such as 127.0.0.1:6379, or remove redis.plain to use TLS", host)
 	}
 	if host, ok := isLoopback(c.Listen.Probe); !ok {
-		return fmt.Errorf("listen.probe: %q is not a loopback address, which is required because probes are unauthenticated; use an address such as 127.0.0.1, or query listen.http with a certificate", host)
+		return problem.Errorf("listen.probe: %q is not a loopback address, which is required because probes are unauthenticated; use an address such as 127.0.0.1, or query listen.http with a certificate", host)
 	}
 	return nil
 }
@@ -132,13 +132,13 @@ func (c *Config) validateDurations() error {
 	for _, d := range c.durationRanges() {
 		switch {
 		case d.value < d.min:
-			return fmt.Errorf("%s: %s is too short; use %s or more", d.key, shortDuration(d.value), shortDuration(d.min))
+			return problem.Errorf("%s: %s is too short; use %s or more", d.key, shortDuration(d.value), shortDuration(d.min))
 		case d.value > d.max:
-			return fmt.Errorf("%s: %s is too long; use %s or less", d.key, shortDuration(d.value), shortDuration(d.max))
+			return problem.Errorf("%s: %s is too long; use %s or less", d.key, shortDuration(d.value), shortDuration(d.max))
 		}
 	}
 	if keep := c.Journal.Keep; keep != 0 && (keep < minJournalKeep || keep > maxJournalKeep) {
-		return fmt.Errorf("journal.keep: %s is out of range; use %s to %s, such as 720h, or 0 to disable the journal", shortDuration(keep), shortDuration(minJournalKeep), shortDuration(maxJournalKeep))
+		return problem.Errorf("journal.keep: %s is out of range; use %s to %s, such as 720h, or 0 to disable the journal", shortDuration(keep), shortDuration(minJournalKeep), shortDuration(maxJournalKeep))
 	}
 	return nil
 }
@@ -157,10 +157,10 @@ func shortDuration(d time.Duration) string {
 
 func (c *Config) validateStale() error {
 	if advice, err := risk.ParseAdvice(c.Stale.Advice); err != nil || advice == risk.Allow {
-		return fmt.Errorf("stale.advice: %q is invalid; use observe, step_up, limit, delay_settlement, hold_funds or deny", c.Stale.Advice)
+		return problem.Errorf("stale.advice: %q is invalid; use observe, step_up, limit, delay_settlement, hold_funds or deny", c.Stale.Advice)
 	}
 	if lowerBound := 4 * c.Stale.AskEvery; c.Stale.MaxAge < lowerBound {
-		return fmt.Errorf("stale.max_age: %s is too short; use %s or more (four times stale.ask_every)", shortDuration(c.Stale.MaxAge), shortDuration(lowerBound))
+		return problem.Errorf("stale.max_age: %s is too short; use %s or more (four times stale.ask_every)", shortDuration(c.Stale.MaxAge), shortDuration(lowerBound))
 	}
 	return nil
 }
@@ -181,11 +181,11 @@ func (r *Raft) setDefaults() {
 func (r *Raft) validate() error {
 	switch {
 	case r.Lease > r.Heartbeat:
-		return fmt.Errorf("raft.lease: %s is longer than raft.heartbeat (%s); remove raft.lease, so that it follows raft.heartbeat", r.Lease, r.Heartbeat)
+		return problem.Errorf("raft.lease: %s is longer than raft.heartbeat (%s); remove raft.lease, so that it follows raft.heartbeat", r.Lease, r.Heartbeat)
 	case r.Election < r.Heartbeat:
-		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat (%s); make raft.election at least as long", r.Election, r.Heartbeat)
+		return problem.Errorf("raft.election: %s is shorter than raft.heartbeat (%s); make raft.election at least as long", r.Election, r.Heartbeat)
 	case r.TrailingBytes > maxTrailingBytes:
-		return fmt.Errorf("raft.trailing_bytes: %d is too large; use %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
+		return problem.Errorf("raft.trailing_bytes: %d is too large; use %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
 	}
 	return nil
 }
@@ -202,32 +202,32 @@ const (
 
 func (c *Config) validateOtherSettings() error {
 	if err := new(slog.Level).UnmarshalText([]byte(c.Log.Level)); err != nil {
-		return fmt.Errorf("log.level: %q is invalid; use debug, info, warn or error", c.Log.Level)
+		return problem.Errorf("log.level: %q is invalid; use debug, info, warn or error", c.Log.Level)
 	}
 	if c.Log.Format != "text" && c.Log.Format != "json" {
-		return fmt.Errorf("log.format: %q is invalid; use text or json", c.Log.Format)
+		return problem.Errorf("log.format: %q is invalid; use text or json", c.Log.Format)
 	}
 	if c.Dynamics.Subjects < 0 || c.Dynamics.Subjects > maxSubjects {
-		return fmt.Errorf("dynamics.subjects: %d is out of range; use 0 to %d", c.Dynamics.Subjects, maxSubjects)
+		return problem.Errorf("dynamics.subjects: %d is out of range; use 0 to %d", c.Dynamics.Subjects, maxSubjects)
 	}
 	if c.Dynamics.Payments < 0 || c.Dynamics.Payments > maxPayments {
-		return fmt.Errorf("dynamics.payments: %d is out of range; use 0 to %d", c.Dynamics.Payments, maxPayments)
+		return problem.Errorf("dynamics.payments: %d is out of range; use 0 to %d", c.Dynamics.Payments, maxPayments)
 	}
 	if c.Dynamics.Habits < 0 || c.Dynamics.Habits > maxHabits {
-		return fmt.Errorf("dynamics.habits: %d is out of range; use 0 to %d", c.Dynamics.Habits, maxHabits)
+		return problem.Errorf("dynamics.habits: %d is out of range; use 0 to %d", c.Dynamics.Habits, maxHabits)
 	}
 	if c.Disk.Reserve < 0 {
-		return fmt.Errorf("disk.reserve: %d is negative; specify the number of bytes to keep free", c.Disk.Reserve)
+		return problem.Errorf("disk.reserve: %d is negative; specify the number of bytes to keep free", c.Disk.Reserve)
 	}
 	if c.Journal.Bytes != 0 && c.Journal.Bytes < minJournalBytes {
-		return fmt.Errorf("journal.bytes: %d is too small; use %d or more, or 0 to disable the journal", c.Journal.Bytes, minJournalBytes)
+		return problem.Errorf("journal.bytes: %d is too small; use %d or more, or 0 to disable the journal", c.Journal.Bytes, minJournalBytes)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Backup.Dir); err == nil && c.Backup.Dir != "" && filepath.IsLocal(relative) {
-		return fmt.Errorf("backup.dir: %s is inside the data directory, and would be lost with it; "+
+		return problem.Errorf("backup.dir: %s is inside the data directory, and would be lost with it; "+
 			"choose a separate folder, best on another disk", c.Backup.Dir)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Anchor); err == nil && filepath.IsLocal(relative) {
-		return fmt.Errorf("anchor: %s is inside the data directory; choose a separate directory, so that the node can detect when its data is replaced by an old copy", c.Anchor)
+		return problem.Errorf("anchor: %s is inside the data directory; choose a separate directory, so that the node can detect when its data is replaced by an old copy", c.Anchor)
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ func (c *Config) validateOtherSettings() error {
 func (c *Config) makeDirectories() error {
 	for _, dir := range []struct{ key, path string }{{"data", c.Data}, {"anchor", c.Anchor}} {
 		if err := os.MkdirAll(dir.path, 0o700); err != nil {
-			return fmt.Errorf("config: %s: %w; choose a directory that this user can write to", dir.key, err)
+			return problem.Errorf("config: %s: %w; choose a directory that this user can write to", dir.key, err)
 		}
 	}
 	return nil
@@ -257,14 +257,14 @@ const minMessageBytes = risk.MaxEntryBytes + 1<<10
 func (l *Limits) validate() error {
 	for _, limit := range l.countRanges() {
 		if limit.value < limit.min || limit.value > limit.max {
-			return fmt.Errorf("limits.%s: %d is not a number from %d to %d; omit this setting to use the default", limit.key, limit.value, limit.min, limit.max)
+			return problem.Errorf("limits.%s: %d is not a number from %d to %d; omit this setting to use the default", limit.key, limit.value, limit.min, limit.max)
 		}
 	}
 	if l.Message < minMessageBytes {
-		return fmt.Errorf("limits.message: %d bytes is too small for the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
+		return problem.Errorf("limits.message: %d bytes is too small for the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
 	}
 	if l.Message > math.MaxInt32 {
-		return fmt.Errorf("limits.message: %d bytes exceeds the gRPC limit; use %d or less", l.Message, math.MaxInt32)
+		return problem.Errorf("limits.message: %d bytes exceeds the gRPC limit; use %d or less", l.Message, math.MaxInt32)
 	}
 	return nil
 }

@@ -1,10 +1,10 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -35,7 +35,7 @@ func (w *Words) validate() error {
 	} {
 		for _, word := range setting.words {
 			if !setting.isValid(word) {
-				return fmt.Errorf("words.%s: %q is not %s; write each value as it appears in your payments", setting.key, word, setting.description)
+				return problem.Errorf("words.%s: %q is not %s; write each value as it appears in your payments", setting.key, word, setting.description)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -51,12 +51,12 @@ func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, 
 	if f.belowID != "" {
 		id, err := ParseID(f.belowID)
 		if err != nil || id.String() != f.belowID {
-			return nil, bilingual.Errorf("翻页位置无法识别，请完整复制上一页给出的内容", "after: the value is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
+			return nil, problem.Errorf("after: the value is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
 		}
 		f.to = min(f.to, id.Time()+1)
 	}
 	if f.from >= f.to && f.belowID == "" {
-		return nil, bilingual.Errorf("结束时间应晚于开始时间，请更正", "to_ms: must be later than from_ms")
+		return nil, problem.Errorf("to_ms: must be later than from_ms")
 	}
 	for _, text := range []string{institution, f.transactionID, req.Rule, req.Listing} {
 		if text != "" {
@@ -82,7 +82,7 @@ func (f *Filter) parseCriteria() (err error) {
 	}
 	if outcome := f.req.Outcome; outcome != "" && outcome != noOutcome {
 		if err := validateResult("outcome", outcome); err != nil {
-			return fmt.Errorf("%w, or none", err)
+			return problem.Errorf("%w, or none", err)
 		}
 	}
 	if f.req.Subject == nil {
@@ -102,11 +102,11 @@ func validateSubject(subject *apiv1.Subject) error {
 		}
 	}
 	if len(subject.Tokens) == 0 {
-		return bilingual.Errorf("请填写主体标识", "subject.value: an identifier or its tokens are required")
+		return problem.Errorf("subject.value: an identifier or its tokens are required")
 	}
 	for i, t := range subject.Tokens {
 		if len(t.Token) != len(risk.Token{}) {
-			return fmt.Errorf("subject.tokens[%d].token: the token has %d bytes, but must have %d", i, len(t.Token), len(risk.Token{}))
+			return problem.Errorf("subject.tokens[%d].token: the token has %d bytes, but must have %d", i, len(t.Token), len(risk.Token{}))
 		}
 	}
 	return nil

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -33,10 +33,10 @@ func (id ID) Node() NodeIDPrefix { return NodeIDPrefix(id[6:10]) }
 // ParseID parses 32 hex digits.
 func ParseID(text string) (id ID, err error) {
 	if len(text) != 2*len(id) {
-		return id, bilingual.Errorf("%q 不是查询编号：应为 32 位十六进制数，请从查询结果中复制", "decision id: %q has %d characters; use the 32 hex digits from the decision_id field of an answer", text, len(text))
+		return id, problem.Errorf("decision id: %q has %d characters; use the 32 hex digits from the decision_id field of an answer", text, len(text))
 	}
 	if _, err := hex.Decode(id[:], []byte(text)); err != nil {
-		return id, bilingual.Errorf("%q 不是查询编号：应为 32 位十六进制数，请从查询结果中复制", "decision id: %q is not hexadecimal; use the 32 hex digits from the decision_id field of an answer", text)
+		return id, problem.Errorf("decision id: %q is not hexadecimal; use the 32 hex digits from the decision_id field of an answer", text)
 	}
 	return id, nil
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
@@ -45,9 +46,25 @@ func NewArchive(logs *Logs, node string, now func() int64, containsPersonalData 
 }
 
 // NotFoundError reports that a decision was not found. Its text includes the likely reason.
-type NotFoundError struct{ text string }
+type NotFoundError struct{ text, chinese string }
 
 func (e *NotFoundError) Error() string { return e.text }
+
+// newNotFoundError returns a [NotFoundError] whose text consists of the clauses.
+func newNotFoundError(clauses ...i18n.Text) error {
+	return &NotFoundError{joinClauses(clauses, i18n.Text.String, "; "), joinClauses(clauses, i18n.Text.Chinese, "；")}
+}
+
+// Chinese is like Error, but in Chinese.
+func (e *NotFoundError) Chinese() string { return e.chinese }
+
+func joinClauses(clauses []i18n.Text, render func(i18n.Text) string, separator string) string {
+	texts := make([]string, len(clauses))
+	for i, clause := range clauses {
+		texts[i] = render(clause)
+	}
+	return strings.Join(texts, separator)
+}
 
 const (
 	// maxWork is the work budget of one List call. It corresponds to tens of milliseconds. Skipping
@@ -67,7 +84,7 @@ const (
 func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
 	d, err := a.findByID(ctx, id, institution)
 	if err == nil && d == nil {
-		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), "id: no stored answer has this id")
+		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), i18n.Textf("id: no stored answer has this id"))
 	}
 	if err != nil {
 		return nil, err
@@ -93,8 +110,7 @@ func (a *Archive) findByID(ctx context.Context, id ID, institution string) (foun
 
 // notFoundError returns the error for a missing answer from time answeredAt. It appends the likely
 // reason to message.
-func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt int64, message string) error {
-	reason := ""
+func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt int64, message i18n.Text) error {
 	lost, err := gaps.countMissing(ctx, a.logs.Advised, answeredAt, answeredAt+1)
 	if err != nil {
 		return err
@@ -103,16 +119,17 @@ func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt 
 	case err != nil:
 		return err
 	case lost > 0:
-		reason = "; the answer may have been lost because this node's disk was full or too slow at the time"
+		return newNotFoundError(message, i18n.Textf("the answer may have been lost because this node's disk was full or too slow at the time"))
 	case skipped > 0:
-		reason = "; this node was too busy at the time to store every \"allow\" answer, so it may have skipped this one"
+		return newNotFoundError(message, i18n.Textf("this node was too busy at the time to store every \"allow\" answer, so it may have skipped this one"))
 	default:
 		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: retainedSince(a.logs.Allowed), AdvisedFromMs: retainedSince(a.logs.Advised)}
 		if answeredAt < a.CompleteSince() {
-			reason = "; the answer may be too old: " + retention.KeptSince(apiv1.FormatMillis)
+			keptSince := retention.KeptSince(apiv1.FormatMillis)
+			return newNotFoundError(message, i18n.Textf("the answer may be too old: %[1]s", keptSince, apiv1.FormatMillis(a.CompleteSince())))
 		}
 	}
-	return &NotFoundError{message + reason}
+	return newNotFoundError(message)
 }
 
 // decodeDecision decodes a decision and restores the fields that are not stored. It returns nil for

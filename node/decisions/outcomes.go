@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/recordlog"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -28,7 +28,7 @@ var validResults = []string{"approved", "declined", "charged_back", "confirmed_f
 
 func validateResult(field, result string) error {
 	if !slices.Contains(validResults, result) {
-		return bilingual.Errorf("%[2]q 无法识别，请使用：%[3]s", "%s: %q is not known; use %s", field, result, strings.Join(validResults, ", "))
+		return problem.Errorf("%s: %q is not known; use %s", field, result, strings.Join(validResults, ", "))
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 			return count, err
 		}
 		if !a.recordOutcome(d, o) {
-			return count, errors.New("result: this node cannot store the result right now; check that its disk has free space, and report the result again")
+			return count, problem.Errorf("result: this node cannot store the result right now; check that its disk has free space, and report the result again")
 		}
 		count++
 	}
@@ -183,15 +183,15 @@ func (a *Archive) validateOutcome(o *apiv1.PaymentOutcome) error {
 	}
 	switch {
 	case (o.DecisionId == "") == (o.TransactionId == ""):
-		return errors.New("decision_id: specify either the decision id or the transaction id, but not both")
+		return problem.Errorf("decision_id: specify either the decision id or the transaction id, but not both")
 	case o.AtMs != 0 && (o.AtMs < minTimeMillis || o.AtMs > a.now()+dayMillis):
-		return fmt.Errorf("at_ms: %d is not a time in the past (in milliseconds since 1970); correct it, or omit it to use the current time", o.AtMs)
+		return problem.Errorf("at_ms: %d is not a time in the past (in milliseconds since 1970); correct it, or omit it to use the current time", o.AtMs)
 	case len(o.Note) > risk.MaxNameBytes:
-		return fmt.Errorf("note: the text has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
+		return problem.Errorf("note: the text has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
 	case a.containsPersonalData(o.Note):
-		return errors.New("note: the text contains personal data, such as a card or phone number; remove that data")
+		return problem.Errorf("note: the text contains personal data, such as a card or phone number; remove that data")
 	case o.PaidToMs != 0 && o.PaidToMs <= o.PaidFromMs:
-		return errors.New("paid_to_ms: must be later than paid_from_ms")
+		return problem.Errorf("paid_to_ms: must be later than paid_from_ms")
 	}
 	for _, subject := range o.Subjects {
 		if err := validateSubject(subject); err != nil {
@@ -221,7 +221,7 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 	}
 	d, err := a.findByID(ctx, id, institution)
 	if d == nil && err == nil {
-		err = a.notFoundError(ctx, gaps, id.Time(), "decision_id: no stored answer has this id")
+		err = a.notFoundError(ctx, gaps, id.Time(), i18n.Textf("decision_id: no stored answer has this id"))
 	}
 	return []*apiv1.Decision{d}, nil, err
 }
@@ -229,7 +229,7 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 // findByTransaction returns the answers with a transaction id from the last maxPaymentAgeMillis.
 func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string) ([]*apiv1.Decision, error) {
 	if token.IsMissingNumber(transactionID) {
-		return nil, fmt.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id of the answer instead", transactionID)
+		return nil, problem.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id of the answer instead", transactionID)
 	}
 	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: a.now() - maxPaymentAgeMillis}, institution)
 	if err != nil {
@@ -238,22 +238,23 @@ func (a *Archive) findByTransaction(ctx context.Context, transactionID, institut
 	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
 	isComplete, err := s.findByKey(ctx, TransactionKey(f.transactionID), f.from, f.to)
 	if err == nil && !isComplete {
-		err = fmt.Errorf("transaction_id: at least %d answers have the transaction id %q, so it does not identify a payment; specify the decision_id of the answer instead", maxRecordsPerKey, transactionID)
+		err = problem.Errorf("transaction_id: at least %d answers have the transaction id %q, so it does not identify a payment; specify the decision_id of the answer instead", maxRecordsPerKey, transactionID)
 	}
 	return s.found, err
 }
 
 // noPaymentError returns the error for a transaction id without answers, with possible reasons.
 func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
-	since, reason := a.now()-maxPaymentAgeMillis, ""
+	since := a.now() - maxPaymentAgeMillis
+	clauses := []i18n.Text{i18n.Textf("transaction_id: no answer about %q is kept", transactionID)}
 	if from := max(since, a.CompleteSince()); from > 0 {
-		reason = "; stored answers go back to " + apiv1.FormatMillis(from)
+		clauses = append(clauses, i18n.Textf("stored answers go back to %s", apiv1.FormatMillis(from)))
 	}
 	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if skipped > 0 {
-		reason += fmt.Sprintf("; %d \"allow\" answers were not stored, because this node was too busy", skipped)
+		clauses = append(clauses, i18n.Textf("%d \"allow\" answers were not stored, because this node was too busy", skipped))
 	}
-	return cmp.Or(err, error(&NotFoundError{fmt.Sprintf("transaction_id: no answer about %q is kept%s", transactionID, reason)}))
+	return cmp.Or(err, newNotFoundError(clauses...))
 }
 
 // recordOutcome adds an outcome to a decision, unless the decision has this outcome already. It

@@ -2,11 +2,10 @@ package decisions
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // A node stores its answer to each payment check as an apiv1.Decision. Later, the institution
@@ -34,7 +33,7 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 	candidates := filterAnswers(answers, func(d *apiv1.Decision) bool { return !isContradicted(d) })
 	switch {
 	case len(candidates) == 0:
-		return nil, fmt.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)
+		return nil, problem.Errorf("subjects: the payment %q has a different payer or payee; correct the subjects or the transaction id", o.TransactionId)
 	case len(candidates) == len(answers) && apiv1.AreOnePayment(answers):
 		return answers, nil
 	}
@@ -44,11 +43,11 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 			selected = candidates
 		}
 		if selected = filterAnswers(selected, newTimeFilter(o)); len(selected) == 0 {
-			return nil, fmt.Errorf("paid_from_ms: no answer for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
+			return nil, problem.Errorf("paid_from_ms: no answer for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
 		}
 	}
 	if len(selected) == 0 || !apiv1.AreOnePayment(selected) {
-		return nil, fmt.Errorf("transaction_id: several payments have the number %q, but their payers or payees differ; also specify the payer or payee (such as payee.merchant) or the payment time", o.TransactionId)
+		return nil, problem.Errorf("transaction_id: several payments have the number %q, but their payers or payees differ; also specify the payer or payee (such as payee.merchant) or the payment time", o.TransactionId)
 	}
 	return selected, nil
 }
@@ -82,7 +81,7 @@ func (a *Archive) FindPayments(ctx context.Context, transactionIDs []string, ins
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case err == nil && answerCount > maxFoundAnswers:
-			err = errors.New("transaction_id: too many answers match these transaction ids; report fewer outcomes at once")
+			err = problem.Errorf("transaction_id: too many answers match these transaction ids; report fewer outcomes at once")
 		}
 		if err != nil {
 			results[i].Error = err.Error()

@@ -15,10 +15,9 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/hubcall"
 	"github.com/risknet/risknet/node/shared"
@@ -101,10 +100,10 @@ func (k *Keeper) KeepDrafts(ctx context.Context, req *apiv1.KeepDraftsRequest) (
 func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Record, error) {
 	now := k.Now().UnixMilli()
 	if _, err := risk.ParseHash(draft.Id); err != nil {
-		return shared.Record{}, status.Errorf(codes.InvalidArgument, "put.id: %v", err)
+		return shared.Record{}, rpcerror.Errorf(problem.Invalid, "put.id: %w", err)
 	}
 	if draft.EndsAtMs <= now || draft.EndsAtMs > now+risk.MaxCommandValidityMillis+risk.MaxAheadMillis {
-		return shared.Record{}, status.Error(codes.InvalidArgument, "put.ends_at_ms: the draft must expire within the next day")
+		return shared.Record{}, rpcerror.Errorf(problem.Invalid, "put.ends_at_ms: the draft must expire within the next day")
 	}
 	count, size := 1, len(draft.Text)
 	for r := range k.records.All() {
@@ -113,7 +112,7 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 		}
 	}
 	if count > maxDrafts || size > maxTotalBytes {
-		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: adding this draft would bring the total to %d drafts and %d bytes; the limit is %d drafts and %d bytes. Remove other drafts with risknet draft remove, or share this draft as a file", count, size, maxDrafts, maxTotalBytes)
+		return shared.Record{}, rpcerror.Errorf(problem.TooMuch, "put: adding this draft would bring the total to %d drafts and %d bytes; the limit is %d drafts and %d bytes. Remove other drafts with risknet draft remove, or share this draft as a file", count, size, maxDrafts, maxTotalBytes)
 	}
 	data, err := draft.MarshalVT()
 	if err != nil {

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -27,7 +27,7 @@ func FindHubNodes[Out any](e *Env, probe func(grpc.ClientConnInterface) (Out, er
 			continue
 		}
 		if len(hubNodes) > 0 && hubNodes[0].Institution != node.Institution {
-			return nil, status.Errorf(codes.FailedPrecondition, "both %s and %s have nodes that claim to belong to the hub; ask the hub which nodes are genuine", hubNodes[0].Institution, node.Institution)
+			return nil, rpcerror.Errorf(problem.WrongState, "both %s and %s have nodes that claim to belong to the hub; ask the hub which nodes are genuine", hubNodes[0].Institution, node.Institution)
 		}
 		hubNodes = append(hubNodes, node)
 	}

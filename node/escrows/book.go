@@ -7,14 +7,13 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/shared"
-	"github.com/risknet/risknet/node/wire"
 )
 
 // escrowBook is the in-memory state of escrows and their purchase orders. It is computed from the stored
@@ -235,7 +234,7 @@ func (b *escrowBook) findEscrow(id string) (*storedEscrow, error) {
 	if stored := b.escrows[id]; stored != nil && stored.state != nil {
 		return stored, nil
 	}
-	return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %.40q 的资金监管；全部记录见 risknet escrow list", "id: escrow %.40q was not found on this node; see risknet escrow list", id))
+	return nil, rpcerror.Errorf(problem.NotFound, "id: escrow %.40q was not found on this node; see risknet escrow list", id)
 }
 
 // order returns an order, or nil if it is in no escrow.
@@ -247,7 +246,7 @@ func (b *escrowBook) order(number string) *escrow.Order {
 }
 
 func unknownOrderError(number string) error {
-	return wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow on this node; see risknet escrow orders", number))
+	return rpcerror.Errorf(problem.NotFound, "orders: %s is not in any escrow on this node; see risknet escrow orders", number)
 }
 
 // list returns the escrows, the newest first.

@@ -14,7 +14,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
@@ -92,7 +93,7 @@ func (s *Service) findAcquirer(input string) (string, error) {
 	if name := findName(names, input); name != "" {
 		return name, nil
 	}
-	return "", wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%.40q 在网络中没有节点；可选择的机构有：%s", "partner: %.40q has no node in this network; these institutions have one: %s", input, joinNamesTruncated(names)))
+	return "", rpcerror.Errorf(problem.Invalid, "partner: %.40q has no node in this network; these institutions have one: %s", input, joinNamesTruncated(names))
 }
 
 // ConfirmDeliveries records that customers of the institution received their orders, and informs the acquirer.
@@ -244,7 +245,7 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 	if err != nil {
 		return out, err
 	}
-	lastErr := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: the nodes of %s are not responding; try again later", acquirer)
+	lastErr := problem.Errorf("partner: the nodes of %s are not responding; try again later", acquirer)
 	for _, record := range slices.DeleteFunc(nodes, func(r *risk.NodeRecord) bool { return r.Institution != acquirer }) {
 		conn, err := s.Dial(record)
 		if err != nil {
@@ -257,10 +258,10 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 			return out, nil
 		}
 		if status.Code(err) == codes.Unimplemented {
-			lastErr = bilingual.Errorf("%[2]s 的节点 %[1]s 不支持资金监管，请联系该机构升级", "partner: node %s of %s does not support escrows; ask that institution to upgrade the node", record.Name, acquirer)
+			lastErr = problem.Errorf("partner: node %s of %s does not support escrows; ask that institution to upgrade the node", record.Name, acquirer)
 		}
 	}
-	return out, wire.Refuse(codes.FailedPrecondition, lastErr)
+	return out, rpcerror.From(lastErr, problem.WrongState)
 }
 
 // ListCustomerOrders asks an acquirer for the open orders of this institution's customers. It stores nothing.

@@ -10,13 +10,13 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 )
 
@@ -32,7 +32,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 	}
 	clause := mask.Text(strings.TrimSpace(req.Clause))
 	if clause == "" {
-		return nil, withStatus(bilingual.Errorf("请填写收单协议中允许资金监管的条款", "clause: a contract clause is required; specify which clause of your merchant agreement permits an escrow"))
+		return nil, withStatus(problem.Errorf("clause: a contract clause is required; specify which clause of your merchant agreement permits an escrow"))
 	}
 	event, err := s.newMerchantEvent(ctx, req.Merchant, req.ScopesVersion)
 	if err != nil {
@@ -53,8 +53,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 			return nil, withStatus(err)
 		}
 		if len(s.book.escrows) >= maxEscrows {
-			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
-				"merchant: the limit of %d stored escrows has been reached; ended escrows are deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
+			return nil, rpcerror.Errorf(problem.TooMuch, "merchant: the limit of %d stored escrows has been reached; ended escrows are deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24))
 		}
 		// Code is the risk type of the most severe listing that justifies the escrow.
 		event.What, event.Words, event.Code, event.LedgerSize = escrow.Start, clause, listings.WorstRiskCode(), size
@@ -102,7 +101,7 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 	state := stored.state
 	if !state.IsAbout(event.Tokens) {
 		if slices.ContainsFunc(event.Tokens, func(t *apiv1.AskedToken) bool { return state.HasEpoch(t.Epoch) }) {
-			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: this escrow belongs to a different merchant; check the merchant number")
+			return nil, problem.Errorf("merchant: this escrow belongs to a different merchant; check the merchant number")
 		}
 		// The new tokens and the escrow's tokens use different keys, so they cannot be compared.
 		// A mistyped merchant number would look unlisted and end the escrow. So accept the number
@@ -112,8 +111,7 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 			return nil, err
 		}
 		if !listings.JustifiesEscrow() && !listings.AreSuspended() {
-			return nil, bilingual.Errorf("该商户号的名单记录不足以支持资金监管；请核对商户号。如商户号无误，请用 risknet escrow end 结束资金监管",
-				"merchant: this merchant number has no listing that permits an escrow; check the number, and if it is correct, end the escrow (risknet escrow end)")
+			return nil, problem.Errorf("merchant: this merchant number has no listing that permits an escrow; check the number, and if it is correct, end the escrow (risknet escrow end)")
 		}
 	}
 	// No event is needed if there are no new tokens and the acquirer's code is unchanged.
@@ -133,7 +131,7 @@ func validateEventCount(stored *storedEscrow) error {
 		}
 	}
 	if changes >= maxEscrowEvents {
-		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow has reached the limit of %d changes; end this escrow and start a new one", maxEscrowEvents)
+		return problem.WrongState.Errorf("id: the escrow has reached the limit of %d changes; end this escrow and start a new one", maxEscrowEvents)
 	}
 	return nil
 }
@@ -165,13 +163,13 @@ func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
 	appliesToOrders := req.Change == escrow.Pay || req.Change == escrow.Return
 	switch {
 	case !appliesToOrders && !slices.Contains([]string{escrow.Postpone, escrow.End, escrow.Rekey}, req.Change):
-		return bilingual.Errorf("没有 %.40q 这种决定", "change: %.40q is invalid; use pay, return, keep, end or rekey", req.Change)
+		return problem.Errorf("change: %.40q is invalid; use pay, return, keep, end or rekey", req.Change)
 	case req.Change != escrow.Rekey && strings.TrimSpace(req.Words) == "":
-		return bilingual.Errorf("请填写作出决定的理由", "words: a reason for the decision is required")
+		return problem.Errorf("words: a reason for the decision is required")
 	case req.Change != escrow.Postpone && req.UntilMs != 0:
-		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: a date is allowed only with \"keep\"; omit the date")
+		return problem.Errorf("until: a date is allowed only with \"keep\"; omit the date")
 	case len(req.Orders) > 0 && !appliesToOrders:
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: individual orders can be specified only with \"pay\" or \"return\"; \"%s\" applies to the whole escrow", req.Change))
+		return rpcerror.Errorf(problem.Invalid, "orders: individual orders can be specified only with \"pay\" or \"return\"; \"%s\" applies to the whole escrow", req.Change)
 	case len(req.Orders) > 0:
 		if err := validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall); err != nil {
 			return err
@@ -213,7 +211,7 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 		orders = slices.DeleteFunc(slices.Collect(maps.Keys(stored.orders)), func(number string) bool { return stored.orders[number].State != escrow.Withheld })
 	}
 	if i := slices.IndexFunc(orders, func(number string) bool { return stored.orders[number] == nil }); i >= 0 {
-		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在该资金监管中", "orders: %s is not in this escrow; see risknet escrow orders", orders[i]))
+		return nil, rpcerror.Errorf(problem.NotFound, "orders: %s is not in this escrow; see risknet escrow orders", orders[i])
 	}
 	return s.eventsForOrders(event, orders)
 }
@@ -291,7 +289,7 @@ func (s *Service) GetEscrowNotice(ctx context.Context, req *apiv1.GetEscrowNotic
 		return nil, withStatus(err)
 	}
 	if req.Language != "" && req.Language != "en" && req.Language != "zh" {
-		return nil, withStatus(bilingual.Errorf("语言 %.20q 有误，只能是 zh 或 en", "language: %.20q is not supported; use zh or en", req.Language))
+		return nil, withStatus(problem.Errorf("language: %.20q is not supported; use zh or en", req.Language))
 	}
 	s.refresh(ctx)
 	v, err := s.viewByID(req.Id)

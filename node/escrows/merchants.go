@@ -5,17 +5,14 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -58,7 +55,7 @@ const maxTokens = 128
 func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error) {
 	// Unread is an error text. The caller sets it if it could not parse the merchant number.
 	if merchant.GetKind() != risk.KindMerchant.String() || merchant.Unread != "" || merchant.Value == "" && len(merchant.Tokens) == 0 || len(merchant.Tokens) > maxTokens || len(merchant.Acquirer) > risk.MaxInstitutionNameBytes {
-		return nil, "", status.Error(codes.InvalidArgument, `merchant: exactly one merchant is required, such as {"kind": "merchant", "value": "0102/4711"}`)
+		return nil, "", rpcerror.Errorf(problem.Invalid, `merchant: exactly one merchant is required, such as {"kind": "merchant", "value": "0102/4711"}`)
 	}
 	if _, _, err := n.Checks.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{merchant}, ScopesVersion: scopesVersion}, n.Env.Caller(ctx)); err != nil {
 		return nil, "", err
@@ -68,7 +65,7 @@ func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	}
 	for _, t := range merchant.Tokens {
 		if len(t.Token) != len(risk.Token{}) || t.Kind != "" && t.Kind != merchant.Kind {
-			return nil, "", status.Error(codes.InvalidArgument, "merchant.tokens: each token must be a 16-byte merchant token")
+			return nil, "", rpcerror.Errorf(problem.Invalid, "merchant.tokens: each token must be a 16-byte merchant token")
 		}
 		tokens = append(tokens, &apiv1.AskedToken{Epoch: t.Epoch, Token: t.Token})
 	}
@@ -82,7 +79,7 @@ func (n *Network) tokensOf(value string) (tokens []*apiv1.AskedToken, acquirer s
 		acquirer, err = serving.AcquirerOf(value)
 	}
 	if err != nil {
-		return nil, "", status.Errorf(codes.InvalidArgument, "merchant.value: %v", err)
+		return nil, "", rpcerror.Errorf(problem.Invalid, "merchant.value: %w", err)
 	}
 	for _, lookup := range lookups {
 		tokens = append(tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
@@ -152,8 +149,7 @@ func (s *Service) newMerchantEvent(ctx context.Context, merchant *apiv1.Subject,
 	}
 	code := s.Merchants.AcquirerCode(acquirer)
 	if i := slices.IndexFunc(names, func(name string) bool { return s.Merchants.AcquirerCode(name) == code }); i >= 0 && code != s.Merchants.AcquirerCode(s.Institution()) {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("该商户属于收单机构 %[1]s；只能对本机构的商户启动资金监管。本机构客户的订单可以请求止付（risknet hold ask）",
-			"merchant: this merchant belongs to %s; you can start an escrow only for your own merchants. For your customers' orders, request holds (risknet hold ask)", names[i]))
+		return nil, rpcerror.Errorf(problem.Invalid, "merchant: this merchant belongs to %s; you can start an escrow only for your own merchants. For your customers' orders, request holds (risknet hold ask)", names[i])
 	}
 	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
 }

@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 )
@@ -63,8 +63,7 @@ func (s *Service) parseNewOrders(ctx context.Context, req *apiv1.AddEscrowOrders
 		}
 		paidBy := findName(validNames, o.PaidBy)
 		if paidBy == "" { // with a misspelled name, the buyer's institution could never confirm the delivery
-			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
-				"paid_by: order %s was paid through %.40q, which has no node in this network; use \"other\" or one of these institutions: %s", o.Order, o.PaidBy, joinNamesTruncated(names))
+			return nil, problem.Errorf("paid_by: order %s was paid through %.40q, which has no node in this network; use \"other\" or one of these institutions: %s", o.Order, o.PaidBy, joinNamesTruncated(names))
 		}
 		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: callerName, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
 	}
@@ -83,18 +82,16 @@ func (s *Service) filterNewOrders(id string, events []*escrow.Event) (added []*e
 		case existing == nil:
 			added = append(added, e)
 		case existing.Escrow != id:
-			return nil, bilingual.Errorf("订单 %s 已在资金监管 %s 中，请勿重复纳入", "orders: %s is already in escrow %s; omit this order", e.Order, existing.Escrow)
+			return nil, problem.WrongState.Errorf("orders: %s is already in escrow %s; omit this order", e.Order, existing.Escrow)
 		case existing.Amount != e.Amount || existing.Currency != e.Currency || existing.PaidBy != e.PaidBy:
-			return nil, bilingual.Errorf("订单 %s 此前登记为 %s，付款机构为 %s；如有误，请先删除（risknet escrow remove）",
-				"orders: %s is already recorded as %s paid by a customer of %s; if that is wrong, remove the order first (risknet escrow remove)", e.Order, partner.Amount(existing.Amount, existing.Currency), existing.PaidBy)
+			return nil, problem.WrongState.Errorf("orders: %s is already recorded as %s paid by a customer of %s; if that is wrong, remove the order first (risknet escrow remove)", e.Order, partner.Amount(existing.Amount, existing.Currency), existing.PaidBy)
 		}
 	}
 	switch {
 	case len(added) == 0:
 		return nil, nil
 	case len(s.book.orders)+len(added) > maxOrders:
-		return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 笔订单，最多 %d 笔；资金监管结束 %d 天后其订单将被删除",
-			"orders: too many orders (%d already stored, limit %d); the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24)))
+		return nil, rpcerror.Errorf(problem.TooMuch, "orders: too many orders (%d already stored, limit %d); the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24))
 	}
 	return added, stored.state.ValidateTakesOrders()
 }
@@ -112,7 +109,7 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 	if req.Change == escrow.Remove || strings.ContainsFunc(req.Reference, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		event.Reference = mask.Text(req.Reference)
 	} else if isPersonal(req.Reference) {
-		return nil, withStatus(bilingual.Errorf("编号看起来是个人信息，不能保存；请填写运单号或退款单号", "reference: the value looks like a phone number or other personal data and cannot be stored; use the tracking number or refund number"))
+		return nil, withStatus(problem.Errorf("reference: the value looks like a phone number or other personal data and cannot be stored; use the tracking number or refund number"))
 	}
 	s.refresh(ctx)
 	if err := s.saveEvents(func() ([]*escrow.Event, error) { return s.eventsForOrders(event, req.Orders) }); err != nil {
@@ -174,7 +171,7 @@ func (s *Service) ListEscrowOrders(ctx context.Context, req *apiv1.ListEscrowOrd
 		case <-ctx.Done():
 			return nil, status.FromContextError(ctx.Err()).Err()
 		case <-s.Closing:
-			return nil, status.Error(codes.Unavailable, "this node is shutting down; resume from the last cursor received")
+			return nil, rpcerror.Errorf(problem.NotNow, "this node is shutting down; resume from the last cursor received")
 		}
 	}
 }

@@ -26,18 +26,17 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/shared"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -193,23 +192,17 @@ func (s *Service) saveEvents(decide func() ([]*escrow.Event, error)) error {
 	})
 }
 
-// withStatus adds a status code to an error that has none. Errors about the request fields "id" and
-// "orders" concern the state of the escrow or its orders, so they get FailedPrecondition. All
-// others get InvalidArgument.
+// withStatus gives an error that has no status code the code of its kind, or else InvalidArgument.
 func withStatus(err error) error {
 	if _, hasStatus := status.FromError(err); hasStatus {
 		return err
 	}
-	if strings.HasPrefix(err.Error(), "id: ") || strings.HasPrefix(err.Error(), "orders: ") {
-		return wire.Refuse(codes.FailedPrecondition, err)
-	}
-	return wire.Refuse(codes.InvalidArgument, err)
+	return rpcerror.From(err, problem.Invalid)
 }
 
 func (s *Service) requireLiveInstitution() error {
 	if !s.IsLive() {
-		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线或已退出网络，不能启动资金监管或确认送达",
-			"your institution cannot start escrows or confirm deliveries because it is not live or has left the network; contact the hub"))
+		return rpcerror.Errorf(problem.WrongState, "your institution cannot start escrows or confirm deliveries because it is not live or has left the network; contact the hub")
 	}
 	return nil
 }
@@ -253,23 +246,23 @@ func isPersonal(text string) bool {
 // validateOrderNumbers checks the number of orders, and rejects duplicate or malformed order numbers.
 func validateOrderNumbers(orders []string, maxCount int) error {
 	if len(orders) == 0 || len(orders) > maxCount {
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: got %d orders; specify 1 to %d per call", len(orders), maxCount))
+		return rpcerror.Errorf(problem.Invalid, "orders: got %d orders; specify 1 to %d per call", len(orders), maxCount)
 	}
 	isSeen := make(map[string]bool, len(orders))
 	for _, order := range orders {
 		var err error
 		switch {
 		case serving.IsMissingTransactionID(order):
-			err = bilingual.Errorf("请填写订单号", "order: an order number is required")
+			err = problem.Errorf("order: an order number is required")
 		case isPersonal(order):
-			err = bilingual.Errorf("订单号看起来是个人信息，不能保存，请填写订单号", "order: the value looks like a phone number or other personal data and cannot be stored; use the order number")
+			err = problem.Errorf("order: the value looks like a phone number or other personal data and cannot be stored; use the order number")
 		case isSeen[order]:
-			err = bilingual.Errorf("订单 %s 重复", "order: %s appears more than once; remove the duplicate", order)
+			err = problem.Errorf("order: %s appears more than once; remove the duplicate", order)
 		default:
 			err = partner.ValidateOrderNumber(order)
 		}
 		if isSeen[order] = true; err != nil {
-			return wire.Refuse(codes.InvalidArgument, err)
+			return rpcerror.From(err, problem.Invalid)
 		}
 	}
 	return nil

@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -25,7 +24,7 @@ type Payers interface {
 // AddIdentityCheck records whether a payer passed or failed identity verification.
 func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	expiresAt, err := checks.parseExpiry(req)
 	if err != nil {
@@ -42,7 +41,7 @@ func (checks *IdentityChecks) AddIdentityCheck(ctx context.Context, req *apiv1.I
 	}
 	ledgerSize := checks.checker.Load().Head.Size
 	if ledgerSize == 0 {
-		return nil, status.Error(codes.Unavailable, check.ErrEmpty.Error())
+		return nil, rpcerror.From(check.ErrEmpty, problem.NotNow)
 	}
 	if req.Size != 0 {
 		ledgerSize = min(ledgerSize, req.Size)
@@ -67,18 +66,18 @@ func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.Id
 	keys := check.IdentityKeys(institution, subjects)
 	if slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPlace() }) {
 		if serving.UsableTransactionID(req.TransactionId) == "" {
-			return nil, status.Error(codes.InvalidArgument, "transaction_id: the id is missing or does not identify a payment; an identity check at a terminal or store covers only one payment, so specify that payment's transaction id, amount and currency")
+			return nil, rpcerror.Errorf(problem.Invalid, "transaction_id: the id is missing or does not identify a payment; an identity check at a terminal or store covers only one payment, so specify that payment's transaction id, amount and currency")
 		}
 		if req.Amount <= 0 {
-			return nil, status.Error(codes.InvalidArgument, "amount: a positive amount is required; specify the amount of the payment that this identity check covers")
+			return nil, rpcerror.Errorf(problem.Invalid, "amount: a positive amount is required; specify the amount of the payment that this identity check covers")
 		}
 		if req.Currency == "" {
-			return nil, status.Error(codes.InvalidArgument, "currency: a currency such as CNY is required; specify the currency of the payment that this identity check covers")
+			return nil, rpcerror.Errorf(problem.Invalid, "currency: a currency such as CNY is required; specify the currency of the payment that this identity check covers")
 		}
 		keys = check.PaymentKeys(institution, subjects, &risk.Payment{TransactionID: req.TransactionId, Amount: req.Amount, Currency: strings.ToUpper(req.Currency)})
 	}
 	if len(keys) == 0 {
-		return nil, status.Error(codes.InvalidArgument, missingSubjectMessage(subjects))
+		return nil, missingSubjectError(subjects)
 	}
 	return keys, nil
 }
@@ -88,9 +87,9 @@ func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.Id
 func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, error) {
 	switch {
 	case req.Result != "passed" && req.Result != "failed":
-		return 0, status.Errorf(codes.InvalidArgument, "result: %q is invalid; use \"passed\" or \"failed\"", req.Result)
+		return 0, rpcerror.Errorf(problem.Invalid, "result: %q is invalid; use \"passed\" or \"failed\"", req.Result)
 	case req.ValidMs < 0 || req.ValidMs > maxIdentityValidityMillis:
-		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: %d is out of range; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityValidityMillis)
+		return 0, rpcerror.Errorf(problem.Invalid, "valid_ms: %d is out of range; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityValidityMillis)
 	case req.Result == "failed":
 		return 0, nil
 	case req.ValidMs == 0:
@@ -99,16 +98,16 @@ func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, erro
 	return checks.Now().UnixMilli() + req.ValidMs, nil
 }
 
-// missingSubjectMessage explains why subjects do not identify both a payer and a device.
-func missingSubjectMessage(subjects []check.Subject) string {
+// missingSubjectError explains why subjects do not identify both a payer and a device.
+func missingSubjectError(subjects []check.Subject) error {
 	isDevice := func(s check.Subject) bool { return s.IsPayersDevice() || s.IsPlace() }
 	// Asked holds a subject's tokens (hashes). A placeholder has none.
 	isPlaceholder := func(s check.Subject) bool { return len(s.Asked) == 0 }
 	switch {
 	case slices.ContainsFunc(subjects, isPlaceholder):
-		return "subjects: the payer or the device is a placeholder, such as \"unknown\"; specify the real identifier"
+		return rpcerror.Errorf(problem.Invalid, "subjects: the payer or the device is a placeholder, such as \"unknown\"; specify the real identifier")
 	case !slices.ContainsFunc(subjects, isDevice):
-		return "subjects: no device was specified; an identity check applies either to the device used for verification or to one payment at a terminal or store"
+		return rpcerror.Errorf(problem.Invalid, "subjects: no device was specified; an identity check applies either to the device used for verification or to one payment at a terminal or store")
 	}
-	return "subjects: no payer was specified; add a phone, card, account, wallet, e-mail address or identity with the role \"payer\""
+	return rpcerror.Errorf(problem.Invalid, "subjects: no payer was specified; add a phone, card, account, wallet, e-mail address or identity with the role \"payer\"")
 }

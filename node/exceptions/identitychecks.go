@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
@@ -141,11 +141,11 @@ func (checks *IdentityChecks) Run(ctx context.Context) error {
 // AnswerPeer merges them. Otherwise it sends the identity checks that the peer is missing.
 func (checks *IdentityChecks) AnswerPeer(req *apiv1.IdentityChecksRequest, stream grpc.ServerStreamingServer[apiv1.ExceptionsPart]) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
+		return rpcerror.From(err, problem.Invalid)
 	}
 	if newChecks := req.News; newChecks != nil {
 		if err := checks.merge(newChecks); err != nil {
-			return status.Error(codes.InvalidArgument, err.Error())
+			return rpcerror.From(err, problem.Invalid)
 		}
 		return nil
 	}

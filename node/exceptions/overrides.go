@@ -3,16 +3,15 @@ package exceptions
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
@@ -47,10 +46,10 @@ func (k *Keeper) PutOverrides(_ context.Context, batch *apiv1.OverrideBatch) (*a
 
 func validateBatch(batch *apiv1.OverrideBatch) error {
 	if err := wire.KnownFieldsOnly(batch); err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
+		return rpcerror.From(err, problem.Invalid)
 	}
 	if len(batch.Overrides) > maxOverrideBatch {
-		return status.Errorf(codes.InvalidArgument, "overrides: got %d exceptions; the limit is %d per message", len(batch.Overrides), maxOverrideBatch)
+		return rpcerror.Errorf(problem.Invalid, "overrides: got %d exceptions; the limit is %d per message", len(batch.Overrides), maxOverrideBatch)
 	}
 	return nil
 }
@@ -91,7 +90,7 @@ func invalidOverrideError(overrides []*apiv1.Override, i int, err error) error {
 	if len(overrides) > 1 {
 		err = fmt.Errorf("overrides[%d].%w", i, err)
 	}
-	return status.Error(codes.InvalidArgument, err.Error())
+	return rpcerror.From(err, problem.Invalid)
 }
 
 // changeList collects changes, grouping the tokens (identifier hashes) of identical exceptions into
@@ -179,15 +178,15 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	}
 	switch {
 	case withListing && advice == risk.Allow:
-		return errors.New("advice: \"allow\" has no effect together with a listing; add the exception without a listing")
+		return problem.Errorf("advice: \"allow\" has no effect together with a listing; add the exception without a listing")
 	case override.ExpiresAtMs <= now:
-		return errors.New("expires: the expiry time is missing or in the past; specify when the exception ends")
+		return problem.Errorf("expires: the expiry time is missing or in the past; specify when the exception ends")
 	case override.ExpiresAtMs > now+maxDuration && withListing:
-		return errors.New("expires: the expiry time is more than five years away; no listing may last that long")
+		return problem.Errorf("expires: the expiry time is more than five years away; no listing may last that long")
 	case override.ExpiresAtMs > now+maxDuration:
-		return errors.New("expires: the expiry time is more than 180 days away; no exception may last that long")
+		return problem.Errorf("expires: the expiry time is more than 180 days away; no exception may last that long")
 	case override.Comment == "" || len(override.Comment) > risk.MaxTextBytes:
-		return fmt.Errorf("comment: a comment of at most %d bytes is required; it is shown in every answer that uses the exception", risk.MaxTextBytes)
+		return problem.Errorf("comment: a comment of at most %d bytes is required; it is shown in every answer that uses the exception", risk.MaxTextBytes)
 	}
 	return validateTokens(override)
 }
@@ -201,7 +200,7 @@ func validateScope(kind risk.Kind, scope *apiv1.Scope) error {
 		return err
 	}
 	if scope.Family > 255 || scope.Length > 255 || !wire.ScopeOf(scope).FitsKind(kind) {
-		return fmt.Errorf("scope: family %d and length %d are invalid for kind %s", scope.Family, scope.Length, kind)
+		return problem.Errorf("scope: family %d and length %d are invalid for kind %s", scope.Family, scope.Length, kind)
 	}
 	return nil
 }
@@ -211,14 +210,14 @@ func validateTokens(override *apiv1.Override) error {
 		return err
 	}
 	if len(override.Tokens) == 0 || len(override.Tokens) > risk.MaxLiveEpochs {
-		return fmt.Errorf("tokens: got %d tokens; specify one token for each active token key", len(override.Tokens))
+		return problem.Errorf("tokens: got %d tokens; specify one token for each active token key", len(override.Tokens))
 	}
 	for _, t := range override.Tokens {
 		if err := wire.KnownFieldsOnly(t); err != nil {
 			return err
 		}
 		if len(t.Token) != len(risk.Token{}) {
-			return errors.New("tokens: each token must be 16 bytes long")
+			return problem.Errorf("tokens: each token must be 16 bytes long")
 		}
 	}
 	return nil

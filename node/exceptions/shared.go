@@ -7,11 +7,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 )
@@ -75,7 +74,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 		newSet = newSet.Pruned(now) // a full set cannot wait until the clock is trusted
 	}
 	if newSet.Len() > maxExceptionTokens && newSet.Len() > s.set.Len() {
-		return nil, status.Errorf(codes.ResourceExhausted, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptionTokens)
+		return nil, rpcerror.Errorf(problem.TooMuch, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptionTokens)
 	}
 	scopes := requiredScopes(applied)
 	for part := range encodeParts(applied, scopes) {

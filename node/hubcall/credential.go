@@ -3,8 +3,8 @@ package hubcall
 import (
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
 // ReadAsCredential is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be
@@ -19,7 +19,7 @@ func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, su
 		return clockError(skewMillis)
 	}
 	if now.Sub(time.UnixMilli(call.GetTimeMs())) > maxAge {
-		return status.Errorf(codes.InvalidArgument, "time_ms: the call was signed more than %d days ago", maxAge/(24*time.Hour))
+		return rpcerror.Errorf(problem.Invalid, "time_ms: the call was signed more than %d days ago", maxAge/(24*time.Hour))
 	}
 	return nil
 }

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
@@ -58,7 +60,7 @@ func Read(keys Keys, now time.Time, domain, subjectAndVerb string, request Reque
 }
 
 func clockError(skewMillis int64) error {
-	return status.Errorf(codes.InvalidArgument, "time_ms: the call's time differs by %d s from this node's clock; check the clocks on both machines", skewMillis/1000)
+	return rpcerror.Errorf(problem.Invalid, "time_ms: the call's time differs by %d s from this node's clock; check the clocks on both machines", skewMillis/1000)
 }
 
 func verifyAndDecode(keys Keys, now time.Time, domain, subjectAndVerb string, request Request, call Call) error {
@@ -77,13 +79,13 @@ func verifyAndDecode(keys Keys, now time.Time, domain, subjectAndVerb string, re
 		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
 	})
 	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
-		return status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb)
+		return rpcerror.WithCode(codes.Unauthenticated, problem.Errorf("key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb))
 	}
 	if err := call.UnmarshalVT(request.GetCall()); err != nil {
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)
 	}
 	if string(call.GetNetworkId()) != string(network.ID[:]) {
-		return status.Error(codes.InvalidArgument, "network_id: the call is for a different network")
+		return rpcerror.Errorf(problem.Invalid, "network_id: the call is for a different network")
 	}
 	return nil
 }

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
@@ -100,10 +100,10 @@ func parseTokens(req *apiv1.FindPaidRequest) (kind risk.Kind, tokens []risk.Toke
 		return 0, nil, nil
 	}
 	if kind, err = risk.ParseKind(req.Kind); err != nil {
-		return 0, nil, status.Error(codes.InvalidArgument, err.Error())
+		return 0, nil, rpcerror.From(err, problem.Invalid)
 	}
 	if len(req.Tokens)%tokenSize != 0 || len(req.Tokens) > maxTokens*tokenSize {
-		return 0, nil, status.Errorf(codes.InvalidArgument, "tokens: got %d bytes; expected %d bytes per token and at most %d tokens", len(req.Tokens), tokenSize, maxTokens)
+		return 0, nil, rpcerror.Errorf(problem.Invalid, "tokens: got %d bytes; expected %d bytes per token and at most %d tokens", len(req.Tokens), tokenSize, maxTokens)
 	}
 	for chunk := range slices.Chunk(req.Tokens, tokenSize) {
 		tokens = append(tokens, risk.Token(chunk))
@@ -154,7 +154,7 @@ func mergeResponse(dst, src *apiv1.FindPaidResponse) {
 func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Token, indexes []uint32) (listed []uint32, err error) {
 	reporterID, err := env.ParseOptional(reporter, env.ParseReporter)
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if reporterID.IsZero() || len(indexes) == 0 {
 		return nil, nil

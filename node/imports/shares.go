@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
@@ -57,13 +56,13 @@ func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*
 
 func validateCounts(counts *apiv1.ImportShare) error {
 	if counts == nil {
-		return status.Error(codes.InvalidArgument, "share: the counts are required; specify how many subjects the list has and how many of them appeared in recent payments")
+		return rpcerror.Errorf(problem.Invalid, "share: the counts are required; specify how many subjects the list has and how many of them appeared in recent payments")
 	}
 	if len(counts.GetList()) > maxListName {
-		return status.Errorf(codes.InvalidArgument, "list: the name is %d bytes long; the limit is %d", len(counts.List), maxListName)
+		return rpcerror.Errorf(problem.Invalid, "list: the name is %d bytes long; the limit is %d", len(counts.List), maxListName)
 	}
 	if counts.GetPaid() > counts.GetSubjects() {
-		return status.Errorf(codes.InvalidArgument, "paid: the count is %d, but the list has only %d subjects", counts.Paid, counts.Subjects)
+		return rpcerror.Errorf(problem.Invalid, "paid: the count is %d, but the list has only %d subjects", counts.Paid, counts.Subjects)
 	}
 	return nil
 }
@@ -114,7 +113,7 @@ func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) 
 		return nil, err
 	}
 	if _, err := env.ParseOptional(req.Kind, risk.ParseKind); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	s.lists.Refresh(ctx)
 	baseline, err := s.baselineImports(counts.GetList())

@@ -42,6 +42,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/recordfile"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
@@ -252,7 +254,7 @@ func (b *Box) changedRecords(events []event) (records []shared.Record, openedIDs
 }
 
 // ErrNoEntry is returned for an unknown entry id.
-var ErrNoEntry = errors.New("id: there is no such entry; it may have expired (see risknet inbox tail)")
+var ErrNoEntry = problem.Errorf("id: there is no such entry; it may have expired (see risknet inbox tail)")
 
 // Handle assigns, closes or reopens an entry, even if a colleague has claimed or closed it.
 func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
@@ -261,10 +263,12 @@ func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
 
 // ColleagueConflictError is returned if a colleague has already claimed the entry, or closed it with a different
 // result.
-type ColleagueConflictError struct{ colleague, action string }
+type ColleagueConflictError struct{ action *i18n.Text } // a pointer keeps the type comparable
 
-func (e *ColleagueConflictError) Error() string {
-	return fmt.Sprintf("id: %s has %s; ask your colleague, or use --anyway", cmp.Or(e.colleague, "somebody else"), e.action)
+func (e *ColleagueConflictError) Error() string { return e.withRemedy().Error() }
+
+func (e *ColleagueConflictError) withRemedy() error {
+	return problem.Exists.Errorf("id: %s; ask your colleague, or %s", e.action, problem.Remedy("use --anyway", "press “Do it anyway”"))
 }
 
 // HandleRequest assigns, closes or reopens an entry as specified by req. If a colleague has claimed or
@@ -308,15 +312,19 @@ func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry,
 // findConflict returns a [ColleagueConflictError] if a request would undo a colleague's decision.
 func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) error {
 	isColleague := req.By != "" && req.By != previous.By
+	var colleague any = previous.By
+	if previous.By == "" {
+		colleague = i18n.Textf("somebody else")
+	}
 	switch {
 	case previous.State == StateClaimed && isColleague:
-		return &ColleagueConflictError{previous.By, "taken the entry"}
+		return &ColleagueConflictError{new(i18n.Textf("%s has taken the entry", colleague))}
 	case previous.State != StateDone:
 		return nil
 	case req.State == StateDone && req.Result != "" && previous.Result != "" && req.Result != previous.Result:
-		return &ColleagueConflictError{previous.By, "closed the entry with result " + previous.Result}
+		return &ColleagueConflictError{new(i18n.Textf("%s has closed the entry with result %s", colleague, previous.Result))}
 	case req.State == StateClaimed, isColleague && previous.By != "":
-		return &ColleagueConflictError{previous.By, "closed the entry"}
+		return &ColleagueConflictError{new(i18n.Textf("%s has closed the entry", colleague))}
 	}
 	return nil
 }

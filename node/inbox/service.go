@@ -5,13 +5,11 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/wire"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/escrow"
@@ -40,7 +38,7 @@ func (k *Keeper) ListInbox(ctx context.Context, req *apiv1.ListInboxRequest) (*a
 func validateStates(states []string) error {
 	for _, state := range states {
 		if !slices.Contains(entryStates, state) {
-			return status.Errorf(codes.InvalidArgument, "state: %q must be new, taken or done", state)
+			return rpcerror.Errorf(problem.Invalid, "state: %q must be new, taken or done", state)
 		}
 	}
 	return nil
@@ -67,7 +65,7 @@ func (k *Keeper) WatchInbox(req *apiv1.ListInboxRequest, stream grpc.ServerStrea
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		case <-k.Closing:
-			return status.Error(codes.Unavailable, "this node is shutting down; reconnect and resume from the last cursor")
+			return rpcerror.Errorf(problem.NotNow, "this node is shutting down; reconnect and resume from the last cursor")
 		}
 	}
 }
@@ -77,31 +75,28 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 		return nil, err
 	}
 	if len(req.By) > risk.MaxNameBytes {
-		return nil, status.Errorf(codes.InvalidArgument, "by: the name is %d bytes long; the limit is %d", len(req.By), risk.MaxNameBytes)
+		return nil, rpcerror.Errorf(problem.Invalid, "by: the name is %d bytes long; the limit is %d", len(req.By), risk.MaxNameBytes)
 	}
 	if err := validateResult(req); err != nil {
 		return nil, err
 	}
 	k.shared.Refresh(ctx)
 	if previous := k.Get(req.Id); req.State == StateDone && partner.WaitsForAnswer(previous) && previous.State != StateDone {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("%s 正在等待本机构答复，答复后该待办自动办结",
-			"id: %s is waiting for your answer; to close this entry, answer with risknet hold or risknet warning, or in the console", previous.Partner))
+		return nil, rpcerror.Errorf(problem.WrongState, "id: %s is waiting for your answer; to close this entry, answer with risknet hold or risknet warning, or in the console", previous.Partner)
 	}
 	if previous := k.Get(req.Id); req.State == StateDone && escrow.WaitsForDecision(previous) && previous.State != StateDone {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("请就监管中的订单作出决定（risknet escrow decide），决定后该待办自动办结",
-			"id: the orders in escrow are waiting for your decision; to close this entry, use risknet escrow decide"))
+		return nil, rpcerror.Errorf(problem.WrongState, "id: the orders in escrow are waiting for your decision; to close this entry, use risknet escrow decide")
 	}
 	if link := k.Get(req.Id).GetMerchantLink(); req.State == StateDone && link.WaitsForDecision() {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该待办须用 risknet link 或在控制台作出决定，决定后自动办结",
-			"id: only a decision closes this entry; use risknet link or the console to decide"))
+		return nil, rpcerror.Errorf(problem.WrongState, "id: only a decision closes this entry; use risknet link or the console to decide")
 	}
 	e, err := k.HandleRequest(req)
 	// A ColleagueConflictError means that another person has already taken or closed the entry.
-	if _, isConflict := errors.AsType[*ColleagueConflictError](err); isConflict {
-		return nil, status.Error(codes.AlreadyExists, err.Error())
+	if conflict, isConflict := errors.AsType[*ColleagueConflictError](err); isConflict {
+		return nil, rpcerror.From(conflict.withRemedy(), problem.Exists)
 	}
 	if errors.Is(err, ErrNoEntry) {
-		return nil, status.Error(codes.NotFound, err.Error())
+		return nil, rpcerror.From(err, problem.NotFound)
 	}
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -120,7 +115,7 @@ func validateResult(req *apiv1.HandleEntryRequest) error {
 	isValid := result == risk.FoundCorrect || result == risk.FoundWrong ||
 		slices.ContainsFunc(risk.HandlingResults(), func(r risk.CodeName) bool { return r.Code == uint16(result) })
 	if err != nil || !isValid || req.State != StateDone {
-		return status.Errorf(codes.InvalidArgument, "result: %q must be confirmed, wrong or the number of a handling result (see risknet codes); a result also requires the state done", req.Result)
+		return rpcerror.Errorf(problem.Invalid, "result: %q must be confirmed, wrong or the number of a handling result (see risknet codes); a result also requires the state done", req.Result)
 	}
 	req.Result = result.String()
 	return nil
@@ -131,11 +126,11 @@ func validateResult(req *apiv1.HandleEntryRequest) error {
 func (k *Keeper) WatchSubjects(ctx context.Context, req *apiv1.WatchSubjectsRequest) (*apiv1.WatchSubjectsResponse, error) {
 	kind, err := risk.ParseKind(req.Kind)
 	if err != nil && (req.Kind != "" || len(req.Tokens) > 0) {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	for i, t := range req.Tokens {
 		if len(t.Token) != len(risk.Token{}) {
-			return nil, status.Errorf(codes.InvalidArgument, "tokens[%d]: a token must be 16 bytes long", i)
+			return nil, rpcerror.Errorf(problem.Invalid, "tokens[%d]: a token must be 16 bytes long", i)
 		}
 	}
 	k.watchedSet.Refresh(ctx)

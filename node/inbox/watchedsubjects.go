@@ -13,11 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -216,7 +215,7 @@ func (k *Keeper) replaceWatched(kind risk.Kind, subjects []byte, total uint64) (
 // old.createdAt.
 func (k *Keeper) nextListTime(old watchList) int64 { return max(k.Now().UnixMilli(), old.createdAt+1) }
 
-var errTooManyWatched = status.Errorf(codes.ResourceExhausted, "tokens: at most %d subjects can be watched; send fewer tokens", maxWatched)
+var errTooManyWatched = rpcerror.Errorf(problem.TooMuch, "tokens: at most %d subjects can be watched; send fewer tokens", maxWatched)
 
 // wakeUp makes Run update the inbox now.
 func (k *Keeper) wakeUp() {

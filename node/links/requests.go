@@ -8,6 +8,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -21,7 +23,7 @@ import (
 // it again later.
 const maxWaitingRequests, maxRequests = 200, 2_000
 
-var errNotHub = status.Error(codes.FailedPrecondition, "this node does not belong to the hub")
+var errNotHub = rpcerror.Errorf(problem.WrongState, "this node does not belong to the hub")
 
 // PassLinks receives the answers of another institution. Only a node of the hub accepts this call.
 func (k *Keeper) PassLinks(ctx context.Context, answers *apiv1.LinkList) (*apiv1.LinkList, error) {

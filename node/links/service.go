@@ -5,13 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -22,18 +19,17 @@ import (
 
 const maxMerchantsPerCall = 20_000
 
-var errNoLink = wire.Refuse(codes.NotFound, bilingual.Errorf("没有该编号的待确认商户，其案件可能已结束；请用 risknet link list 查看",
-	"id: question or request not found (its case may have ended); see risknet link list"))
+var errNoLink = rpcerror.Errorf(problem.NotFound, "id: question or request not found (its case may have ended); see risknet link list")
 
 // WatchMerchants saves merchants with their credit codes, and returns the open questions about them.
 func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRequest) (*apiv1.LinkList, error) {
 	if len(req.Merchants) > maxMerchantsPerCall {
-		return nil, status.Errorf(codes.InvalidArgument, "merchants: the request has %d merchants; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
+		return nil, rpcerror.Errorf(problem.Invalid, "merchants: the request has %d merchants; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
 	}
 	merchants, isRequestedMerchant := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
 	for i, pair := range req.Merchants {
 		if len(pair.Merchant) != len(risk.Token{}) || len(pair.Company) != len(risk.Token{}) {
-			return nil, status.Errorf(codes.InvalidArgument, "merchants[%d]: the merchant number and the credit code must each be a 16-byte token", i)
+			return nil, rpcerror.Errorf(problem.Invalid, "merchants[%d]: the merchant number and the credit code must each be a 16-byte token", i)
 		}
 		merchants[i] = merchant{epoch: risk.Epoch(pair.Epoch), number: risk.Token(pair.Merchant), company: risk.Token(pair.Company)}
 		merchants[i].setAcquirer(normaliseAcquirer(pair.Acquirer))
@@ -64,7 +60,7 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 func (k *Keeper) ListLinks(ctx context.Context, req *apiv1.ListLinksRequest) (*apiv1.LinkList, error) {
 	for _, state := range req.States {
 		if entryKinds[state] == "" {
-			return nil, status.Errorf(codes.InvalidArgument, "states: %q must be asked, no, yes, entered, refused or ended", state)
+			return nil, rpcerror.Errorf(problem.Invalid, "states: %q must be asked, no, yes, entered, refused or ended", state)
 		}
 	}
 	k.links.Refresh(ctx)
@@ -83,7 +79,7 @@ func (k *Keeper) ListLinks(ctx context.Context, req *apiv1.ListLinksRequest) (*a
 // has entered the link into the ledger.
 func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (*apiv1.MerchantLink, error) {
 	if req.Answer != stateYes && req.Answer != stateNo {
-		return nil, status.Errorf(codes.InvalidArgument, "answer: %q must be yes or no", req.Answer)
+		return nil, rpcerror.Errorf(problem.Invalid, "answer: %q must be yes or no", req.Answer)
 	}
 	net, err := k.state.Network()
 	if err != nil {
@@ -93,15 +89,13 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 	return k.editLink(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
 		switch {
 		case link.Institution != "":
-			return false, refuse(bilingual.Errorf("这是收单机构的申请，请用 risknet link enter 或 risknet link refuse 处理", "id: this is a request from an acquirer; use risknet link enter or risknet link refuse"))
+			return false, refuse(problem.Errorf("id: this is a request from an acquirer; use risknet link enter or risknet link refuse"))
 		case link.State == req.Answer, link.State == stateInLedger && req.Answer == stateYes:
 			return false, nil
 		case link.State == stateInLedger:
-			return false, refuse(bilingual.Errorf("清算机构已登记该关联（名单记录 %s）；如有误，请用 risknet complaint open 提出申诉",
-				"id: the hub has already recorded this link as listing %s; to dispute it, use risknet complaint open", link.Listing))
+			return false, refuse(problem.Errorf("id: the hub has already recorded this link as listing %s; to dispute it, use risknet complaint open", link.Listing))
 		case req.Answer == stateYes && net != nil && net.Protocol < risk.LinkProtocol:
-			return false, refuse(bilingual.Errorf("网络协议升级到版本 %d 后才能关联商户，当前为版本 %d；由清算机构升级",
-				"protocol: a link needs protocol %d, and the network uses protocol %d; answer again after the hub upgrades the protocol", risk.LinkProtocol, net.Protocol))
+			return false, refuse(problem.Errorf("protocol: a link needs protocol %d, and the network uses protocol %d; answer again after the hub upgrades the protocol", risk.LinkProtocol, net.Protocol))
 		}
 		link.IsDelivered = req.Answer == stateNo && link.State != stateYes
 		link.State, link.Reason, link.AnsweredMs = req.Answer, "", max(k.Now().UnixMilli(), link.AnsweredMs+1)
@@ -112,19 +106,18 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 // RefuseLink saves the hub's refusal of a request. The acquirer's node learns of it on its next call.
 func (k *Keeper) RefuseLink(ctx context.Context, req *apiv1.RefuseLinkRequest) (*apiv1.MerchantLink, error) {
 	if !slices.Contains([]string{"other_merchant", "evidence_missing", "not_your_merchant"}, req.Reason) {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有 %q 这种原因，请使用 other_merchant、evidence_missing 或 not_your_merchant",
-			"reason: %q must be other_merchant, evidence_missing or not_your_merchant", req.Reason))
+		return nil, rpcerror.Errorf(problem.Invalid, "reason: %q must be other_merchant, evidence_missing or not_your_merchant", req.Reason)
 	}
 	return k.editLink(ctx, req.Id, func(link *apiv1.MerchantLink) (bool, error) {
 		if link.Institution == "" || link.State != stateYes && link.State != stateRefused {
-			return false, refuse(bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），请用 risknet link list 查看", "id: this is not a request awaiting the hub's decision (its state is %s); see risknet link list", link.State))
+			return false, refuse(problem.Errorf("id: this is not a request awaiting the hub's decision (its state is %s); see risknet link list", link.State))
 		}
 		link.State, link.Reason = stateRefused, req.Reason
 		return true, nil
 	})
 }
 
-func refuse(err error) error { return wire.Refuse(codes.FailedPrecondition, err) }
+func refuse(err error) error { return rpcerror.From(err, problem.WrongState) }
 
 // editLink updates a link to match the current listings, then applies a person's edit and saves the
 // result.

@@ -4,10 +4,10 @@ import (
 	"strings"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/store"
@@ -49,10 +49,10 @@ const alertsPerRead = 256
 // alerts.
 func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerStreamingServer[apiv1.Alert]) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
+		return rpcerror.From(err, problem.Invalid)
 	}
 	if s.keeper == nil {
-		return status.Error(codes.FailedPrecondition, "alerts are unavailable because this node's journal is disabled; set journal.keep and journal.bytes")
+		return rpcerror.Errorf(problem.WrongState, "alerts are unavailable because this node's journal is disabled; set journal.keep and journal.bytes")
 	}
 	journal := s.keeper.journal
 	for after := req.After; ; {
@@ -80,7 +80,7 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		case <-s.keeper.Closing:
-			return status.Error(codes.Unavailable, "this node is shutting down; reconnect and resume from the last cursor")
+			return rpcerror.Errorf(problem.NotNow, "this node is shutting down; reconnect and resume from the last cursor")
 		}
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -82,8 +82,7 @@ func (s *Service) validateAutomaticHold(hold *partner.HoldState) error {
 	if hold.AllowedBy == automaticApprover && hold.State == partner.Asked && slices.ContainsFunc(s.otherRequests(hold), func(other *apiv1.Hold) bool {
 		return other.Partner == hold.Asker && other.Held > 0
 	}) {
-		return bilingual.Errorf("该订单已为另一请求自动止付，本请求须由人工批准",
-			"id: money for this order is already held under another request, so automatic approval does not apply; to approve this request, use risknet hold allow")
+		return problem.WrongState.Errorf("id: money for this order is already held under another request, so automatic approval does not apply; to approve this request, use risknet hold allow")
 	}
 	return nil
 }

@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -148,14 +146,14 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 func (s *Service) readComplaint(text string) (*risk.Complaint, error) {
 	id, err := risk.ParseID(text)
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("异议编号 %q 无效", "complaint: id %q must be 32 hex digits; see risknet complaint list", text))
+		return nil, rpcerror.Errorf(problem.Invalid, "complaint: id %q must be 32 hex digits; see risknet complaint list", text)
 	}
 	c, _, err := s.Complaints.Complaint(id)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	if c == nil {
-		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %s 的异议申诉", "complaint: id %s was not found; see risknet complaint list", text))
+		return nil, rpcerror.Errorf(problem.NotFound, "complaint: id %s was not found; see risknet complaint list", text)
 	}
 	return c, nil
 }

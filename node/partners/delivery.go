@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/partner"
@@ -64,7 +64,7 @@ func (s *Service) deliveryDelayReason(threadID, institution string, t messages.T
 	if reason := s.failures.reasonFor(threadID, institution); reason != nil || s.Now().UnixMilli()-t.Messages[len(t.Messages)-1].AtMs < callTimeout.Milliseconds() {
 		return reason
 	}
-	return bilingual.Errorf("%s 尚未收到", "%s has not received the message yet", institution)
+	return problem.Errorf("%s has not received the message yet", institution)
 }
 
 // isDue reports whether it is time for the next attempt.
@@ -151,7 +151,7 @@ func (s *Service) deliverPending(ctx context.Context) error {
 // deliverTo tries each of an institution's nodes until all messages have a receipt. Nodes that failed on
 // the previous attempt are tried last. It returns an error if no node responds.
 func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.NodeRecord, pending []partner.Message) error {
-	lastErr, hasAnswered := bilingual.Errorf("%s 目前在网络中没有节点", "%s has no node in the network now", to), false
+	lastErr, hasAnswered := problem.Errorf("%s has no node in the network now", to), false
 	partnerNodes := slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Institution != to })
 	slices.SortStableFunc(partnerNodes, func(a, b *risk.NodeRecord) int {
 		return s.failures.nextAttempt(a.Node.String()).Compare(s.failures.nextAttempt(b.Node.String()))
@@ -228,13 +228,11 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 	response, err := to.DeliverMessages(callCtx, req)
 	switch {
 	case status.Code(err) == codes.Unimplemented:
-		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 不支持止付请求和风险交易通知，请联系该机构升级",
-			"node %s of %s does not support holds and warnings; ask %s to upgrade the node", node.Name, node.Institution, node.Institution)
+		return nil, problem.Errorf("node %s of %s does not support holds and warnings; ask %s to upgrade the node", node.Name, node.Institution, node.Institution)
 	case err != nil:
-		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 没有应答", "node %s of %s does not answer", node.Name, node.Institution)
+		return nil, problem.Errorf("node %s of %s does not answer", node.Name, node.Institution)
 	case len(response.Results) != len(req.Messages):
-		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 只签收了 %[4]d 条消息中的 %[3]d 条",
-			"node %s of %s acknowledged only %d of %d messages", node.Name, node.Institution, len(response.Results), len(req.Messages))
+		return nil, problem.Errorf("node %s of %s acknowledged only %d of %d messages", node.Name, node.Institution, len(response.Results), len(req.Messages))
 	}
 	var confirmed []*apiv1.KeptMessage
 	postponedCount := 0
@@ -274,9 +272,9 @@ func (s *Service) verifierOf(node *risk.NodeRecord) (ledger.Verifier, error) {
 func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.SignedMessage, receiver *risk.NodeRecord) error {
 	switch {
 	case result.Refused != "":
-		return bilingual.Errorf("%s 拒收：%.200q", "%s rejected the message: %.200q", receiver.Institution, result.Refused)
+		return problem.Errorf("%s rejected the message: %.200q", receiver.Institution, result.Refused)
 	case result.Receipt == nil:
-		return bilingual.Errorf("%s 暂时无法接收：%.200q", "%s cannot accept the message yet: %.200q", receiver.Institution, result.Later)
+		return problem.Errorf("%s cannot accept the message yet: %.200q", receiver.Institution, result.Later)
 	}
 	return s.verifyReceipt(result.Receipt, message.Message, receiver)
 }
@@ -284,7 +282,7 @@ func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.Si
 func (s *Service) verifyReceipt(r *apiv1.MessageReceipt, message []byte, receiver *risk.NodeRecord) error {
 	hash := sha256.Sum256(message)
 	if r.Node != receiver.Node.String() || !slices.Equal(r.Hash, hash[:]) || r.SizeVT() > maxSignatureBytes {
-		return bilingual.Errorf("%[2]s 的节点 %[1]s 签收的消息不符", "node %s of %s has sent a receipt for the wrong message", receiver.Name, receiver.Institution)
+		return problem.Errorf("node %s of %s has sent a receipt for the wrong message", receiver.Name, receiver.Institution)
 	}
 	key, err := s.verifierOf(receiver)
 	if err != nil {

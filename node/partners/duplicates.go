@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/messages"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -62,11 +60,9 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 		switch {
 		case !h.IsOpen() || h.Withdrawn || isNewer:
 		case h.State == partner.Asked:
-			return wire.Refuse(codes.AlreadyExists, bilingual.Errorf("本机构已请求 %s 就该订单止付 %s，正在等待答复（%s）；如需更改，请先撤回该请求",
-				"order: your institution has already asked %s to hold %s of this order and is waiting for an answer (request %s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id))
+			return rpcerror.Errorf(problem.Exists, "order: your institution has already asked %s to hold %s of this order and is waiting for an answer (request %s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id)
 		case m.Reference != "":
-			return wire.Refuse(codes.AlreadyExists, bilingual.Errorf("该订单已止付 %s（%s），请在该请求的页面凭文书申请延长",
-				"reference: %s is already held for this order (hold %s); to extend that hold, pass the reference to risknet hold extend", partner.Amount(h.Held, h.Currency), h.Id))
+			return rpcerror.Errorf(problem.Exists, "reference: %s is already held for this order (hold %s); to extend that hold, pass the reference to risknet hold extend", partner.Amount(h.Held, h.Currency), h.Id)
 		}
 	}
 	return nil

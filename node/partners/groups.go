@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 )
@@ -40,10 +39,10 @@ func (s *Service) AskHolds(ctx context.Context, req *apiv1.AskHoldsRequest) (*ap
 
 func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequest) (requests []*apiv1.PartnerMessage, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if len(req.Holds) == 0 || len(req.Holds) > partner.MaxGroup {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("每次须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "holds: the request has %d holds; send 1 to %d at a time", len(req.Holds), partner.MaxGroup))
+		return nil, rpcerror.Errorf(problem.Invalid, "holds: the request has %d holds; send 1 to %d at a time", len(req.Holds), partner.MaxGroup)
 	}
 	seen := map[[2]string]bool{}
 	for _, holdRequest := range req.Holds {
@@ -53,7 +52,7 @@ func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequ
 		}
 		key := [2]string{m.To, holdRequest.Order}
 		if seen[key] {
-			return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单 %q 重复", "order: %q appears twice; remove one of the two requests", holdRequest.Order))
+			return nil, rpcerror.Errorf(problem.Invalid, "order: %q appears twice; remove one of the two requests", holdRequest.Order)
 		}
 		seen[key], requests = true, append(requests, m)
 	}
@@ -136,10 +135,10 @@ func (s *Service) holdsOfGroup(id string) (holds []*apiv1.Hold) {
 // confirm each hold separately.
 func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGroupRequest) (*apiv1.AnswerHoldGroupResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if req.Answer != partner.Allow && req.Answer != partner.Refused {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("整批请求只能批准或拒绝", "answer: %q must be allow or refused; other answers must be sent for one order at a time", req.Answer))
+		return nil, rpcerror.Errorf(problem.Invalid, "answer: %q must be allow or refused; other answers must be sent for one order at a time", req.Answer)
 	}
 	s.copyMessagesFromOwnNodes(ctx) // a colleague may have answered at another node
 	s.outgoingLock.Lock()
@@ -150,8 +149,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 		return repeatedGroupAnswer(req, group)
 	}
 	if sum, currency := partner.Sum(holds); req.Count != 0 && int(req.Count) != len(holds) || req.Amount != 0 && req.Amount != sum {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求刚刚有变化，现有 %d 笔订单待答复，合计 %s，请重新查看",
-			"group: this group has just changed and now has %d unanswered orders totaling %s; review it again", len(holds), partner.Amount(sum, currency)))
+		return nil, rpcerror.Errorf(problem.WrongState, "group: this group has just changed and now has %d unanswered orders totaling %s; review it again", len(holds), partner.Amount(sum, currency))
 	}
 	answers := make([]*apiv1.PartnerMessage, len(holds))
 	for i, h := range holds {
@@ -160,7 +158,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 		s.addressMessage(ctx, m, hold)
 		s.setTime(m, t.Messages)
 		if err := s.validateHoldMessage(hold, m, len(t.Messages)); err != nil {
-			return nil, partnerErrorToStatus(err)
+			return nil, rpcerror.From(err, problem.Invalid)
 		}
 		answers[i] = m
 	}
@@ -177,10 +175,10 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 // retry by a client that got no response, so it returns the holds that already have this answer.
 func repeatedGroupAnswer(req *apiv1.AnswerHoldGroupRequest, group []*apiv1.Hold) (*apiv1.AnswerHoldGroupResponse, error) {
 	if len(group) == 0 {
-		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: there is no group %q here; see risknet inbox tail", req.Group))
+		return nil, rpcerror.Errorf(problem.NotFound, "group: there is no group %q here; see risknet inbox tail", req.Group)
 	}
 	if !group[0].Received {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("只有持有资金的 %s 可以答复", "group: only %s can answer, because it has the money", group[0].Partner))
+		return nil, rpcerror.Errorf(problem.WrongState, "group: only %s can answer, because it has the money", group[0].Partner)
 	}
 	answered := slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		if req.Answer == partner.Allow {
@@ -189,7 +187,8 @@ func repeatedGroupAnswer(req *apiv1.AnswerHoldGroupRequest, group []*apiv1.Hold)
 		return h.State != partner.Refused || h.Reason != cmp.Or(req.Reason, h.Reason)
 	})
 	if len(answered) == 0 {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求中没有待答复的订单", "group: this group has no unanswered orders; see risknet hold list --group %s", req.Group))
+		return nil, rpcerror.Errorf(problem.WrongState, "group: this group has no unanswered orders; %s",
+			problem.Remedy("see risknet hold list --group %s", "see the holds of group %s", req.Group))
 	}
 	return &apiv1.AnswerHoldGroupResponse{Holds: answered}, nil
 }

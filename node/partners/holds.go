@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/node/wire"
@@ -32,7 +32,7 @@ func (s *Service) AskHold(ctx context.Context, req *apiv1.AskHoldRequest) (*apiv
 // parseHoldRequest validates a request for a hold, and returns its message.
 func (s *Service) parseHoldRequest(ctx context.Context, req *apiv1.AskHoldRequest) (m *apiv1.PartnerMessage, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if err := cmp.Or(s.validatePartner(req.Partner), s.requireLiveInstitution(), validateOrders(req.Order), validateRiskType(req.Code)); err != nil {
 		return nil, err
@@ -46,20 +46,20 @@ func (s *Service) parseHoldRequest(ctx context.Context, req *apiv1.AskHoldReques
 
 func (s *Service) ChangeHold(ctx context.Context, req *apiv1.ChangeHoldRequest) (*apiv1.Hold, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if req.Change != partner.Withdraw && req.Change != partner.Extend {
-		return nil, status.Errorf(codes.InvalidArgument, "change: %q must be withdraw or extend", req.Change)
+		return nil, rpcerror.Errorf(problem.Invalid, "change: %q must be withdraw or extend", req.Change)
 	}
 	return s.addToHold(ctx, req.Id, 0, &apiv1.PartnerMessage{What: req.Change, Reference: req.Reference, UntilMs: req.UntilMs})
 }
 
 func (s *Service) AnswerHold(ctx context.Context, req *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if !slices.Contains([]string{partner.Allow, partner.Held, partner.Refused, partner.Released, partner.Returned}, req.Answer) {
-		return nil, status.Errorf(codes.InvalidArgument, "answer: %q must be allow, held, refused, released or returned", req.Answer)
+		return nil, rpcerror.Errorf(problem.Invalid, "answer: %q must be allow, held, refused, released or returned", req.Answer)
 	}
 	// The field Said counts the messages about the hold that the caller has seen.
 	return s.addToHold(ctx, req.Id, req.Said, &apiv1.PartnerMessage{What: req.Answer, Amount: req.Amount, PaidBy: req.PaidBy, OrderAmount: req.OrderAmount, UntilMs: req.UntilMs, Reason: req.Reason, Words: req.Words})
@@ -80,7 +80,7 @@ func (s *Service) addToHold(ctx context.Context, id string, seenMessages uint32,
 	}
 	t := s.messageStore.Thread(id, s.Institution())
 	if err := partner.ValidateEffect(t.Messages, encoded); err != nil {
-		return nil, partnerErrorToStatus(err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	return s.viewHold(t), nil
 }
@@ -93,7 +93,7 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	t := s.messageStore.Thread(id, s.Institution())
 	hold := partner.HoldOf(t.Messages, s.Now().UnixMilli())
 	if hold == nil {
-		return nil, notFoundError("hold", id)
+		return nil, holdNotFoundError(id)
 	}
 	s.addressMessage(ctx, message, hold)
 	if err := s.normalizePayer(message, hold); err != nil {
@@ -114,11 +114,10 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 		if state == partner.Asked && hold.AllowedBy != "" {
 			state = "allowed"
 		}
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("同事或 %s 刚刚已更新该请求（%s），请重新查看",
-			"id: a colleague or %s has just changed the hold; its state is now %s, so review it again", s.viewHold(t).Partner, partner.StateLabel(state)))
+		return nil, rpcerror.Errorf(problem.WrongState, "id: a colleague or %s has just changed the hold; its state is now %s, so review it again", s.viewHold(t).Partner, partner.StateLabel(state))
 	}
 	if err := s.validateHoldMessage(hold, message, len(t.Messages)); err != nil {
-		return nil, partnerErrorToStatus(err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	return nil, s.signAndStore(message)
 }
@@ -160,18 +159,17 @@ func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.HoldState) 
 			return nil
 		}
 	}
-	return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%q 在网络中没有节点。若订单由 %s 的客户付款，请填写 %s；否则请勿止付，并以“付款人不是请求机构的客户”为由拒绝",
-		"paid_by: %q has no node in this network. If the payer is a customer of %s, specify %s; otherwise refuse the hold with the reason not_your_customer", m.PaidBy, h.Asker, h.Asker))
+	return rpcerror.Errorf(problem.Invalid, "paid_by: %q has no node in this network. If the payer is a customer of %s, specify %s; otherwise refuse the hold with the reason not_your_customer", m.PaidBy, h.Asker, h.Asker)
 }
 
 // validateHoldMessage refuses a message that is invalid in the hold's current state.
 func (s *Service) validateHoldMessage(hold *partner.HoldState, message *apiv1.PartnerMessage, messageCount int) error {
 	switch {
 	case !partner.CanAddMessage(message, messageCount):
-		return bilingual.Errorf("该请求的往来消息过多，请先结束，再重新提出", "id: this hold has reached the limit of %d messages; end it, and request a new one", partner.MaxMessages)
+		return problem.WrongState.Errorf("id: this hold has reached the limit of %d messages; end it, and request a new one", partner.MaxMessages)
 	case hold.State == partner.Refused && (message.What == partner.Allow || message.What == partner.Held):
 		if newer := s.newerRequest(hold); newer != "" {
-			return bilingual.Errorf("%s 已就该订单重新提出请求，请答复新的请求：%s", "id: %s has asked again about this order; answer that request: %s", hold.Asker, newer)
+			return problem.WrongState.Errorf("id: %s has asked again about this order; answer that request: %s", hold.Asker, newer)
 		}
 	}
 	if message.What == partner.Held {
@@ -197,8 +195,7 @@ func (s *Service) validateLateReturn(h *partner.HoldState) error {
 			continue
 		}
 		if remaining -= other.Held; remaining < 0 {
-			return bilingual.Errorf("订单 %s 的该笔资金已为另一请求（%s）止付或已退回付款人，请在该请求中登记",
-				"id: the money for order %s is already held or was returned under another request; record the return only under request %s", h.Order, other.Id)
+			return problem.WrongState.Errorf("id: the money for order %s is already held or was returned under another request; record the return only under request %s", h.Order, other.Id)
 		}
 	}
 	return nil
@@ -226,22 +223,18 @@ func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessag
 			continue
 		}
 		if other.Partner != h.Asker {
-			return bilingual.Errorf("订单 %s 已为 %s 止付，当时登记由其客户付款；如有误，请先解除",
-				"paid_by: the money for order %s is already held for %s, whose customer you recorded as the payer; if that was wrong, release that hold first", h.Order, other.Partner)
+			return problem.Errorf("paid_by: the money for order %s is already held for %s, whose customer you recorded as the payer; if that was wrong, release that hold first", h.Order, other.Partner)
 		}
 		if other.Currency != h.Currency {
-			return bilingual.Errorf("订单 %s 此前登记的支付币种为 %s，而该请求的币种为 %s，请拒绝",
-				"currency: order %s was paid in %s according to an earlier hold, but this request is in %s; refuse the request", h.Order, other.Currency, h.Currency)
+			return problem.Errorf("currency: order %s was paid in %s according to an earlier hold, but this request is in %s; refuse the request", h.Order, other.Currency, h.Currency)
 		}
 		if !other.Withdrawn && other.EndedAtMs == 0 && other.Amount == h.Amount && other.Code == h.Code && other.Words == h.Words {
-			return bilingual.Errorf("对方重复提出了同一请求，资金已为另一请求（%s）止付，请拒绝本请求",
-				"id: money is already held under an identical request (%s); refuse this duplicate", other.Id)
+			return problem.WrongState.Errorf("id: money is already held under an identical request (%s); refuse this duplicate", other.Id)
 		}
 		heldAmount += other.Held
 	}
 	if heldAmount > 0 && m.Amount > m.OrderAmount-heldAmount {
-		return bilingual.Errorf("订单 %[2]s 已有 %[1]s 为另一请求止付或已退回付款人，请仅止付剩余金额",
-			"amount: %s of order %s is already held under another request or was returned to the payer; hold no more than the remainder", partner.Amount(heldAmount, h.Currency), h.Order)
+		return problem.Errorf("amount: %s of order %s is already held under another request or was returned to the payer; hold no more than the remainder", partner.Amount(heldAmount, h.Currency), h.Order)
 	}
 	return nil
 }
@@ -288,7 +281,7 @@ func repeatsLast(list []partner.Message, m *apiv1.PartnerMessage) bool {
 func (s *Service) findHold(id string) (*apiv1.Hold, error) {
 	t := s.messageStore.Thread(id, s.Institution())
 	if partner.HoldOf(t.Messages, 0) == nil {
-		return nil, notFoundError("hold", id)
+		return nil, holdNotFoundError(id)
 	}
 	return s.viewHold(t), nil
 }
@@ -301,7 +294,7 @@ func (s *Service) viewHold(t messages.Thread) *apiv1.Hold {
 		h.Group = "" // a repeated hold on an order must be answered separately from its group
 	}
 	if reason := s.deliveryDelayReason(h.Id, h.Partner, t); reason != nil {
-		h.Waits, h.WaitsInChinese = reason.Error(), bilingual.Chinese(reason)
+		h.Waits, h.WaitsInChinese = reason.Error(), problem.Chinese(reason)
 	}
 	return h
 }
@@ -323,7 +316,7 @@ func responseLimit(limit uint32) int {
 
 func validateDirection(direction string) error {
 	if direction != "" && direction != "sent" && direction != "received" {
-		return bilingual.Errorf("方向 %q 有误，只能是 sent 或 received", "direction: %q must be sent or received", direction)
+		return problem.Errorf("direction: %q must be sent or received", direction)
 	}
 	return nil
 }
@@ -331,7 +324,7 @@ func validateDirection(direction string) error {
 func validateStates(states, validStates []string) error {
 	for _, state := range states {
 		if !slices.Contains(validStates, state) {
-			return bilingual.Errorf("状态 %q 有误，可填写：%s", "states: %q must be one of %s", state, strings.Join(validStates, ", "))
+			return problem.Errorf("states: %q must be one of %s", state, strings.Join(validStates, ", "))
 		}
 	}
 	return nil
@@ -422,15 +415,15 @@ func (s *Service) GetHoldNotice(_ context.Context, req *apiv1.GetHoldNoticeReque
 		return nil, withInvalidArgument(err)
 	}
 	if req.Language != "" && req.Language != "en" && req.Language != "zh" {
-		return nil, withInvalidArgument(bilingual.Errorf("语言 %q 有误，只能是 zh 或 en", "language: %q must be zh or en", req.Language))
+		return nil, withInvalidArgument(problem.Errorf("language: %q must be zh or en", req.Language))
 	}
 	h := partner.HoldOf(s.messageStore.Thread(req.Id, s.Institution()).Messages, s.Now().UnixMilli())
 	if h == nil {
-		return nil, notFoundError("hold", req.Id)
+		return nil, holdNotFoundError(req.Id)
 	}
 	text, err := partner.Notice(h, s.Institution(), req.Contact, s.Now(), req.Language == "zh")
 	if err != nil {
-		return nil, partnerErrorToStatus(err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	return &apiv1.HoldNotice{Text: text}, nil
 }
@@ -440,5 +433,5 @@ func withInvalidArgument(err error) error {
 	if _, ok := status.FromError(err); ok {
 		return err
 	}
-	return wire.Refuse(codes.InvalidArgument, err)
+	return rpcerror.From(err, problem.Invalid)
 }

@@ -2,15 +2,12 @@ package partners
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -31,14 +28,14 @@ func (s *Service) requestedMerchant(ctx context.Context, req *apiv1.AskHoldReque
 		return partner.MerchantTokens(req.MerchantTokens), nil
 	}
 	if len(req.MerchantTokens) > 0 {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("商户号与商户令牌只能填写一项", "merchant: specify either the identifier or its tokens, not both"))
+		return nil, rpcerror.Errorf(problem.Invalid, "merchant: specify either the identifier or its tokens, not both")
 	}
 	if err := s.MayUse(s.Caller(ctx), env.RawIdentifiers); err != nil {
-		return nil, wire.Refuse(codes.PermissionDenied, fmt.Errorf("merchant: %w; send merchant_tokens", err))
+		return nil, rpcerror.Errorf(problem.Forbidden, "merchant: %w; send merchant_tokens", err)
 	}
 	lookups, err := s.Tokenize(risk.KindMerchant, req.Merchant)
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	var tokens []*apiv1.AskedToken
 	for _, lookup := range lookups {

@@ -5,10 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/wire"
@@ -124,7 +123,7 @@ func (s *Service) ListMessages(ctx context.Context, req *apiv1.ListMessagesReque
 	}
 	list, next, hasMore := s.messageStore.MessagesAfter(req.After, maxCopiesPerCall, "", req.About)
 	if len(list) == 0 && req.About != "" && req.After == 0 {
-		return nil, status.Errorf(codes.NotFound, "about: hold or warning %q was not found on this node", req.About)
+		return nil, rpcerror.Errorf(problem.NotFound, "about: hold or warning %q was not found on this node", req.About)
 	}
 	response := &apiv1.ListMessagesResponse{Messages: list}
 	if hasMore {

@@ -36,18 +36,16 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/node/serving"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -185,11 +183,10 @@ func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, task func() 
 // requireLiveInstitution returns an error unless the institution is in live operation.
 func (s *Service) requireLiveInstitution() error {
 	if err := s.MembershipError(); err != nil {
-		return wire.Refuse(codes.FailedPrecondition, err)
+		return rpcerror.From(err, problem.WrongState)
 	}
 	if !s.IsLive() {
-		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线，暂不能发出止付请求和风险交易通知",
-			"your institution is not live yet; it can request holds and send warnings once the hub admits it to live operation"))
+		return rpcerror.Errorf(problem.WrongState, "your institution is not live yet; it can request holds and send warnings once the hub admits it to live operation")
 	}
 	return nil
 }
@@ -202,10 +199,9 @@ func (s *Service) validatePartner(name string) error {
 	}
 	switch {
 	case name == s.Institution():
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("不能选择本机构，请选择其他机构", "partner: is your own institution; name another one"))
+		return rpcerror.Errorf(problem.Invalid, "partner: is your own institution; name another one")
 	case !slices.Contains(names, name):
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%q 在网络中没有节点；可选择的机构有：%s",
-			"partner: %q has no node in this network; these institutions have one: %s", name, strings.Join(names[:min(len(names), 20)], ", ")))
+		return rpcerror.Errorf(problem.Invalid, "partner: %q has no node in this network; these institutions have one: %s", name, strings.Join(names[:min(len(names), 20)], ", "))
 	}
 	return nil
 }
@@ -243,12 +239,11 @@ func maskFreeText(m *apiv1.PartnerMessage) {
 func validateOrders(orders ...string) error {
 	for _, order := range orders {
 		if serving.IsMissingTransactionID(order) {
-			return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("请填写订单号", "order: is missing; give the number of the order"))
+			return rpcerror.Errorf(problem.Invalid, "order: is missing; give the number of the order")
 		}
 		matches := mask.Find(order)
 		if len(matches) == 1 && matches[0].From == 0 && matches[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, matches[0].Kind) {
-			return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单号看起来是个人信息，不能发送给其他机构，请填写订单号",
-				"order: looks like personal data (%s), which must not be sent to another institution; specify the order number", matches[0].Kind))
+			return rpcerror.Errorf(problem.Invalid, "order: looks like personal data (%s), which must not be sent to another institution; specify the order number", matches[0].Kind)
 		}
 	}
 	return nil
@@ -258,7 +253,7 @@ func validateOrders(orders ...string) error {
 // any code, because a sender with a newer version may know more codes.
 func validateRiskType(code uint32) error {
 	if _, isKnown := risk.RiskTypeOf(uint16(code)); !isKnown || code > 0xffff {
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", code))
+		return rpcerror.Errorf(problem.Invalid, "code: %d must be the number of a risk type (risknet codes)", code)
 	}
 	return nil
 }
@@ -299,7 +294,7 @@ func (s *Service) signAndStore(outgoing ...*apiv1.PartnerMessage) error {
 func (s *Service) encodeAndSign(m *apiv1.PartnerMessage) (*apiv1.SignedMessage, error) {
 	maskFreeText(m)
 	if err := partner.Validate(m); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	data, err := m.MarshalVT()
 	if err != nil {
@@ -354,19 +349,15 @@ func (s *Service) findNode(node string) (*risk.NodeRecord, error) {
 	return nil, nil
 }
 
-// partnerErrorToStatus adds a status code to an error of package partner. An error about the
-// field id means that the state of the hold or warning forbids the request.
-func partnerErrorToStatus(err error) error {
-	if strings.HasPrefix(err.Error(), "id: ") {
-		return wire.Refuse(codes.FailedPrecondition, err)
-	}
-	return wire.Refuse(codes.InvalidArgument, err)
+func holdNotFoundError(id string) error {
+	return rpcerror.Errorf(problem.NotFound, "id: hold %q was not found on this node; records are deleted %d days after they are closed", id, retentionDays)
 }
 
-func notFoundError(kind, id string) error {
-	return wire.Refuse(codes.NotFound, bilingual.Errorf("未找到该记录；办结超过 %[3]d 天的记录已删除",
-		"id: %s %q was not found on this node; records are deleted %d days after they are closed", kind, id, int(partner.Retention.Hours()/24)))
+func warningNotFoundError(id string) error {
+	return rpcerror.Errorf(problem.NotFound, "id: warning %q was not found on this node; records are deleted %d days after they are closed", id, retentionDays)
 }
+
+const retentionDays = int(partner.Retention / (24 * time.Hour))
 
 // WaitingTimes returns the ages of the oldest unanswered incoming hold request and of the oldest
 // outgoing message without a receipt.

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/messages"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/partner"
@@ -58,8 +58,7 @@ func (s *Service) AnswerWarning(ctx context.Context, req *apiv1.AnswerWarningReq
 	s.copyMessagesFromOwnNodes(ctx) // a colleague may also have answered at the same moment
 	w := s.viewWarning(s.messageStore.Thread(req.Id, s.Institution()))
 	if req.Answer != partner.Seen && w.State != req.Answer {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("同事刚刚已将该通知办结（%s）",
-			"id: a colleague has just closed the warning as %s", partner.StateLabel(w.State)))
+		return nil, rpcerror.Errorf(problem.WrongState, "id: a colleague has just closed the warning as %s", partner.StateLabel(w.State))
 	}
 	return w, nil
 }
@@ -70,7 +69,7 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 	t := s.messageStore.Thread(req.Id, s.Institution())
 	w := partner.WarningOf(t.Messages, s.Now().UnixMilli())
 	if w == nil {
-		return notFoundError("warning", req.Id)
+		return warningNotFoundError(req.Id)
 	}
 	warningID, note := req.Id, req.Words
 	m := &apiv1.PartnerMessage{About: warningID, From: s.Institution(), To: w.Sender, What: req.Answer, Code: req.Result, Words: note}
@@ -79,7 +78,7 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 	}
 	s.setTime(m, t.Messages)
 	if err := w.Apply(m); err != nil {
-		return partnerErrorToStatus(err)
+		return rpcerror.From(err, problem.Invalid)
 	}
 	return s.signAndStore(m)
 }
@@ -90,7 +89,7 @@ func (s *Service) viewWarning(t messages.Thread) *apiv1.OrderWarning {
 	w.Cursor, w.Delivered = s.cursorFor(t.Cursor), !t.Waiting
 	if delayReason := s.deliveryDelayReason(w.Id, w.Partner, t); delayReason != nil {
 		// The field Waits explains why the partner has not received the last message yet.
-		w.Waits, w.WaitsInChinese = delayReason.Error(), bilingual.Chinese(delayReason)
+		w.Waits, w.WaitsInChinese = delayReason.Error(), problem.Chinese(delayReason)
 	}
 	if t.Waiting && !w.Received && w.State == partner.Delivered {
 		w.State = partner.Sent
@@ -156,7 +155,7 @@ func (s *Service) waitFor(ctx context.Context, waitMS uint32, find func() (found
 			}
 			return nil
 		case <-s.Closing:
-			return status.Error(codes.Unavailable, "this node is closing; continue after the last cursor")
+			return rpcerror.Errorf(problem.NotNow, "this node is closing; continue after the last cursor")
 		}
 	}
 }

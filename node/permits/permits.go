@@ -7,16 +7,13 @@ import (
 	"fmt"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -92,7 +89,7 @@ func unknownProductError(products *risk.Products, id string) error {
 	for _, entry := range products.All() {
 		ids = append(ids, entry.ID)
 	}
-	return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有产品 %q；现有产品：%s", "product: unknown product %q; use one of %s", id, strings.Join(ids, ", ")))
+	return rpcerror.Errorf(problem.Invalid, "product: unknown product %q; use one of %s", id, strings.Join(ids, ", "))
 }
 
 func permitMessage(permit *risk.Permit, institutionCodes *risk.InstitutionCodes, now int64) *apiv1.Permit {
@@ -116,7 +113,7 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 	subject := req.Subject
 	// A caller sets Unread to explain why it could not parse the merchant's identifier.
 	if subject == nil || subject.Kind != risk.KindMerchant.String() || subject.Unread != "" {
-		return nil, status.Error(codes.InvalidArgument, "subject: the subject must be a merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
+		return nil, rpcerror.Errorf(problem.Invalid, "subject: the subject must be a merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
 	}
 	// Look up the listings first. That call waits until the ledger reaches req.MinSize, so the
 	// permit read below is equally fresh.
@@ -134,7 +131,7 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 	acquirer := subject.Acquirer
 	if subject.Value != "" {
 		if acquirer, err = serving.AcquirerOf(subject.Value); err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "subject.value: %v", err)
+			return nil, rpcerror.Errorf(problem.Invalid, "subject.value: %w", err)
 		}
 	}
 	resp := &apiv1.CheckPermitResponse{Advice: advice.String(), Size: size}

@@ -9,9 +9,10 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
@@ -26,11 +27,11 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 		return err
 	}
 	if err := wire.KnownFieldsOnly(req); err != nil { // callers undo the returned changes, so no filter may be ignored
-		return wire.Refuse(codes.InvalidArgument, err)
+		return rpcerror.From(err, problem.Invalid)
 	}
 	reporter, err := env.ParseReporter(req.Reporter)
 	if err != nil {
-		return wire.Refuse(codes.InvalidArgument, err)
+		return rpcerror.From(err, problem.Invalid)
 	}
 	reader := &changeReader{Service: s, req: req, reporter: reporter, authorByLeaf: map[uint64]risk.ID{}, undoHints: undoHints{olderListings: map[risk.ListingID]bool{}}}
 	from, to, err := reader.findRange(stream)
@@ -91,11 +92,11 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 		return 0, 0, env.InternalError(err)
 	}
 	if network == nil {
-		return 0, 0, status.Error(codes.Unavailable, "this node has not founded or joined a network yet")
+		return 0, 0, rpcerror.Errorf(problem.NotNow, "this node has not founded or joined a network yet")
 	}
 	reader.hub, reader.protocol = network.Hub, network.Protocol
 	if err := reader.awaitSize(stream.Context(), reader.req.To); err != nil {
-		return 0, 0, status.Errorf(codes.OutOfRange, "to: this node's ledger has only %d entries, but the range ends at %d; use the range printed by the import", reader.store.Head().Size, reader.req.To)
+		return 0, 0, rpcerror.WithCode(codes.OutOfRange, problem.Errorf("to: this node's ledger has only %d entries, but the range ends at %d; use the range printed by the import", reader.store.Head().Size, reader.req.To))
 	}
 	if from, to = reader.req.From, cmp.Or(reader.req.To, reader.store.Head().Size); reader.req.SinceMs != 0 {
 		if from, err = reader.firstLeafSince(to); err != nil {
@@ -103,7 +104,7 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 		}
 	}
 	if firstStoredLeaf := reader.store.LedgerFrom(); from < firstStoredLeaf {
-		return 0, 0, status.Errorf(codes.Unavailable, "from: this node is still fetching the ledger entries before entry %d; retry later or use another node", firstStoredLeaf)
+		return 0, 0, rpcerror.Errorf(problem.NotNow, "from: this node is still fetching the ledger entries before entry %d; retry later or use another node", firstStoredLeaf)
 	}
 	return from, to, nil
 }

@@ -3,11 +3,10 @@ package registry
 import (
 	"context"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
-	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -16,7 +15,7 @@ import (
 func (s *Service) CompareReports(_ context.Context, req *apiv1.CompareReportsRequest) (*apiv1.CompareReportsResponse, error) {
 	comparison, err := risk.DecodeComparison(req.Comparison)
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	result, err := s.store.CompareReports(comparison, s.Now().UnixMilli())
 	if err != nil {

@@ -4,15 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
@@ -38,7 +36,7 @@ func (s *Service) FindListings(ctx context.Context, req *apiv1.FindListingsReque
 		return nil, err
 	}
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	return s.findPage(ctx, req, maxPageReads)
 }
@@ -49,7 +47,7 @@ func (s *Service) findPage(ctx context.Context, req *apiv1.FindListingsRequest, 
 		return nil, err
 	}
 	if err := s.awaitSize(ctx, f.after.ledgerSize); err != nil {
-		return nil, status.Errorf(codes.Unavailable, "after: the previous page was read at ledger size %d, but this node is only at size %d; retry, use another node, or start over without a cursor", f.after.ledgerSize, s.checker.Load().Head.Size)
+		return nil, rpcerror.Errorf(problem.NotNow, "after: the previous page was read at ledger size %d, but this node is only at size %d; retry, use another node, or start over without a cursor", f.after.ledgerSize, s.checker.Load().Head.Size)
 	}
 	for {
 		view := s.checker.Load()
@@ -95,10 +93,10 @@ func parseFilter(req *apiv1.FindListingsRequest) (listingFilter, error) {
 		filter.states, errs[4] = append(filter.states, state), cmp.Or(errs[4], err)
 	}
 	if cursorKind := filter.after.key.Kind; filter.kind != 0 && cursorKind != 0 && cursorKind != filter.kind {
-		errs[0] = fmt.Errorf("after: this cursor belongs to a search for a kind other than %s; reuse the previous page's filter, or omit the cursor", filter.kind)
+		errs[0] = problem.Errorf("after: this cursor belongs to a search for a kind other than %s; reuse the previous page's filter, or omit the cursor", filter.kind)
 	}
 	if err := cmp.Or(errs[:]...); err != nil {
-		return filter, status.Error(codes.InvalidArgument, err.Error())
+		return filter, rpcerror.From(err, problem.Invalid)
 	}
 	return filter, nil
 }

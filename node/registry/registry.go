@@ -10,10 +10,11 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/node/wire"
@@ -43,7 +44,7 @@ func (s *Service) authorizeExport(ctx context.Context) error {
 	if leftErr == nil || s.Caller(ctx).Institution != s.Institution() {
 		return nil
 	}
-	return status.Error(codes.PermissionDenied, leftErr.Error())
+	return rpcerror.From(leftErr, problem.Forbidden)
 }
 
 // awaitSize waits until this node has applied size ledger entries, or until limits.size_wait has
@@ -63,7 +64,7 @@ func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Networ
 		return nil, env.InternalError(err)
 	}
 	if network == nil {
-		return nil, status.Error(codes.Unavailable, "this node has not founded or joined a network yet")
+		return nil, rpcerror.Errorf(problem.NotNow, "this node has not founded or joined a network yet")
 	}
 	nodes, err := st.Nodes()
 	if err != nil {
@@ -91,10 +92,10 @@ func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Networ
 func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*apiv1.ListingsResponse, error) {
 	kind, err := risk.ParseKind(req.Kind)
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if len(req.Tokens) > risk.MaxLiveEpochs {
-		return nil, status.Errorf(codes.InvalidArgument, "tokens: the request has %d tokens; send one per open epoch, at most %d", len(req.Tokens), risk.MaxLiveEpochs)
+		return nil, rpcerror.Errorf(problem.Invalid, "tokens: the request has %d tokens; send one per open epoch, at most %d", len(req.Tokens), risk.MaxLiveEpochs)
 	}
 	if err := s.awaitSize(ctx, req.MinSize); err != nil {
 		return nil, err
@@ -108,7 +109,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 	reader := s.store.Reader()
 	for _, wantedToken := range req.Tokens {
 		if len(wantedToken.Token) != len(risk.Token{}) {
-			return nil, status.Error(codes.InvalidArgument, "tokens: each token must be 16 bytes long")
+			return nil, rpcerror.Errorf(problem.Invalid, "tokens: each token must be 16 bytes long")
 		}
 		// StandingAt returns the token's listings, including ended ones.
 		records, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
@@ -152,11 +153,11 @@ func (s *Service) ExportListings(req *apiv1.ExportListingsRequest, stream grpc.S
 		return err
 	}
 	if err := wire.KnownFieldsOnly(req); err != nil { // ignoring an unknown filter would export the wrong set
-		return wire.Refuse(codes.InvalidArgument, err)
+		return rpcerror.From(err, problem.Invalid)
 	}
 	reporter, err := env.ParseOptional(req.Reporter, env.ParseReporter)
 	if err != nil {
-		return status.Error(codes.InvalidArgument, err.Error())
+		return rpcerror.From(err, problem.Invalid)
 	}
 	isWanted := func(l *risk.Listing) bool { return req.Reporter == "" || l.Reporter == reporter }
 	ctx, stop := context.WithCancel(stream.Context())
@@ -197,7 +198,7 @@ func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*
 		case out <- wire.Listing(detail, now):
 			return nil
 		case <-timeout.C:
-			return status.Errorf(codes.DeadlineExceeded, "export: timed out because the client read nothing for %s; save the export to a file before processing it", exportTimeout)
+			return rpcerror.WithCode(codes.DeadlineExceeded, problem.Errorf("export: timed out because the client read nothing for %s; save the export to a file before processing it", exportTimeout))
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -250,7 +251,7 @@ func (s *Service) RuleSource(_ context.Context, req *apiv1.RuleSourceRequest) (*
 		return nil, env.InternalError(err)
 	}
 	if set == nil {
-		return nil, status.Errorf(codes.NotFound, "version: rule set %d was not found; see `risknet rules history`", req.Version)
+		return nil, rpcerror.Errorf(problem.NotFound, "version: rule set %d was not found; see `risknet rules history`", req.Version)
 	}
 	return &apiv1.RuleSourceResponse{Source: source, RuleSet: ruleSetMessage(set)}, nil
 }

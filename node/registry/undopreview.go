@@ -5,10 +5,10 @@ import (
 	"io"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/silenced"
 	"github.com/risknet/risknet/node/wire"
@@ -46,7 +46,7 @@ func (s *Service) PreviewUndo(stream grpc.BidiStreamingServer[apiv1.PreviewUndoR
 func (s *Service) previewCommand(preview *risk.UndoPreview, req *apiv1.PreviewUndoRequest) ([]risk.Outcome, error) {
 	undo, err := parseUndo(req)
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	network, err := s.store.Network()
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Service) previewCommand(preview *risk.UndoPreview, req *apiv1.PreviewUn
 	}
 	outcomes, err := s.store.PreviewUndo(preview, author, undo, s.networkTime())
 	if refusal, isRefusal := errors.AsType[*risk.Error](err); isRefusal {
-		return nil, status.Error(codes.FailedPrecondition, refusal.Error())
+		return nil, rpcerror.From(refusal, problem.WrongState)
 	}
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -71,7 +71,7 @@ func parseUndo(req *apiv1.PreviewUndoRequest) (undo *risk.Undo, err error) {
 		return nil, err
 	}
 	if len(req.Listings) > risk.MaxItems {
-		return nil, errors.New("listings: there are more than one command can have; send them in several requests")
+		return nil, problem.Errorf("listings: there are more than one command can have; send them in several requests")
 	}
 	undo = &risk.Undo{From: req.From, To: req.To, IsAbuse: req.Abuse, Listings: make([]risk.ListingID, len(req.Listings))}
 	if undo.Reporter, err = env.ParseReporter(req.Reporter); err != nil {

@@ -11,8 +11,9 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -142,7 +143,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	return s.handleNoSubjects(q, &unread, decoded.noSubjects)
 }
 
-var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is empty; specify the identifier or its tokens")
+var errEmptySubject = problem.Errorf("value: is empty; specify the identifier or its tokens")
 
 // subjectTokens returns a subject's tokens, either from the request or computed from its
 // identifier. An error without a gRPC status means that the identifier is invalid, but the rest of
@@ -210,7 +211,7 @@ func AwaitSize(ctx context.Context, checker *check.Checker, size uint64, maxWait
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
 	if _, err := checker.Wait(ctx, size); err != nil {
-		return status.Errorf(codes.Unavailable, "min_size: timed out waiting for ledger size %d; this node is at size %d; retry or use another node", size, checker.Load().Head.Size)
+		return rpcerror.Errorf(problem.NotNow, "min_size: timed out waiting for ledger size %d; this node is at size %d; retry or use another node", size, checker.Load().Head.Size)
 	}
 	return nil
 }

@@ -7,20 +7,21 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
 // countError counts a failed check by error code and request field, and returns err.
 func (m *Metrics) countError(err error) error {
 	m.failedChecks.Inc()
-	m.failedChecksByCause.WithLabelValues(status.Code(err).String(), fieldInError(status.Convert(err).Message())).Inc()
+	m.failedChecksByCause.WithLabelValues(status.Code(err).String(), fieldInError(err)).Inc()
 	return err
 }
 
 // fieldInError returns the request field at the start of an error message, such as payment.currency
 // or subjects.kind. It returns "" if the message starts with anything else, so that clients cannot
 // create an unbounded number of metric label values.
-func fieldInError(message string) string {
-	name, _, _ := strings.Cut(message, ": ")
+func fieldInError(err error) string {
+	name := rpcerror.Field(err)
 	if parts := strings.Split(name, "["); len(parts) > 1 { // such as subjects[12].kind
 		for i, part := range parts[1:] {
 			parts[i+1] = strings.TrimPrefix(strings.TrimLeft(part, "0123456789"), "]")

@@ -12,8 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/bilingual"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -70,7 +70,7 @@ func (h *Historical) AnswerAs(institution string) error {
 		return err
 	}
 	if !slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return n.Institution == institution }) {
-		return bilingual.Errorf("institution: 当时网络中没有机构 %q 的节点；请按 risknet cluster status 所列名称填写", "institution: %q had no node in the network at that time; use a name shown by risknet cluster status", institution)
+		return problem.Errorf("institution: %q had no node in the network at that time; use a name shown by risknet cluster status", institution)
 	}
 	state, err := StateForInstitution(h.store, institution)
 	if err != nil {
@@ -96,10 +96,10 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	for _, entry := range ruleIDs {
 		id, version, _ := strings.Cut(entry, "@")
 		if !ruleExists[id] {
-			return bilingual.Errorf("规则集 %s 中没有规则 %q；请按应答的 braked_rules 填写", "braked: rule set %s has no rule %q; copy the names from the answer's braked_rules field", fmt.Sprint(program.Version), id)
+			return problem.Errorf("braked: rule set %s has no rule %q; copy the names from the answer's braked_rules field", fmt.Sprint(program.Version), id)
 		}
 		if len(ids) > 0 && version != formerVersion {
-			return bilingual.Errorf("braked: 所有规则须按同一规则集运行，%q 与前一条不同", "braked: all entries must specify the same rule set, but %q differs from the previous entry", entry)
+			return problem.Errorf("braked: all entries must specify the same rule set, but %q differs from the previous entry", entry)
 		}
 		ids, formerVersion = append(ids, id), version
 	}
@@ -110,7 +110,7 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 	}
 	h.checks.checker.Brake(program.Hash(), ids)
 	if len(h.checks.checker.BrakedRules()) == 0 {
-		return bilingual.Errorf("规则集 %s 之前没有可退回的规则集；请写明规则当时按哪个规则集运行，如 %s@1", "braked: rule set %s has no predecessor to revert to; if the rules were reverted to an earlier set, specify that set's version, as in %s@1", fmt.Sprint(program.Version), ids[0])
+		return problem.Errorf("braked: rule set %s has no predecessor to revert to; if the rules were reverted to an earlier set, specify that set's version, as in %s@1", fmt.Sprint(program.Version), ids[0])
 	}
 	return nil
 }
@@ -119,14 +119,14 @@ func (h *Historical) BrakeRules(ruleIDs []string) error {
 func (h *Historical) setPreviousRules(versionText string) error {
 	version, err := strconv.ParseUint(versionText, 10, 32)
 	if err != nil {
-		return bilingual.Errorf("braked: %q 不是规则集编号", "braked: %q is not a valid rule set version", versionText)
+		return problem.Errorf("braked: %q is not a valid rule set version", versionText)
 	}
 	source, set, err := h.store.RuleSource(uint32(version))
 	if err != nil {
 		return err
 	}
 	if set == nil {
-		return bilingual.Errorf("braked: 当时没有规则集 %s", "braked: rule set %s did not exist at that time", versionText)
+		return problem.Errorf("braked: rule set %s did not exist at that time", versionText)
 	}
 	state, err := StateForInstitution(h.store, h.institution)
 	state.FormerSet, state.FormerRulesOff = check.RuleSet{Version: uint32(version), Text: source}, nil

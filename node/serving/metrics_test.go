@@ -13,6 +13,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/risk"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // counterValues returns a metric's non-zero counters, keyed by their space-separated label values.
@@ -154,9 +157,9 @@ func TestOnlyRequestFieldsBecomeLabels(t *testing.T) {
 	for message, want := range map[string]string{
 		"payment.currency: is no code": "payment.currency", "subjects[1023].value: is empty": "subjects.value",
 		"subjects[0].tokens[3].epoch: is closed": "subjects.tokens.epoch", "mallory's text: is here": "", "subjects[x].value: no": "",
-		"no colon": "", "": "", "[]: ": "", "payment": "payment",
+		"no colon": "", "": "", "[]: ": "", "payment: is missing": "payment",
 	} {
-		if got := fieldInError(message); got != want {
+		if got := fieldInError(status.Error(codes.InvalidArgument, message)); got != want {
 			t.Errorf("fieldInError(%q) = %q, want %q", message, got, want)
 		}
 	}

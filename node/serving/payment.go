@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 )
@@ -23,8 +23,8 @@ type fieldError struct {
 func (e *fieldError) Error() string { return e.err.Error() }
 func (e *fieldError) Unwrap() error { return e.err }
 
-func newFieldError(field, chinese, english string, args ...any) error {
-	return &fieldError{field, fmt.Errorf("%s: %w", field, bilingual.Errorf(chinese, english, args...))}
+func newFieldError(field, english string, args ...any) error {
+	return &fieldError{field, fmt.Errorf("%s: %w", field, problem.Errorf(english, args...))}
 }
 
 // decodeRequest decodes a request and validates its payment. It counts invalid fields in the
@@ -60,14 +60,11 @@ func (s *Service) validatePayment(req *decodedRequest) error {
 	}
 	switch {
 	case !isKnownCode(p.Currency, risk.Currencies, customCodes.Currency):
-		return newFieldError("payment.currency", "币种 %q 不在 ISO 4217 中，请填写标准代码（如 CNY），或在 node.yaml 的 words.currency 中登记",
-			"%q is not an ISO 4217 currency code; use a standard code, or add this value to words.currency in node.yaml", p.Currency)
+		return newFieldError("payment.currency", "%q is not an ISO 4217 currency code; use a standard code, or add this value to words.currency in node.yaml", p.Currency)
 	case !isKnownCode(p.Country, risk.Countries, customCodes.Country):
-		return newFieldError("payment.country", "国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
-			"%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.Country)
+		return newFieldError("payment.country", "%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.Country)
 	case !isKnownCode(p.PayerCountry, risk.Countries, customCodes.Country):
-		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
-			"%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.PayerCountry)
+		return newFieldError("payment.payer_country", "{payment}%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.PayerCountry)
 	}
 	req.lastValidCodes.Set(p)
 	return nil
@@ -90,16 +87,14 @@ const maxPaymentAhead = 24 * time.Hour
 
 func (s *Service) validateTime(millis int64) error {
 	if millis < minPaymentMillis {
-		return newFieldError("payment.time_ms", "交易时间 %d 对应 %d 年，请填写自 1970 年起的毫秒数，而不是秒数",
-			"%d is in the year %d; use milliseconds since 1970, not seconds", millis, time.UnixMilli(millis).UTC().Year())
+		return newFieldError("payment.time_ms", "%d is in the year %d; use milliseconds since 1970, not seconds", millis, time.UnixMilli(millis).UTC().Year())
 	}
 	maxAhead := maxPaymentAhead.Milliseconds()
 	if millis <= s.checker.Load().Time+maxAhead { // fast path that avoids reading the clock
 		return nil
 	}
 	if now := s.config.Now(); millis > now.UnixMilli()+maxAhead {
-		return newFieldError("payment.time_ms", "交易时间 %s 比节点时钟（%s）晚一天以上，请核对时间和时区",
-			"%s is more than a day ahead of this node's clock (%s); use milliseconds since 1970, in UTC",
+		return newFieldError("payment.time_ms", "%s is more than a day ahead of this node's clock (%s); use milliseconds since 1970, in UTC",
 			time.UnixMilli(millis).UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -109,15 +104,14 @@ func (s *Service) validateTime(millis int64) error {
 func (req *decodedRequest) readAmount() error {
 	p := &req.payment
 	if p.Currency == "" {
-		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "an ISO 4217 currency code is required with an amount")
+		return newFieldError("payment.currency", "an ISO 4217 currency code is required with an amount")
 	}
 	amount, err := risk.ParseAmount(req.amountText, p.Currency)
 	switch {
 	case err != nil:
-		return newFieldError("payment.amount_decimal", "%v", "%w", err)
+		return newFieldError("payment.amount_decimal", "{payment}%w", err)
 	case p.Amount != 0 && p.Amount != amount:
-		return newFieldError("payment.amount_decimal", "两处金额不一致：%q 折合 %d 分，而 amount 为 %d，请只填写一项",
-			"%q is %d in minor units, but the amount field is %d; set only one of the two fields", req.amountText, amount, p.Amount)
+		return newFieldError("payment.amount_decimal", "%q is %d in minor units, but the amount field is %d; set only one of the two fields", req.amountText, amount, p.Amount)
 	}
 	p.Amount = amount
 	return nil
@@ -130,18 +124,18 @@ func (req *decodedRequest) readAmount() error {
 func validateAmountAndCodes(p *risk.Payment, matchesLastValidCodes bool) error {
 	switch {
 	case p.Amount < 0:
-		return newFieldError("payment.amount", "金额 %d 为负数，请填写 0 或正数（以分等最小货币单位计）", "%d is negative; specify 0 or more, in minor units", p.Amount)
+		return newFieldError("payment.amount", "%d is negative; specify 0 or more, in minor units", p.Amount)
 	case !matchesLastValidCodes && !normaliseCode(&p.Currency, risk.IsCurrency):
-		return newFieldError("payment.currency", "币种 %q 不正确，请填写三位代码，如 CNY", "%q is not three capital letters (ISO 4217)", p.Currency)
+		return newFieldError("payment.currency", "%q is not three capital letters (ISO 4217)", p.Currency)
 	case p.Amount != 0 && p.Currency == "":
-		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "an ISO 4217 currency code is required with an amount")
+		return newFieldError("payment.currency", "an ISO 4217 currency code is required with an amount")
 	case p.MCC != "" && !risk.IsMCC(p.MCC):
-		return newFieldError("payment.mcc", "商户类别码 %q 不正确，请填写四位数字，如 5411", "%q is not four digits (ISO 18245)", p.MCC)
+		return newFieldError("payment.mcc", "%q is not four digits (ISO 18245)", p.MCC)
 	case matchesLastValidCodes:
 	case !normaliseCode(&p.Country, risk.IsCountry):
-		return newFieldError("payment.country", "国家或地区 %q 不正确，请填写两位代码，如 CN", "%q is not two capital letters (ISO 3166)", p.Country)
+		return newFieldError("payment.country", "%q is not two capital letters (ISO 3166)", p.Country)
 	case !normaliseCode(&p.PayerCountry, risk.IsCountry):
-		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不正确，请填写两位代码，如 CN", "%q is not two capital letters (ISO 3166)", p.PayerCountry)
+		return newFieldError("payment.payer_country", "{payment}%q is not two capital letters (ISO 3166)", p.PayerCountry)
 	}
 	return nil
 }

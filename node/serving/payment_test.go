@@ -11,7 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/risk"
 )
@@ -81,7 +81,7 @@ func newPayeeCheck(p *apiv1.Payment) *apiv1.CheckRequest {
 func englishText(t *testing.T, name string, err error) string {
 	t.Helper()
 	english := status.Convert(err).Message()
-	chinese := bilingual.Chinese(err)
+	chinese := problem.Chinese(err)
 	if quoted := regexp.MustCompile(`"[^"]+"`).FindString(english); chinese == "" || !strings.Contains(chinese, quoted) {
 		t.Errorf("%s: the error %q has the mismatching Chinese text %q", name, english, chinese)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -74,7 +74,7 @@ func (q *decodedRequest) decode(data []byte) error {
 			fields.setError(q.readPayment(payment))
 		case 2:
 			if len(q.subjects) >= risk.MaxSubjects {
-				return bilingual.Errorf("主体过多，每次查询最多 %[2]d 个", "subjects: the check has more than %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
+				return problem.Errorf("subjects: the check has more than %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 			}
 			if err := q.addSubject(fields.bytes()); err != nil {
 				return fmt.Errorf("subjects[%d].%w", len(q.subjects), err)
@@ -242,15 +242,15 @@ func (s *requestSubject) validate(unreadReason string) error {
 	hasTokens := s.tokenEnd > s.tokenStart
 	switch {
 	case s.acquirer != "" && (s.kind != risk.KindMerchant || len(s.acquirer) > risk.MaxInstitutionNameBytes):
-		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: this field is only for merchants; specify the code before the slash, such as 0102 in 0102/4711")
+		return problem.Errorf("acquirer: this field is only for merchants; specify the code before the slash, such as 0102 in 0102/4711")
 	case s.value != "" && hasTokens:
-		return bilingual.Errorf("标识和令牌只能二选一，请去掉其中一项", "value: specify either the identifier or its tokens, not both")
+		return problem.Errorf("value: specify either the identifier or its tokens, not both")
 	case unreadReason == "":
 		return nil
 	case s.value != "" || hasTokens && s.kind != risk.KindCard:
-		return bilingual.Errorf("已提供标识，请去掉 unread", "unread: specify either unread or the identifier, not both")
+		return problem.Errorf("unread: specify either unread or the identifier, not both")
 	case len(unreadReason) > maxUnreadableReasonBytes:
-		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: the text has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadableReasonBytes)
+		return problem.Errorf("unread: the text has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadableReasonBytes)
 	}
 	s.unreadable, s.value = true, unreadReason
 	return nil
@@ -283,7 +283,7 @@ func (q *decodedRequest) readToken(data []byte) error {
 	case fields.err != nil:
 		return fields.err
 	case len(token) != len(lookup.Token):
-		return bilingual.Errorf("令牌长度不正确：共 %d 字节，应为 %d 字节", "token: the token has %d bytes; expected %d", len(token), len(lookup.Token))
+		return problem.Errorf("token: the token has %d bytes; expected %d", len(token), len(lookup.Token))
 	case scope[0] > 255 || scope[1] > 255:
 		return fmt.Errorf("scope: family %d with length %d is not a valid scope", scope[0], scope[1])
 	}
@@ -347,7 +347,7 @@ func readShortToken(data []byte, lookup *risk.TokenLookup) (token []byte, ok boo
 
 func (q *decodedRequest) addToken(lookup risk.TokenLookup, token []byte) error {
 	if len(q.tokens) >= risk.MaxTokenLookups {
-		return bilingual.Errorf("每次查询最多 %d 个令牌，请减少主体", "token: the check has more than %d tokens; send fewer subjects", risk.MaxTokenLookups)
+		return problem.Errorf("token: the check has more than %d tokens; send fewer subjects", risk.MaxTokenLookups)
 	}
 	copy(lookup.Token[:], token)
 	q.tokens = append(q.tokens, lookup)

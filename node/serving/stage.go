@@ -3,7 +3,7 @@ package serving
 import (
 	"sync/atomic"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -40,6 +40,5 @@ func (s *AnswerUsage) validatePurpose(purpose risk.Purpose) error {
 	if allowed == 0 || purpose&allowed != 0 {
 		return nil
 	}
-	return bilingual.Errorf("本机构获准使用共享数据的用途为 %s，不包括 %[2]s；请联系清算机构增加用途（risknet institution purposes --add %[2]s）",
-		"payment.purpose: this institution may use the shared data for %s, not for %[2]s; ask the hub to permit this purpose with risknet institution purposes --add %[2]s", allowed, purpose)
+	return problem.Errorf("payment.purpose: this institution may use the shared data for %s, not for %[2]s; ask the hub to permit this purpose with risknet institution purposes --add %[2]s", allowed, purpose)
 }

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/risknet/risknet/check"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/wire"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -22,8 +22,7 @@ import (
 // errEmptyRequest is the error for a request with neither a payment nor subjects. Its text points
 // to the field names in check.proto, because some libraries silently drop a field whose name is
 // misspelt.
-var errEmptyRequest = wire.Refuse(codes.InvalidArgument, bilingual.Errorf("查询中既没有交易信息也没有主体，请至少填写一项",
-	"request: the request has neither a payment nor subjects; set payment and subjects, using the field names in check.proto"))
+var errEmptyRequest = wire.Refuse(codes.InvalidArgument, problem.Errorf("request: the request has neither a payment nor subjects; set payment and subjects, using the field names in check.proto"))
 
 // unreadableSubjects counts the subjects of a query whose identifier cannot be read.
 type unreadableSubjects struct {
@@ -72,8 +71,7 @@ func (s *requestSubject) unreadableError() error {
 
 // unreadableError returns the error for a subject whose identifier cannot be read.
 func unreadableError(subjectIndex int, kind risk.Kind, err error) error {
-	return bilingual.Errorf("第 %[4]d 个主体（%[2]s）的标识无法识别：%[5]v",
-		"subjects[%[1]d].value: this %[2]s cannot be read: it %[3]s", subjectIndex, kind, describeProblem(err), subjectIndex+1, err)
+	return problem.Errorf("subjects[%[1]d].value: this %[2]s cannot be read: it %[3]s", subjectIndex, kind, describeProblem(err), subjectIndex+1, err)
 }
 
 // describeProblem returns the text of an identifier error without its field prefix.
@@ -90,7 +88,7 @@ func describeProblemInChinese(err error) string {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.InChinese != "" {
 		return refusal.InChinese
 	}
-	return cmp.Or(bilingual.Chinese(err), "请更正后重新查询")
+	return cmp.Or(problem.Chinese(err), "请更正后重新查询")
 }
 
 // handleNoSubjects refuses a query if none of its subjects is readable. If the query has no subjects

@@ -16,6 +16,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/hubcall"
@@ -118,11 +120,11 @@ func (s *Service) loadNoiseSecret() ([]byte, error) {
 // maxQuestions is the maximum page size of ListQuestions.
 const maxQuestions = 100
 
-var errQuestionsNotRecorded = status.Error(codes.FailedPrecondition, "this node keeps no decisions, so it does not answer the hub's questions; to read earlier questions, set decisions.keep and decisions.bytes to positive values in node.yaml")
+var errQuestionsNotRecorded = rpcerror.Errorf(problem.WrongState, "this node keeps no decisions, so it does not answer the hub's questions; to read earlier questions, set decisions.keep and decisions.bytes to positive values in node.yaml")
 
 func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsRequest) (*apiv1.ListQuestionsResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	limit := maxQuestions
 	if req.Limit > 0 {

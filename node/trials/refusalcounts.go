@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
@@ -30,7 +30,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 		return nil, err
 	}
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if asker.IsNode { // a sibling node wants the raw counts for merging
 		return s.countRefusals(ctx, asker)
@@ -187,7 +187,7 @@ func (job *refusalJob) isFresh() bool {
 	}
 }
 
-var errStillCounting = status.Error(codes.FailedPrecondition, "this node is still counting its refusals; ask again in a minute")
+var errStillCounting = rpcerror.Errorf(problem.WrongState, "this node is still counting its refusals; ask again in a minute")
 
 // get returns this node's refusal counts. If ctx expires first, the count continues in the
 // background and a later call picks up the result.

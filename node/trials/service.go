@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +15,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/decisions"
 	"github.com/risknet/risknet/node/env"
@@ -92,9 +93,9 @@ type timeRangeRequest interface {
 func validateTimeRange(req timeRangeRequest, now time.Time) error {
 	switch from := time.UnixMilli(req.GetFromMs()); {
 	case req.GetToMs() != 0 && req.GetFromMs() >= req.GetToMs():
-		return status.Error(codes.InvalidArgument, "to_ms: must be later than from_ms")
+		return rpcerror.Errorf(problem.Invalid, "to_ms: must be later than from_ms")
 	case from.After(now):
-		return status.Errorf(codes.InvalidArgument, "from_ms: %s is in the future (the current time is %s); specify an earlier time", from.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+		return rpcerror.Errorf(problem.Invalid, "from_ms: %s is in the future (the current time is %s); specify an earlier time", from.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -212,10 +213,10 @@ type candidate struct {
 func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, err error) {
 	err = wire.KnownFieldsOnly(req)
 	if err == nil && len(req.Source) > risk.MaxRuleSetBytes {
-		err = fmt.Errorf("source: the rule set has %d bytes; at most %d are allowed", len(req.Source), risk.MaxRuleSetBytes)
+		err = problem.Errorf("source: the rule set has %d bytes; at most %d are allowed", len(req.Source), risk.MaxRuleSetBytes)
 	}
 	if err == nil && len(req.Source) > 0 && len(req.Policy) > 0 {
-		err = errors.New("policy: a trial tests either a rule set or a policy; specify only one of them")
+		err = problem.Errorf("policy: a trial tests either a rule set or a policy; specify only one of them")
 	}
 	if err == nil {
 		err = validateTimeRange(req, s.Now())
@@ -235,7 +236,7 @@ func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, e
 		}
 	}
 	if _, ok := status.FromError(err); !ok {
-		err = status.Error(codes.InvalidArgument, err.Error())
+		err = rpcerror.From(err, problem.Invalid)
 	}
 	return c, err
 }
@@ -314,7 +315,7 @@ func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*
 
 func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if err := validateTimeRange(req, s.Now()); err != nil {
 		return nil, err
@@ -337,7 +338,7 @@ func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *a
 	return result, nil
 }
 
-var errNoRules = status.Error(codes.FailedPrecondition, "rules: no rule set is active, so there are no hits to count; see risknet rules history")
+var errNoRules = rpcerror.Errorf(problem.WrongState, "rules: no rule set is active, so there are no hits to count; see risknet rules history")
 
 func (s *Service) countHitsLocally(ctx context.Context, institution string, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	program, staged, err := s.activeAndStagedRules()
@@ -425,13 +426,13 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Reque
 func noResultError(missing []*apiv1.Missing) error {
 	for _, node := range missing {
 		if node.Why != missingReason(answers.ErrDecisionsOff) {
-			return status.Errorf(codes.FailedPrecondition, "this node keeps no decisions, and %s returned no result: %s", node.Name, node.Why)
+			return rpcerror.Errorf(problem.WrongState, "this node keeps no decisions, and %s returned no result: %s", node.Name, node.Why)
 		}
 	}
 	return answers.ErrDecisionsOff
 }
 
-var errBusy = status.Error(codes.FailedPrecondition, "this node is busy with another trial; try again when that trial has finished")
+var errBusy = rpcerror.Errorf(problem.WrongState, "this node is busy with another trial; try again when that trial has finished")
 
 // runLocally waits until no other trial is running on this node, and then calls runLocal.
 func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.Context) (Out, error)) (result Out, err error) {
@@ -457,7 +458,7 @@ const unreachableReason = "cannot be reached"
 // name of the node or member.
 func missingReason(err error) string {
 	st := status.Convert(err)
-	if st.Code() == codes.InvalidArgument && strings.Contains(st.Message(), wire.UnknownFields) {
+	if isAboutUnknownFields(st) {
 		return "runs an older release"
 	}
 	switch st.Code() {

@@ -8,10 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/node/wire"
@@ -176,10 +175,10 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 func (k *Keeper) CountPayments(ctx context.Context, req *apiv1.CountPaymentsRequest) (*apiv1.CountPaymentsResponse, error) {
 	err := wire.KnownFieldsOnly(req)
 	if err == nil && req.ToMs != 0 && req.ToMs <= req.FromMs {
-		err = bilingual.Errorf("结束时间应晚于开始时间，请更正", "to_ms: %d is not after from_ms (%d); specify a later time or omit to_ms", req.ToMs, req.FromMs)
+		err = problem.Errorf("to_ms: %d is not after from_ms (%d); specify a later time or omit to_ms", req.ToMs, req.FromMs)
 	}
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	sums, err := k.readHours(k.Caller(ctx).Institution)
 	if err != nil {

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"regexp"
 	"strings"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -9,41 +8,30 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/protoadapt"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
-// fieldName matches the name of a field at the beginning of an error, such as payment.currency or
-// subjects[2].kind.
-var fieldName = regexp.MustCompile(`^[a-z][a-z0-9_]*(\[\d+\])?(\.[a-z][a-z0-9_]*(\[\d+\])?)*$`)
-
-// refusal is a gRPC error that keeps its cause.
-type refusal struct {
-	error
-	cause error
-}
-
 // Refuse returns an error with a gRPC code and the text of its cause.
-func Refuse(code codes.Code, cause error) error {
-	return &refusal{status.Error(code, cause.Error()), cause}
-}
+func Refuse(code codes.Code, cause error) error { return rpcerror.WithCode(code, cause) }
 
-func (r *refusal) GRPCStatus() *status.Status { return status.Convert(r.error) }
-
-func (r *refusal) Unwrap() error { return r.cause }
-
-// AddErrorDetails attaches gRPC details to err. An InvalidArgument error whose text starts with a
-// field name gets a google.rpc.BadRequest. An error with a Chinese text gets a
-// google.rpc.LocalizedMessage, as its last detail.
+// AddErrorDetails attaches gRPC details to err. An InvalidArgument error about a field gets a
+// google.rpc.BadRequest. An error with a kind gets a google.rpc.ErrorInfo. An error with a Chinese text
+// gets a google.rpc.LocalizedMessage, as its last detail.
 func AddErrorDetails(err error) error {
 	if err == nil {
 		return nil
 	}
 	st, details := status.Convert(err), []protoadapt.MessageV1(nil)
-	field, description, found := strings.Cut(st.Message(), ": ")
-	if st.Code() == codes.InvalidArgument && found && len(st.Proto().GetDetails()) == 0 && fieldName.MatchString(field) {
-		details = append(details, &errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: field, Description: description}}})
+	field := rpcerror.Field(err)
+	if st.Code() == codes.InvalidArgument && field != "" && len(st.Proto().GetDetails()) == 0 {
+		violation := &errdetails.BadRequest_FieldViolation{Field: field, Description: strings.TrimPrefix(st.Message(), field+": ")}
+		details = append(details, &errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{violation}})
 	}
-	if chinese := bilingual.Chinese(err); chinese != "" {
+	if info := rpcerror.Detail(err); info != nil {
+		details = append(details, info)
+	}
+	if chinese := problem.Chinese(err); chinese != "" {
 		details = append(details, &errdetails.LocalizedMessage{Locale: "zh-CN", Message: chinese})
 	}
 	if len(details) == 0 {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
+	"slices"
 	"testing"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -11,7 +13,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
 func TestErrorDetailsContainFieldName(t *testing.T) {
@@ -33,10 +36,43 @@ func TestErrorDetailsContainFieldName(t *testing.T) {
 	}
 }
 
+// statusWithCause is a status that has details already, and a cause with a Chinese text.
+type statusWithCause struct {
+	status *status.Status
+	error
+}
+
+func (e *statusWithCause) GRPCStatus() *status.Status { return e.status }
+
+func (e *statusWithCause) Unwrap() error { return e.error }
+
+func TestKindFieldAndRemedyCrossAsErrorInfo(t *testing.T) {
+	remedy := problem.Remedy("use --anyway", "press “Do it anyway”")
+	sent := rpcerror.Errorf(problem.Invalid, "id: %s; ask your colleague, or %s", "Li has taken the entry", remedy)
+	received := status.FromProto(status.Convert(AddErrorDetails(sent)).Proto())
+	if want := "id: Li has taken the entry; ask your colleague, or use --anyway"; received.Code() != codes.InvalidArgument || received.Message() != want {
+		t.Errorf("got %v, want InvalidArgument and %q", received.Err(), want)
+	}
+	var order []string
+	for _, detail := range received.Proto().Details {
+		order = append(order, string(detail.MessageName().Name()))
+	}
+	if want := []string{"BadRequest", "ErrorInfo", "LocalizedMessage"}; !slices.Equal(order, want) {
+		t.Errorf("got details %v, want %v", order, want)
+	}
+	want := problem.Parts{Kind: problem.Invalid, Field: "id", Remedies: []problem.Wordings{{
+		CommandLine: "use --anyway", CommandLineChinese: "加上 --anyway",
+		Console: "press “Do it anyway”", ConsoleChinese: "点击“仍要执行”",
+	}}}
+	if got := rpcerror.Parts(received); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
 // Clients expect BadRequest and RetryInfo to be the first details, so the Chinese text must come
 // last.
 func TestChineseTextIsTheLastDetail(t *testing.T) {
-	cause := bilingual.Errorf("金额须大于 0", "amount: must be more than 0")
+	cause := problem.Errorf("amount: must be more than 0")
 	busy, _ := status.New(codes.ResourceExhausted, "ask again").WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(1)})
 	for _, c := range []struct {
 		err         error
@@ -45,7 +81,7 @@ func TestChineseTextIsTheLastDetail(t *testing.T) {
 		{Refuse(codes.InvalidArgument, cause), "BadRequest LocalizedMessage "},
 		{Refuse(codes.NotFound, fmt.Errorf("order 7: %w", cause)), "LocalizedMessage "},
 		{Refuse(codes.InvalidArgument, io.EOF), ""},
-		{&refusal{busy.Err(), cause}, "RetryInfo LocalizedMessage "},
+		{&statusWithCause{busy, cause}, "RetryInfo LocalizedMessage "},
 		{busy.Err(), "RetryInfo "},
 	} {
 		got, localized := "", ""

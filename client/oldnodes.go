@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"strings"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // oldFieldErrorsInChinese translates field errors from nodes that run risknet's second release, which
@@ -85,26 +88,12 @@ var oldFieldErrorsInChinese = map[string]string{
 	"is not known":                                                                        "填写的值无法识别，请核对",
 }
 
-// placeholderHint tells the user, in both languages, what to do about a value that matches too many
-// subjects, such as a placeholder.
-type placeholderHint token.NonIdentifyingReason
-
-func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
-func (c placeholderHint) Chinese() string {
-	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
-}
-
-var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
-	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
-	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
-}
-
 // TranslateOldRejection translates an error from risknet's second release into Chinese. It returns
 // "" if no translation exists. Current errors, including [Reject], already contain Chinese.
 func TranslateOldRejection(reason string) string {
 	field, text, hasField := strings.Cut(reason, ": ")
 	if refusal, err := risk.ParseRefusal(field); err == nil {
-		return refusalsInChinese[refusal]
+		return problem.Chinese(refusalHints[refusal])
 	}
 	field = cmp.Or(listfile.FieldName(field).Chinese(), field)
 	for placeholder, advice := range placeholderHintsInChinese {
@@ -125,4 +114,23 @@ func TranslateOldRejection(reason string) string {
 		return oldFieldErrorsInChinese[longest]
 	}
 	return field + "：" + oldFieldErrorsInChinese[longest]
+}
+
+// updateOrAskAnother is the remedy for a node that is too old for a request.
+var updateOrAskAnother = problem.Remedy("update it, or ask another with --endpoint", "ask its operator to update it")
+
+// hasUnknownFields reports whether a node refused a request because it is older than some of its fields.
+func hasUnknownFields(err *CallError) bool {
+	return err.IsInvalidRequest() && strings.Contains(err.Status.Message(), "fields that this node does not know")
+}
+
+// lacksPolicyTrials reports whether a node refused a trial because it can try only rules.
+func lacksPolicyTrials(err *CallError) bool {
+	return hasUnknownFields(err) && strings.Contains(err.Status.Message(), "TryRulesRequest has")
+}
+
+// hasStaleScopes reports whether a node refused tokens that were made with outdated scopes. Nodes of all
+// releases say so with these words.
+func hasStaleScopes(err error) bool {
+	return status.Code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), "scopes_version: ")
 }

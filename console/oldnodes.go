@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -156,4 +157,27 @@ func (l locale) undeliveredReason(message interface {
 		return message.GetWaits()
 	}
 	return cmp.Or(message.GetWaitsInChinese(), translatePartnerFault(message.GetWaits()), message.GetWaits())
+}
+
+// rewordOldRemedies words the remedies of earlier releases for the console. Their nodes name a flag
+// in the text, and send no other wording.
+func (l locale) rewordOldRemedies(text string) string {
+	button := "or press “" + l.translate("Do it anyway") + "”"
+	return strings.NewReplacer("or use --anyway", button, "or say --anyway", button).Replace(text)
+}
+
+// explainOldFieldErrors translates field errors that came without Chinese. text has one error per
+// line. Lines without a translation are dropped.
+func (l locale) explainOldFieldErrors(text string) string {
+	var hints []string
+	for line := range strings.SplitSeq(text, "\n") {
+		hint := l.translate(line)
+		if hint == line {
+			hint = client.TranslateOldRejection(line)
+		}
+		if hint != "" {
+			hints = append(hints, hint)
+		}
+	}
+	return strings.Join(hints, "；")
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/risknet/risknet/internal/bilingual"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -14,7 +14,7 @@ func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 		"phone: has no country code; write it like +86 138 0013 8000":  "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略",
 		"ip: is an address inside a private network; list the address": "IP 地址：是内部网络地址，请填写公网地址",
 		// Only the refusal's name before the colon is looked up.
-		"cleared: it was lifted as an error; to list it again, give news": refusalsInChinese[risk.Cleared],
+		"cleared: it was lifted as an error; to list it again, give news": RefusalInChinese(risk.Cleared.String()),
 		"an error that has no translation":                                "",
 	} {
 		if got := TranslateOldRejection(reason); got != want {
@@ -27,20 +27,20 @@ func TestEachRecordErrorHasChineseText(t *testing.T) {
 	for _, c := range []struct{ field, text, want string }{
 		{"phone", "10012345", "手机号：缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"},
 		{"ip", "10.0.0.6", "IP 地址：是内部网络地址，请填写公网地址"},
-		{"expires", "1m", "截止日：\"1m\" 可能是月，也可能是分钟，请按 1个月 或 30d 填写"},
+		{"expires", "1m", "到期时间：\"1m\" 可能是月，也可能是分钟，请按 1个月 或 30d 填写"},
 		{"level", "9", "风险等级：\"9\" 不是 1 至 3 的整数：1 为高，2 为中，3 为低"},
-		{"advice", "none", "措施：\"none\" 无法识别，请使用：allow, observe, step_up, limit, delay_settlement, hold_funds, deny"},
+		{"advice", "none", "建议措施：\"none\" 无法识别，请使用：allow, observe, step_up, limit, delay_settlement, hold_funds, deny"},
 	} {
 		report := NewReport(0, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC))
 		err := report.Set(c.field, c.text)
 		if err == nil {
 			_, err = report.subject()
 		}
-		if got := bilingual.Chinese(err); got != c.want {
+		if got := problem.Chinese(err); got != c.want {
 			t.Errorf("%s %s: %v: got Chinese text %q, want %q", c.field, c.text, err, got, c.want)
 		}
 	}
-	if _, err := ParseAmountUnit("pounds"); bilingual.Chinese(err) == "" {
+	if _, err := ParseAmountUnit("pounds"); problem.Chinese(err) == "" {
 		t.Errorf("%v has no Chinese text", err)
 	}
 }

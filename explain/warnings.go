@@ -1,0 +1,44 @@
+package explain
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// harmError says what harm a command would do. The error is for the command line, and names flags. A
+// draft has no flags, so it shows the warning instead.
+type harmError struct {
+	error
+	warning Text
+}
+
+func (e *harmError) Unwrap() error { return e.error }
+
+// addHarm adds a warning for the result of a Verify function, unless err is nil.
+func (effect *Effect) addHarm(err error) {
+	if harm, isHarm := errors.AsType[*harmError](err); isHarm {
+		effect.Warnings = append(effect.Warnings, harm.warning)
+	} else if err != nil {
+		effect.Warnings = append(effect.Warnings, i18n.Textf("{harm unknown}%s", withoutField(err)))
+	}
+}
+
+// addRefusal warns that the network would refuse the command, unless err is nil.
+func (effect *Effect) addRefusal(err error) {
+	if err != nil {
+		effect.Warnings = append(effect.Warnings, i18n.Textf("{refusal expected}%s", withoutField(err)))
+	}
+}
+
+// withoutField returns the text of an error without the field that it begins with. A draft has no fields.
+func withoutField(err error) Text {
+	english := err.Error()
+	if _, rest, hasField := strings.Cut(english, ": "); hasField {
+		english = rest
+	}
+	return pairText(english, cmp.Or(problem.Chinese(err), english))
+}

@@ -1,0 +1,28 @@
+package alarmtext
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/risknet/risknet/internal/i18n"
+)
+
+func TestEachKindIsExplained(t *testing.T) {
+	for _, kind := range Kinds {
+		key := i18n.KeyOf(kind)
+		alarm := "n1: " + key.English + " 100%"
+		text := Of(alarm)
+		if !key.IsTranslated() || text.String() != alarm || !strings.HasPrefix(text.Chinese(), key.Chinese()) || !strings.Contains(text.Chinese(), alarm) {
+			t.Errorf("%s: got %q and %q", kind, text, text.Chinese())
+		}
+	}
+}
+
+func TestOldAlarmsHaveKnownKinds(t *testing.T) {
+	for _, old := range oldAlarms {
+		if kindOf(old.phrase) != old.kind || !slices.Contains(Kinds, old.kind) {
+			t.Errorf("%q has the unknown kind %q", old.phrase, old.kind)
+		}
+	}
+}
