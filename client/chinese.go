@@ -37,7 +37,7 @@ func CallInChinese(err *CallError) string {
 	return problem.Chinese(explainCode(err.Status.Code()))
 }
 
-// explainCode says what a status code means, for an error that has no Chinese text of its own.
+// explainCode returns the meaning of a status code, for an error that has no Chinese text of its own.
 func explainCode(code codes.Code) error {
 	switch code {
 	case codes.Unavailable:

@@ -32,7 +32,7 @@ func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 	}
 }
 
-// placeholderHint tells the user, in both languages, what to do about a value that matches too many
+// placeholderHint is the remedy, in both languages, for a value that matches too many
 // subjects, such as a placeholder.
 type placeholderHint token.NonIdentifyingReason
 

@@ -61,7 +61,7 @@ func refusalHint(name string) error {
 	return problem.Errorf("{refusal}the network refused it")
 }
 
-// refusal returns the error for a record that the network refused. Its message explains why and what to do.
+// refusal returns the error for a record that the network refused. Its message has the reason and the remedy.
 func refusal(name string) error { return &refusedRecord{name} }
 
 type refusedRecord struct{ name string }

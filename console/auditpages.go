@@ -52,7 +52,7 @@ func (c *Console) auditPages() routeTable {
 	return handlers
 }
 
-// explainAuditError explains an error from package audit, with a hint that says what to do.
+// explainAuditError explains an error from package audit, with a remedy.
 func (pc *pageContext) explainAuditError(err error) *errorView {
 	return pc.withLabels(pc.auditErrorView(err))
 }

@@ -38,7 +38,7 @@ func (pc *pageContext) explainError(err error) *errorView { return pc.withLabels
 
 // errorView is like explainError, but leaves the names of fields. On Chinese pages, a pageError is
 // shown in Chinese. Errors from a node or from package client stay in English so that the user can
-// quote them. A Chinese hint is added to those errors.
+// quote them. They get a Chinese hint.
 func (l locale) errorView(err error) *errorView {
 	view := l.baseErrorView(err)
 	if view == nil || !l.chinese {

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// labelsByPage says what errors call a field, on a page and the pages below it. It has the fields that
+// labelsByPage has the label of a field in errors, on a page and the pages below it. It has the fields that
 // [formOfPage] lacks, and short forms of long labels. The labels under "" are for all pages.
 var labelsByPage = map[string]map[string]string{
 	"": {

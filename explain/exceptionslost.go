@@ -70,7 +70,7 @@ func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []strin
 	return needlessExemptions, lostExceptionsError(nodes, reasons)
 }
 
-// lostExceptionsError names the nodes whose exceptions exist only under the older epoch, and those that
+// lostExceptionsError names the nodes whose exceptions exist only under the older epoch, and the nodes that
 // did not report a count. reasons says why they did not, by node name. It returns nil if there are no
 // such nodes.
 func lostExceptionsError(nodes []*apiv1.StatusRow, reasons map[string]Text) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/internal/problem"
 )
 
-// harmError says what harm a command would do. The error is for the command line, and names flags. A
+// harmError describes the harm that a command would do. The error is for the command line, and names flags. A
 // draft has no flags, so it shows the warning instead.
 type harmError struct {
 	error

@@ -162,10 +162,10 @@ func newLossJSON(loss *apiv1.DataLoss) *lossJSON {
 	}
 }
 
-// setLacks says what the backup lacks.
+// setLacks describes the data that is missing from the backup.
 func (b *backupJSON) setLacks(text i18n.Text) { b.Lacks, b.lacks = text.String(), text }
 
-// heading says what was done with the backup. The verb is saved, verified, restored or rewrote.
+// heading returns the first line of the output. The verb is saved, verified, restored or rewrote.
 func (b *backupJSON) heading(verb string) string {
 	switch verb {
 	case "saved":

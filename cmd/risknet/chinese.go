@@ -81,7 +81,7 @@ func errorInChinese(cmd *cobra.Command, err error, isUsageError bool) string {
 	return cmp.Or(problem.Chinese(err), summaryInChinese(cmd, err, isUsageError))
 }
 
-// errorInChineseAlone returns the text for a user who does not see the English error. If the catalogue
+// errorInChineseAlone returns the text to print in place of the English error. If the catalogue
 // lacks the error, it stays English, behind a Chinese sentence.
 func errorInChineseAlone(cmd *cobra.Command, err error, isUsageError bool) string {
 	if problem.Chinese(err) != "" {
@@ -90,7 +90,7 @@ func errorInChineseAlone(cmd *cobra.Command, err error, isUsageError bool) strin
 	return summaryInChinese(cmd, err, isUsageError) + "\n" + errorInEnglish(err)
 }
 
-// summaryInChinese says what has failed, for an error that has no translation.
+// summaryInChinese names the failed command or the kind of failure, for an error that has no translation.
 func summaryInChinese(cmd *cobra.Command, err error, isUsageError bool) string {
 	refusedErr, isRefused := errors.AsType[*client.RefusedError](err)
 	callErr, isCallError := errors.AsType[*client.CallError](err)

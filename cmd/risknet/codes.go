@@ -109,12 +109,7 @@ func explainCodes(w io.Writer, codes ...uint32) {
 
 // termBeside returns the English name of a state or kind. In a Chinese locale, it appends the Chinese
 // name from a code table, if there is one.
-func termBeside(english, chinese string) string {
-	if chinese == "" {
-		return english
-	}
-	return inLocale(english, english+"（"+chinese+"）")
-}
+func termBeside(english, chinese string) string { return tr("%s", glossed(english, chinese)) }
 
 // termFromTable is like termBeside, and looks up the Chinese name.
 func termFromTable(chineseNames map[string]string, name string) string {

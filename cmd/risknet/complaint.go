@@ -249,7 +249,7 @@ func complaintStepText(name string) string {
 	return termBeside(name, cmp.Or(complaintActTerms[name], complaintStateTerms[name]))
 }
 
-// printComplaintDeadline prints who must act next, if anybody must.
+// printComplaintDeadline prints the party that must act next, if there is one.
 func printComplaintDeadline(w io.Writer, waitsFor, due string, isLate bool) {
 	switch party := termFromTable(complaintPartyTerms, waitsFor); {
 	case waitsFor == "":

@@ -20,7 +20,7 @@ var (
 	glossedEscrowStates     = glossedNames{"running": "监管中"}
 	glossedEntryStates      = glossedNames{"new": "新事项", "taken": "处理中", "done": "已处理"}
 
-	// glossedFeedback has what an institution found out about a listing, and what the network did with that.
+	// glossedFeedback has an institution's findings about a listing, and their effects in the network.
 	glossedFeedback = glossedNames{"confirmed": "属实", "wrong": "不属实", "clean": "已无欺诈",
 		"noted": "已登记", "unchanged": "无变化", "ended": "已终止", "not_found": "未找到"}
 

@@ -1,11 +1,9 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/risk"
 )
 
 // keywordKeys has the catalogue's keys for the values of one field, such as the states of a listing.
@@ -19,17 +17,6 @@ var (
 		"{listing state}active", "{listing state}pending_second", "{listing state}suspended", "{listing state}review_due",
 		"{listing state}renewed", "{listing state}expired", "{listing state}withdrawn", "{listing state}lifted_error",
 		"{listing state}undone",
-	}
-	listTypeNames = keywordKeys{
-		"{list type}black", "{list type}hint", "{list type}watch",
-	}
-	institutionRoleNames = keywordKeys{
-		"{institution role}hub", "{institution role}member", "{institution role}auditor",
-	}
-	admissionStageNames = keywordKeys{
-		"{admission stage}applied", "{admission stage}vetted", "{admission stage}sandbox", "{admission stage}shadow",
-		"{admission stage}signed", "{admission stage}live", "{admission stage}quarantined", "{admission stage}suspended",
-		"{admission stage}exited",
 	}
 	permitStateNames = keywordKeys{
 		"{permit state}granted", "{permit state}refused", "{permit state}revoked", "{permit state}expired",
@@ -66,26 +53,13 @@ func (keys keywordKeys) translate(value string) string {
 
 // plainLabel returns a value, with its translation beside it in a Chinese locale.
 func (keys keywordKeys) plainLabel(value string) string {
-	return besideEnglishName(value, keys.translate(value))
+	if translation := keys.translate(value); translation != value {
+		return termBeside(value, translation)
+	}
+	return value
 }
 
 // label is like plainLabel, but in colour.
 func (keys keywordKeys) label(value string) string {
 	return colourize(value) + strings.TrimPrefix(keys.plainLabel(value), value)
-}
-
-// listedKindLabel returns the name of a kind of identifier, with its translation in a Chinese locale.
-func listedKindLabel(name string) string {
-	kind, err := risk.ParseKind(name)
-	if err != nil {
-		return name
-	}
-	return inLocale(name, besideEnglishName(name, kind.Chinese()))
-}
-
-func besideEnglishName(english, chinese string) string {
-	if chinese == "" || chinese == english {
-		return english
-	}
-	return fmt.Sprintf("%s（%s）", english, chinese)
 }

@@ -226,7 +226,7 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 
 func listingRows(list []listingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, listTypeNames.plainLabel(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
+		lines = append(lines, table.Row{l.ID, l.Code, l.Level, glossedLists.inLocale(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
 	}
 	return lines
 }

@@ -212,7 +212,7 @@ func emitListingPage(cmd *cobra.Command, out listingPageJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for _, l := range out.Listings {
-			rows = append(rows, table.Row{l.ID, listedKindLabel(l.Kind), l.Code, l.Level, listTypeNames.plainLabel(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{l.ID, glossedKind(l.Kind), l.Code, l.Level, glossedLists.inLocale(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
 		if len(rows) > 0 {
 			printTable(w, columns("id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)

@@ -147,7 +147,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 			out, rows := []nameJSON{}, []table.Row{}
 			for _, institution := range institutions {
 				row := nameJSON{institution.Reporter, client.InstitutionName(institutionNames, institution), institution.Role, institution.Stage}
-				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, institutionRoleNames.plainLabel(row.Role), admissionStageNames.plainLabel(row.Stage)})
+				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, glossedInstitutionRoles.inLocale(row.Role), glossedStages.inLocale(row.Stage)})
 			}
 			header := append(columns("reporter"), tr("{institution}name"), tr("{institution}role"), tr("{institution}stage"))
 			if err := emit(cmd, out, func(w io.Writer) { printTable(w, header, rows) }); err != nil {

@@ -27,7 +27,7 @@ func newWarningCommand() *cobra.Command {
 
 func warningStateText(w *apiv1.OrderWarning) string {
 	state := strings.ReplaceAll(w.State, "_", " ")
-	state = inLocale(state, besideEnglishName(state, fields.WarningStates.Text(w.State).Chinese()))
+	state = termBeside(state, fields.WarningStates.Text(w.State).Chinese())
 	for _, r := range risk.HandlingResults() {
 		if w.State == partner.Confirmed && uint32(r.Code) == w.Result {
 			return tr("{warning}%s: %s", state, inLocale(r.English, r.Chinese))

@@ -107,7 +107,7 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 		case o.ListingWithdrawnAt != "":
 			advice = tr("%s (listing taken back)", advice)
 		}
-		lines = append(lines, table.Row{listedKindLabel(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
+		lines = append(lines, table.Row{glossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
 	}
 	printTable(w, columns("kind", "token", "advice", "expires", "comment"), lines)
 }

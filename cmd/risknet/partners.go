@@ -104,7 +104,7 @@ func printPartners(w io.Writer, list []partnerJSON) {
 	for _, p := range list {
 		title := p.Institution
 		if p.Departure != "" {
-			title += " (" + admissionStageNames.plainLabel(p.Departure) + ")"
+			title += " (" + glossedStages.inLocale(p.Departure) + ")"
 		}
 		printf(w, "%s\n  received: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {

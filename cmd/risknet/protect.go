@@ -127,7 +127,7 @@ func newProtectListCommand() *cobra.Command {
 						row.Scope = risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String()
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.ID, listedKindLabel(row.Kind), row.Token, protectionActiveNames.translate(strconv.FormatBool(row.Active)), row.Covers, row.Comment, row.ExpiresAt})
+					lines = append(lines, table.Row{row.ID, glossedKind(row.Kind), row.Token, protectionActiveNames.translate(strconv.FormatBool(row.Active)), row.Covers, row.Comment, row.ExpiresAt})
 				}
 				return emit(cmd, out, func(w io.Writer) {
 					printTable(w, columns("id", "kind", "token", "active", "covers", "comment", "expires"), lines)

@@ -65,7 +65,7 @@ func newRulesHistoryCommand() *cobra.Command {
 						row.addStageDetails(sets.Staged)
 					}
 					out = append(out, row)
-					state := codeWithChinese(colourize(row.State), ruleSetStatesInChinese[row.State])
+					state := glossed(colourize(row.State), ruleSetStatesInChinese[row.State])
 					rows = append(rows, table.Row{row.Version, tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
 				}
 				return emit(cmd, out, func(w io.Writer) {

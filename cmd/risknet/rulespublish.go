@@ -115,7 +115,7 @@ func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author,
 }
 
 func (p publicationJSON) print(w io.Writer) {
-	state := codeWithChinese(p.State, ruleSetStatesInChinese[p.State])
+	state := glossed(p.State, ruleSetStatesInChinese[p.State])
 	printf(w, "rule set %d is %s (%s)\n", p.Version, state, i18n.Count(p.Rules, "rule"))
 }
 

@@ -130,7 +130,7 @@ func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now
 }
 
 // requireProtocol returns an error if the network's protocol is older than minProtocol. The error
-// includes alternative, a format of the catalogue that tells the user what to do instead.
+// includes alternative, a format of the catalogue that offers another way.
 func requireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, alternative string, args ...any) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil || network.Protocol >= minProtocol {

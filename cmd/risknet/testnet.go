@@ -206,7 +206,7 @@ func printProcesses(cmd *cobra.Command, list []testnet.ProcessStatus) error {
 	return emit(cmd, list, func(w io.Writer) {
 		var lines []table.Row
 		for _, p := range list {
-			state := codeWithChinese(p.State, processStatesInChinese[p.State])
+			state := glossed(p.State, processStatesInChinese[p.State])
 			lines = append(lines, table.Row{p.Name, p.PID, tr("%s", state), p.Note})
 		}
 		printTable(w, columns("name", "pid", "state", "note"), lines)

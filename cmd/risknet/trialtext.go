@@ -170,7 +170,7 @@ func (t *trialJSON) print(w io.Writer) {
 	fmt.Fprintln(w, tr("\nexamples of payments that would be stopped:"))
 	var rows []table.Row
 	for _, e := range t.Examples {
-		outcome := codeWithChinese(e.Outcome, trialOutcomesInChinese[e.Outcome])
+		outcome := glossed(e.Outcome, trialOutcomesInChinese[e.Outcome])
 		rows = append(rows, table.Row{localTime(e.atMs), adviceText(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), tr("%s", outcome), e.Decision})
 	}
 	printTable(w, columns("time", "advice", "transaction", "amount", "rules", "outcome", "id"), rows)
@@ -209,19 +209,11 @@ var trialOutcomesInChinese = map[string]string{
 	"approved": "批准", "declined": "未通过", "charged_back": "拒付", "confirmed_fraud": "确认欺诈", "confirmed_good": "确认正常",
 }
 
-// codeWithChinese returns a name from a code table. In Chinese, its translation follows, if it has one.
-func codeWithChinese(name, chinese string) i18n.Text {
-	if chinese == "" {
-		return i18n.Textf("%s", name)
-	}
-	return i18n.Pair(name, name+"（"+chinese+"）")
-}
-
 // ruleAdviceText is like adviceText, but without colour.
 func ruleAdviceText(name string) i18n.Text {
 	advice, err := risk.ParseAdvice(name)
 	if err != nil {
-		return codeWithChinese(name, "")
+		return glossed(name, "")
 	}
-	return codeWithChinese(name, advice.Chinese())
+	return glossed(name, advice.Chinese())
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // englishThatIsData lists texts that look like messages, but must stay byte for byte, by the file that
-// has them. They are signed or stored, or programs of releases look for them in what a node sends.
+// has them. They are signed or stored, or programs of releases look for them in a node's responses.
 var englishThatIsData = map[string][]string{
 	"risk/chinese.go": {
 		"Ask for the report to be looked at again, and say what is wrong with it.",

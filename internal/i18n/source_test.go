@@ -72,7 +72,7 @@ type use struct {
 	args  int // -1 if they are passed elsewhere
 }
 
-// source is what the product's code and templates say about the catalogue.
+// source holds the texts found in the product's code and templates.
 type source struct {
 	uses     []use
 	literals map[Key]bool // all constant strings, since tables hold texts that are translated later

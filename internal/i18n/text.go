@@ -1,6 +1,7 @@
 package i18n
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,7 +28,10 @@ type List []any
 func Textf(english string, args ...any) Text { return Text{english: english, args: args} }
 
 // Pair returns a text whose Chinese does not come from the catalogue, but from a code table or a node.
-func Pair(english, chinese string, args ...any) Text { return Text{english, chinese, args} }
+// Neither format is a key, so both may be a user's own words. If chinese is empty, the English is used.
+func Pair(english, chinese string, args ...any) Text {
+	return Text{english, cmp.Or(chinese, english), args}
+}
 
 // KeyOf splits a text of the source into its context and its English.
 func KeyOf(text string) Key {
@@ -50,14 +54,7 @@ func (t Text) Chinese() string { return t.In(true, nil) }
 
 // In renders the text in Chinese or English. It calls translate, unless that is nil, for each [Keyword].
 func (t Text) In(isChinese bool, translate func(string) string) string {
-	key := KeyOf(t.english)
-	format := key.English
-	switch {
-	case isChinese && t.chinese != "":
-		format = t.chinese
-	case isChinese:
-		format = key.Chinese()
-	}
+	format := t.format(isChinese)
 	if len(t.args) == 0 {
 		return format
 	}
@@ -66,6 +63,19 @@ func (t Text) In(isChinese bool, translate func(string) string) string {
 		args[i] = render(arg, isChinese, translate)
 	}
 	return Format(format, args)
+}
+
+func (t Text) format(isChinese bool) string {
+	isPair := t.chinese != ""
+	switch {
+	case isPair && isChinese:
+		return t.chinese
+	case isPair:
+		return t.english
+	case isChinese:
+		return KeyOf(t.english).Chinese()
+	}
+	return KeyOf(t.english).English
 }
 
 func render(arg any, isChinese bool, translate func(string) string) any {

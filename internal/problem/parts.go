@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 )
 
-// Parts is what a program may know about an error. It crosses gRPC and JSON as one detail.
+// Parts holds the kind, field and remedies of an error. They cross gRPC and JSON as one detail.
 type Parts struct {
 	Kind     Kind
 	Field    string
@@ -138,8 +138,8 @@ func ForConsole(text string, err error) string {
 	return text
 }
 
-// ChineseAlone is like [Chinese], for a reader who does not see the English text. What the catalogue
-// lacks stays in English, such as the name of a file that a wrapping error has put first.
+// ChineseAlone is like [Chinese], but replaces the English text instead of following it. Untranslated
+// parts stay in English, such as the name of a file that a wrapping error has put first.
 func ChineseAlone(err error) string {
 	if translated, hasChinese := err.(chineseText); hasChinese && translated.Chinese() != "" {
 		return translated.Chinese()

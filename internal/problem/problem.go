@@ -1,4 +1,4 @@
-// Package problem has the error that people read. Its text has the form "field: what is wrong; remedy".
+// Package problem has the error that people read. Its text has the form "field: fault; remedy".
 //
 // The Error method returns the English text, for programs, logs and scripts. Code that shows an
 // error to a person calls [Chinese], which uses the catalogue of package i18n.
@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/i18n"
 )
 
-// Kind tells programs what went wrong, so that they need not read the text. Nodes send these names.
+// Kind classifies an error, so that programs need not read the text. Nodes send these names.
 type Kind string
 
 // The kinds.
