@@ -1,6 +1,6 @@
 // Package risknet is the root of risknet, a node that shares a payment blacklist between
 // institutions. All code is in the subdirectories.
 //
-// README.md is for operators, and DESIGN.md is for developers. arch_test.go enforces which packages
-// may import each other.
+// README.md is for operators, and DESIGN.md is for developers. internal/repotest enforces which
+// packages may import each other.
 package risknet

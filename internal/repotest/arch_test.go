@@ -1,4 +1,4 @@
-package risknet
+package repotest
 
 import (
 	"go/ast"
@@ -120,6 +120,7 @@ var rooms = map[string][]string{
 	"internal/ownwrites":  {"api/v1"},
 	"internal/backup":     {"api/v1", "internal/durable"},
 	"internal/problem":    {},
+	"internal/repotest":   {},
 	"internal/rpcerror":   {},
 	"internal/i18n":       {},
 	"internal/blame":      {"risk"},

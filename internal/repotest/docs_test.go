@@ -1,4 +1,4 @@
-package risknet
+package repotest
 
 import (
 	"go/ast"
