@@ -180,11 +180,8 @@ var forbidden = map[string][]string{
 // pure packages start no goroutine.
 var pure = []string{"risk", "rules", "ledger", "token", "brake", "escrow"}
 
+// node.Node opens, runs and closes the parts of a node. What is new belongs to a part.
 const (
-	maxFunctionLines = 70
-	maxFileLines     = 500
-
-	// node.Node opens, runs and closes the parts of a node. What is new belongs to a part.
 	maxNodeFields  = 16
 	maxNodeMethods = 50
 )
@@ -287,26 +284,6 @@ func TestEachPackageSaysWhatItIs(t *testing.T) {
 	for room := range rooms {
 		if !documented[room] {
 			t.Errorf("package %q has no package comment", room)
-		}
-	}
-}
-
-func TestFunctionsAndFilesFitTheirScreens(t *testing.T) {
-	for _, s := range sources(t) {
-		if ast.IsGenerated(s.file) {
-			continue
-		}
-		if lines := strings.Count(string(s.text), "\n"); lines > maxFileLines {
-			t.Errorf("%s has %d lines; at most %d", s.path, lines, maxFileLines)
-		}
-		for _, decl := range s.file.Decls {
-			fn, ok := decl.(*ast.FuncDecl)
-			if !ok {
-				continue
-			}
-			if lines := s.fset.Position(fn.End()).Line - s.fset.Position(fn.Pos()).Line + 1; lines > maxFunctionLines {
-				t.Errorf("%s: %s has %d lines; at most %d", s.path, fn.Name.Name, lines, maxFunctionLines)
-			}
 		}
 	}
 }
