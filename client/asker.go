@@ -5,16 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -315,4 +318,505 @@ func (a *Asker) noAnswer(err error) *apiv1.CheckResponse {
 // question is invalid or if the caller has cancelled the check.
 func isUnanswered(err error) bool {
 	return retryable(err) || errors.Is(err, ErrStale) || status.Code(err) == codes.FailedPrecondition
+}
+
+// start connects to a node. If no node responds, start returns nil and keeps retrying in the
+// background.
+func (a *Asker) start(ctx context.Context) error {
+	err := a.connect(ctx)
+	if err == nil || !isUnanswered(err) || errors.Is(ctx.Err(), context.Canceled) {
+		return err
+	}
+	a.startError.Store(&err)
+	a.starting.Go(func() {
+		for wait := minRetryPause; pause(a.ctx, jitter(wait)); wait = nextWait(wait) {
+			err := a.connect(a.ctx)
+			if err == nil {
+				return
+			}
+			a.startError.Store(&err)
+		}
+	})
+	return nil
+}
+
+// connect fetches the node list and the keys for hashing identifiers, and opens the streams.
+func (a *Asker) connect(ctx context.Context) error {
+	keys, network, err := a.fetchKeysAndNodes(ctx)
+	if err != nil {
+		return err
+	}
+	addresses, allowedInstitutions, ownNodeClients := a.client.nodesToAsk(network, a.cfg)
+	nodes, err := a.dial(addresses, allowedInstitutions)
+	if err != nil {
+		return err
+	}
+	a.nodes, a.hasOtherInstitutions = nodes, a.cfg.OtherInstitutions && len(addresses) > 1
+	if network != nil {
+		a.ownAddresses = recordedAddresses(network, []string{a.client.institution()}, false)
+	}
+	a.copyOwnExceptions(ownNodeClients)
+	a.keys.Store(keys) // from here on, checks can be sent
+	a.notifyChange()
+	for _, node := range a.nodes {
+		for _, l := range node.lanes {
+			a.group.Go(l.run)
+		}
+	}
+	return nil
+}
+
+// fetchKeysAndNodes fetches the hashing keys and the node list from one of our own nodes. network
+// is nil if the client is pinned to a single node.
+func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *apiv1.NetworkResponse, err error) {
+	err = a.callOwnNodes(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		if keys, err = fetchKeyring(ctx, conn); err != nil || a.client.pinned {
+			return err
+		}
+		network, err = apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{})
+		return err
+	})
+	return keys, network, err
+}
+
+// callOwnNodes tries call on each of our institution's nodes until one responds. On failure it
+// returns the first node's error.
+func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (firstErr error) {
+	for _, node := range a.client.trustedNodes(a.ownAddresses) {
+		attemptCtx, cancel := context.WithTimeout(ctx, retryTimeout)
+		address, err := node.attempt(attemptCtx, false, call)
+		cancel()
+		node.Close()
+		if err == nil {
+			return nil
+		}
+		if firstErr == nil {
+			firstErr = explainNoFailover(wrapCallError(address, err))
+		}
+		if !isUnanswered(err) {
+			break
+		}
+	}
+	return firstErr
+}
+
+// trustedNodes returns clients for the nodes that we accept keys and node lists from: the node in
+// the client's configuration file, followed by otherAddresses. If the client is pinned to one
+// endpoint, that endpoint is used instead of otherAddresses.
+func (c *Client) trustedNodes(otherAddresses []string) []*Client {
+	nodes := []*Client{c.configuredNodeClient()}
+	if c.pinned {
+		otherAddresses = []string{c.Endpoint()}
+	}
+	for _, address := range otherAddresses {
+		if c.institution() != "" && address != c.profile.Endpoint {
+			nodes = append(nodes, c.ownNodeClient(address))
+		}
+	}
+	return nodes
+}
+
+// ownNodeClient returns a client for address that accepts only our institution's certificates.
+func (c *Client) ownNodeClient(address string) *Client {
+	ownNode := c.configuredNodeClient()
+	ownNode.useOnlyNode(address)
+	ownNode.tls = acceptInstitutions(ownNode.tls, []string{c.institution()})
+	return ownNode
+}
+
+// dial creates the lanes (gRPC streams) to each node. The first address is the configured node.
+func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askerTarget, err error) {
+	for i, address := range addresses {
+		node := &askerTarget{address: address, index: i}
+		nodes = append(nodes, node)
+		for range a.cfg.Streams {
+			l, config := newLane(a, node), a.client.tls
+			switch {
+			case i == 0: // the configured node is trusted
+			case a.cfg.OtherInstitutions:
+				config = acceptAnyInstitution(config, allowedInstitutions, &l.otherInstitution)
+			default:
+				config = acceptInstitutions(config, allowedInstitutions)
+			}
+			if l.conn, err = a.client.dialNode(address, config); err != nil {
+				closeLanes(nodes)
+				return nil, err
+			}
+			node.lanes = append(node.lanes, l)
+		}
+	}
+	return nodes, nil
+}
+
+func closeLanes(nodes []*askerTarget) {
+	for _, node := range nodes {
+		for _, l := range node.lanes {
+			_ = l.conn.Close()
+		}
+	}
+}
+
+// Await blocks until the Asker can reach a node. If ctx expires first, the error explains why, for
+// example that a node is down or a certificate is wrong.
+func (a *Asker) Await(ctx context.Context) error {
+	for {
+		changed := *a.changed.Load() // load first, so that no change is missed
+		if a.canReachNode() {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-a.ctx.Done():
+			return ErrAskerClosed
+		case <-ctx.Done():
+			if cause := a.firstError(); cause != nil && !errors.Is(ctx.Err(), context.Canceled) {
+				return cause
+			}
+			return ctx.Err()
+		}
+	}
+}
+
+func (a *Asker) canReachNode() bool {
+	if a.keys.Load() == nil {
+		return false
+	}
+	for _, node := range a.nodes {
+		for _, l := range node.lanes {
+			if l.state.Load() != laneDown {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// firstError returns the error of the first node that cannot be reached, or nil.
+func (a *Asker) firstError() error {
+	if a.keys.Load() == nil {
+		return loadError(a.startError.Load())
+	}
+	for _, node := range a.nodes {
+		for _, l := range node.lanes {
+			if cause := loadError(l.lastError.Load()); cause != nil && l.state.Load() == laneDown {
+				return wrapCallError(node.address, cause)
+			}
+		}
+	}
+	return nil
+}
+
+func loadError(err *error) error {
+	if err == nil {
+		return nil
+	}
+	return *err
+}
+
+// waitForKeys blocks until the keys for hashing identifiers have been fetched.
+func (s *pendingCheck) waitForKeys(ctx context.Context) error {
+	for {
+		changed := *s.asker.changed.Load()
+		if s.asker.keys.Load() != nil {
+			return nil
+		}
+		s.call.timer.Reset(max(0, s.timeLeft()))
+		select {
+		case <-changed:
+		case <-s.call.timer.C:
+			return s.timeout()
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-s.asker.ctx.Done():
+			return ErrAskerClosed
+		}
+	}
+}
+
+// validateNodes rejects malformed addresses up front, so that checks do not waste time on
+// unreachable nodes.
+func (c *AskerConfig) validateNodes() error {
+	for _, address := range c.Nodes {
+		if _, _, err := net.SplitHostPort(address); err != nil {
+			return problem.Errorf("asker: nodes: %q is not host:port", address)
+		}
+	}
+	return nil
+}
+
+// keyringRequest is a request for a new keyring. The done channel is closed when the request finishes.
+type keyringRequest struct {
+	old  *Keyring
+	done chan struct{}
+}
+
+// minRenewInterval is the minimum time between two keyring requests. Without it, a node that is ahead of the
+// client's own node would trigger useless requests until the client's node caught up.
+const minRenewInterval = 50 * time.Millisecond
+
+// renewKeys fetches a new keyring in the background, unless old has already been replaced or a fetch is in
+// progress. It is safe for concurrent use.
+func (a *Asker) renewKeys(old *Keyring) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.closed || a.keyringFetch.Load() != nil || a.keys.Load() != old || time.Since(a.keysFetchedAt) < minRenewInterval {
+		return
+	}
+	f := &keyringRequest{old: old, done: make(chan struct{})}
+	a.keyringFetch.Store(f)
+	a.group.Go(func() {
+		ctx, cancel := context.WithTimeout(a.ctx, askTimeout)
+		defer cancel()
+		var keys *Keyring
+		err := a.callOwnNodes(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
+			keys, err = fetchKeyring(ctx, conn)
+			return err
+		})
+		if err == nil {
+			a.keys.Store(keys)
+		}
+		a.mu.Lock()
+		a.keysFetchedAt = time.Now()
+		a.mu.Unlock()
+		a.keyringFetch.Store(nil)
+		close(f.done)
+	})
+}
+
+// notifyChange wakes the checks that are waiting for a node.
+func (a *Asker) notifyChange() {
+	next := make(chan struct{})
+	close(*a.changed.Swap(&next))
+}
+
+func (a *Asker) timeSinceStart() time.Duration { return time.Since(a.createdAt) }
+
+// hedgeAfter returns how long a check waits for its first node before it asks a second one. Zero means that no second
+// node is asked.
+func (a *Asker) hedgeAfter() time.Duration {
+	switch {
+	case !a.cfg.Hedge.On || len(a.nodes) < 2:
+		return 0
+	case a.cfg.Hedge.After > 0:
+		return a.cfg.Hedge.After
+	default:
+		return a.recentLatencies.p95()
+	}
+}
+
+// timeUntilLaneReady returns how long it will be until any lane (a stream to a node) is usable again.
+func (a *Asker) timeUntilLaneReady() time.Duration {
+	now, shortest := a.timeSinceStart(), maxOverloadPause
+	for _, node := range a.nodes {
+		for _, l := range node.lanes {
+			shortest = min(shortest, max(0, time.Duration(max(l.pausedUntil.Load(), l.shedUntil.Load()))-now))
+		}
+	}
+	return shortest
+}
+
+// isShedding reports whether an overloaded node has requested a pause.
+func (a *Asker) isShedding() bool {
+	now := a.timeSinceStart()
+	for _, node := range a.nodes {
+		for _, l := range node.lanes {
+			if time.Duration(l.shedUntil.Load()) > now {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+var errShedding = status.Error(codes.ResourceExhausted, "asker: the nodes are overloaded and will not accept this check before its deadline; try again later, or use more nodes")
+
+func (a *Asker) queueFullError() error {
+	return status.Errorf(codes.ResourceExhausted, "asker: queue: all queues are full, with %d checks waiting for each stream; send fewer checks at a time, or use more nodes or a longer queue", a.cfg.Queue)
+}
+
+// An exception is an institution's private override of the advice for one identifier. Only the
+// institution's own nodes know its exceptions. When the client fails over to another institution's
+// node, the client itself applies the exceptions to the answer, following the same rules as package
+// check.
+
+// reasonUnknownExceptions marks an answer to which the exceptions could not be applied.
+const reasonUnknownExceptions = "exceptions_unknown"
+
+// maxClockSkewMillis is the clock skew that [ownException.mayBelongToListing] allows when it has to compare
+// timestamps. It must match package check.
+const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
+
+// applyOwnExceptions applies our exceptions if the answer came from another institution, as shown
+// by the node's certificate or by answer.OtherInstitution. connection is the stream that delivered
+// the answer.
+func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, connection *lane) error {
+	institution := connection.otherInstitution.Load()
+	name := ""
+	switch {
+	case institution != nil:
+		name = *institution
+	case answer.OtherInstitution == nil:
+		return nil
+	}
+	applier := exceptionApplier{exceptions: s.asker.exceptions.Load(), errorAdvice: s.asker.cfg.NoAnswer, question: s.question, keys: s.keys, buffer: s.call.buffer}
+	err := applier.apply(answer, name)
+	s.call.buffer = applier.buffer
+	return err
+}
+
+// exceptionApplier applies our institution's exceptions to one answer.
+type exceptionApplier struct {
+	exceptions  *ownExceptions // nil until the first download
+	errorAdvice risk.Advice    // AskerConfig.NoAnswer; zero if not set
+	question    *Question
+	keys        *Keyring // the keys that the question was hashed with
+	buffer      []risk.TokenLookup
+}
+
+// apply adjusts another institution's answer to match what our own node would have returned.
+func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string) error {
+	defer mergeReasonsByCase(answer)
+	if answer.OtherInstitution == nil {
+		answer.OtherInstitution = &apiv1.OtherInstitution{Name: institution} // first-release nodes leave it unset
+	}
+	exceptions := a.exceptions
+	if exceptions == nil {
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "your institution's exceptions have not been loaded yet", "本机构自定义例外尚未获知")
+	}
+	if answer.OtherInstitution.OnError == "" && answer.Listed && slices.ContainsFunc(answer.Reasons, isExceptionReason) {
+		// The other institution applied one of its own exceptions. That may have removed listings
+		// from the answer, and we cannot restore them.
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "one of that institution's exceptions may have hidden some listings", "该机构的自定义例外替代了名单信息")
+	}
+	if _, err := risk.ParseAdvice(answer.Advice); err != nil {
+		return err
+	}
+	now := wallclock.Now().UnixMilli()
+	var newReasons []*apiv1.Reason
+	var replacedSubjects []int32 // subjects whose listings are overridden
+	for i := range a.question.subjects {
+		subject := &a.question.subjects[i]
+		if !a.keys.sendsTokens(subject) {
+			continue
+		}
+		a.buffer = a.keys.tokensForCheck(subject.subject, a.buffer)
+		for j := range a.buffer {
+			lookup := &a.buffer[j]
+			exception := exceptions.find(lookup, now)
+			switch {
+			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)):
+				continue
+			case exception.reporter == "" && !hasAuthorityListing(answer, int32(i)) && !slices.Contains(replacedSubjects, int32(i)):
+				replacedSubjects = append(replacedSubjects, int32(i))
+			}
+			reason := exception.reason(int32(i))
+			reason.OfPayer = a.keys.payerAdviceFirst && !subject.isOnPayeesSide()
+			newReasons = append(newReasons, reason)
+		}
+	}
+	answer.Reasons = append(answer.Reasons, newReasons...)
+	if len(replacedSubjects) > 0 && answer.Listed {
+		return cancelListingsOfSubjects(answer, replacedSubjects)
+	}
+	return addReasonsToAdvice(answer, len(newReasons))
+}
+
+// raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
+// least as strict as the advice configured for errors, and appends a reason.
+func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule, cause, causeZH string) error {
+	errorAdvice := max(a.errorAdvice, risk.StepUp)
+	if name := answer.OtherInstitution.OnError; name != "" {
+		var err error
+		if errorAdvice, err = risk.ParseAdvice(name); err != nil {
+			return err
+		}
+	}
+	// A step_up or limit for the payer normally takes precedence over advice about the payee's money.
+	// It must not replace a stricter errorAdvice, so OfPayer applies such advice to the payer too.
+	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
+		Text:   fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
+		TextZh: "由其他机构的节点作出应答，" + causeZH})
+	return addReasonsToAdvice(answer, 1)
+}
+
+func isExceptionReason(r *apiv1.Reason) bool { return r.Rule == risk.ReasonOverride }
+
+func (e *ownException) reason(subject int32) *apiv1.Reason {
+	text := e.comment
+	if text == "" {
+		text = "this institution's own exception"
+	}
+	return &apiv1.Reason{Rule: risk.ReasonOverride, Advice: e.advice.String(), Text: text, TextZh: "本机构自定义例外", Subject: subject, ExpiresAtMs: e.expiresMs}
+}
+
+// hasCurrentListing reports whether the exception's listing appears in OtherInstitution.Standing,
+// which holds the current listings. Nodes running the first release set neither Standing nor
+// OnError, so for those nodes it searches the answer's reasons instead.
+func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.TokenLookup, subject int32) bool {
+	if answer.OtherInstitution.OnError == "" {
+		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
+			id, err := risk.ParseItemID(r.Listing)
+			return err == nil && r.Subject == subject && r.Reporter == e.reporter && e.mayBelongToListing(id.Leaf, r.ReportedAtMs)
+		})
+	}
+	return slices.ContainsFunc(answer.OtherInstitution.Standing, func(l *apiv1.StandingListing) bool {
+		return string(l.Token) == string(lookup.Token[:]) && l.Reporter == e.reporter && e.mayBelongToListing(l.ReportedAtLeaf, l.ReportedAtMs)
+	})
+}
+
+// mayBelongToListing reports whether a listing already existed when the exception was last changed. It compares
+// ledger positions if the exception has one, and timestamps otherwise. Package check uses the same
+// rule.
+func (e *ownException) mayBelongToListing(leaf uint64, reportedAt int64) bool {
+	if e.leaf == 0 {
+		return reportedAt <= e.changedMs+maxClockSkewMillis
+	}
+	return leaf <= e.leaf
+}
+
+// hasAuthorityListing reports whether the subject has an authority's listing that permits the deny
+// advice. Exceptions never override such a listing.
+func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
+	return slices.ContainsFunc(answer.Weights, func(w *apiv1.Weight) bool {
+		return w.Subject == subject && w.Authority && w.AtMost == risk.Deny.String()
+	})
+}
+
+// cancelListingsOfSubjects removes the effect of the given subjects' listings from an answer.
+//
+// Listings also affect the results of rules. OtherInstitution.Unlisted holds the results that the
+// rules would return if nothing were listed, so it can be used only if no other subject is listed.
+// Otherwise the results are kept, and the advice may be stricter than our own node's.
+func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) error {
+	hasReplaced, hasOther := false, false
+	for _, r := range answer.Reasons {
+		if r.Listing == "" {
+			continue
+		}
+		if slices.Contains(subjects, r.Subject) {
+			hasReplaced, r.Advice = true, risk.Allow.String()
+		} else {
+			hasOther = true
+		}
+	}
+	if hasReplaced && !hasOther && answer.OtherInstitution.OnError != "" {
+		answer.Reasons = append(slices.DeleteFunc(answer.Reasons, isRuleReason), answer.OtherInstitution.Unlisted...)
+	}
+	for _, w := range answer.Weights {
+		if slices.Contains(subjects, w.Subject) {
+			w.WarnsPayer, w.DelaysSettlement, w.SettlementUntilMs = false, false, 0
+		}
+	}
+	return recomputeAdviceAndSettlement(answer, risk.Measures{})
+}
+
+// isRuleReason reports whether a reason comes from a rule rather than from a listing, the input or
+// the node's state.
+func isRuleReason(r *apiv1.Reason) bool {
+	switch r.Rule {
+	case "", risk.ReasonStale, risk.ReasonDamage, risk.ReasonProtected, risk.ReasonOverride, risk.ReasonInput:
+		return false
+	default:
+		return true
+	}
 }

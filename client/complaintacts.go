@@ -1,13 +1,28 @@
 package client
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
+	"strings"
+
+	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/settings"
 )
 
 // NeedsAuditor reports whether an auditor must cosign an action on a complaint. This is the case
@@ -181,4 +196,455 @@ func HandleRequest(ctx context.Context, author *Author, text []byte) (result Han
 		result.LedgerSize = max(result.LedgerSize, size)
 	}
 	return result, err
+}
+
+// ComplaintRequest asks the hub (the network operator) to open complaints, or to act on them, on an
+// institution's behalf. This hides the filer from other institutions. A request is delivered as a
+// file or by [Client.PassToHub].
+type ComplaintRequest struct {
+	Version    int               `json:"risknet_complaint_request"`
+	Network    string            `json:"network"`
+	From       string            `json:"from"` // the sender's reporter ID
+	Complaints []ComplaintToOpen `json:"complaints,omitempty"`
+	Answers    []ForwardedAct    `json:"answers,omitempty"` // actions on existing complaints
+}
+
+// ForwardedAct is an action on a complaint that the hub opened for the institution. Receipt is the
+// complaint's secret, which authorizes the action.
+type ForwardedAct struct {
+	Receipt string `json:"receipt"`
+	Act     string `json:"act"` // send_papers or cancel
+	Words   []byte `json:"words,omitempty"`
+	Salt    []byte `json:"salt"`
+}
+
+// PreparedActs converts the request's actions to the form that the hub sends.
+func (r *ComplaintRequest) PreparedActs() (list []PreparedAct, err error) {
+	for i, answer := range r.Answers {
+		var a PreparedAct
+		if a.Complaint, err = ParseReceipt(answer.Receipt); err == nil {
+			a.Act, err = risk.ParseComplaintAct(answer.Act)
+		}
+		if err == nil && a.Act != risk.SendPapers && a.Act != risk.Cancel {
+			err = problem.Errorf("act: must be send_papers or cancel")
+		}
+		if err == nil {
+			a.Words, err = parseBody(answer.Words, answer.Salt)
+		}
+		if err != nil {
+			return nil, problem.Errorf("request: answer %d: %w", i+1, err)
+		}
+		list = append(list, a)
+	}
+	return list, nil
+}
+
+// ValidateForwardedAct checks an action that the filer wants to pass to the hub. It returns an error
+// if the complaint has ended, or if the action sends documents ("papers") that nobody requested.
+func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
+	state, err := risk.ParseComplaintState(c.State)
+	switch {
+	case err != nil: // a newer state; let the hub decide
+		return nil
+	case state.Closed():
+		return problem.Errorf("receipt: the complaint has ended, so you can no longer send papers or cancel it")
+	case act == risk.SendPapers && state != risk.AwaitingDocuments:
+		return problem.Errorf("receipt: the reporter has not asked for papers, so none can be sent; %s",
+			problem.Remedy("to see who must act next and by when, run risknet complaint show --receipt", "the complaint's page shows who must act next and by when"))
+	}
+	return nil
+}
+
+// VerifyReceipt returns an error if receipt does not belong to the complaint.
+func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
+	id, err := ParseReceipt(receipt)
+	if err == nil && id.String() != c.Id {
+		err = problem.Errorf("receipt: this number belongs to another complaint; check the digits")
+	}
+	return err
+}
+
+// PassAct forwards an action to the hub, for a complaint that the hub opened for us. The receipt
+// authorizes the action. PassAct returns the name of the hub node that received the request.
+func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, content ComplaintContent) (node string, err error) {
+	if err := errors.Join(VerifyReceipt(c, receipt), ValidateForwardedAct(c, act)); err != nil {
+		return "", err
+	}
+	body, _, err := s.Seal(content, c.Reporter)
+	if err != nil {
+		return "", err
+	}
+	request := NewComplaintRequest(network, hub.Profile().Reporter, nil)
+	request.Answers = []ForwardedAct{{Receipt: receipt, Act: act.String(), Words: body.Data, Salt: body.Salt[:]}}
+	return hub.PassToHub(ctx, request)
+}
+
+// ComplaintToOpen is a complaint in a request. Words is its encrypted text.
+type ComplaintToOpen struct {
+	ID      string `json:"id"`
+	Listing string `json:"listing"`
+	Ground  string `json:"ground"`
+	Words   []byte `json:"words,omitempty"`
+	Salt    []byte `json:"salt"`
+}
+
+// PassToHub sends a request to the hub through our own node. It returns the name of the hub node
+// that received it.
+func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node string, err error) {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return "", err
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return "", err
+	}
+	request := &apiv1.PassToHubRequest{}
+	for _, complaint := range r.Complaints {
+		request.Complaints, request.Listings = append(request.Complaints, complaint.ID), append(request.Listings, complaint.Listing)
+	}
+	node, err = c.sendSealedToHub(ctx, network.Hub, text, request)
+	if errors.Is(err, ErrNoHubKey) {
+		err = problem.Errorf("%w; %s", err,
+			problem.Remedy("use --request to write a file for the hub instead", "try again when the hub has a key"))
+	}
+	return node, err
+}
+
+// ErrNoHubKey means that the hub has no sealing key, so a request cannot be encrypted for it.
+var ErrNoHubKey = problem.Errorf("request: the hub has no sealing key yet, so nothing can be encrypted for it")
+
+// sendSealedToHub encrypts text for the hub, stores it in request, and sends the request.
+func (c *Client) sendSealedToHub(ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest) (node string, err error) {
+	keys, _, err := c.SealingKeys(ctx)
+	if err != nil {
+		return "", err
+	}
+	if keys[hub] == nil {
+		return "", ErrNoHubKey
+	}
+	if request.Sealed, err = sealed.SealLongText(text, keys[hub]); err != nil {
+		return "", err
+	}
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassToHubResponse, error) {
+		return apiv1.NewComplaintsClient(conn).PassToHub(ctx, request)
+	})
+	return out.GetNode(), err
+}
+
+// ForwardedRequest is a request that is waiting to be handled by the hub.
+type ForwardedRequest struct {
+	ID          string
+	Institution string // the sender
+	Text        []byte // for [ParseComplaintRequest]
+	Err         error  // set if decryption failed
+	sentAt      int64
+}
+
+// PassedToHub fetches the hub's inbox: the requests that institutions have sent with
+// [Client.PassToHub]. It first removes the requests whose IDs are in handledIDs.
+func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []ForwardedRequest, err error) {
+	return c.requestsForwardedToHub(ctx, "", handledIDs)
+}
+
+func (c *Client) requestsForwardedToHub(ctx context.Context, topic string, handledIDs []string) (list []ForwardedRequest, err error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassedToHubResponse, error) {
+		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handledIDs, About: topic})
+	})
+	if err != nil || len(out.Passed) == 0 {
+		return nil, err
+	}
+	keys, err := c.profile.sealingKeys()
+	if err != nil {
+		return nil, err
+	}
+	for _, passed := range out.Passed {
+		r := ForwardedRequest{ID: passed.Id, Institution: passed.Institution, sentAt: passed.AtMs}
+		r.Text, r.Err = sealed.Open(passed.Sealed, keys...)
+		list = append(list, r)
+	}
+	return list, nil
+}
+
+// MaxComplaintRequestBytes is the maximum size of a request.
+const MaxComplaintRequestBytes = 1 << 20
+
+// NewComplaintRequest returns a request to open complaints.
+func NewComplaintRequest(network risk.Hash, from string, list []PreparedComplaint) *ComplaintRequest {
+	r := &ComplaintRequest{Version: 1, Network: network.String(), From: from}
+	for i := range list {
+		complaint := &list[i]
+		r.Complaints = append(r.Complaints, ComplaintToOpen{ID: complaint.Complaint.String(), Listing: complaint.Listing.String(), Ground: complaint.Ground.String(),
+			Words: complaint.Words.Data, Salt: complaint.Words.Salt[:]})
+	}
+	return r
+}
+
+// ParseComplaintRequest reads and validates a request. The request must be for the given network.
+func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, []PreparedComplaint, error) {
+	r := &ComplaintRequest{}
+	if err := json.Unmarshal(text, r); err != nil || r.Version != 1 {
+		return nil, nil, problem.Errorf("request: the data is not a complaint request in a supported format; %s",
+			problem.Remedy("create one with risknet complaint open --request FILE", "ask the institution for a new request"))
+	}
+	if r.Network != network.String() {
+		return nil, nil, problem.Errorf("request: the request is for network %.16s, but this network is %.16s", r.Network, network)
+	}
+	if n := len(r.Complaints) + len(r.Answers); n == 0 || n > risk.MaxItems {
+		return nil, nil, problem.Errorf("request: found %d complaints and answers in total; 1 to %d are allowed", n, risk.MaxItems)
+	}
+	var list []PreparedComplaint
+	for i := range r.Complaints {
+		complaint, err := r.Complaints[i].parse()
+		if err != nil {
+			return nil, nil, problem.Errorf("request: complaint %d: %w", i+1, err)
+		}
+		list = append(list, complaint)
+	}
+	return r, list, nil
+}
+
+func (c *ComplaintToOpen) parse() (complaint PreparedComplaint, err error) {
+	if complaint.Complaint, err = risk.ParseID(c.ID); err != nil {
+		return complaint, err
+	}
+	if complaint.Listing, err = risk.ParseItemID(c.Listing); err != nil {
+		return complaint, err
+	}
+	if complaint.Ground, err = risk.ParseGround(c.Ground); err != nil {
+		return complaint, err
+	}
+	complaint.Words, err = parseBody(c.Words, c.Salt)
+	return complaint, err
+}
+
+func parseBody(content, salt []byte) (body risk.Body, err error) {
+	if len(salt) != len(body.Salt) || len(content) > risk.MaxSealedTextBytes {
+		return body, problem.Errorf("words: the encrypted text is damaged; ask for the file again")
+	}
+	return risk.Body{Salt: [16]byte(salt), Data: append([]byte{}, content...)}, nil
+}
+
+// DecryptedStep holds the decrypted content of one step of a complaint, or the decryption error.
+type DecryptedStep struct {
+	Words *ComplaintContent // the decrypted content; nil if the step has none
+	Err   error
+}
+
+// sharedKeys is the content of a "share" step: the keys that decrypt earlier steps.
+type sharedKeys struct {
+	Keys [][]byte `json:"keys"`
+}
+
+// DecryptSteps decrypts the steps of a complaint. A step is readable if it was encrypted for one of
+// the profile's keys, or if a later "share" step passes on its content key.
+func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
+	privateKeys, err := p.sealingKeys()
+	return decryptSteps(c, privateKeys, err)
+}
+
+func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
+	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
+	for i, step := range slices.Backward(c.Steps) { // newest first, since a share unlocks earlier steps
+		if len(step.Words) == 0 { // the step has no encrypted content
+			continue
+		}
+		if keysErr != nil {
+			steps[i].Err = keysErr
+			continue
+		}
+		text, err := sealed.Open(step.Words, privateKeys...)
+		for j := 0; j < len(contentKeys) && err != nil; j++ {
+			if opened, openErr := sealed.OpenWith(step.Words, contentKeys[j]); openErr == nil {
+				text, err = opened, nil
+			}
+		}
+		if step.Act == risk.ShareKeys.String() {
+			keys := &sharedKeys{}
+			if err == nil && json.Unmarshal(text, keys) == nil {
+				contentKeys = append(contentKeys, keys.Keys...)
+			}
+			continue // a share has no text, and may be for other readers
+		}
+		if steps[i].Err = err; err == nil {
+			steps[i].Words, steps[i].Err = parseComplaintContent(text)
+		}
+	}
+	return steps
+}
+
+func parseComplaintContent(text []byte) (*ComplaintContent, error) {
+	content := &ComplaintContent{}
+	if err := json.Unmarshal(text, content); err != nil {
+		return nil, problem.Errorf("words: the text is in an unknown format; use a newer version of risknet")
+	}
+	return content, nil
+}
+
+// ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
+var ErrNothingToShare = problem.Errorf("complaint: none of your profile's sealing_keys can decrypt any text of this complaint")
+
+// ShareContent returns the body of a "share" step that lets readers decrypt the complaint. It
+// re-encrypts only the content keys, so the new readers see the original, unaltered texts.
+func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body, error) {
+	privateKeys, err := p.sealingKeys()
+	if err != nil {
+		return risk.Body{}, err
+	}
+	share := &sharedKeys{}
+	for _, step := range slices.Backward(c.Steps) {
+		if len(step.Words) == 0 {
+			continue
+		}
+		if key, err := sealed.ContentKey(step.Words, privateKeys...); err == nil && step.Act != risk.ShareKeys.String() {
+			share.Keys = append(share.Keys, key)
+		} else if text, err := sealed.Open(step.Words, privateKeys...); err == nil {
+			earlierShare := &sharedKeys{}
+			if json.Unmarshal(text, earlierShare) == nil {
+				share.Keys = append(share.Keys, earlierShare.Keys...)
+			}
+		}
+	}
+	slices.SortFunc(share.Keys, bytes.Compare)
+	if share.Keys = slices.CompactFunc(share.Keys, bytes.Equal); len(share.Keys) == 0 {
+		return risk.Body{}, ErrNothingToShare
+	}
+	text, err := json.Marshal(share)
+	if err != nil {
+		return risk.Body{}, err
+	}
+	body, err := sealed.Seal(text, readers...)
+	return risk.NewBody(body), err
+}
+
+// KeyCoverage reports how much of a complaint can be decrypted with one of the profile's keys.
+// public identifies that key. needsOtherKey is true if a step requires another of the profile's
+// keys. hasUnreadable is true if a step cannot be decrypted with any of them.
+func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
+	privateKeys, err := p.sealingKeys()
+	if err != nil {
+		return false, false, err
+	}
+	var oneKey [][]byte // empty if the profile does not have the key
+	for _, key := range privateKeys {
+		if derived, err := sealed.Public(key); err == nil && bytes.Equal(derived, public) {
+			oneKey = append(oneKey, key)
+		}
+	}
+	withOneKey := decryptSteps(c, oneKey, nil)
+	for i, withAllKeys := range decryptSteps(c, privateKeys, nil) {
+		needsOtherKey = needsOtherKey || withAllKeys.Err == nil && withOneKey[i].Err != nil
+		hasUnreadable = hasUnreadable || withAllKeys.Err != nil
+	}
+	return needsOtherKey, hasUnreadable, nil
+}
+
+// AddSealingKey generates an encryption key in a new file next to the profile, and prepends it to
+// the profile's sealing_keys. It returns the command that publishes the key.
+//
+// publishedKey is the public key currently on the network, if any. If the profile's first key is
+// different, an earlier attempt failed to publish it. AddSealingKey then reuses that key
+// instead of generating a new one.
+func (p *Profile) AddSealingKey(profilePath string, publishedKey []byte) (file string, command *risk.SetSealingKey, err error) {
+	if len(p.SealingKeys) > 0 {
+		if public, err := publicSealingKey(p.SealingKeys[0]); err == nil && !bytes.Equal(public, publishedKey) {
+			return p.SealingKeys[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil
+		}
+	}
+	base := strings.TrimSuffix(profilePath, filepath.Ext(profilePath))
+	file = base + ".seal"
+	for i := 2; fileExists(file); i++ {
+		file = fmt.Sprintf("%s-%d.seal", base, i)
+	}
+	public, err := NewSealingKey(file)
+	if err != nil {
+		return "", nil, fmt.Errorf("sealing key: %w", err)
+	}
+	if err := addKeyToProfile(profilePath, filepath.Base(file)); err != nil {
+		return "", nil, errors.Join(err, os.Remove(file))
+	}
+	p.SealingKeys = append([]string{file}, p.SealingKeys...)
+	return file, &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil
+}
+
+func fileExists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func publicSealingKey(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(text)
+	if block == nil || block.Type != sealingBlock {
+		return nil, problem.Errorf("the file contains no sealing key")
+	}
+	return sealed.Public(block.Bytes)
+}
+
+// addKeyToProfile prepends a file name to a profile's sealing_keys. The profile is replaced
+// atomically.
+func addKeyToProfile(path, keyFile string) error {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return fmt.Errorf("profile: %w", err)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return fmt.Errorf("profile: %w", err)
+	}
+	newText, err := withSealingKey(text, keyFile)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err == nil {
+		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(path, newText)
+	}
+	if err != nil {
+		return problem.Errorf("profile: cannot be written, so no sealing key was created: %w", err)
+	}
+	return nil
+}
+
+// The two YAML forms of sealing_keys: a flow sequence and a block sequence.
+var (
+	flowKeysPattern  = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*\[[ \t]*`)
+	blockKeysPattern = regexp.MustCompile(`(?m)^sealing_keys[ \t]*:[ \t]*(?:#.*)?\r?\n(?:[ \t]*(?:#.*)?\r?\n)*([ \t]*-[ \t]+)`)
+)
+
+// withSealingKey edits the profile text to add a key, preserving comments. It reparses the result
+// and returns an error if anything else changed.
+func withSealingKey(text []byte, keyFile string) ([]byte, error) {
+	before, after := &Profile{}, &Profile{}
+	if err := settings.Decode(text, before); err != nil {
+		return nil, fmt.Errorf("profile: %w", err)
+	}
+	name, lineEnd := "'"+strings.ReplaceAll(keyFile, "'", "''")+"'", "\n"
+	if bytes.Contains(text, []byte("\r\n")) {
+		lineEnd = "\r\n"
+	}
+	var out []byte
+	if match := flowKeysPattern.FindIndex(text); match != nil {
+		if len(before.SealingKeys) > 0 {
+			name += ", "
+		}
+		out = slices.Concat(text[:match[1]], []byte(name), text[match[1]:])
+	} else if match := blockKeysPattern.FindSubmatchIndex(text); match != nil {
+		out = slices.Concat(text[:match[2]], text[match[2]:match[3]], []byte(name+lineEnd), text[match[2]:])
+	} else {
+		out = slices.Clone(text)
+		if len(out) > 0 && out[len(out)-1] != '\n' {
+			out = append(out, lineEnd...)
+		}
+		out = append(out, "sealing_keys: ["+name+"]"+lineEnd...)
+	}
+	want := *before
+	want.SealingKeys = append([]string{keyFile}, before.SealingKeys...)
+	if err := settings.Decode(out, after); err != nil || !reflect.DeepEqual(&want, after) {
+		return nil, problem.Errorf("profile: this program cannot edit the profile's YAML layout; run risknet key seal --out %s, and add the key file to sealing_keys yourself", keyFile)
+	}
+	return out, nil
 }

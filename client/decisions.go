@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/text/currency"
 	"google.golang.org/grpc"
@@ -13,8 +16,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // Decision returns the stored record of an earlier check.
@@ -108,4 +114,163 @@ func AmountText(minor int64, code string) string {
 		digits = digits[:wholeDigits] + "." + digits[wholeDigits:]
 	}
 	return sign + digits + " " + code
+}
+
+// maxOutcomes is the maximum number of outcomes that a node accepts in one request.
+const maxOutcomes = 1_000
+
+// ReportOutcomes tells our nodes how payments ended, and returns one result per outcome. It is
+// idempotent. Personal numbers in notes are masked, and identifiers are sent as keyed hashes. On
+// error, the results cover the outcomes sent so far.
+func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOutcome) (results []*apiv1.PaymentOutcomeResult, err error) {
+	for batch := range slices.Chunk(outcomes, maxOutcomes) {
+		request := &apiv1.ReportOutcomesRequest{}
+		dropReasons := make([]string, len(batch))
+		for i, o := range batch {
+			if masked := mask.Text(o.Note); masked != o.Note || len(o.Subjects) > 0 {
+				o = proto.CloneOf(o)
+				o.Note = masked
+				if dropReasons[i], err = c.replaceIdentifiers(ctx, o); err != nil {
+					return results, err
+				}
+			}
+			request.Outcomes = append(request.Outcomes, o)
+		}
+		response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ReportOutcomesResponse, error) {
+			return apiv1.NewDecisionsClient(conn).ReportOutcomes(ctx, request)
+		})
+		if err == nil && len(response.Results) != len(batch) {
+			err = problem.Errorf("outcomes: the node returned %d results for %d outcomes; use the same version for client and node", len(response.Results), len(batch))
+		}
+		if err != nil {
+			return results, rewordOldNodeError(err)
+		}
+		for i, r := range response.Results {
+			if r.Error != "" && dropReasons[i] != "" {
+				r.Error += " (" + dropReasons[i] + ")"
+			}
+		}
+		results = append(results, response.Results...)
+	}
+	return results, nil
+}
+
+// OutcomesForPayment returns the outcomes to report for the payment of decision d. withSameID must
+// hold all decisions with d's transaction ID. Normally the result is one outcome that refers to
+// that ID. If the ID is missing or shared by several payments, there is instead one outcome for
+// each decision about the payment.
+func OutcomesForPayment(d *apiv1.Decision, withSameID []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (outcomes []*apiv1.PaymentOutcome) {
+	number, decisions := d.Payment.GetTransactionId(), []*apiv1.Decision{d}
+	if number != "" && !token.IsMissingNumber(number) {
+		if decisions = d.FilterSamePayment(withSameID); len(decisions) == len(withSameID) {
+			outcome.TransactionId = number
+			return []*apiv1.PaymentOutcome{outcome}
+		}
+	}
+	for _, decision := range decisions {
+		outcomes = append(outcomes, &apiv1.PaymentOutcome{DecisionId: decision.Id, Result: outcome.Result, AtMs: outcome.AtMs, Note: outcome.Note})
+	}
+	return outcomes
+}
+
+// replaceIdentifiers replaces the identifiers of an outcome with their hashes. It drops invalid
+// identifiers, since the transaction number is usually enough. dropReason explains the drop.
+func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome) (dropReason string, err error) {
+	var subjects []*apiv1.Subject
+	for _, s := range o.Subjects {
+		if s.Value == "" {
+			if s.Unread != "" { // why the identifier is invalid
+				dropReason = s.Kind + ": " + s.Unread
+			} else {
+				subjects = append(subjects, s)
+			}
+			continue
+		}
+		hashedSubject, err := c.DecisionSubject(ctx, strings.TrimPrefix(s.Role+"."+s.Kind, "."), s.Value)
+		if err != nil {
+			return "", err
+		}
+		subjects = append(subjects, hashedSubject)
+	}
+	o.Subjects = subjects
+	return dropReason, nil
+}
+
+// OutcomeFields returns the fields that a column can be mapped to. The date, payer and payee
+// disambiguate payments with the same number.
+func OutcomeFields() []string {
+	fields := []string{"transaction_id", "decision_id", "result", "time", "note", "transaction_date"}
+	return append(fields, slices.Sorted(maps.Keys(subjectFields))...)
+}
+
+// OutcomeRows returns the options for reading a file of outcomes.
+func OutcomeRows(o RowOptions) RowOptions {
+	o.Fields, o.Titles, o.RefusesHiddenRows = OutcomeFields(), map[string]string{}, true
+	for _, title := range []string{"transaction_time", "交易时间", "交易日期", "付款时间", "付款日期", "支付时间", "支付日期"} {
+		o.Titles[title] = "transaction_date"
+	}
+	for _, title := range []string{"核查结果", "核查结论", "核实结果", "核实结论", "调查结果", "调查结论", "认定结果"} {
+		o.Titles[title] = "result"
+	}
+	return o
+}
+
+// SetOutcome parses text into the named field of an outcome. An empty text is ignored.
+func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
+	if text == "" {
+		return nil
+	}
+	switch field {
+	case "transaction_id":
+		if text, err = parseOrderNumber(text); err != nil {
+			return err
+		}
+		err = setText(&o.TransactionId, text, risk.MaxNameBytes)
+	case "decision_id":
+		o.DecisionId = strings.ToLower(text)
+	case "result":
+		o.Result, err = parseResult(text)
+	case "time":
+		o.AtMs, err = parseLocalTime(text)
+	case "note":
+		err = setText(&o.Note, text, risk.MaxNameBytes)
+	case "transaction_date":
+		o.PaidFromMs, o.PaidToMs, err = parsePaymentTime(text)
+	default:
+		f, ok := subjectFields[field]
+		if !ok {
+			return problem.Errorf("%s: unknown outcome field", field)
+		}
+		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
+		if subject.Unread = f.parse(text).invalidReason; subject.Unread != "" {
+			subject.Value = ""
+		}
+		o.Subjects = append(o.Subjects, subject)
+	}
+	if err != nil {
+		return listfile.AddFieldName(field, err)
+	}
+	return nil
+}
+
+// parsePaymentTime parses a payment time as a range. An exact time is widened by a minute each way,
+// because clocks differ between systems.
+func parsePaymentTime(text string) (from, to int64, err error) {
+	s, err := parseSpan(text, time.Local)
+	if err != nil || s.day {
+		return s.first, s.last + 1, err
+	}
+	const tolerance = int64(time.Minute / time.Millisecond)
+	return s.first - tolerance, s.last + tolerance, nil
+}
+
+// PaymentResults lists the valid results: the two authorization results, then the later findings.
+var PaymentResults = []string{"approved", "declined", "charged_back", "confirmed_fraud", "confirmed_good"}
+
+func parseResult(text string) (string, error) {
+	result := listfile.ParsePaymentResult(text)
+	if !slices.Contains(PaymentResults, result) {
+		return "", problem.Errorf("%q is not known; use one of %s", text, strings.Join(PaymentResults, ", "))
+	}
+	return result, nil
 }

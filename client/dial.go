@@ -1,24 +1,31 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/encoding"
 	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/ownwrites"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
 )
 
 // maxReceiveBytes is the maximum size of a response from a node.
@@ -152,4 +159,266 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	buf := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buf.Free()
 	return m.UnmarshalVT(buf.ReadOnlyData())
+}
+
+// nodeCredentials reloads the profile's TLS files for each connection, and turns certificate
+// failures into helpful errors.
+type nodeCredentials struct {
+	credentials.TransportCredentials
+	config *tls.Config
+	files  *identity.ClientTLSFiles // our TLS files; nil if they are never reloaded
+}
+
+func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string, rawConn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	config, certFile := c.config, ""
+	if c.files != nil {
+		config, certFile = config.Clone(), c.files.Certificate
+		config.RootCAs = c.files.Current().CAs
+	}
+	conn, info, err := credentials.NewTLS(acceptNodes(config)).ClientHandshake(ctx, authority, rawConn)
+	if err == nil {
+		conn, err = waitForFirstByte(conn)
+	}
+	if err != nil {
+		err = identity.ExplainHandshake(config, certFile, authority, err)
+		handshakeErrors.Store(authority, err)
+		return nil, nil, err
+	}
+	return conn, info, nil
+}
+
+func (c *nodeCredentials) Clone() credentials.TransportCredentials {
+	return &nodeCredentials{c.TransportCredentials.Clone(), c.config, c.files}
+}
+
+// waitForFirstByte blocks until the server sends data, which a gRPC server does without waiting for
+// the client. In TLS 1.3 the client finishes its handshake before the server verifies the client
+// certificate, so a rejection only shows up on this read.
+func waitForFirstByte(conn net.Conn) (net.Conn, error) {
+	first := make([]byte, 1)
+	n, err := conn.Read(first)
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return &replayConn{conn, first[:n]}, nil
+}
+
+// replayConn replays the bytes that waitForFirstByte consumed.
+type replayConn struct {
+	net.Conn
+	readBytes []byte
+}
+
+func (c *replayConn) Read(buf []byte) (int, error) {
+	if len(c.readBytes) > 0 {
+		n := copy(buf, c.readBytes)
+		c.readBytes = c.readBytes[n:]
+		return n, nil
+	}
+	return c.Conn.Read(buf)
+}
+
+// ExplainHandshake rewords a connection error that was caused by a certificate, and returns other
+// errors unchanged. config is the profile's TLS configuration.
+func ExplainHandshake(config *tls.Config, address string, err error) error {
+	return identity.ExplainHandshake(config, "", address, err)
+}
+
+// handshakeErrors maps each address to its last handshake error. gRPC preserves only the English
+// message, so we keep the original error in order to look up its Chinese translation.
+var handshakeErrors sync.Map
+
+// findHandshakeError returns the handshake error that has the given English text, or nil.
+func findHandshakeError(text string) (found error) {
+	handshakeErrors.Range(func(_, value any) bool {
+		if err := value.(error); err.Error() == text {
+			found = err
+		}
+		return found == nil
+	})
+	return found
+}
+
+// RenewWithin is how long before its expiry a certificate should be replaced.
+const RenewWithin = 30 * 24 * time.Hour
+
+// CertificateError means that the certificate of a profile has expired or will expire soon. Nodes
+// refuse connections with an expired certificate.
+type CertificateError = identity.CertificateError
+
+// CheckCertificate returns a [CertificateError] if the profile's certificate has expired or expires
+// within [RenewWithin]. Long-running programs should call it periodically.
+func (p *Profile) CheckCertificate(now time.Time) error {
+	files := p.files()
+	cert, err := files.ReadPair()
+	if err != nil {
+		return err
+	}
+	if expiry := cert.Leaf.NotAfter; expiry.Sub(now) < RenewWithin {
+		return identity.NewCertificateError(p.Certificate, expiry, !now.Before(expiry))
+	}
+	return nil
+}
+
+func (p *Profile) files() identity.Files {
+	return identity.Files{CA: p.CA, Certificate: p.Certificate, Key: p.Key, Prefix: "profile: "}
+}
+
+// VerifyNetworkID returns an error if id is not the ID of the profile's network. Comparing the network's
+// name and CA would not be enough, because two networks can share them.
+func (c *Client) VerifyNetworkID(id risk.Hash) error {
+	if p := c.profile; p.Network != "" && p.Network != id.String() {
+		return problem.Errorf("profile: %s is a node of another network (%.16s…), but this profile is for network %.16s…; correct the address, or use the other network's profile", c.Endpoint(), id, p.Network)
+	}
+	return nil
+}
+
+// Author is like [NewAuthor], but returns an error if the node is not in the profile's network.
+func (c *Client) Author(ctx context.Context) (*Author, error) {
+	a, err := NewAuthor(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return a, c.VerifyNetworkID(a.Network)
+}
+
+// Cosigner is like [NewCosigner], with the keys of the profile.
+func (c *Client) Cosigner() (*Author, error) {
+	_, keys, err := c.profile.Signers()
+	if err != nil {
+		return nil, err
+	}
+	return NewCosigner(c, keys...)
+}
+
+// ring is a circular list of nodes for failover.
+type ring struct {
+	nodes       []string // addresses; the first is preferred
+	current     int
+	leftFirstAt time.Time // when we failed over from the first node
+}
+
+// useOnlyNode restricts the client to one node, until addNodes adds more.
+func (c *Client) useOnlyNode(address string) {
+	c.address = address
+	c.own, c.all = ring{nodes: []string{address}}, ring{nodes: []string{address}}
+}
+
+func (r *ring) add(addresses []string) {
+	for _, address := range addresses {
+		if !slices.Contains(r.nodes, address) {
+			r.nodes = append(r.nodes, address)
+		}
+	}
+}
+
+// useNext advances past the node at failedIndex, unless a concurrent call already has.
+func (r *ring) useNext(failedIndex int) {
+	if r.current != failedIndex {
+		return
+	}
+	if failedIndex == 0 {
+		r.leftFirstAt = time.Now()
+	}
+	r.current = (failedIndex + 1) % len(r.nodes)
+}
+
+// failbackDelay is how long to avoid the first node after it fails. Tests override it.
+var failbackDelay = 20 * time.Second
+
+// returnToFirst switches back to the first node once failbackDelay has passed and that node has
+// reconnected.
+func (r *ring) returnToFirst(firstConn *grpc.ClientConn) {
+	if r.current == 0 || firstConn == nil || time.Since(r.leftFirstAt) < failbackDelay {
+		return
+	}
+	if firstConn.GetState() == connectivity.Ready {
+		r.current = 0
+		return
+	}
+	firstConn.Connect()
+}
+
+// attemptConn is the connection for one attempt. Some methods may be sent only to our own
+// institution's nodes, so attemptConn chooses a ring for each call.
+type attemptConn struct {
+	client       *Client
+	mayUseOthers bool // failover is allowed
+
+	ring    *ring // ring of the last call
+	index   int   // index in ring of the node that was called
+	address string
+}
+
+func (a *attemptConn) Invoke(ctx context.Context, method string, in, out any, options ...grpc.CallOption) error {
+	conn, err := a.connFor(method)
+	if err != nil {
+		return err
+	}
+	return conn.Invoke(ctx, method, in, out, options...)
+}
+
+func (a *attemptConn) NewStream(ctx context.Context, stream *grpc.StreamDesc, method string, options ...grpc.CallOption) (grpc.ClientStream, error) {
+	conn, err := a.connFor(method)
+	if err != nil {
+		return nil, err
+	}
+	return conn.NewStream(ctx, stream, method, options...)
+}
+
+// connFor chooses the node for a method.
+func (a *attemptConn) connFor(method string) (*grpc.ClientConn, error) {
+	c := a.client
+	c.mu.Lock()
+	a.ring, a.index = &c.own, 0
+	if identity.CanCallOtherInstitutions(c.caller.Role, method) {
+		a.ring = &c.all
+	}
+	if a.mayUseOthers {
+		a.ring.returnToFirst(c.conns[a.ring.nodes[0]])
+		a.index = a.ring.current
+	}
+	a.address = a.ring.nodes[a.index]
+	c.mu.Unlock()
+	return c.Conn(a.address)
+}
+
+// attempt makes a single call. If the node is unreachable and mayUseOthers is set, the next attempt
+// uses another node.
+func (c *Client) attempt(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (address string, err error) {
+	conn, err := c.attemptWithConn(ctx, mayUseOthers, call)
+	return conn.address, err
+}
+
+// attemptWithConn is like attempt, but returns the attemptConn.
+func (c *Client) attemptWithConn(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (*attemptConn, error) {
+	conn := &attemptConn{client: c, mayUseOthers: mayUseOthers, address: c.Endpoint()}
+	err := call(ctx, conn)
+	// Do not fail over on ResourceExhausted. The node is up, and load alone is no reason to reveal
+	// our requests to other institutions.
+	if conn.ring != nil && mayUseOthers && retryable(err) && status.Code(err) != codes.ResourceExhausted {
+		c.mu.Lock()
+		conn.ring.useNext(conn.index)
+		c.mu.Unlock()
+	}
+	return conn, err
+}
+
+// certFailures lists the nodes that could not be reached during one request because of a
+// certificate error.
+type certFailures []string
+
+// addAndCheckAllFailed records the node if err is a certificate error. It reports whether every eligible node
+// has now failed that way, in which case retrying is pointless.
+func (r *certFailures) addAndCheckAllFailed(conn *attemptConn, err error) bool {
+	if certificateErrorText(status.Convert(err).Message()) == "" {
+		return false
+	}
+	if !slices.Contains(*r, conn.address) {
+		*r = append(*r, conn.address)
+	}
+	conn.client.mu.Lock()
+	defer conn.client.mu.Unlock()
+	return !conn.mayUseOthers || len(*r) >= len(conn.ring.nodes)
 }

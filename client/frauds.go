@@ -2,16 +2,22 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/token"
 )
 
@@ -257,4 +263,397 @@ func (c *Client) listingsOf(ctx context.Context, keys *Keyring, s token.Subject)
 		all = append(all, list...)
 	}
 	return all, nil
+}
+
+// blamer decides whether a card-present fraud is the fault of the card or of the place (a terminal
+// or shop). A stolen card is used at many places, whereas a dishonest place misuses many cards. The
+// evidence comes from the decisions and outcomes recorded by our nodes.
+type blamer struct {
+	client       *Client
+	frauds       map[string][]*apiv1.Decision // by transaction id
+	reporter     string
+	caseLifetime int64 // see [blame.CaseLifetime]
+
+	amountRules map[uint32][]string // IDs of amount rules, by rule set version
+	histories   map[string]*payerHistory
+}
+
+// payerHistory holds a payer's decisions within [blame.Window] of a fraud.
+type payerHistory struct {
+	unusual      []*apiv1.Decision // payments with unusual amounts that were not confirmed as good
+	isIncomplete bool
+}
+
+func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
+	policy, err := f.Client.Policy(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the policy: %w", err)
+	}
+	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLifetime: blame.CaseLifetime(policy),
+		amountRules: map[uint32][]string{}, histories: map[string]*payerHistory{}}, nil
+}
+
+// skippedRepeated is the skip reason for a subject that was already reported from this file.
+const skippedRepeated = "the subject also appears in another fraud in the file"
+
+// skippedVictim is the skip reason for the payer in a card-present fraud.
+const skippedVictim = "the payer is the victim, because the card was misused; to report the payer anyway, add --role"
+
+// handleCardPresent skips the payer of a card-present payment, and reports the place with a risk
+// code that depends on who is to blame. It returns handled == false for any other subject, which
+// the caller treats as a possible fraudster. fraud.Left is set to the reason if the subject is left
+// out of the report.
+func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (handled bool, err error) {
+	if !isCardPresent(decisions[0]) {
+		return false, nil
+	}
+	if field.role == risk.RolePayer.String() && !f.UserFields["role"] {
+		fraud.Left = skippedVictim
+		return true, nil
+	}
+	if !isPlace(field, decisions[0]) {
+		return false, nil
+	}
+	if fraud.Left = f.localSkipReason(field, subject, decisions); fraud.Left != "" {
+		return true, nil
+	}
+	listings, err := f.Client.listingsOf(ctx, f.keys, subject)
+	if err != nil {
+		return true, err
+	}
+	if f.blamer == nil {
+		if f.blamer, err = f.newBlamer(ctx); err != nil {
+			return true, err
+		}
+	}
+	finding, err := f.blamer.findBlame(ctx, field, f.keys.ring.ExactTokens(subject), listings)
+	if err != nil || finding == nil {
+		return false, err
+	}
+	if fraud.Left = f.alreadyReportedReason(listings, fraud.Confirmed, finding); fraud.Left == "" {
+		f.reported[f.keys.ring.ListSubject(subject).Token] = true
+		fraud.Blame, fraud.BlameInChinese = f.explain(finding)
+		f.addPlace(field.kind, value, fraud.Confirmed, finding)
+	}
+	return true, nil
+}
+
+// alreadyReportedReason returns a skip reason if we already reported the subject after the fraud was
+// confirmed, and "" otherwise. finding is non-nil only for a place. A place is not skipped if its
+// evidence tier has changed.
+func (f *FraudFinder) alreadyReportedReason(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
+	for _, l := range listings {
+		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
+		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.EvidenceTier)
+		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
+			return fmt.Sprintf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
+		}
+	}
+	return ""
+}
+
+// explain describes a finding in English and Chinese, with the risk code and evidence tier that it
+// implies.
+func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) {
+	english, chinese = finding.Reason.String(), finding.Reason.Chinese()
+	if finding.Code != 0 && !f.UserFields["code"] {
+		english, chinese = fmt.Sprintf("%s; code %d", english, finding.Code), fmt.Sprintf("%s；代码 %d", chinese, finding.Code)
+	}
+	if !f.UserFields["tier"] {
+		english, chinese = fmt.Sprintf("%s; proof %d", english, finding.EvidenceTier), fmt.Sprintf("%s；证据等级 %d", chinese, finding.EvidenceTier)
+	}
+	return english, chinese
+}
+
+// addPlace appends an import record for a place to f.rows.
+func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, finding *blame.Finding) {
+	timeText := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+	record := map[string]string{"tier": strconv.Itoa(int(finding.EvidenceTier)), "occurred_from": timeText(finding.From), "occurred_to": timeText(finding.To),
+		"found": timeText(max(finding.To, confirmedAt))}
+	if finding.Code != 0 {
+		record["code"] = strconv.Itoa(int(finding.Code))
+	}
+	maps.DeleteFunc(record, func(name, _ string) bool { return f.UserFields[name] })
+	record[kind.String()] = value
+	line, _ := json.Marshal(record) // cannot fail for a map of strings
+	f.rows.Write(append(line, '\n'))
+}
+
+// isCardPresent reports whether a payment was made at a terminal or in a shop.
+func isCardPresent(payment *apiv1.Decision) bool {
+	return payment.Payment.GetChannel() == "pos" || slices.ContainsFunc(payment.Subjects, func(s *apiv1.Subject) bool {
+		return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
+	})
+}
+
+// isPlace reports whether field identifies the terminal or shop of a payment. An online merchant is
+// not a place, because it may be the fraudster itself.
+func isPlace(field subjectField, payment *apiv1.Decision) bool {
+	switch field.kind {
+	case risk.KindTerminal, risk.KindStore:
+		return field.role != risk.RolePayer.String()
+	case risk.KindMerchant:
+		return field.role != risk.RolePayer.String() && isCardPresent(payment)
+	}
+	return false
+}
+
+// findBlame decides how to report a place, given its tokens and existing listings. It returns nil
+// if no fraud happened there.
+func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []risk.TokenLookup, listings []*apiv1.Listing) (*blame.Finding, error) {
+	var frauds []blame.Fraud
+	for _, decisions := range b.frauds {
+		for i, d := range decisions {
+			if !hasSubject(d, field, tokens) || slices.ContainsFunc(decisions[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
+				continue // a different place, or a duplicate decision
+			}
+			fraud, err := b.describeFraud(ctx, d)
+			if err != nil {
+				return nil, err
+			}
+			frauds = append(frauds, *fraud)
+		}
+	}
+	if len(frauds) == 0 {
+		return nil, nil
+	}
+	othersBlamePlace := slices.ContainsFunc(listings, func(l *apiv1.Listing) bool {
+		return l.Reporter != b.reporter && blame.IsPlaceCode(uint16(l.Code)) && InForce(l, wallclock.Now())
+	})
+	finding := blame.Find(frauds, othersBlamePlace, b.caseLifetime)
+	return &finding, nil
+}
+
+// describeFraud collects the recorded facts about a fraud and its payer.
+func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.Fraud, error) {
+	fraud := &blame.Fraud{At: paidAt(d)}
+	var err error
+	if fraud.HasUnusualAmount, err = b.isUnusual(ctx, d); err != nil || fraud.HasUnusualAmount {
+		return fraud, err
+	}
+	payer := payerOf(d)
+	if payer == nil {
+		fraud.HasIncompleteHistory = true // the payer's history is unknown
+		return fraud, nil
+	}
+	history, err := b.loadHistory(ctx, payer, fraud.At)
+	if err != nil {
+		return nil, err
+	}
+	fraud.HasIncompleteHistory = history.isIncomplete
+	addIfElsewhere := func(other *apiv1.Decision) {
+		if samePayer(payer, other) && !samePayee(d, other) {
+			fraud.OtherFrauds = append(fraud.OtherFrauds, paidAt(other))
+		}
+	}
+	for _, other := range history.unusual {
+		addIfElsewhere(other)
+	}
+	for _, decisions := range b.frauds {
+		for _, other := range decisions {
+			addIfElsewhere(other)
+		}
+	}
+	return fraud, nil
+}
+
+// loadHistory finds payments near paidAtMs whose amount was unusual for the payer. Such a
+// payment never gets the advice "allow", so the search starts at the next level, "observe". This
+// skips most decisions.
+func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerHistory, error) {
+	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
+	if history := b.histories[key]; history != nil {
+		return history, nil
+	}
+	history, from := &payerHistory{}, paidAtMs-blame.Window
+	request := &apiv1.ListDecisionsRequest{Subject: payer, Advice: risk.Observe.String(), FromMs: from, ToMs: paidAtMs + blame.Window}
+	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
+		// Decisions from before AdvisedFromMs have been deleted.
+		history.isIncomplete = history.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
+		for _, d := range page.Decisions {
+			isUnusual, err := b.isUnusual(ctx, d)
+			if err != nil {
+				return err
+			}
+			if isUnusual && d.LastFinding().GetResult() != "confirmed_good" {
+				history.unusual = append(history.unusual, d)
+			}
+		}
+		return nil
+	})
+	b.histories[key] = history
+	return history, err
+}
+
+// isUnusual reports whether the amount of a payment was unusual for its payer.
+func (b *blamer) isUnusual(ctx context.Context, d *apiv1.Decision) (bool, error) {
+	for _, facts := range d.Facts {
+		if facts.About == risk.RolePayer.String() && blame.UnusualAmount(facts.HabitPayments, facts.Excess) {
+			return true, nil
+		}
+	}
+	for _, r := range d.Answer.GetReasons() {
+		if advice, err := risk.ParseAdvice(r.Advice); err != nil || advice <= risk.Observe || r.Rule == "" {
+			continue
+		}
+		amountRules, err := b.amountRulesOf(ctx, d.Answer.RulesVersion)
+		if err != nil || slices.Contains(amountRules, r.Rule) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// amountRulesOf returns the IDs of the rules that test the amount in the given rule set version.
+func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, error) {
+	if ids, ok := b.amountRules[version]; ok || version == 0 {
+		return ids, nil
+	}
+	source, err := b.client.RuleSource(ctx, version)
+	if err != nil {
+		return nil, problem.Errorf("read rule set %d: %w", version, err)
+	}
+	b.amountRules[version] = nil
+	set, err := rules.Parse(source)
+	if err != nil {
+		return nil, nil // a newer rule syntax; rely on d.Facts instead
+	}
+	for _, r := range set.Rules {
+		if blame.IsAmountRule(r.When) {
+			b.amountRules[version] = append(b.amountRules[version], r.ID)
+		}
+	}
+	return b.amountRules[version], nil
+}
+
+// paidAt returns the time of a payment, falling back to the time of the decision.
+func paidAt(d *apiv1.Decision) int64 { return cmp.Or(d.Payment.GetTimeMs(), d.AtMs) }
+
+// payerOf returns the payer's card, or else another identifier of the payer, or nil.
+func payerOf(d *apiv1.Decision) (payer *apiv1.Subject) {
+	for _, s := range d.Subjects {
+		if s.Role != risk.RolePayer.String() || len(s.Tokens) == 0 {
+			continue
+		}
+		if payer == nil || s.Kind == risk.KindCard.String() {
+			payer = s
+		}
+	}
+	return payer
+}
+
+func samePayer(payer *apiv1.Subject, d *apiv1.Decision) bool {
+	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
+		return s.Role == payer.Role && s.Kind == payer.Kind && haveCommonToken(s, payer)
+	})
+}
+
+func samePayee(a, b *apiv1.Decision) bool {
+	return slices.ContainsFunc(a.Subjects, func(s *apiv1.Subject) bool {
+		return s.Role == risk.RolePayee.String() && slices.ContainsFunc(b.Subjects, func(other *apiv1.Subject) bool {
+			return other.Role == s.Role && other.Kind == s.Kind && haveCommonToken(s, other)
+		})
+	})
+}
+
+func haveCommonToken(a, b *apiv1.Subject) bool {
+	return slices.ContainsFunc(a.Tokens, func(t *apiv1.AskedToken) bool {
+		return slices.ContainsFunc(b.Tokens, func(other *apiv1.AskedToken) bool { return bytes.Equal(t.Token, other.Token) })
+	})
+}
+
+// hasSubject reports whether d has a subject that matches field and one of the tokens.
+func hasSubject(d *apiv1.Decision, field subjectField, tokens []risk.TokenLookup) bool {
+	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
+		return s.Kind == field.kind.String() && (field.role == "" || s.Role == field.role) && slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {
+			return slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return bytes.Equal(a.Token[:], t.Token) })
+		})
+	})
+}
+
+// fraudRow is a payment row whose transaction number matches a confirmed fraud.
+type fraudRow struct {
+	Row
+	number   string
+	subjects *apiv1.Decision // the row's identifiers, in a form that IsDifferentPayment accepts
+}
+
+// hashSubjects returns a Decision that contains only the hashed identifiers of a row.
+func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
+	d := &apiv1.Decision{}
+	for i, column := range columns {
+		field, ok := subjectFields[column.Field]
+		if !ok || row.Cells[i] == "" {
+			continue
+		}
+		subject, err := token.Normalise(field.kind, row.Cells[i])
+		if err != nil {
+			continue
+		}
+		hashedSubject := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
+		for _, lookup := range f.keys.ring.ExactTokens(subject) {
+			hashedSubject.Tokens = append(hashedSubject.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
+		}
+		d.Subjects = append(d.Subjects, hashedSubject)
+	}
+	return d
+}
+
+// Reasons to skip a row even though its transaction number matches a fraud.
+const (
+	skippedNoMatch         = "the node did not check this subject for this payment; make sure that the columns are correct"
+	skippedOtherPayment    = "this is a different payment that has the same transaction number as a fraud"
+	skippedSeveralPayments = "several payments share this transaction number; specify the subject of the fraud with risknet decision outcome --subject"
+	skippedUnclear         = "another payment in the file has the same transaction number, and the reported fraud has no subject; remove the other payment from the file"
+)
+
+// fraudMatcher matches file rows to confirmed frauds for a single transaction number.
+type fraudMatcher struct {
+	all         []*apiv1.Decision // empty if it is unclear which payment is the fraud
+	unambiguous []*apiv1.Decision // frauds whose matching rows all belong to one payment
+	hasRow      bool              // at least one row matches one of the frauds
+}
+
+func newFraudMatcher(frauds []*apiv1.Decision, rows []*fraudRow) *fraudMatcher {
+	if !apiv1.AreOnePayment(frauds) {
+		// If several payments shared a transaction number, older nodes marked all of them as fraud.
+		// Such records have no payment time. Drop them, because they may belong to a different
+		// payment.
+		frauds = filterDecisions(frauds, func(d *apiv1.Decision) bool { return d.LastFinding().GetPaidFromMs() != 0 })
+	}
+	m := &fraudMatcher{all: frauds}
+	for _, d := range frauds {
+		var matchingRows []*apiv1.Decision
+		for _, row := range rows {
+			if !d.IsDifferentPayment(row.subjects) {
+				matchingRows = append(matchingRows, row.subjects)
+			}
+		}
+		m.hasRow = m.hasRow || len(matchingRows) > 0
+		if apiv1.AreOnePayment(matchingRows) {
+			m.unambiguous = append(m.unambiguous, d)
+		}
+	}
+	return m
+}
+
+// matchRow returns the frauds that match a row, or the reason to skip it.
+func (m *fraudMatcher) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipReason string) {
+	matches := func(d *apiv1.Decision) bool { return !d.IsDifferentPayment(row.subjects) }
+	switch {
+	case len(m.all) == 0:
+		return nil, skippedSeveralPayments
+	case !slices.ContainsFunc(m.all, matches) && m.hasRow:
+		return nil, skippedOtherPayment
+	case !m.hasRow:
+		return nil, skippedNoMatch
+	}
+	if frauds = filterDecisions(m.unambiguous, matches); len(frauds) == 0 {
+		return nil, skippedUnclear
+	}
+	return frauds, ""
+}
+
+func filterDecisions(decisions []*apiv1.Decision, matches func(*apiv1.Decision) bool) []*apiv1.Decision {
+	return slices.DeleteFunc(slices.Clone(decisions), func(d *apiv1.Decision) bool { return !matches(d) })
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,6 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -97,7 +100,7 @@ type Importer struct {
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
 	codeTableChoice    codeTableState
-	marksLedger        bool // the ledger marks the commands and the end of an import; see importmarks.go
+	marksLedger        bool // the ledger marks the commands and the end of an import; see importer.go
 	allowsUnknownCodes bool // institution codes need not be in the directory
 	// onRecord, if set, is called in a dry run with the identifiers of each valid record, including duplicates. Such a
 	// run builds no listings.
@@ -474,4 +477,269 @@ func (r *Report) OpenRows(in io.Reader, modTime time.Time, o RowOptions) (*RowRe
 	}
 	r.Item.SourceDate, r.fileTime, r.isUndated = createdAt, createdAt, true
 	return rows, nil
+}
+
+// receiptGracePeriod is how long an interrupted import waits for outstanding receipts. Undoing the import
+// requires the ledger positions (leaves) in those receipts.
+const receiptGracePeriod = 2 * time.Second
+
+// extendContext returns a context that outlives ctx by the given duration.
+func extendContext(ctx context.Context, extra time.Duration) (context.Context, context.CancelFunc) {
+	extended, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		timer := time.AfterFunc(extra, cancel)
+		context.AfterFunc(extended, func() { timer.Stop() })
+	})
+	return extended, func() {
+		stop()
+		cancel()
+	}
+}
+
+// positionRecorder is a Sender that records the ledger position of each command, and whether the import
+// changed any listing.
+type positionRecorder struct {
+	Sender
+	run *importRun
+}
+
+func (r positionRecorder) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	sendCtx, stop := extendContext(ctx, receiptGracePeriod)
+	defer stop()
+	receipt, err := r.Sender.Do(sendCtx, r.run.withMark(params), items, bodies)
+	r.run.mu.Lock()
+	defer r.run.mu.Unlock()
+	if err != nil {
+		r.run.result.hasUnansweredCommand = r.run.result.hasUnansweredCommand || sendCtx.Err() != nil || retryable(err)
+		return receipt, err
+	}
+	if params.Kind() == risk.KindExtend {
+		r.run.ledgerSizeAfterExtend = max(r.run.ledgerSizeAfterExtend, receipt.Leaf+1)
+		return receipt, nil
+	}
+	r.run.result.includeLedgerIndex(receipt.Leaf)
+	r.run.result.CanUndo = r.run.result.CanUndo || slices.ContainsFunc(receipt.Outcomes, canBeUndone)
+	return receipt, nil
+}
+
+// finalResult returns the import's result, including the range of ledger entries that an undo would
+// cover.
+//
+// An undo reverts the list to which the first change in the range belongs. If the range started
+// too early, that could be someone else's list. So Extend commands, which only postpone expiry, may
+// move the end of the range but never its start.
+func (run *importRun) finalResult() ImportResult {
+	result := run.result
+	protocol := run.codeTableChoice.protocol // zero without PrepareImport
+	result.CoversInterruptedRuns = run.marksLedger
+	result.LacksUndo = protocol != 0 && protocol < UndoProtocol
+	if run.ledgerSizeAfterExtend > result.Size {
+		result.includeLedgerIndex(run.ledgerSizeAfterExtend - 1)
+	}
+	return result
+}
+
+// canBeUndone reports whether an undo can reverse an outcome. Merely extending the expiry does not
+// count.
+func canBeUndone(outcome *apiv1.Outcome) bool {
+	switch outcome.Status {
+	case risk.Created.String(), risk.CreatedAdditional.String(), risk.Revised.String(), risk.WasRenewed.String(), risk.Lifted.String():
+		return true
+	}
+	return false
+}
+
+// An import of several commands marks each of them, and then its end; see [risk.EndImport]. The network
+// can then tell an interrupted run from a completed import, so that one undo covers all runs.
+
+const importMarksProtocol = 9
+
+// startMarking is called before the first command, as soon as the import may need more than one. Runs
+// with the same origin, kind, list and code import the same list, as for [Importer.Sync].
+func (run *importRun) startMarking() {
+	if !run.marksLedger {
+		return
+	}
+	item := &run.Template.Item
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %x %d %d %d", item.Origin.Kind, item.Origin.Ref[:], run.Template.Kind, item.List, item.Code))
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	run.importID = risk.ID(sum[:])
+}
+
+// withMark returns the parameters to send in place of params.
+func (run *importRun) withMark(params risk.Params) risk.Params {
+	if params.Kind() != risk.KindListings {
+		return params
+	}
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	return &risk.Listings{Import: run.importID}
+}
+
+// markEnd marks the end of the import, and extends its range to the interrupted runs before it.
+func (run *importRun) markEnd(ctx context.Context) error {
+	if run.importID.IsZero() {
+		return nil
+	}
+	receipt, err := run.To.Do(ctx, &risk.EndImport{Import: run.importID}, nil, nil)
+	if err != nil || len(receipt.Outcomes) != 1 || receipt.Outcomes[0].Status != risk.Noted.String() {
+		return err
+	}
+	firstChange, err := risk.ParseItemID(receipt.Outcomes[0].Listing)
+	if err != nil {
+		return err
+	}
+	run.result.includeLedgerIndex(firstChange.Leaf)
+	run.result.CanUndo = true
+	return nil
+}
+
+// ImportResult counts records. Read is the sum of the fields from Accepted to Ended.
+type ImportResult struct {
+	Read      int
+	Accepted  int // new subjects
+	Unchanged int // already listed, or repeated in the file
+	Revised   int // already listed with different content
+	Extended  int // already listed with an earlier expiry
+	Rejected  int
+	Ended     int // skipped because the source has withdrawn them
+	// Lifted counts the listings that were lifted because the source has withdrawn or dropped them.
+	Lifted int
+	// PredictedShrinkage is set in a dry run if the real import would return this error. Lifted then includes
+	// listings that the real import would keep.
+	PredictedShrinkage *ShrunkError
+	// Moved counts the listings that were replaced because the token key or the identifier's normal form has
+	// changed.
+	Moved int
+	// Kept counts listings that are absent from the file but were not lifted, because they are newer than the file.
+	Kept int
+	// KeptUnnamed counts listings that are absent from the file but were not lifted; see [Importer.KeepsUnnamed].
+	KeptUnnamed int
+	// Elsewhere counts listings that are absent from the file but were not lifted, because they may be in another
+	// file from the same source, such as the US Treasury's alt.csv.
+	Elsewhere int
+	// Stale counts the records from a copied list that is older than the lifetime of its listings. These records do
+	// not renew listings.
+	Stale int
+	// Unnamed counts the records with a risk code that has no name; nil if there were none.
+	Unnamed *RiskCodeCounts
+	// AmbiguousCodes counts the person records whose numeric risk type means one thing for persons and another for
+	// merchants. The merchant meaning was used.
+	AmbiguousCodes *RiskCodeCounts
+	// Unlisted counts the unknown or retired institution codes; nil if there were none.
+	Unlisted *UnlistedCodes
+	// Own counts the records for which the import created an exception. An exception that was set separately is
+	// left unchanged and is not counted.
+	Own int
+	// Masked counts the records in which a personal number was masked in a free-text field.
+	Masked int
+	// Undated counts inspection results without a date. They are treated as current, so importing an old file may
+	// overwrite newer results.
+	Undated int
+	// Zone is the time zone used to interpret dates. It is empty if the file had no plain dates.
+	Zone string
+	// Size is the smallest ledger size at which every outcome is visible.
+	Size uint64
+	// From is the ledger index at which the import starts. An undo covers the range [From, Size); see
+	// [UndoCommand].
+	From uint64
+	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
+	CanUndo bool
+	// LacksUndo is set if the network's protocol is older than [UndoProtocol].
+	LacksUndo bool
+
+	// CoversInterruptedRuns is set if a completed import's range includes the interrupted runs of the same
+	// list before it. That needs protocol 9.
+	CoversInterruptedRuns bool
+
+	// Suspended is the number of records whose listings the hub has suspended. These listings stay suspended.
+	Suspended int
+
+	hasUnansweredCommand bool // an interrupted command may still reach the ledger
+
+	existing *listingSet // listings that the records matched; may be nil
+}
+
+// PrepareImport fills in the fields of im that depend on the network, such as the hashing keys and
+// the protocol features. Set im.To first, or leave it nil for a dry run.
+func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
+	// Past supplies the listings of earlier imports.
+	im.Past, im.HubKeys, im.Reporter = c, c.Profile().HubKeys(), reporter
+	if im.Own != nil { // the import also sets local overrides
+		im.Own.To = c.PutOverrides
+		if _, err := c.PutOverrides(ctx, nil); err != nil { // fail early, before anything is published
+			return fmt.Errorf("here: %w", err) // "here" is the name of the --here flag
+		}
+	}
+	keys, err := c.Keyring(ctx)
+	if err != nil {
+		return err
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return err
+	}
+	im.Keys, im.Cases, im.codeTableChoice.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
+	if err := validateCodeProtocol(im.Template.Item.Code, network.Protocol); err != nil {
+		return err
+	}
+	if author, isAuthor := im.To.(*Author); isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
+		im.Comparer, im.marksLedger = c, network.Protocol >= importMarksProtocol
+	}
+	if network.Protocol < SourcesProtocol {
+		im.Source = ""
+	}
+	return nil
+}
+
+// LifetimeError means that a listing would last longer than the network allows for its risk code.
+type LifetimeError struct {
+	Code uint16
+	Days int // the maximum lifetime
+}
+
+func (e *LifetimeError) Error() string { return e.message().Error() }
+
+func (e *LifetimeError) message() error {
+	return problem.Errorf("expires: a listing with code %d can last at most %d days in this network; specify %dd or less", e.Code, e.Days, e.Days)
+}
+
+// Chinese returns the error in Chinese.
+func (e *LifetimeError) Chinese() string { return problem.Chinese(e.message()) }
+
+// FitLife enforces the network's maximum lifetime for the report's risk code. If the expiry is too
+// late, FitLife moves it earlier. If isRequested is set, the user chose the expiry, so FitLife
+// returns a [LifetimeError] instead.
+func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error {
+	lifetimes, _, err := c.Lives(ctx) // maximum lifetimes, by risk code
+	if err != nil {
+		return err
+	}
+	limits := risk.MaxLifetimes{Longest: lifetimes}
+	now := wallclock.Now()
+	maxLifetime := time.Duration(limits.Of(r.Item.Code)) * time.Millisecond
+	switch {
+	case r.Item.Expiry <= now.Add(maxLifetime).UnixMilli():
+		return nil
+	case isRequested:
+		return &LifetimeError{r.Item.Code, int(maxLifetime / (24 * time.Hour))}
+	}
+	r.Item.Expiry = now.Add(maxLifetime - time.Minute).UnixMilli() // leave a minute for clock skew
+	return nil
+}
+
+// OriginOf returns the default origin for a list format. The origin identifies who is responsible
+// for the content.
+func OriginOf(format Format) string {
+	if format == FormatIPsum {
+		return "copy:ipsum" // IPsum aggregates other people's lists
+	}
+	if source := format.Source(); source != "" {
+		return "authority:" + source
+	}
+	return risk.OriginOwn.String()
 }

@@ -190,3 +190,61 @@ func whyNotShared(entry *apiv1.InboxEntry) i18n.Text {
 	}
 	return i18n.Textf("the entry is not about another institution's listing")
 }
+
+// WatchAlerts passes the node's alerts to handle, in order, starting after the given cursor. If follow is set, it
+// then waits for new alerts until ctx is done. After a disconnect it resumes at the next alert, so no alert is
+// delivered twice. It never fails over, because each node has its own alerts.
+func (c *Client) WatchAlerts(ctx context.Context, after uint64, follow bool, handle func(*apiv1.Alert) error) error {
+	alerts := cursorReader[apiv1.Alert]{cursor: (*apiv1.Alert).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.Alert], error) {
+		return apiv1.NewAlertsClient(conn).WatchAlerts(ctx, &apiv1.WatchAlertsRequest{After: after, Follow: follow})
+	}}
+	return alerts.read(ctx, c, after, follow, handle)
+}
+
+// cursorReader reads a resumable stream of items, such as alerts. Cursors are specific to a node,
+// so it never fails over.
+type cursorReader[T any] struct {
+	open   func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[T], error)
+	cursor func(*T) uint64
+}
+
+// read calls visit for each item after the cursor, in order. If follow is set, it then waits for
+// new items until ctx is done, and resumes from the last item after a lost connection.
+func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, follow bool, visit func(*T) error) error {
+	var visitErr error
+	readStream := func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		stream, err := r.open(ctx, conn, after)
+		for err == nil {
+			var item *T
+			if item, err = stream.Recv(); err != nil {
+				break
+			}
+			if visitErr = visit(item); visitErr != nil {
+				return visitErr
+			}
+			after = r.cursor(item)
+		}
+		if isEOF(err) {
+			return nil
+		}
+		return err
+	}
+	for wait := minRetryPause; ; wait = nextWait(wait) {
+		previousCursor := after
+		streamCtx, cancel := context.WithCancel(ctx) // ends the stream if readStream returns early
+		address, err := c.attempt(streamCtx, false, readStream)
+		cancel()
+		if visitErr != nil {
+			return visitErr
+		}
+		if !follow || !retryable(err) && err != nil {
+			return wrapCallError(address, err)
+		}
+		if after != previousCursor {
+			wait = minRetryPause
+		}
+		if !pause(ctx, wait) {
+			return ctx.Err()
+		}
+	}
+}

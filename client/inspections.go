@@ -2,11 +2,19 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
+	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
@@ -260,4 +268,284 @@ func RefuseInspectionFile(unusedTitles []string) error {
 func OpenInspections(in io.Reader, o RowOptions) (*RowReader, error) {
 	o.RefusesHiddenRows = true
 	return NewRowReader(in, o.WithFields(inspectionColumns))
+}
+
+// inspectedRow is one inspection result, as read by [Report.ScanLatestInspections].
+type inspectedRow struct {
+	line           int
+	time           int64 // Unix milliseconds; 0 if missing
+	nextInspection int64
+	result         string
+}
+
+// latestRow identifies the line with a merchant's latest result. If two results conflict, line and
+// conflictingLine are their line numbers.
+type latestRow struct {
+	line, conflictingLine int
+	hasTime               bool // the line includes an inspection time
+	merchant              token.Subject
+}
+
+// ScanLatestInspections scans a file of inspections before the import to find each merchant's
+// latest result, which need not be on the last line. The import accepts only that result. If it is
+// unclear which result is the latest, the import rejects all of the merchant's results.
+func (r *Report) ScanLatestInspections(rows *RowReader) error {
+	if zone := rows.Zone(); zone != time.Local {
+		r.now = r.now.In(zone) // dates in the file use this zone
+	}
+	merchants, subjects := map[string][]inspectedRow{}, map[string]token.Subject{}
+	for {
+		row, err := rows.Next()
+		if isEOF(err) {
+			break
+		}
+		if err != nil {
+			return problem.Errorf("read line %d: %w", rows.LineOf(Row{}), err)
+		}
+		if s, inspected := readInspection(rows, &row); s.Value != "" {
+			merchants[s.Value], subjects[s.Value] = append(merchants[s.Value], inspected), s
+		}
+	}
+	r.inspections.latest = map[string]latestRow{}
+	for merchant, list := range merchants {
+		latest := findLatest(list)
+		latest.merchant = subjects[merchant]
+		r.inspections.latest[merchant] = latest
+	}
+	return nil
+}
+
+// readInspection parses a row, ignoring invalid fields. The import reports those later.
+func readInspection(rows *RowReader, row *Row) (merchant token.Subject, inspected inspectedRow) {
+	inspected.line = row.Line
+	for i, cell := range row.Cells {
+		switch rows.Columns[i].Field {
+		case "merchant":
+			merchant, _ = token.Normalise(risk.KindMerchant, cell)
+		case "result":
+			inspected.result = listfile.ParseInspectionResult(cell)
+		case "time":
+			s, _ := parseSpan(cell, rows.Zone())
+			inspected.time = s.first
+		case "next":
+			s, _ := parseSpan(cell, rows.Zone())
+			inspected.nextInspection = s.first
+		}
+	}
+	return merchant, inspected
+}
+
+// findLatest picks the latest of a merchant's rows. Rows without a result are ignored.
+func findLatest(list []inspectedRow) latestRow {
+	list = slices.DeleteFunc(list, func(inspected inspectedRow) bool { return inspected.result == "" })
+	if len(list) == 0 {
+		return latestRow{}
+	}
+	allHaveTimes := !slices.ContainsFunc(list, func(inspected inspectedRow) bool { return inspected.time == 0 })
+	latest := list[0]
+	for _, inspected := range list[1:] {
+		if allHaveTimes && inspected.time > latest.time || (!allHaveTimes || inspected.time == latest.time) && inspected.nextInspection >= latest.nextInspection {
+			latest = inspected
+		}
+	}
+	for _, inspected := range list {
+		if inspected.result != latest.result && (!allHaveTimes || inspected.time == latest.time) {
+			return latestRow{line: min(inspected.line, latest.line), conflictingLine: max(inspected.line, latest.line)}
+		}
+	}
+	return latestRow{line: latest.line, hasTime: latest.time != 0}
+}
+
+// setInspectionTime parses the inspection time. A time of midnight stands for the whole day,
+// because spreadsheets store a plain date as midnight.
+func (r *Report) setInspectionTime(text string) error {
+	s, err := parseSpan(text, r.now.Location())
+	if err != nil {
+		return err
+	}
+	if s.first > r.now.Add(24*time.Hour).UnixMilli() {
+		return problem.Errorf("%s is in the future; enter the date of this inspection here, and put the next inspection date in the \"next\" column", text)
+	}
+	if start := time.UnixMilli(s.first).In(r.now.Location()); !s.day && start.Format(time.TimeOnly) == "00:00:00" {
+		s.last = start.AddDate(0, 0, 1).UnixMilli() - 1
+	}
+	r.usedTimeZone = r.usedTimeZone || s.day
+	r.inspectedOn, r.Body.Found = s, s.first // Found is the time of discovery
+	return nil
+}
+
+// Importing an old file of merchant inspections must not undo a later inspection, so each result is
+// compared with the ledger. When a merchant fails an inspection, it is listed, and the inspection
+// date goes in the listing's Found field. When it passes, the listing is lifted, and the date goes
+// in the note. An undated result uses the time at which it was sent.
+
+// earlierResults holds a merchant's latest inspection results from the ledger. Times are Unix
+// milliseconds, or zero if there is no such result.
+type earlierResults struct {
+	failedAt        int64 // time of the failed inspection whose listing is in force
+	isUndated       bool  // that inspection had no date, so failedAt is when it was sent
+	nextInspection  int64 // follow-up date set by the failed inspection
+	liftedFailureAt int64 // latest failed inspection whose listing was lifted
+	passedAt        int64 // time of the passed inspection; if undated, time of the lift
+}
+
+// passedDatePattern matches the date that passedInspectionNote appends.
+var passedDatePattern = regexp.MustCompile(` \(inspected on ([0-9]{4}-[0-9]{2}-[0-9]{2})\)$`)
+
+// passedInspectionNote returns the note to record when a passed inspection ends a listing. It
+// appends the date if there is room.
+func (i *inspectionImport) passedInspectionNote(date string) string {
+	if noteWithDate := fmt.Sprintf("%s (inspected on %s)", i.note, date); date != "" && len(noteWithDate) <= risk.MaxTextBytes {
+		return noteWithDate
+	}
+	return i.note
+}
+
+// add updates e from a listing that a failed inspection created.
+func (e *earlierResults) add(l *apiv1.Listing, zone *time.Location) {
+	inspectedAt := cmp.Or(l.FoundMs, l.SourceDateMs)
+	switch {
+	case l.State == risk.Withdrawn.String():
+		passedAt := l.EndedAtMs
+		if parts := passedDatePattern.FindStringSubmatch(l.Why); parts != nil {
+			if s, err := parseSpan(parts[1], zone); err == nil {
+				passedAt = s.first
+			}
+		}
+		e.liftedFailureAt, e.passedAt = max(e.liftedFailureAt, inspectedAt), max(e.passedAt, passedAt)
+	case l.EndedAtMs == 0 && l.ExpiresAtMs > wallclock.Now().UnixMilli() && inspectedAt > e.failedAt:
+		e.failedAt, e.isUndated, e.nextInspection = inspectedAt, l.FoundMs == 0, l.ReviewMs
+	}
+}
+
+// validate returns an error if a result is older than the latest result in the ledger.
+func (e *earlierResults) validate(r *Report) error {
+	inspectedAt := r.inspectedOn
+	if e == nil || inspectedAt.first == 0 {
+		return nil
+	}
+	date := func(ms int64) string { return time.UnixMilli(ms).In(r.now.Location()).Format(time.DateOnly) }
+	isRepeated := e.isUndated && e.nextInspection == r.Body.Review
+	switch {
+	case e.failedAt > inspectedAt.last && !isRepeated:
+		return problem.Errorf("time: the merchant has failed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.failedAt))
+	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedFailureAt >= inspectedAt.first):
+		return problem.Errorf("time: the merchant has passed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.passedAt))
+	}
+	return nil
+}
+
+// maxLookups limits concurrent merchant lookups.
+const maxLookups = 8
+
+// findEarlierResults loads the ledger's results for each merchant with a dated result in the file.
+func (m *passedMerchantExporter) findEarlierResults(ctx context.Context) error {
+	results := m.importer.Template.inspections
+	var merchants []token.Subject
+	for _, result := range results.latest {
+		if result.hasTime {
+			merchants = append(merchants, result.merchant)
+		}
+	}
+	if len(merchants) > maxSingleLookups {
+		listed := map[risk.Token]bool{}
+		if err := m.client.ExportByReporter(ctx, m.importer.Reporter, true, func(l *apiv1.Listing) error {
+			if l.Code == InspectionCode {
+				listed[risk.Token(l.Token)] = true
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+		merchants = slices.DeleteFunc(merchants, func(s token.Subject) bool {
+			return !slices.ContainsFunc(m.importer.Keys.ring.ExactTokens(s), func(a risk.TokenLookup) bool { return listed[a.Token] })
+		})
+	}
+	results.earlier = map[string]*earlierResults{}
+	var mu sync.Mutex
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxLookups)
+	for _, merchant := range merchants {
+		group.Go(func() error {
+			listings, err := m.client.listingsOf(ctx, m.importer.Keys, merchant)
+			earlier := &earlierResults{}
+			for _, l := range listings {
+				if l.Reporter == m.importer.Reporter.String() && l.Code == InspectionCode {
+					earlier.add(l, m.importer.Template.now.Location())
+				}
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			results.earlier[merchant.Value] = earlier
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+// liftPassed lifts the listings of merchants that passed, recording the inspection date in each
+// note.
+func (run *importRun) liftPassed(ctx context.Context, ids []risk.ListingID) error {
+	results, byNote := run.Template.inspections, map[string][]risk.ListingID{}
+	for _, id := range ids {
+		note := results.passedInspectionNote(results.passDates[id.String()])
+		byNote[note] = append(byNote[note], id)
+	}
+	for note, noteIDs := range byNote {
+		if err := run.liftWithdrawn(ctx, noteIDs, note); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// IdentityCheck is the result of re-verifying a payer after a check advised step_up
+// (verify the person again).
+type IdentityCheck struct {
+	Passed bool
+	Valid  time.Duration // validity period of the result; zero means 24 hours
+	// Size is the ledger size, copied from the answer that advised step_up.
+	// A listing added or revised later requires a new verification. Zero means the current size
+	// of the node's ledger.
+	Size uint64
+}
+
+// AddIdentityCheck reports an identity check to our nodes. question must contain the subjects of
+// the payment that got the advice step_up.
+//
+// If the subjects include a terminal or store but no device, the result is valid for only one
+// payment. question must then also contain the transaction ID, amount and currency.
+func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+	keys, err := c.Keyring(ctx)
+	if err != nil {
+		return nil, err
+	}
+	checkRequest, _ := question.request(keys, nil)
+	return c.addIdentityCheck(ctx, checkRequest.Subjects, checkRequest.Payment, check)
+}
+
+// AddIdentityCheckOf reports an identity check for the recorded decision d, which supplies the
+// subjects, the payment and the ledger size. See [Client.AddIdentityCheck].
+func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+	check.Size = d.Answer.GetSize()
+	return c.addIdentityCheck(ctx, d.Subjects, d.Payment, check)
+}
+
+func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
+	if !hasPayerDevice(subjects) { // older nodes reject these fields, so set them only if needed
+		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
+	}
+	if check.Passed {
+		in.Result = "passed"
+	}
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.IdentityCheckResponse, error) {
+		return apiv1.NewAttestationsClient(conn).AddIdentityCheck(ctx, in)
+	})
+}
+
+func hasPayerDevice(subjects []*apiv1.Subject) bool {
+	return slices.ContainsFunc(subjects, func(s *apiv1.Subject) bool {
+		return s.Kind == risk.KindDevice.String() && s.Role != risk.RolePayee.String()
+	})
 }

@@ -3,19 +3,26 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/encoding"
+	"google.golang.org/grpc/encoding/proto"
+	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Load configures a load test. The test sends checks to one node over the node's API, as the
@@ -407,4 +414,267 @@ func BenchRules(n int) []byte {
 		fmt.Fprintf(&text, "- {id: b-%d, phase: in, when: '%s', advice: observe, reason: {en: b, zh: b}}\n", i, when)
 	}
 	return []byte(text.String())
+}
+
+const (
+	// defaultAskerCallers is the default number of goroutines that share the Asker in a load test.
+	defaultAskerCallers = 256
+	// fixedRateCallers is the default number of goroutines if Load.Rate is set. A scheduled check
+	// waits until one of them is free.
+	fixedRateCallers = 512
+)
+
+// defaultCallers returns the number of goroutines to use if Load.Callers is zero.
+func (l Load) defaultCallers(withoutRate int) int {
+	if l.Rate > 0 {
+		return fixedRateCallers
+	}
+	return withoutRate
+}
+
+// runAskerLoadTest runs a load test through an [Asker]. Unlike the other modes, it hashes the identifiers
+// and decodes the answers during the test, as a payment system does.
+func (c *Client) runAskerLoadTest(ctx context.Context, l Load) (LoadResult, error) {
+	if l.Raw || l.Address != "" {
+		return LoadResult{}, problem.Errorf("load: the raw and address options are not supported in client mode, which hashes identifiers locally and uses the client's nodes")
+	}
+	l.Asker.Streams = cmp.Or(l.Asker.Streams, l.Streams)
+	a, err := NewAsker(ctx, c, l.Asker)
+	if err != nil {
+		return LoadResult{}, err
+	}
+	defer a.Close()
+	awaitCtx, cancel := context.WithTimeout(ctx, retryTimeout)
+	defer cancel()
+	if err := a.Await(awaitCtx); err != nil {
+		return LoadResult{}, err
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	pool := make([]Question, loadPoolSize)
+	for i := range pool {
+		if pool[i], err = l.question(random); err != nil {
+			return LoadResult{}, err
+		}
+	}
+	callers := cmp.Or(l.Callers, l.defaultCallers(defaultAskerCallers))
+	return l.measure(ctx, callers, 1, func(ctx context.Context, i int, p *pace, stats *loadStats) {
+		drainCtx, cancel := withDrainTime(ctx)
+		defer cancel()
+		for ; ; i++ {
+			started, ok := p.next(ctx)
+			if !ok {
+				return
+			}
+			if _, err := a.Check(drainCtx, &pool[i%len(pool)]); err == nil {
+				stats.recordLatency(started, 1, 0)
+			} else {
+				stats.recordFailure(err, 1)
+			}
+		}
+	})
+}
+
+// A load test runs on the same machine as the node that it measures. Any CPU time that the test
+// spends on encoding and decoding is unavailable to the node. So the questions are encoded in
+// advance, and the answers are inspected in their wire format, without decoding them into structs.
+
+// loadQuestion is an encoded request that a load test sends many times.
+type loadQuestion struct {
+	wire   mem.BufferSlice
+	checks int
+}
+
+// newLoadQuestion encodes a batch for a stream. If unary is set, it encodes only the first check.
+func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, error) {
+	data, err := m.MarshalVT()
+	if unary {
+		data, err = m.Checks[0].MarshalVT()
+	}
+	return &loadQuestion{mem.BufferSlice{mem.SliceBuffer(data)}, len(m.Checks)}, err
+}
+
+// loadResponseCounts counts the answers in one response message. checks is the total.
+// refused counts the checks that the node shed because it was overloaded. errs counts the answers
+// that have another error, or that lack the advice or the ledger's root hash.
+type loadResponseCounts struct {
+	unary                 bool
+	checks, errs, refused int
+	hasRoot               bool // persists across messages, since a stream may omit an unchanged root
+}
+
+func (a *loadResponseCounts) read(data []byte) error {
+	a.checks, a.errs, a.refused = 0, 0, 0
+	if a.unary {
+		a.hasRoot = false
+		return a.countResponse(data)
+	}
+	return eachField(data, func(number protowire.Number, value []byte) error {
+		if number == 1 { // CheckBatchResponse.checks
+			return a.countResponse(value)
+		}
+		return nil
+	})
+}
+
+// errSkipRemainingFields makes eachField stop early.
+var errSkipRemainingFields = errors.New("skip the remaining fields")
+
+// countResponse counts one encoded CheckResponse. The field numbers are from check.proto. A node
+// writes the fields in the order of their numbers, so the scan can stop after field 17.
+func (a *loadResponseCounts) countResponse(data []byte) error {
+	var hasAdvice, failed, refused bool
+	err := eachField(data, func(number protowire.Number, value []byte) error {
+		switch number {
+		case 1: // advice
+			hasAdvice = len(value) > 0
+		case 8: // root, a hash of 32 bytes
+			a.hasRoot = len(value) == 32
+		case 13: // error
+			failed = len(value) > 0
+		case 17: // retry_after_ms
+			refused = true
+		}
+		if number > 17 {
+			return errSkipRemainingFields
+		}
+		return nil
+	})
+	if errors.Is(err, errSkipRemainingFields) {
+		err = nil
+	}
+	a.checks++
+	switch {
+	case failed && refused:
+		a.refused++
+	case failed || !hasAdvice || !a.hasRoot:
+		a.errs++
+	}
+	return err
+}
+
+// eachField calls visit for each field of an encoded message. The value is nil unless the field is
+// length-delimited.
+func eachField(data []byte, visit func(protowire.Number, []byte) error) error {
+	for len(data) > 0 {
+		number, kind, n := protowire.ConsumeTag(data)
+		if n < 0 {
+			return protowire.ParseError(n)
+		}
+		data = data[n:]
+		var value []byte
+		if kind == protowire.BytesType {
+			value, n = protowire.ConsumeBytes(data)
+		} else {
+			n = protowire.ConsumeFieldValue(number, kind, data)
+		}
+		if n < 0 {
+			return protowire.ParseError(n)
+		}
+		if err := visit(number, value); err != nil {
+			return err
+		}
+		data = data[n:]
+	}
+	return nil
+}
+
+// loadCodec is a gRPC codec that only encodes loadQuestion and decodes loadResponseCounts.
+type loadCodec struct{}
+
+var loadCodecOption = grpc.ForceCodecV2(encoding.CodecV2(loadCodec{}))
+
+func (loadCodec) Name() string { return proto.Name }
+
+func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
+	q, ok := v.(*loadQuestion)
+	if !ok {
+		return nil, fmt.Errorf("load: unexpected request type %T", v)
+	}
+	return q.wire, nil
+}
+
+func (loadCodec) Unmarshal(data mem.BufferSlice, v any) error {
+	a, ok := v.(*loadResponseCounts)
+	if !ok {
+		return fmt.Errorf("load: unexpected response type %T", v)
+	}
+	buffer := data.MaterializeToBuffer(mem.DefaultBufferPool())
+	defer buffer.Free()
+	return a.read(buffer.ReadOnlyData())
+}
+
+// A caller that waits for its answer before it asks again does not ask while the node
+// hangs, and so does not see most of what others would have waited: coordinated
+// omission (Gil Tene). A load with a rate has no such gap: checks come when they come,
+// and each one waits from then on. For a load without a rate there is Corrected.
+
+// pace says when the messages of a load come. Many callers share one; nil is a load
+// without a rate.
+type pace struct {
+	begin time.Time
+	every float64      // nanoseconds
+	count int64        // of the messages that come in all
+	taken atomic.Int64 // by callers that wait for it
+	given atomic.Int64 // to callers that send it
+}
+
+// newPace has so many messages come in a second.
+func newPace(begin time.Time, duration time.Duration, perSecond float64) *pace {
+	if perSecond <= 0 {
+		return nil
+	}
+	return &pace{begin: begin, every: float64(time.Second) / perSecond, count: int64(duration.Seconds() * perSecond)}
+}
+
+func (p *pace) moment(i int64) time.Time { return p.begin.Add(time.Duration(float64(i) * p.every)) }
+
+// next waits for the next message and says when it came, which is in the past if all
+// callers were busy; false when the time is over.
+func (p *pace) next(ctx context.Context) (time.Time, bool) {
+	if p == nil {
+		return time.Now(), ctx.Err() == nil
+	}
+	if ctx.Err() != nil {
+		return time.Time{}, false
+	}
+	i := p.taken.Add(1) - 1
+	if i >= p.count {
+		return time.Time{}, false
+	}
+	at := p.moment(i)
+	if wait := time.Until(at); wait > 0 && !pause(ctx, wait) {
+		return time.Time{}, false
+	}
+	p.given.Add(1)
+	return at, true
+}
+
+// recordUnsent notes what came and found no caller before the end, as having waited until
+// now. These are the last ones: callers take them in order.
+func (p *pace) recordUnsent(g *loadStats, size int) {
+	if p == nil {
+		return
+	}
+	for i := p.given.Load(); i < p.count; i++ {
+		g.recordLatency(p.moment(i), 0, 0)
+		g.unsent += int64(size)
+	}
+}
+
+// Corrected adds to the latencies of a load without a rate what callers would have met
+// that had not waited for each other: behind one that took long there are others, each
+// later by as long as half of all took (HdrHistogram's correction by an expected
+// interval, which here is the median).
+func (r *LoadResult) Corrected() *hdrhistogram.Histogram {
+	expected, corrected := r.Latency.ValueAtPercentile(50), newHistogram()
+	for _, bar := range r.Latency.Distribution() {
+		if bar.Count == 0 {
+			continue
+		}
+		_ = corrected.RecordValues(bar.To, bar.Count)
+		for missing := bar.To - expected; expected > 0 && missing >= expected; missing -= expected {
+			_ = corrected.RecordValues(missing, bar.Count)
+		}
+	}
+	return corrected
 }

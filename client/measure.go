@@ -4,14 +4,22 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
 )
 
 // metricsTimeout bounds one reading of a node's metrics.
@@ -122,4 +130,183 @@ func sumMetric(text io.Reader, name string) (float64, error) {
 		return 0, problem.Errorf("metrics: the node shows no %s", name)
 	}
 	return sum, nil
+}
+
+// Spread is the result of MeasurePublish: how fast commands take effect in the network. All times
+// are measured from the sending of a command.
+//
+// The histograms are in microseconds:
+//   - Own: until our own node returns the receipt for a report.
+//   - All: until all nodes have answered a check with the reported listing.
+//   - OwnLift, AllLift: the same for lifts, which end a listing.
+type Spread struct {
+	Own, All         *hdrhistogram.Histogram
+	OwnLift, AllLift *hdrhistogram.Histogram
+	Nodes            int
+	Failures         int // commands that are missing from All or AllLift
+}
+
+// Pace sets how many reports MeasurePublish sends, and how often.
+type Pace struct {
+	Count int
+	// Every is the interval between two reports. Each listing is lifted half an interval after its
+	// report. If a command is late because the previous one was slow, its latency is measured from
+	// its scheduled time. If Every is zero, the commands are sent back to back.
+	Every time.Duration
+	Done  func(count int) // if set, called after each lift
+}
+
+// MeasurePublish measures how fast commands reach all nodes. It reports pace.Count made-up
+// subjects, and lifts each listing before it reports the next subject.
+//
+// Before it sends a command, it sends each node a check whose MinSize is above the current size of
+// the ledger. The node holds this check, and answers as soon as it has applied the command. So
+// sending the check adds nothing to the measured time.
+func (c *Client) MeasurePublish(ctx context.Context, author *Author, pace Pace) (Spread, error) {
+	p := &publishRun{client: c, author: author, due: time.Now(), commandInterval: pace.Every / 2,
+		spread: Spread{Own: newHistogram(), All: newHistogram(), OwnLift: newHistogram(), AllLift: newHistogram()}}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return p.spread, err
+	}
+	for _, n := range network.Nodes {
+		p.nodes = append(p.nodes, n.Api)
+	}
+	if len(p.nodes) == 0 {
+		p.nodes = []string{c.Endpoint()}
+	}
+	p.spread.Nodes = len(p.nodes)
+	if p.keys, err = c.FreshKeyring(ctx); err != nil {
+		return p.spread, err
+	}
+	for i := range pace.Count {
+		if err := p.reportAndLift(ctx, fmt.Sprintf("risknet-bench-publish-%d-%d", time.Now().UnixNano(), i)); err != nil {
+			return p.spread, err
+		}
+		if pace.Done != nil {
+			pace.Done(i + 1)
+		}
+	}
+	return p.spread, ctx.Err()
+}
+
+// publishRun is the state of one call of MeasurePublish.
+type publishRun struct {
+	client          *Client
+	author          *Author
+	keys            *Keyring
+	nodes           []string
+	size            uint64    // the largest known size of the ledger
+	due             time.Time // scheduled time of the next command
+	commandInterval time.Duration
+	spread          Spread
+}
+
+// reportAndLift reports one subject and then lifts its listing.
+func (p *publishRun) reportAndLift(ctx context.Context, value string) error {
+	report := NewReport(risk.KindDevice, wallclock.Now())
+	_ = report.Set("expires", "1h")
+	report.Value = value
+	subject, err := report.subject()
+	if err != nil {
+		return err
+	}
+	item, body, err := report.makeListing(subject, p.keys.ring.ListSubject(subject), p.keys.plainToken(subject))
+	if err != nil {
+		return err
+	}
+	q := Question{subjects: []questionSubject{{subject: subject}}}
+	in, _ := q.request(p.keys, nil)
+	reported, err := p.measureCommand(ctx, in, true, item, body)
+	if err != nil {
+		return err
+	}
+	lift, emptyBody := risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: reported.Leaf}, Reason: risk.LiftWithdrawn}, risk.NewBody([]byte{})
+	lift.Commitment = emptyBody.Commit()
+	_, err = p.measureCommand(ctx, in, false, lift, emptyBody)
+	return err
+}
+
+// measureCommand sends one command at its scheduled time, and measures how long it takes until the
+// answers of all nodes reflect it. wantListed is true for a report and false for a lift.
+func (p *publishRun) measureCommand(ctx context.Context, in *apiv1.CheckRequest, wantListed bool, item risk.Item, body risk.Body) (*apiv1.Receipt, error) {
+	watchCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	waitForNodes := p.watchNodes(watchCtx, in, wantListed)
+	start := p.due
+	if wait := time.Until(p.due); wait > 0 {
+		if !pause(ctx, wait) {
+			return nil, ctx.Err()
+		}
+		start = time.Now()
+	} else if p.commandInterval == 0 {
+		start = time.Now()
+	}
+	p.due = p.due.Add(p.commandInterval)
+	receipt, err := p.author.Do(ctx, &risk.Listings{}, []risk.Item{item}, []risk.Body{body})
+	if err != nil {
+		return nil, err
+	}
+	own, all := p.spread.Own, p.spread.All
+	if !wantListed {
+		own, all = p.spread.OwnLift, p.spread.AllLift
+	}
+	_ = own.RecordValue(max(1, time.Since(start).Microseconds()))
+	p.size = max(p.size, receipt.Leaf+1)
+	timeout := time.AfterFunc(metricsTimeout, cancel)
+	defer timeout.Stop()
+	last, err := waitForNodes()
+	if err != nil {
+		p.spread.Failures++
+		return receipt, ctx.Err()
+	}
+	_ = all.RecordValue(max(1, last.Sub(start).Microseconds()))
+	return receipt, nil
+}
+
+// watchNodes starts a goroutine for each node. The goroutine repeats the check until the node's
+// ledger has grown beyond p.size and the answer's Listed equals wantListed. The returned function
+// waits for all nodes, and returns the time of the last answer.
+func (p *publishRun) watchNodes(ctx context.Context, in *apiv1.CheckRequest, wantListed bool) (waitForNodes func() (last time.Time, err error)) {
+	var group sync.WaitGroup
+	answeredAt, errs := make([]time.Time, len(p.nodes)), make([]error, len(p.nodes))
+	for i, address := range p.nodes {
+		question := proto.CloneOf(in)
+		question.MinSize = p.size + 1
+		group.Go(func() { answeredAt[i], errs[i] = p.client.waitForListedState(ctx, address, question, wantListed) })
+	}
+	return func() (last time.Time, err error) {
+		group.Wait()
+		for _, t := range answeredAt {
+			if t.After(last) {
+				last = t
+			}
+		}
+		return last, errors.Join(errs...)
+	}
+}
+
+// waitForListedState repeats a check at one node until the answer's Listed equals wantListed. It
+// returns the time of that answer.
+func (c *Client) waitForListedState(ctx context.Context, address string, in *apiv1.CheckRequest, wantListed bool) (time.Time, error) {
+	conn, err := c.Conn(address)
+	if err != nil {
+		return time.Time{}, err
+	}
+	for {
+		answer, err := apiv1.NewChecksClient(conn).Check(ctx, in)
+		switch {
+		case err == nil && answer.Listed == wantListed:
+			return time.Now(), nil
+		case err == nil:
+			in.MinSize = answer.Size + 1 // another command came first; wait for the next
+		case !retryable(err):
+			return time.Time{}, wrapCallError(address, err)
+		case !pause(ctx, time.Millisecond):
+			return time.Time{}, ctx.Err()
+		}
+		if ctx.Err() != nil {
+			return time.Time{}, ctx.Err()
+		}
+	}
 }

@@ -1,11 +1,21 @@
 package client
 
 import (
+	"context"
 	"fmt"
+	"math/bits"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // Each report has a source date, and only a report with a later source date renews a listing.
@@ -101,4 +111,250 @@ func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 		return nil
 	})
 	return ended, err
+}
+
+// Before protocol 9, the undo range of a repeated import does not include the interrupted run before it.
+// The ledger does not mark the end of an import, so an interrupted run looks like a completed import of
+// a shorter file. Only the user can tell them apart, so earlier imports are offered separately.
+
+type itemBits [(risk.MaxItems + 63) / 64]uint64
+
+// listingSet is a set of listings, with one bit per item of a leaf.
+type listingSet struct {
+	itemsByLeaf map[uint64]*itemBits
+}
+
+func (s *listingSet) contains(id risk.ListingID) bool {
+	items := s.itemsByLeaf[id.Leaf]
+	return items != nil && int(id.Item) < risk.MaxItems && items[id.Item/64]&(1<<(id.Item%64)) != 0
+}
+
+// recordExisting records that a record matched an existing listing.
+func (r *ImportResult) recordExisting(id risk.ListingID) {
+	if int(id.Item) >= risk.MaxItems {
+		return
+	}
+	if r.existing == nil {
+		r.existing = &listingSet{map[uint64]*itemBits{}}
+	}
+	items := r.existing.itemsByLeaf[id.Leaf]
+	if items == nil {
+		items = new(itemBits)
+		r.existing.itemsByLeaf[id.Leaf] = items
+	}
+	items[id.Item/64] |= 1 << (id.Item % 64)
+}
+
+// ListedBefore returns the number of the file's listings that existed before this run. An undo of
+// the run does not end them. A case counts once. The number is zero unless CanUndo is set.
+func (r *ImportResult) ListedBefore() (n int) {
+	if !r.CanUndo || r.existing == nil {
+		return 0
+	}
+	for leaf, items := range r.existing.itemsByLeaf {
+		if leaf >= r.From { // the file repeats one of its own records
+			continue
+		}
+		for _, word := range items {
+			n += bits.OnesCount64(word)
+		}
+	}
+	return n
+}
+
+// EarlierImports returns the reporter's imports since a time that created or revised listings counted
+// by [ImportResult.ListedBefore], newest first. ChangedReports counts only those listings. Any of
+// these imports may have been an interrupted run of the same file.
+func (c *Client) EarlierImports(ctx context.Context, reporter risk.ID, r *ImportResult, since time.Time) ([]*ImportSummary, error) {
+	if r.ListedBefore() == 0 {
+		return nil, nil
+	}
+	request := &apiv1.ListChangesRequest{Reporter: reporter.String(), To: r.From, SinceMs: since.UnixMilli()}
+	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) ([]*ImportSummary, error) {
+		collector := newChangeCollector(UndoRange{Reporter: reporter, To: r.From})
+		stream, err := apiv1.NewRegistryClient(conn).ListChanges(ctx, request)
+		for err == nil {
+			var message *apiv1.ListChangesResponse
+			if message, err = stream.Recv(); err == nil {
+				err = collector.countListingsIn(r.existing, message)
+			}
+		}
+		if !isEOF(err) {
+			return nil, err
+		}
+		imports := slices.DeleteFunc(collector.allImports, func(s *ImportSummary) bool { return s.ChangedReports == 0 })
+		slices.Reverse(imports)
+		return imports, nil
+	})
+}
+
+// countListingsIn assigns a command to its import, and counts its changes of the listings in set.
+func (c *changeCollector) countListingsIn(set *listingSet, message *apiv1.ListChangesResponse) error {
+	if err := c.assignToImport(message); err != nil || c.current == nil {
+		return err
+	}
+	for _, change := range message.Changes {
+		id, err := risk.ParseItemID(change.Listing)
+		if err != nil {
+			return err
+		}
+		if change.Change != risk.Lifted.String() && set.contains(id) {
+			c.current.ChangedReports++
+		}
+	}
+	return nil
+}
+
+// Listings are stored under tokens, which are keyed hashes of identifiers. A subject's token
+// changes when the key is rotated or the identifier's normal form changes. Reporting the subject
+// again then creates a second listing, and only the reporter knows that the two are related. So an
+// import "moves" the listing: it lifts (ends) the old one once the new one exists. Listings still
+// under an old key are lost when that key is retired.
+
+// listingMoves maps an older listing to the new token of its subject.
+type listingMoves map[listingKey]risk.Token
+
+func (m listingMoves) add(newest risk.TokenLookup, oldTokens []risk.TokenLookup, item *risk.Item) {
+	for _, old := range oldTokens {
+		m[listingKey{newest.Kind, old.Token, item.List, item.Code, item.Origin}] = newest.Token
+	}
+}
+
+// newest returns the listingKey with its token replaced by the subject's newest token.
+func (m listingMoves) newest(key listingKey) listingKey {
+	if token, isMoved := m[key]; isMoved {
+		key.token = token
+	}
+	return key
+}
+
+// recordMove maps a subject's older tokens to its newest token.
+func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item *risk.Item) {
+	if run.moves != nil {
+		run.moves.add(newest, run.Keys.ring.ReplacedTokens(s), item)
+	}
+}
+
+// liftMoved lifts old listings that have a replacement under the newest token. If the import stops
+// before this step, both listings remain. A later import that contains the subject and adds any
+// listing lifts the old one.
+func (run *importRun) liftMoved(ctx context.Context) error {
+	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
+		return nil
+	}
+	current, olderListings := map[listingKey]bool{}, map[listingKey]risk.ListingID{}
+	cases, reportProgress := rehashCandidates{}, run.beginStage("compare", 0)
+	// run.Past supplies the existing listings.
+	err := run.exportOwn(ctx, run.Past, false, func(l *apiv1.Listing) error {
+		reportProgress(1)
+		_, key, err := run.claimAndKey(l) // only the key is needed
+		if err != nil {
+			return err
+		}
+		if _, isMoved := run.moves[key]; l.CaseId != "" {
+			err = cases.add(l, key, isMoved)
+		} else if isMoved {
+			olderListings[key], err = risk.ParseItemID(l.Id)
+		} else {
+			current[key] = true
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
+	}
+	toLift := cases.findSupersededCases(run.moves, current)
+	for key, id := range olderListings {
+		if current[run.moves.newest(key)] {
+			toLift = append(toLift, id)
+		}
+	}
+	liftedBefore := run.result.Lifted
+	err = run.liftWithdrawn(ctx, toLift, "It was replaced by a listing under the newer token key or normal form.")
+	run.result.Moved, run.result.Lifted = run.result.Lifted-liftedBefore, liftedBefore
+	return err
+}
+
+// An institution may maintain several lists of its own. Each report carries a mark, which is a
+// keyed hash of the list's name. An import ends only listings with its own list's mark. Reports
+// from older programs are unmarked, and any import can end them.
+
+// SourceOf derives a list name from the letters of a file name, so that fraud-2026-12-22.csv and
+// fraud_20261223 (1).xlsx count as the same list.
+func SourceOf(path string) string {
+	name, _, _ := strings.Cut(filepath.Base(path), ".")
+	return strings.ToLower(strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) {
+			return r
+		}
+		return -1
+	}, name))
+}
+
+// unnamedOrigin is the origin of our unmarked reports.
+var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
+
+// currentOriginByFormer maps a list's former origins to its current origin.
+type currentOriginByFormer map[risk.Origin]risk.Origin
+
+// markSource sets the list's mark as the origin of its reports, unless the user specified an
+// origin. Marks are keyed hashes and change when the key is rotated, so older marks are recorded in
+// run.sources.
+func (run *importRun) markSource() {
+	if run.Source == "" || run.Keys == nil || run.Template.Item.Origin != unnamedOrigin {
+		return
+	}
+	run.sources = currentOriginByFormer{}
+	marks := run.Keys.ring.Marks(run.Reporter.String() + "/" + run.Source)
+	current := risk.Origin{Kind: risk.OriginOwn, Ref: marks[0]}
+	for _, mark := range marks[1:] {
+		run.sources[risk.Origin{Kind: risk.OriginOwn, Ref: mark}] = current
+	}
+	// An import of merchant inspections must not end unmarked reports, which come from other lists.
+	if run.Template.inspections == nil {
+		run.sources[unnamedOrigin] = current
+	}
+	run.Template.Item.Origin = current
+}
+
+// claimAndKey returns a listing's claim and key. The claim consists of the kind, list, risk code
+// and origin. The key is the claim plus the subject's token. Older marks are replaced by the list's
+// current mark.
+func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, err error) {
+	c, key, err = claimAndKey(l)
+	if current, isFormer := run.sources[c.origin]; isFormer {
+		c.origin, key.origin = current, current
+	}
+	return c, key, err
+}
+
+// isReplacedByCopy reports whether the import of a public list replaces l. Older programs imported
+// a public list as the institution's own reports. This version names the public list as the origin.
+func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
+	if !run.isPublicList || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
+		return false
+	}
+	c.origin = run.Template.Item.Origin
+	isListed, _ := run.subjects.find(c, key.token)
+	return isListed
+}
+
+// liftReplaced ends the listings found by isReplacedByCopy. Each has a replacement, so the result
+// counts them in Moved rather than Lifted.
+func (run *importRun) liftReplaced(ctx context.Context, ids []string) error {
+	listings := make([]risk.ListingID, len(ids))
+	for i, id := range ids {
+		var err error
+		if listings[i], err = risk.ParseItemID(id); err != nil {
+			return err
+		}
+	}
+	liftedBefore := run.result.Lifted
+	err := run.liftWithdrawn(ctx, listings, "It was replaced by a listing of the same public list.")
+	run.result.Moved, run.result.Lifted = run.result.Moved+run.result.Lifted-liftedBefore, liftedBefore
+	return err
+}
+
+func hasUnnamedOrigin(l *apiv1.Listing) bool {
+	return l.Origin == risk.OriginOwn.String() && l.OriginRef == ""
 }

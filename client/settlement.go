@@ -1,19 +1,27 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"io"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // SettlementReader accumulates the payments in settlement files for a monthly report.
@@ -267,4 +275,379 @@ func parseSettlementResult(text string) (string, error) {
 		return "", problem.Errorf("result: %w", err)
 	}
 	return result, nil
+}
+
+// settlementDefaults counts the cells that were not understood, and so fell to a default.
+type settlementDefaults struct {
+	types           tally.Values
+	domesticWallets tally.Values
+	namelessWallets tally.Values
+}
+
+// recordTypes records the types of a payment that are not known to mean a payment.
+func (d *settlementDefaults) recordTypes(columns []Column, row *Row, f *figures.Figure) {
+	for i, c := range columns {
+		cell := row.Cells[i]
+		if cell != "" && strings.HasSuffix(c.Field, "_type") && !paymentTypes.MatchString(risk.FoldWord(cell)) {
+			d.types.Add(c.Name, cell, f.Count, f.Currency, f.Amount)
+		}
+	}
+}
+
+// recordWallet records an unknown wallet that is missing from the foreign wallets of the report.
+// isSceneStated reports whether the row itself says whether its payer is foreign.
+func (d *settlementDefaults) recordWallet(columns []Column, row *Row, f *figures.Figure, isSceneStated bool) {
+	title, text := walletText(columns, row)
+	if text == "" {
+		return
+	}
+	switch {
+	case f.Scene == "inbound" && f.Wallet == "":
+		d.namelessWallets.Add(title, text, f.Count, f.Currency, f.Amount)
+	case f.Scene == "domestic" && !isSceneStated && !isDomesticWallet(text):
+		d.domesticWallets.Add(title, text, f.Count, f.Currency, f.Amount)
+	}
+}
+
+// Warnings describes the cells that were not understood in the rows that were counted. Each warning
+// names a column and its most frequent values, with count and sum. Personal numbers are masked.
+func (s *SettlementReader) Warnings() []string { return englishLines(s.WarningTexts()) }
+
+// WarningTexts is like [SettlementReader.Warnings], but its texts can also be shown in Chinese.
+func (s *SettlementReader) WarningTexts() []i18n.Text {
+	return slices.Concat(
+		describeValues(&s.defaults.types, i18n.Textf("rows of these unknown types count as payments; remove them if they are not")),
+		describeValues(&s.defaults.domesticWallets, i18n.Textf("these unknown wallets count as domestic; "+
+			"if they are foreign, add a column scene (业务方向) or payer_country (钱包国家)")),
+		describeValues(&s.defaults.namelessWallets, i18n.Textf("these are not names of wallets, so their payments have no wallet")))
+}
+
+// describeValues returns a text for each column: the effect on its rows, then its most frequent values.
+func describeValues(values *tally.Values, effect i18n.Text) (texts []i18n.Text) {
+	for _, line := range values.Describe("") {
+		texts = append(texts, i18n.Textf("{unknown values}%s: %s", effect, strings.TrimPrefix(line, ": ")))
+	}
+	return texts
+}
+
+func (s *SettlementReader) recordZonedTime(paidAt time.Time) {
+	if s.zonedPayments == nil {
+		s.zonedPayments = map[int64]int{}
+	}
+	s.zonedPayments[paidAt.Unix()/60]++
+}
+
+// CountZonedPayments returns the number of payments whose times have their own zone, and how many of
+// them would be on another day if days began at midnight in zone.
+func (s *SettlementReader) CountZonedPayments(zone *time.Location) (total, onOtherDay int) {
+	for minute, count := range s.zonedPayments {
+		paidAt := time.Unix(60*minute, 0)
+		total += count
+		if paidAt.In(zone).YearDay() != paidAt.In(s.zone).YearDay() {
+			onOtherDay += count
+		}
+	}
+	return total, onOtherDay
+}
+
+// partyColumns are the columns that identify the payee and the payer, in priority order. They
+// distinguish payments that have the same transaction ID. For each party, the first column with a
+// value is used.
+var partyColumns = []string{"merchant", "payee.merchant", "payee.wallet", "payee.account", "payee.card", "payee.phone",
+	"payer.phone", "payer.wallet", "payer.account", "payer.card", "phone", "wallet", "account", "card"}
+
+func partyFields() (fields []listfile.Field) {
+	for _, name := range partyColumns {
+		fields = append(fields, listfile.Field{Name: name})
+	}
+	return fields
+}
+
+// hashParties returns hashes of the payee and payer of a row. It ignores invalid values, such as a
+// masked card.
+func hashParties(columns []Column, row *Row) (parties figures.Parties) {
+	for kindIndex, name := range partyColumns {
+		col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == name })
+		if col < 0 || row.Cells[col] == "" {
+			continue
+		}
+		party, isMerchant := &parties.Payer, strings.HasSuffix(name, "merchant")
+		if isMerchant || strings.HasPrefix(name, "payee.") {
+			party = &parties.Payee
+		}
+		if *party != 0 {
+			continue
+		}
+		field, text := subjectFields[name], row.Cells[col]
+		if brand := cellByField(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.parse(text).invalidReason != "" {
+			text = brand + ":" + text // the wallet brand is in a separate column
+		}
+		if isMerchant { // drop the acquirer's code, which other files may lack
+			text, kindIndex = text[strings.LastIndexByte(text, '/')+1:], 0
+			if text = token.TrimQuotationMarks(text); text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {
+				continue
+			}
+		} else if subject := field.parse(text); subject.invalidReason == "" {
+			text = subject.subject.Value
+		} else {
+			continue
+		}
+		*party = figures.HashParty(kindIndex+1, text)
+	}
+	return parties
+}
+
+// refundResults are the statuses of a refund transaction, as opposed to the payment that it
+// refunds.
+// WeChat Pay's bills mark such rows with REFUND and REVOKED.
+var refundResults = regexp.MustCompile(`^(?:(?:退款|退货|冲正)(?:成功|完成|中|处理中|失败|关闭)?|撤销成功|revoked|reversal` +
+	`|refund_?(?:success|succeeded|successful|completed|processing|pending|failed|closed?)?)$`)
+
+// isRefundRow reports whether the type or the status of a row marks it as a refund or reversal.
+func isRefundRow(columns []Column, row *Row) bool {
+	for i, c := range columns {
+		switch cell := row.Cells[i]; {
+		case cell == "":
+		case strings.HasSuffix(c.Field, "_type") && isRefund(cell):
+			return true
+		case c.Field == "result" && refundResults.MatchString(risk.FoldWord(cell)):
+			return true
+		}
+	}
+	return false
+}
+
+// paymentTypes matches the types of transactions that are known to be payments.
+var paymentTypes = regexp.MustCompile(`^(?:.*(?:消费|支付|付款|收款|payment|purchase|sale)|交易|扫码|主扫|被扫|预授权完成` +
+	`|pay|charge|capture|jsapi|native|app|micropay|mweb|h5|facepay|pap)$`)
+
+// totalRowPrefix matches the start of a totals row.
+var totalRowPrefix = regexp.MustCompile(`(?i)^(合计|总计|小计|共计|共 *[0-9]+ *[笔单条]|((sub|grand )?total|sum|汇总)s?\s*([^\pL\s]|$))`)
+
+// IsTotal reports whether a cell starts a totals row.
+func IsTotal(cell string) bool { return totalRowPrefix.MatchString(strings.TrimLeft(cell, "`'\" ")) }
+
+// isTotalsRow reports whether a row is a totals row. A row with a time is always a payment.
+func isTotalsRow(columns []Column, row *Row) bool {
+	if !totalRowPrefix.MatchString(strings.TrimLeft(row.Text, "`'\" ,;|\t")) {
+		return false
+	}
+	for i, cell := range row.Cells {
+		if field := columns[i].Field; (field == "time" || field == "transaction_date") && strings.ContainsAny(cell, "0123456789") {
+			return false
+		}
+	}
+	return true
+}
+
+// walletNameField is the column with the brand of the payer's wallet, such as K PLUS.
+var walletNameField = listfile.Field{Name: "wallet_name",
+	PreferredTitles: "payer_wallet_name 付款钱包名称 付款方钱包名称 境外钱包名称 境外钱包",
+	Titles:          "wallet_name 钱包名称",
+	FallbackTitles:  "wallet_operator wallet_provider wallet_brand 钱包品牌 所属钱包 钱包机构 钱包运营机构 钱包运营商 钱包服务商 钱包机构代码 钱包运营机构代码"}
+
+// cellByField returns the row's cell for a field, or "" if there is no such column.
+func cellByField(columns []Column, row *Row, field string) string {
+	if col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == field }); col >= 0 {
+		return row.Cells[col]
+	}
+	return ""
+}
+
+// walletText returns the brand of the payer's wallet as it is written, and the title of its column.
+// The brand comes from the wallet_name column, or from a prefix as in kplus:0812345678.
+func walletText(columns []Column, row *Row) (title, brand string) {
+	for _, field := range []string{walletNameField.Name, "payer.wallet", "wallet"} {
+		col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == field })
+		if col < 0 || row.Cells[col] == "" {
+			continue
+		}
+		text := row.Cells[col]
+		if field != walletNameField.Name {
+			text = brandOfWalletNumber(text)
+		}
+		if name, _ := token.WalletOperator(text); name != "" {
+			return columns[col].Name, text
+		}
+		if brand == "" {
+			title, brand = columns[col].Name, text
+		}
+	}
+	return title, brand
+}
+
+// brandOfWalletNumber returns the brand before the number of a wallet, or "".
+func brandOfWalletNumber(text string) string {
+	if wallet := subjectFields["wallet"].parse(text); wallet.invalidReason == "" {
+		text = wallet.subject.Value
+	}
+	brand, _, hasColon := strings.Cut(text, ":") // the number may be masked
+	if _, isKnown := reportedWallet(brand); isKnown || hasColon {
+		return brand
+	}
+	return ""
+}
+
+// walletBrand returns the normalised brand of the payer's wallet, or "".
+func walletBrand(columns []Column, row *Row) string {
+	_, text := walletText(columns, row)
+	if text == "" {
+		return ""
+	}
+	name, _ := reportedWallet(text)
+	return name
+}
+
+// reportOnlyWallets are the names of wallets that reports know, but package token does not. They
+// cannot move there: that would change the tokens of wallets that are listed under these names.
+var reportOnlyWallets = []struct {
+	name     string
+	spelling *regexp.Regexp
+}{
+	{"wechatpayhk", walletSpelling(`(?:wechat|weixin|微信)(?:pay|支付)?(?:港币|港幣|港元|香港|hkd?|hongkong)`)},
+	{"alipayhk", walletSpelling(`(?:alipay|支付宝|支付寶)(?:港币|港幣|港元|香港|hkd?|hongkong)`)},
+	{"payme", walletSpelling(`payme(?:by|from)?hsbc|(?:hsbc|汇丰|滙豐|匯豐)payme`)},
+	{"liquidpay", walletSpelling(`liquidpay`)},
+	{"boost", walletSpelling(`boost`)},
+	{"tapgo", walletSpelling(`tap(?:and|n)?go(?:拍住[赏賞])?|拍住[赏賞]`)},
+}
+
+func walletSpelling(pattern string) *regexp.Regexp {
+	return regexp.MustCompile(`^(?:` + pattern + `)(?:e?wallet|电子钱包|钱包|錢包)?$`)
+}
+
+// reportedWallet returns the name of a wallet in reports, or "" if text cannot be such a name.
+// isKnown reports whether the wallet is built in.
+func reportedWallet(text string) (name string, isKnown bool) {
+	name, isKnown = token.WalletOperator(text)
+	brand, _, hasNote := strings.Cut(text, "(") // as in 微信(港币钱包) or Boost (Malaysia)
+	if isKnown && !hasNote {
+		return name, true
+	}
+	whole, brand := foldWalletName(text), foldWalletName(brand)
+	for _, wallet := range reportOnlyWallets {
+		if wallet.spelling.MatchString(whole) || wallet.spelling.MatchString(brand) {
+			return wallet.name, true
+		}
+	}
+	return name, isKnown
+}
+
+func foldWalletName(text string) string {
+	return strings.Map(func(c rune) rune {
+		if unicode.IsLetter(c) || unicode.IsDigit(c) {
+			return unicode.ToLower(c)
+		}
+		return -1
+	}, text)
+}
+
+// isDomesticWallet reports whether a wallet that counted as domestic is known to be so. A note after
+// a known name may say otherwise, as in Alipay (Macau).
+func isDomesticWallet(text string) bool {
+	_, isKnown := token.WalletOperator(text)
+	return isKnown && !strings.Contains(text, "(")
+}
+
+// WalletNamer maps wallet names to their canonical form for reports. Only built-in names and names
+// in the institution directory are passed on, so that a wrongly mapped column cannot leak personal
+// data to the hub.
+type WalletNamer struct {
+	protocol     uint32
+	directory    map[string]string // directory alias to canonical name
+	unknown      map[string]bool
+	droppedNames bool
+}
+
+// WalletNode is the part of [Client] that [NewWalletNamer] needs.
+type WalletNode interface {
+	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
+	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
+}
+
+// NewWalletNamer loads the network's directory and returns a WalletNamer.
+func NewWalletNamer(ctx context.Context, node WalletNode) (*WalletNamer, error) {
+	network, err := node.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	n := &WalletNamer{protocol: network.Protocol, directory: map[string]string{}, unknown: map[string]bool{}}
+	if n.protocol < risk.FirstProtocolWithWalletNames {
+		return n, nil
+	}
+	codes, err := node.InstitutionCodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range codes.List {
+		if entry := &codes.List[i]; entry.Kinds.Has(risk.KindAccount) { // a wallet is an account at its operator
+			for _, name := range entry.Names {
+				operator, _ := token.WalletOperator(name.Name)
+				n.directory[operator] = reportedWalletName(entry)
+			}
+		}
+	}
+	return n, nil
+}
+
+// reportedWalletName returns the canonical name for a directory entry: the built-in name if there
+// is one, or else its first non-numeric name.
+func reportedWalletName(entry *risk.InstitutionCodeEntry) string {
+	for _, name := range entry.Names {
+		if operator, isKnown := token.WalletOperator(name.Name); isKnown {
+			return operator
+		}
+	}
+	for _, name := range entry.Names {
+		if figures.IsWalletName(name.Name) {
+			return name.Name
+		}
+	}
+	return ""
+}
+
+// Rename returns the figures with canonical wallet names. Unknown wallets become
+// [figures.OtherWallet]. If the network's protocol is too old, all names are dropped.
+func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
+	return figures.RenameWallets(list, func(name string) string {
+		if n.protocol < risk.FirstProtocolWithWalletNames {
+			n.droppedNames = true
+			return ""
+		}
+		if operator, isKnown := token.WalletOperator(name); isKnown {
+			return operator
+		}
+		if canonical := n.directory[name]; canonical != "" {
+			return canonical
+		}
+		if reported, isKnown := reportedWallet(name); isKnown {
+			return reported
+		}
+		if name != figures.OtherWallet && name != "其他" {
+			n.unknown[mask.Text(name)] = true
+		}
+		return figures.OtherWallet
+	})
+}
+
+// Warning describes the names that Rename dropped or did not recognise, or returns "".
+func (n *WalletNamer) Warning() string { return n.WarningText().String() }
+
+// WarningText is like [WalletNamer.Warning], but its text can also be shown in Chinese.
+func (n *WalletNamer) WarningText() i18n.Text {
+	const maxShown = 10
+	if n.droppedNames {
+		return i18n.Textf("wallet names are omitted, because they need protocol %d and the network uses protocol %d; wallet payments are counted only by country",
+			risk.FirstProtocolWithWalletNames, n.protocol)
+	}
+	names := slices.Sorted(maps.Keys(n.unknown))
+	if len(names) == 0 {
+		return i18n.Text{}
+	}
+	var shown any = strings.Join(names[:min(len(names), maxShown)], ", ")
+	if len(names) > maxShown {
+		shown = i18n.Textf("{wallets}%s, and %d more", shown, len(names)-maxShown)
+	}
+	return i18n.Textf("these names are unknown and are grouped as other wallets: %s; "+
+		"correct the names, or ask the hub to add them with risknet institution code add CODE NAME --kind wallet", shown)
 }

@@ -1,11 +1,15 @@
 package node
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -25,7 +29,7 @@ import (
 )
 
 // A node saves its ledger head (size and root hash) in its anchor, a file outside the data directory.
-// It then signs that head, and asks some peers to cosign it (see cosigners.go). A peer cosigns if its
+// It then signs that head, and asks some peers to cosign it (see checkpoint.go). A peer cosigns if its
 // own ledger has the same root at that size. Each checkpoint is thus confirmed by several nodes, and
 // a node whose ledger has diverged finds out within one round.
 const (
@@ -41,8 +45,8 @@ const (
 // checkpoints signs this node's ledger and has other nodes cosign it:
 //
 //   - checkpoint.go: signs checkpoints, collects cosignatures, and cosigns for peers
-//   - cosigners.go: selects the peers to ask and the cosignatures to serve
-//   - cosignedfile.go: saves cosignatures across restarts
+//   - checkpoint.go: selects the peers to ask and the cosignatures to serve
+//   - checkpoint.go: saves cosignatures across restarts
 type checkpoints struct {
 	*base
 	recovery *recovery // its anchor records what was signed
@@ -443,4 +447,168 @@ func (c *checkpoints) callerRecord(ctx context.Context) (*risk.NodeRecord, strin
 		}
 	}
 	return nil, "", status.Errorf(codes.PermissionDenied, "no record found for node %s of institution %s", caller.Name, caller.Institution)
+}
+
+// A checkpoint is a signed statement of the size and root hash of a node's ledger. Each node is run
+// by an institution, such as a bank. Nodes of other institutions confirm the checkpoint by
+// cosigning it.
+//
+// If all voters are lost, the network should be recovered from the survivor with the most data. A
+// survivor proves its ledger size with a cosigned checkpoint, but by then there may be no node left
+// to sign one. So each node saves its latest cosigned checkpoint to disk.
+
+// cosignedInterval is the minimum interval between writes of the file.
+const cosignedInterval = 10 * time.Second
+
+// cosignedFile tracks the last saved checkpoint. The file contains the same text that the node
+// serves. Only checkpoints.run uses this type.
+type cosignedFile struct {
+	saved   ledger.Checkpoint
+	savedAt time.Time
+}
+
+func (c *checkpoints) cosignedPath() string { return filepath.Join(c.cfg.Data, "cosigned") }
+
+// saveCosigned saves a checkpoint if a node of another institution has cosigned it.
+func (c *checkpoints) saveCosigned(head *signedHead) error {
+	f := &c.cosigned
+	if head == nil || head.checkpoint == f.saved || c.now().Sub(f.savedAt) < cosignedInterval {
+		return nil
+	}
+	for _, line := range head.cosignatures {
+		if line.institution != c.creds.Identity.Institution {
+			f.saved, f.savedAt = head.checkpoint, c.now()
+			return env.WriteFile(c.cosignedPath(), head.text())
+		}
+	}
+	return nil
+}
+
+// loadSavedSignatures returns the signature lines of other institutions from the saved file,
+// provided that the file contains the given checkpoint. It verifies each signature against the
+// signer's registered key.
+func (c *checkpoints) loadSavedSignatures(checkpoint ledger.Checkpoint) (map[risk.ID]cosignerLine, error) {
+	lines := map[risk.ID]cosignerLine{}
+	text, err := os.ReadFile(c.cosignedPath())
+	if errors.Is(err, os.ErrNotExist) {
+		return lines, nil
+	}
+	if err != nil {
+		return lines, err
+	}
+	nodes, err := c.store.Nodes()
+	if err != nil {
+		return lines, err
+	}
+	for _, record := range nodes {
+		name := peerledger.CosignerName(checkpoint.Origin, record.Node)
+		verifier, err := ledger.NewCosignatureVerifier(name, record.LogKey.Bytes[:])
+		if err != nil || record.Institution == c.creds.Identity.Institution {
+			continue // invalid key, or our own institution
+		}
+		saved, signatures, err := ledger.OpenCheckpoint(text, checkpoint.Origin, verifier)
+		if err != nil || saved != checkpoint {
+			continue
+		}
+		for line := range strings.Lines(string(text)) {
+			if strings.HasPrefix(line, "— "+name+" ") {
+				lines[record.Node] = cosignerLine{line, record.Institution, signatures[0].Time}
+			}
+		}
+	}
+	return lines, nil
+}
+
+// In each round, a node asks other nodes to cosign its latest checkpoint, which is the size and
+// root hash of its ledger. A cosignature includes the signer's current time, so it can expose a
+// leader that gave a command a false timestamp. Such a proof needs only two other institutions, so a
+// node asks only a few peers per round, even in a large network.
+const (
+	// maxPeersPerRound is the number of peers asked per round. Peers are chosen round-robin in id
+	// order, starting after the asking node, so the load is spread evenly.
+	maxPeersPerRound = 8
+	// maxVotersPerRound is the number of additional voters that a voter asks per round. Non-voters
+	// ask no additional voters, so the load on voters does not grow with the network.
+	maxVotersPerRound = 8
+	// maxServedCosigners is the maximum number of cosignatures in a served checkpoint. The common
+	// parser, golang.org/x/mod/sumdb/note, accepts at most 100 signatures, and this limit leaves
+	// room for third parties to add theirs.
+	maxServedCosigners = 60
+)
+
+// cosignersToAsk returns the nodes to ask in this round. Each node is given by its membership
+// record, a risk.NodeRecord. A voter asks other voters first, so that a voter with a diverged ledger
+// is detected before it becomes leader.
+func (c *checkpoints) cosignersToAsk(nodes []*risk.NodeRecord) (cosigners []*risk.NodeRecord) {
+	ring := slices.SortedFunc(slices.Values(nodes), func(a, b *risk.NodeRecord) int { return bytes.Compare(a.Node[:], b.Node[:]) })
+	last := c.lastAsked
+	if last.IsZero() {
+		last = c.id
+	}
+	voters := filterVoters(ring)
+	if slices.ContainsFunc(voters, func(r *risk.NodeRecord) bool { return r.Node == c.id }) {
+		cosigners = nextInRing(last, c.remainingCandidates(nil, voters), maxVotersPerRound)
+	}
+	peers := nextInRing(last, c.remainingCandidates(cosigners, ring), maxPeersPerRound)
+	if len(peers) > 0 {
+		c.lastAsked = peers[len(peers)-1].Node
+	}
+	return append(cosigners, peers...)
+}
+
+// nextInRing returns up to limit nodes that follow last in id order, wrapping around at the end.
+func nextInRing(last risk.ID, ring []*risk.NodeRecord, limit int) []*risk.NodeRecord {
+	start, found := slices.BinarySearchFunc(ring, last, func(r *risk.NodeRecord, id risk.ID) int { return bytes.Compare(r.Node[:], id[:]) })
+	if found {
+		start++
+	}
+	return slices.Concat(ring[start:], ring[:start])[:min(limit, len(ring))]
+}
+
+func filterVoters(nodes []*risk.NodeRecord) []*risk.NodeRecord {
+	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Suffrage != risk.Voter })
+}
+
+// remainingCandidates returns a copy of nodes that excludes this node and the nodes already
+// selected.
+func (c *checkpoints) remainingCandidates(selected, nodes []*risk.NodeRecord) []*risk.NodeRecord {
+	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Node == c.id || slices.Contains(selected, r) })
+}
+
+// hasConflict reports whether any reply shows a ledger that differs from this node's. If so, the
+// caller goes on to ask all voters, because a node stops signing checkpoints only if a majority of
+// the voters contradicts it.
+func hasConflict(replies []cosignerReply) bool {
+	return slices.ContainsFunc(replies, func(r cosignerReply) bool { return r.conflict != nil })
+}
+
+// selectSignatureLines chooses the signature lines to serve: this node's own line, and up to
+// maxServedCosigners others. It first picks the newest line of each institution, because a proof of
+// a false timestamp needs signatures from several institutions. It fills any remaining places with
+// the newest of the other lines.
+func selectSignatureLines(lines map[risk.ID]cosignerLine, self risk.ID) map[risk.ID]cosignerLine {
+	newest := slices.SortedFunc(maps.Keys(lines), func(a, b risk.ID) int {
+		return cmp.Or(lines[b].at.Compare(lines[a].at), bytes.Compare(a[:], b[:]))
+	})
+	seenInstitutions := map[string]bool{}
+	var preferred, remaining []risk.ID
+	for _, id := range newest {
+		switch institution := lines[id].institution; {
+		case id == self:
+		case seenInstitutions[institution]:
+			remaining = append(remaining, id)
+		default:
+			seenInstitutions[institution] = true
+			preferred = append(preferred, id)
+		}
+	}
+	selected := map[risk.ID]cosignerLine{}
+	if ownLine, ok := lines[self]; ok {
+		selected[self] = ownLine
+	}
+	ordered := append(preferred, remaining...)
+	for _, id := range ordered[:min(maxServedCosigners, len(ordered))] {
+		selected[id] = lines[id]
+	}
+	return selected
 }

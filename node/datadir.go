@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/node/internal/losses"
+	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/store"
 )
 
@@ -76,4 +79,72 @@ func closeStore(s *store.Store) error {
 	case <-time.After(closeStoreTimeout):
 		return fmt.Errorf("%w: the state could not be written within %s; check the disk, then restart the node", consensus.ErrDisk, closeStoreTimeout)
 	}
+}
+
+// nodeFiles lists the files of the data directory that are not own data, as patterns of path.Match.
+// No backup has them, and their loss raises no alarm. Every other file must belong to a kind that is
+// registered in package owndata.
+var nodeFiles = []string{
+	// The network restores these.
+	"state", "raft", "cosigned", peersFile, reporterFile,
+	// These describe this directory or this process, and would be wrong in another.
+	"lock", incarnationFile, "doubt", "ahead", rejoinFile, "clock.json", "backup.json",
+	// Commands that wait for a leader. They expire long before a restore.
+	"owed",
+	// Temporary files, and old data that is kept for inspection.
+	losses.UnpackingDir, losses.StagingDir,
+	restoreDir, cleanBackupFile + "*", asidePrefix + "*", keptPrefix + "*", "unreported-*.ndjson",
+}
+
+// isDeclared reports whether a file in the data directory belongs to the node or to a kind of own data.
+func (f *features) isDeclared(name string) bool {
+	return owndata.Matches(nodeFiles, name) || f.env.OwnData.Declares(name)
+}
+
+// dataLockTimeout is how long lockData waits for the lock. A process that was just killed still holds
+// the lock until all its threads have exited.
+const dataLockTimeout = 2 * time.Second
+
+// lockData locks a data directory, so that no second process can use it.
+func lockData(data string) (*os.File, error) { return lockDataWithTimeout(dataLockTimeout, data) }
+
+func lockDataWithTimeout(timeout time.Duration, data string) (*os.File, error) {
+	lock, err := durable.Lock(data, timeout)
+	if errors.Is(err, durable.ErrLocked) {
+		return nil, fmt.Errorf("data: another process uses %s; stop that process first, or use a different directory", data)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("data: %w", err)
+	}
+	return lock, nil
+}
+
+// openStore opens the store. A release that is too old for the network's protocol ignores every
+// command and leaves the store empty. After an upgrade, openStore detects this and replaces the
+// store, so that the raft log is applied again from the beginning.
+func (n *Node) openStore() (err error) {
+	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
+		Network: n.network, Logger: n.log,
+		OnCut: n.applyStoreChanges,                  // called after each transaction
+		Lacks: n.isUnlisted, Sum: n.listingChecksum, // in-memory lookups that save disk reads
+		OnRestore: n.reloadState, Room: n.disk.requireSpace}
+	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
+		return err
+	}
+	raftLog, err := consensus.InspectFirstAndLast(filepath.Join(n.cfg.Data, "raft"))
+	if err != nil {
+		return err
+	}
+	if raftLog.First != 1 {
+		n.recovery.setWaitReason(fmt.Errorf("this node was first started with a program older than the network's protocol. That program ignored all log entries, and the oldest entries have since been deleted. Stop this node, delete only the directories state and raft in %s, and start it again. The other nodes then restore its data", n.cfg.Data))
+		return nil
+	}
+	n.log.Warn("an older version of this program could not apply any commands, so this node is replaying its log from the start", "entries", raftLog.Last)
+	emptyStore := n.store
+	n.store = nil
+	if err := emptyStore.CloseAndDiscardEmpty(); err != nil {
+		return err
+	}
+	n.store, err = store.Open(dir, options)
+	return err
 }

@@ -7,12 +7,20 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 
+	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/node/connect"
+	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/partners"
+	"github.com/risknet/risknet/node/serving"
+	"github.com/risknet/risknet/node/wire"
 )
 
 // serveHTTP serves health checks, metrics, the ledger and the JSON API over mutual TLS, until ctx
@@ -133,4 +141,97 @@ func (n *Node) ready() error {
 		return fmt.Errorf("not ready: the view is %s old, but the limit is %s", age.Round(time.Millisecond), n.cfg.Stale.MaxAge)
 	}
 	return nil
+}
+
+// registerInstitutionServices registers the services that institutions call. All of their unary
+// methods are also served as JSON. The keyring service is deliberately excluded, because it returns
+// secret keys.
+func (n *Node) registerInstitutionServices(server grpc.ServiceRegistrar, checks *serving.Service) {
+	checks.Register(server)
+	apiv1.RegisterCommandsServer(server, &commandService{replication: n.replication, institution: n.institution, metrics: n.metrics, ready: n.ready})
+	n.features.register(server)
+	// The brake reverts new rules that stop too many payments.
+	apiv1.RegisterBrakesServer(server, conflicts.BrakesServer{BrakesServer: n.rules.brake, Log: n.features.steps})
+}
+
+// jsonAPI serves POST /SERVICE/METHOD, with the same permissions as gRPC. It rejects cross-origin
+// requests, because browsers attach the client certificate to those too.
+func (n *Node) jsonAPI() http.Handler {
+	return http.NewCrossOriginProtection().Handler(n.jsonMethods())
+}
+
+func (n *Node) jsonMethods() *connect.Handler {
+	checks := n.features.checkService()
+	handler := connect.New(connect.Config{Before: n.access.authorizeUnary, Arrive: checks.AdmitCall, Codec: wire.NewCodec(), MaxBytes: int64(n.cfg.Limits.Message),
+		AuthInfo: func(state tls.ConnectionState) credentials.AuthInfo { return newCallerInfo(n.creds, state) }})
+	n.registerInstitutionServices(handler, checks)
+	return handler
+}
+
+// describeAPI serves the OpenAPI description of jsonAPI.
+func describeAPI(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	_, _ = w.Write(apiv1.OpenAPI)
+}
+
+// probes serves liveness and readiness probes for programs on this machine. The probes require no
+// certificate, so the responses do not reveal why a node is not ready. The server also runs while
+// the node is opening or reopening. Otherwise a service manager would kill a process that is still
+// loading its data.
+type probes struct {
+	server http.Server
+	ready  atomic.Pointer[func() error]
+	done   chan struct{} // closed when the server has stopped
+}
+
+// maxProbes is the maximum number of open connections. Beyond it, the oldest connection is closed.
+const maxProbes = 64
+
+var errNotOpen = errors.New("not ready: the node is not open")
+
+func notOpen() error { return errNotOpen }
+
+// openProbes starts the server, unless address is empty.
+func openProbes(address string, env Environment, log *slog.Logger) (*probes, error) {
+	p := &probes{done: make(chan struct{})}
+	p.setReady(notOpen)
+	if address == "" {
+		close(p.done)
+		return p, nil
+	}
+	listener, err := env.Listen(address)
+	if err != nil {
+		return nil, fmt.Errorf("listen.probe: %w; use an address of this machine with a free port", err)
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /readyz", p.readyz)
+	p.server.Handler = mux
+	p.server.ReadTimeout, p.server.WriteTimeout = identity.HandshakeTimeout, identity.HandshakeTimeout
+	p.server.MaxHeaderBytes = 4 << 10
+	p.server.ErrorLog = slog.NewLogLogger(log.Handler(), slog.LevelDebug)
+	p.server.SetKeepAlivesEnabled(false)
+	go func() {
+		defer close(p.done)
+		if err := p.server.Serve(new(identity.Credentials).Listen(listener, maxProbes)); !errors.Is(err, http.ErrServerClosed) {
+			log.Error("the health probe server has stopped", "error", err)
+		}
+	}()
+	return p, nil
+}
+
+// setReady sets the function that decides whether the node is ready.
+func (p *probes) setReady(ready func() error) { p.ready.Store(&ready) }
+
+func (p *probes) readyz(w http.ResponseWriter, _ *http.Request) {
+	if (*p.ready.Load())() != nil {
+		http.Error(w, "not ready", http.StatusServiceUnavailable)
+		return
+	}
+	fmt.Fprintln(w, "ok")
+}
+
+func (p *probes) close() {
+	_ = p.server.Close()
+	<-p.done
 }

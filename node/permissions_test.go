@@ -73,7 +73,7 @@ func TestPermissionsPageMatchesTheTables(t *testing.T) {
 
 const permissionsHead = `# Who may do what
 
-This page is generated from ` + "`node/permissions.go` and `risk/commandkinds.go`" + ` by ` + "`go generate ./docs`" + `.
+This page is generated from ` + "`node/permissions.go` and `risk/command.go`" + ` by ` + "`go generate ./docs`" + `.
 
 A node verifies two things:
 

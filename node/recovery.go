@@ -37,7 +37,7 @@ type recovery struct {
 	wrongAddress        atomic.Pointer[error] // alarm: peers have a wrong address for this node
 	aheadOfNetworkAlarm atomic.Pointer[error] // alarm: the network lacks commands; see ahead.go
 	otherLeader         atomic.Pointer[error] // alarm: peers follow a different leader; see otherleader.go
-	cloneAlarm          atomic.Pointer[error] // alarm: two processes run as this node; see duplicatequery.go
+	cloneAlarm          atomic.Pointer[error] // alarm: two processes run as this node; see clones.go
 }
 
 // newRecovery must be called before the store is opened, because openIncarnation may move the store's

@@ -12,7 +12,7 @@ import (
 // ownInstitution tracks the status of the institution that runs this node. Its methods are in two files:
 //
 //   - stage.go: whether the institution is live or has left the network
-//   - ownreporter.go: learning the reporting id if it is not configured
+//   - owndata.go: learning the reporting id if it is not configured
 type ownInstitution struct {
 	*base
 	reporter risk.ID // from the configuration; zero if not configured

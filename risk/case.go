@@ -8,7 +8,7 @@ import (
 // A listing is an entry in a shared [List]. One report can contain several identifiers, such
 // as a merchant's number and its owner's phone. Each identifier gets a separate listing, so a
 // payment check finds it like any other. Together these listings form a case. A change to one
-// listing usually applies to the whole case; see law_casechanges.go.
+// listing usually applies to the whole case; see law_cases.go.
 
 // CaseMember is one listing of a case. The hashed identifier (the token) is not stored here, but in
 // the listing's body.

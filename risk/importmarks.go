@@ -1,6 +1,9 @@
 package risk
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // From protocol 9 on, the ledger shows where an import of several commands begins and ends. Its
 // commands name the imported list in [Listings.Import], and an [EndImport] follows the last one. An
@@ -173,3 +176,8 @@ func (s *stateMachine) recordOpenImport(id ID) error {
 func canBeUndone(o Outcome) bool {
 	return o.Status == Created || o.Status == CreatedAdditional || o.Status == Lifted || hasReplacedBody(o.Status)
 }
+
+// ImportPause is the maximum gap between two commands of the same import. A command after a
+// longer gap is shown as a new import, or as a new run of an interrupted one. The limit is short
+// so that an [Undo] of a bad import does not also revert the reporter's next import.
+const ImportPause = 2 * time.Second

@@ -1,6 +1,9 @@
 package risk
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // A report can contain several identifiers, such as a merchant and its owner's phone. Their
 // listings form a case. Each identifier is an item of the command: the first is an [ItemPublish],
@@ -358,6 +361,366 @@ func (s *stateMachine) saveOmitted(omitted []CaseMember, shared *Listing, member
 		}
 		if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// A case is the group of listings created by one report. If a command lifts, suspends, resumes,
+// extends or revises one of them, the other listings change in the same way. A listing can
+// end without the rest of its case in only two ways: through [stateMachine.leaveCase], or because a
+// newer report omits its identifier (see law_cases.go).
+//
+// A listing's content is stored in a separate body, and Listing.Rev is the ID of that body. A later
+// report can override the content. Case.Says then holds the ID of the overriding body, and
+// [Listing.ContentItem] returns that ID.
+
+// loadMember reads a listing of a case. A missing record is an error, because the listings of a
+// case are always removed together.
+func (s *stateMachine) loadMember(id ListingID) (*Listing, []byte, error) {
+	l := &Listing{ID: id}
+	raw, err := s.load(l.key(), l.read)
+	if err == nil && raw == nil {
+		err = fmt.Errorf("listing %s belongs to a case, but has no record", id)
+	}
+	return l, raw, err
+}
+
+// others returns the other listings of the same case.
+func (l *Listing) others() []CaseMember {
+	if l.Case == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(l.Case.Members), func(m CaseMember) bool { return m.Listing == l.ID })
+}
+
+// reserveChanges counts the listings that change together with l: the rest of its case, and the
+// listings that are linked to the case (see link.go). It returns an error if the command would
+// change too many listings. Call it before the first write.
+func (s *stateMachine) reserveChanges(l *Listing) error {
+	return s.reserveCaseChanges(len(l.others()), l.members())
+}
+
+// reserveCaseChanges is like [stateMachine.reserveChanges], but counts n listings plus the listings
+// that are linked to members.
+func (s *stateMachine) reserveCaseChanges(n int, members []CaseMember) error {
+	links, err := s.countLinks(members)
+	if err != nil {
+		return err
+	}
+	return s.reserveIndirectChanges(n + links)
+}
+
+func (s *stateMachine) reserveIndirectChanges(n int) error {
+	if s.indirectChanges+n > MaxIndirectChanges {
+		return refuse(TooMany, "items", "the command would also change more than %d related listings; send fewer items in one command", MaxIndirectChanges)
+	}
+	s.indirectChanges += n
+	return nil
+}
+
+// updateRestOfCase copies the shared fields of a changed listing to the other listings of its case. If
+// overrideID is not zero, they also take their content from the body with that ID; see [Case.Says].
+func (s *stateMachine) updateRestOfCase(changed *Listing, overrideID ItemID) error {
+	for _, m := range changed.others() {
+		l, raw, err := s.loadMember(m.Listing)
+		if err != nil {
+			return err
+		}
+		oldPurgeAt := l.purgeAt()
+		if l.copyShared(changed); overrideID != (ItemID{}) {
+			l.Case.Says = overrideID
+		}
+		if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// leaveCase ends one listing of a case and keeps the others, for example when a phone number has a
+// new owner. If the others took their content from the ended listing, they revert to their own.
+func (s *stateMachine) leaveCase(l *Listing, raw []byte) error {
+	if err := s.reserveChanges(l); err != nil {
+		return err
+	}
+	remaining, endedBodyID := l.others(), l.Rev
+	l.setMembers(nil)
+	if err := s.endListing(l, raw, LiftWithdrawn); err != nil {
+		return err
+	}
+	for _, m := range remaining {
+		other, raw, err := s.loadMember(m.Listing)
+		if err != nil {
+			return err
+		}
+		overrideID := other.ContentItem()
+		oldPurgeAt := other.purgeAt()
+		if other.setMembers(remaining); overrideID != endedBodyID && len(remaining) > 1 {
+			other.Case.Says = overrideID
+		}
+		if err := s.saveListing(other, raw, oldPurgeAt); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// effectiveBody returns the listing's body, merged with the overriding body if there is one; see
+// [Listing.ContentItem]. If either body has been erased, it returns an erased body.
+func (s *stateMachine) effectiveBody(l *Listing) (Body, error) {
+	ownBody, err := s.Body(l.Rev)
+	overrideID := l.ContentItem()
+	if err != nil || ownBody.Erased() || overrideID == (ItemID{}) {
+		return ownBody, err
+	}
+	overrideBody, err := s.Body(overrideID)
+	if err != nil || overrideBody.Erased() {
+		return overrideBody, err
+	}
+	ownContent, err := DecodeListingBody(ownBody.Data)
+	if err != nil {
+		return Body{}, err
+	}
+	overrideContent, err := DecodeListingBody(overrideBody.Data)
+	if err != nil {
+		return Body{}, err
+	}
+	ownBody.Data, err = overrideContent.ForIdentifier(ownContent).Encode()
+	return ownBody, err
+}
+
+// removeCase removes a listing whose retention period is over. It also removes the other listings
+// of the case, because they may share a body.
+//
+// Each measure that an institution took because of a listing is stored in a [MeasureRecord] and
+// counted in Listing.Taken. removeCase first deletes up to *removalsLeft of these records. If any
+// remain, it returns false and a later command continues the work.
+func (s *stateMachine) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, error) {
+	listings := []storedListing{{l, raw}}
+	for _, m := range l.others() {
+		other, raw, err := s.loadMember(m.Listing)
+		if err != nil {
+			return false, err
+		}
+		listings = append(listings, storedListing{other, raw})
+	}
+	for i := range listings {
+		var err error
+		if listings[i].record, err = s.removeMeasureRecords(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (CountsByMeasure{}) {
+			return false, err
+		}
+	}
+	for _, listing := range listings {
+		if err := s.removeListing(listing.Listing, listing.record); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// parallelFinder is a [State] that can find all listings under a key. A reporter can list one
+// subject several times, for different cases or sources. [State.Find] returns only the primary
+// listing. The others are called parallel listings. This is a separate interface so that older
+// implementations of State still compile.
+type parallelFinder interface {
+	// Beside returns the parallel listings under the key, sorted by id.
+	Beside(ListingKey) ([]ListingID, error)
+}
+
+// storedListing is a listing with its encoded record.
+type storedListing struct {
+	*Listing
+	record []byte
+}
+
+// loadCurrent reads a listing, and reports whether it exists and has not ended.
+func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
+	l := &Listing{ID: id}
+	raw, err := s.load(l.key(), l.read)
+	return storedListing{l, raw}, err == nil && raw != nil && !l.StateAt(s.now).Terminal(), err
+}
+
+// findCases finds the cases that a report updates. A case is the group of listings from one earlier
+// report. parts has one element per identifier. findCases sets each part's current field to the
+// listing to update. If there is none, it sets the part's outcome to [Created],
+// [CreatedAdditional] or [TooManyListings]. The last means that the identifier already has too
+// many listings, so no new one is created.
+//
+// The whole report is refused if its first identifier (the subject) repeats a false report. The
+// other identifiers are not decisive, because they may also belong to correct cases.
+func (s *stateMachine) findCases(parts []reportIdentifier) error {
+	candidates := make([][]storedListing, len(parts)) // the current listings of each part
+	isIndexed := make([]bool, len(parts))             // the index has a listing for the part
+	refusals := make([]*Error, len(parts))            // set if the part repeats a false report
+	for i := range parts {
+		id, found, err := s.Find(parts[i].key)
+		if err != nil {
+			return err
+		}
+		if isIndexed[i] = found; !found {
+			if refusals[i], err = splitRefusal(s.refuseRepeatedFalseReport(parts[i].key, &parts[i].item, parts[i].body)); err != nil {
+				return err
+			}
+			continue
+		}
+		l, isCurrent, err := s.loadCurrent(id)
+		if err != nil {
+			return err
+		}
+		if isCurrent {
+			candidates[i] = []storedListing{l}
+		} else if l.record != nil {
+			if refusals[i], err = splitRefusal(s.refuseWithoutNewEvidence(l.Listing, &parts[i].item, parts[i].body)); err != nil {
+				return err
+			}
+		}
+	}
+	if refusals[0] != nil || !slices.Contains(refusals, nil) {
+		return refusals[0]
+	}
+	currentListings, isAtLimit := slices.Clone(candidates), make([]bool, len(parts))
+	for i := range parts {
+		candidates[i] = s.filterBySource(candidates[i], &parts[i].item)
+	}
+	if chooseCases(parts, candidates) {
+		return nil
+	}
+	for i := range parts {
+		if !isIndexed[i] {
+			continue
+		}
+		otherListings, indexedCount, err := s.loadParallelListings(parts[i].key)
+		if err != nil {
+			return err
+		}
+		candidates[i], isAtLimit[i] = slices.Concat(candidates[i], s.filterBySource(otherListings, &parts[i].item)), indexedCount >= MaxParallelListings
+	}
+	chooseCases(parts, candidates)
+	if isIndexed[0] && parts[0].current == nil {
+		if err := s.refuseRepeatOfParallelListing(parts[0].key, &parts[0].item, parts[0].body); err != nil {
+			return err
+		}
+	}
+	for i := range parts {
+		switch {
+		case currentListings[i] == nil:
+			parts[i].outcome = Outcome{Status: Created}
+		case isAtLimit[i] && parts[i].current == nil:
+			existing := slices.Concat(candidates[i], currentListings[i]) // listings from the same source come first
+			if parts[i].item.Origin.Kind == OriginAuthority && len(candidates[i]) == 0 {
+				return tooManySourcesError(MaxParallelListings)
+			}
+			parts[i].outcome = Outcome{Status: TooManyListings, Target: existing[0].ID}
+		default:
+			parts[i].outcome = Outcome{Status: CreatedAdditional}
+		}
+	}
+	return nil
+}
+
+// loadParallelListings returns the current parallel listings under the key. indexedCount also includes the
+// ones that have ended.
+//
+// findCases skips this call if there is no primary listing. A primary listing is removed only half
+// a year after it ends, and by then the parallel listings have usually ended too.
+func (s *stateMachine) loadParallelListings(key ListingKey) (list []storedListing, indexedCount int, err error) {
+	index, ok := s.State.(parallelFinder)
+	if !ok || s.net.Protocol < ItemAddIdentifier.Protocol() {
+		return nil, 0, nil
+	}
+	ids, err := index.Beside(key)
+	for _, id := range ids {
+		l, isCurrent, err := s.loadCurrent(id)
+		if err != nil {
+			return nil, 0, err
+		}
+		if isCurrent {
+			list = append(list, l)
+		}
+	}
+	return list, len(ids), err
+}
+
+// chooseCases picks, from each identifier's candidates, the listing that the report updates. It
+// reports whether it found a case with exactly the report's identifiers.
+func chooseCases(parts []reportIdentifier, candidates [][]storedListing) (isExact bool) {
+	for i := range parts {
+		parts[i].current, parts[i].record = nil, nil
+	}
+	var subsetCases [][]CaseMember // cases whose identifiers are all in the report
+	var supersetCase []CaseMember  // the first case with all identifiers of the report
+	for i := range candidates {
+		for _, l := range candidates[i] {
+			members, sharedCount := l.members(), 0
+			for j := range candidates {
+				if indexInCase(candidates[j], members) >= 0 {
+					sharedCount++
+				}
+			}
+			switch {
+			case sharedCount == len(parts) && sharedCount == len(members):
+				assignCaseListings(parts, candidates, members)
+				return true
+			case sharedCount == len(members):
+				subsetCases = append(subsetCases, members)
+			case sharedCount == len(parts) && supersetCase == nil:
+				supersetCase = members
+			}
+		}
+	}
+	if supersetCase != nil {
+		subsetCases = [][]CaseMember{supersetCase}
+	}
+	for _, members := range subsetCases {
+		assignCaseListings(parts, candidates, members)
+	}
+	return false
+}
+
+// indexInCase returns the index of the first listing in list that is among members, or -1 if there
+// is none.
+func indexInCase(list []storedListing, members []CaseMember) int {
+	return slices.IndexFunc(list, func(l storedListing) bool {
+		return slices.ContainsFunc(members, func(m CaseMember) bool { return m.Listing == l.ID })
+	})
+}
+
+// assignCaseListings assigns the listings of a case to the report's identifiers. It skips identifiers
+// that are already assigned to another case.
+func assignCaseListings(parts []reportIdentifier, candidates [][]storedListing, members []CaseMember) {
+	for i := range parts {
+		if index := indexInCase(candidates[i], members); index >= 0 && parts[i].current == nil {
+			parts[i].current, parts[i].record = candidates[i][index].Listing, candidates[i][index].record
+		}
+	}
+}
+
+// readRecordedParts is used instead of findCases in a ledger replay. During a replay, the index
+// lacks the listings whose body was destroyed, so readRecordedParts takes the listings from the
+// recorded outcomes. It still verifies that they match the items.
+func (s *stateMachine) readRecordedParts(parts []reportIdentifier) error {
+	for i := range parts {
+		p := &parts[i]
+		p.outcome = s.recordedOutcome(int(p.id.Item))
+		switch p.outcome.Status {
+		case Created, CreatedAdditional:
+			continue
+		case Unchanged, Extended, Revised, WasRenewed, TooManyListings:
+		case Refused:
+			return refuse(p.outcome.Refusal, "outcome", "the report was refused because of earlier listings")
+		default:
+			return refuse(BadField, "outcome", "a report cannot have the outcome %s", p.outcome.Status)
+		}
+		l, isCurrent, err := s.loadCurrent(p.outcome.Target)
+		if err != nil {
+			return err
+		}
+		if !isCurrent || !l.mayHaveSameKey(&p.item, s.cmd.Author) || p.outcome.Status != TooManyListings && !s.sameSource(l.Listing, &p.item) {
+			return refuse(BadField, "target", "listing %s has ended, or does not match the item", p.outcome.Target)
+		}
+		if p.outcome.Status != TooManyListings {
+			p.current, p.record = l.Listing, l.record
 		}
 	}
 	return nil

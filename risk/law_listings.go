@@ -441,3 +441,198 @@ func (s *stateMachine) saveScopes() error {
 	}
 	return s.save(old, &table)
 }
+
+// Since protocol 3, a listing that was lifted as a false report can be reported again only with new
+// evidence. Otherwise the next import of the same faulty list would bring it back.
+
+const firstProtocolNeedingNewEvidence = 3
+
+// refuseWithoutNewEvidence refuses a report that repeats l, if l was lifted as a false report or
+// ended by a complaint. If either body is missing, the two cannot be compared and the report is
+// accepted.
+//
+// A ledger replay may find a different l, because it cannot look up listings that have since been
+// erased. So it skips the comparison for a report that was originally accepted.
+func (s *stateMachine) refuseWithoutNewEvidence(l *Listing, item *Item, body Body) error {
+	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
+	differentSource := l.Item.Origin != item.Origin && !bothOwn
+	wasAccepted := s.recordedStatus != 0 && s.recordedStatus != Refused // only in a replay
+	if wasAccepted || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || differentSource || body.Erased() {
+		return nil
+	}
+	if l.erasurePhase() != 0 { // the body of l was erased; compare with the hashes that were kept
+		content, err := DecodeListingBody(body.Data)
+		if err != nil || l.isNewEvidence(content) {
+			return err
+		}
+		return repeatedReportError(l)
+	}
+	storedBody, err := s.effectiveBody(l)
+	if err != nil || storedBody.Erased() {
+		return err
+	}
+	storedContent, err := DecodeListingBody(storedBody.Data)
+	if err != nil {
+		return err
+	}
+	content, err := DecodeListingBody(body.Data)
+	if err != nil || content.hasNewEvidence(storedContent) {
+		return err
+	}
+	return repeatedReportError(l)
+}
+
+func repeatedReportError(l *Listing) error {
+	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; provide the reference or the date of new evidence", l.ID)
+}
+
+// refuseRepeatOfParallelListing calls refuseWithoutNewEvidence for each ended parallel listing
+// under key. If a reporter lists one subject several times, every listing after the first is a
+// parallel listing.
+func (s *stateMachine) refuseRepeatOfParallelListing(key ListingKey, item *Item, body Body) error {
+	index, ok := s.State.(parallelFinder)
+	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
+		return nil
+	}
+	parallelIDs, err := index.Beside(key)
+	for i := 0; i < len(parallelIDs) && err == nil; i++ {
+		l, isCurrent, loadErr := s.loadCurrent(parallelIDs[i])
+		if err = loadErr; err == nil && l.record != nil && !isCurrent {
+			err = s.refuseWithoutNewEvidence(l.Listing, item, body)
+		}
+	}
+	return err
+}
+
+// splitRefusal returns a refusal as its first result, and any other error as its second.
+func splitRefusal(err error) (*Error, error) {
+	if refusal, ok := err.(*Error); ok {
+		return refusal, nil
+	}
+	return nil, err
+}
+
+// hasNewEvidence reports whether b has a new reference number or a later fraud date than the
+// earlier body.
+func (b *ListingBody) hasNewEvidence(earlier *ListingBody) bool {
+	return b.Reference != "" && b.Reference != earlier.Reference || max(b.OccurredFrom, b.OccurredTo) > max(earlier.OccurredFrom, earlier.OccurredTo)
+}
+
+// A reporter can list the same subject from several sources, such as the lists of two
+// authorities and its own investigation. From protocol 3 on, each source gets a separate listing,
+// and a report updates only a listing from the same source. So the subject stays listed if one
+// authority drops it.
+//
+// [State.Find] returns the subject's primary listing. The reporter's other listings of the subject,
+// with the same list and risk code, are called parallel listings.
+
+// firstProtocolWithSources is the first protocol that separates the listings of different sources.
+const firstProtocolWithSources = 3
+
+// sameSource reports whether l and item have the same source. Before protocol 3, all sources count
+// as the same.
+func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
+	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin
+}
+
+// canFillMissingSource reports whether item may update l and supply the source name that l lacks.
+//
+// A reporter can keep several lists of its own ([OriginOwn]). Older programs did not record the
+// list's name in [Origin.Ref]. The first report that names a list may update such a listing, unless
+// the listing is part of a [Case].
+func (s *stateMachine) canFillMissingSource(l *Listing, item *Item) bool {
+	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
+		(l.Case == nil || len(l.Case.Members) == 0)
+}
+
+// findListingToUpdate returns the current listing that a report updates. If there is none, it
+// returns the report's outcome instead, which is normally [Created] or [CreatedAdditional].
+//
+// If the subject already has too many listings, no listing is created. The outcome is then
+// [TooManyListings], and its target is the primary listing. A report from an authority is refused
+// instead, so that the reporter does not assume it was recorded.
+func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
+	id, isIndexed, err := s.Find(key)
+	if err != nil {
+		return nil, Outcome{}, err
+	}
+	out := Outcome{Status: Created}
+	var listingWithoutSource *storedListing // fallback if no listing has the report's source
+	if isIndexed {
+		l, isCurrent, err := s.loadCurrent(id)
+		if err != nil || isCurrent && s.sameSource(l.Listing, item) {
+			return &l, Outcome{}, err
+		}
+		if l.record != nil && !isCurrent {
+			// If the ended listing was a false report, it must not simply be reported again.
+			if err := s.refuseWithoutNewEvidence(l.Listing, item, body); err != nil {
+				return nil, Outcome{}, err
+			}
+		}
+		if isCurrent && s.canFillMissingSource(l.Listing, item) {
+			listingWithoutSource = &l
+		}
+		if isCurrent {
+			out.Status = CreatedAdditional
+		}
+	} else if item.Origin.Kind != OriginAuthority {
+		// A parallel listing can outlive the primary listing, but that is likely only with
+		// authorities' lists. For other sources we do not search for parallel listings, because
+		// that would more than double the time to add a listing.
+		return nil, out, s.refuseRepeatedFalseReport(key, item, body)
+	}
+	parallelListings, parallelCount, err := s.loadParallelListings(key)
+	if err != nil {
+		return nil, Outcome{}, err
+	}
+	for i := range parallelListings {
+		if s.sameSource(parallelListings[i].Listing, item) {
+			return &parallelListings[i], Outcome{}, nil
+		}
+		if listingWithoutSource == nil && s.canFillMissingSource(parallelListings[i].Listing, item) {
+			listingWithoutSource = &parallelListings[i]
+		}
+	}
+	if listingWithoutSource != nil {
+		return listingWithoutSource, Outcome{}, nil
+	}
+	if parallelCount > len(parallelListings) { // some parallel listings have ended
+		if err := s.refuseRepeatOfParallelListing(key, item, body); err != nil {
+			return nil, Outcome{}, err
+		}
+	}
+	if out.Status == CreatedAdditional && parallelCount >= MaxParallelListings {
+		if item.Origin.Kind == OriginAuthority {
+			return nil, Outcome{}, tooManySourcesError(parallelCount)
+		}
+		out = Outcome{Status: TooManyListings, Target: id}
+	}
+	return nil, out, nil
+}
+
+func tooManySourcesError(parallelCount int) error {
+	return refuse(TooMany, "origin", "the subject has %d listings from other sources already, which is the limit for one risk code; report it under another risk code", parallelCount+1)
+}
+
+// replayTooManyListings validates a recorded [TooManyListings] outcome when the ledger is replayed,
+// as far as this is possible without the report's body.
+func (s *stateMachine) replayTooManyListings(item *Item, recorded Outcome) (Outcome, error) {
+	if err := s.validatePublication(item); err != nil {
+		return Outcome{}, err
+	}
+	l, isCurrent, err := s.loadCurrent(recorded.Target)
+	if err == nil && (!isCurrent || !l.mayHaveSameKey(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canFillMissingSource(l.Listing, item)) {
+		err = refuse(BadField, "target", "listing %s has ended, or does not match the report", recorded.Target)
+	}
+	return recorded, err
+}
+
+// filterBySource returns the listings that have the same source as item.
+func (s *stateMachine) filterBySource(list []storedListing, item *Item) (matching []storedListing) {
+	for _, l := range list {
+		if s.sameSource(l.Listing, item) {
+			matching = append(matching, l)
+		}
+	}
+	return matching
+}

@@ -1,6 +1,7 @@
 package risk
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 )
@@ -84,7 +85,7 @@ type Listing struct {
 
 	// DelayFrom is the start of the settlement delay that the listing can cause without
 	// confirmation from a second source, or zero if there is none. It requires protocol 8; see
-	// delaystart.go.
+	// listing.go.
 	DelayFrom int64
 
 	// SuspendedImport is set while the listing is suspended as part of an import, from protocol 9 on. It
@@ -260,4 +261,216 @@ func (l *Listing) KeyWith(body []byte) (ListingKey, bool) {
 		return ListingKey{}, false
 	}
 	return l.indexKey(Token(body[1 : 1+len(Token{})])), true
+}
+
+// Offsets of two fields in a listing's record; see [Listing]. The record begins with the reporter's
+// 16-byte ID. The item follows, without its operation byte. The item ends with two 8-byte times,
+// Expiry and SourceDate, and a hash. Then come Rev, the 2-byte revision count and the state.
+const (
+	listingExpiryOffset = 16 + maxItemBytes - 1 - len(Hash{}) - 2*8
+	listingStateOffset  = 16 + maxItemBytes - 1 + ItemIDBytes + 2
+)
+
+// InForceUntil returns the Unix time in milliseconds at which a listing stops affecting payment
+// checks. For an expired listing, that time is in the past. It returns 0 if the listing is
+// suspended, lifted or undone; see [Listing.ActiveAt]. It decodes only two fields of the record, so
+// that callers can scan millions of listings.
+func InForceUntil(record []byte) int64 {
+	if len(record) < listingBytes {
+		return 0
+	}
+	l := Listing{State: ListingState(record[listingStateOffset])}
+	l.Item.Expiry = int64(binary.BigEndian.Uint64(record[listingExpiryOffset:]))
+	if !l.ActiveAt(l.Item.Expiry - 1) {
+		return 0
+	}
+	return l.Item.Expiry
+}
+
+// IsSuspendedRecord reports whether a listing's record has the state [Suspended]. It ignores the expiry.
+func IsSuspendedRecord(record []byte) bool {
+	return len(record) >= listingBytes && ListingState(record[listingStateOffset]) == Suspended
+}
+
+// ReadRevision decodes only [Listing.Rev], the ID of the current body, from a listing's record.
+func ReadRevision(record []byte) ItemID {
+	if len(record) < listingBytes {
+		return ItemID{}
+	}
+	return ReadItemID(record[listingStateOffset-2-ItemIDBytes:])
+}
+
+// If a merchant is reported for putting customers' prepayments at risk, its settlement is delayed
+// for [MaxUnconfirmedDelayMillis]. Reporting the merchant again must not restart this delay. A new
+// report overwrites the listing's dates, so the delay cannot be computed from them.
+//
+// Instead, from protocol 8 on, a listing stores the start of its delay in [Listing.DelayFrom]. The
+// start never moves to a later time, and a new listing inherits it from the listing that it
+// replaces. If several listings apply, [DelayEnd] uses the earliest start.
+//
+// The start depends on the report's body, which may have been erased by the time the ledger is
+// replayed. So the start is also recorded in the ledger, in the item's outcome.
+
+// delayMarker is the byte that precedes [Listing.DelayFrom] in a listing's record. It differs from
+// the other bytes that can appear there: cleanMarker, suspendedImportMarker, and the flags of a [Case].
+const delayMarker = 0x81
+
+// outcomeHasDelayFlag is a flag in the status byte of an encoded outcome. It means that
+// [Outcome.DelayFrom] comes next.
+const outcomeHasDelayFlag = 0x80
+
+func appendDelayStart(dst []byte, from int64) []byte {
+	if from == 0 {
+		return dst
+	}
+	return putI64(append(dst, delayMarker), from)
+}
+
+// readDelayStart reads what appendDelayStart wrote.
+func readDelayStart(r *reader) int64 {
+	if !r.skipMarker(delayMarker) {
+		return 0
+	}
+	return readDelayTime(r)
+}
+
+func readDelayTime(r *reader) int64 {
+	from := r.i64()
+	if r.err == nil && (from <= 0 || from > MaxTimeMillis) {
+		r.fail("invalid delay start time %d", from)
+	}
+	return from
+}
+
+// earlierStart returns the earlier of two times, ignoring a time that is zero.
+func earlierStart(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// canStartDelay reports whether an item with this status created a listing or replaced its body.
+func (s Status) canStartDelay() bool {
+	return s == Created || s == CreatedAdditional || hasReplacedBody(s)
+}
+
+// findDelayStarts finds the start of the delay for each of the n items of a report. Call it before
+// the report is applied, because the report may replace the earlier listings in the index.
+func (s *stateMachine) findDelayStarts(first ItemID, n int) (err error) {
+	report := &s.cmd.Items[first.Item]
+	if report.Op != ItemPublish || !EndangersPrepayments(report.Code) || s.net.Protocol < FirstProtocolWithSettlement {
+		return nil
+	}
+	if s.delayStarts == nil {
+		s.delayStarts = make([]int64, len(s.cmd.Items))
+		if s.policy, err = LoadPolicy(s); err != nil {
+			return err
+		}
+	}
+	for i := int(first.Item); i < int(first.Item)+n && err == nil; i++ {
+		if s.recorded != nil {
+			s.delayStarts[i] = s.recordedOutcome(i).DelayFrom
+		} else {
+			s.delayStarts[i], err = s.findDelayStart(report, s.cmd.Items[i].Kind, s.entry.Signed.Bodies[i])
+		}
+	}
+	return err
+}
+
+// findDelayStart returns the start of the delay for one identifier of a report, or zero.
+func (s *stateMachine) findDelayStart(report *Item, kind Kind, body Body) (int64, error) {
+	var content ListingBody
+	if isValid := kind.Valid() && s.validatePlainToken(Scope{}, body) == nil && content.decode(body.Data) == nil; !isValid {
+		return 0, nil // the item is refused later
+	}
+	from := int64(0)
+	if s.policy.mayBeCredible(&content) {
+		from = min(max(s.now, content.Effective), MaxTimeMillis)
+	}
+	id, found, err := s.Find(ListingKey{Kind: kind, Token: content.Token, Reporter: s.cmd.Author, List: report.List, Code: report.Code})
+	if err != nil || !found {
+		return from, err
+	}
+	previous, err := LoadListing(s, id)
+	if err != nil || previous == nil {
+		return from, err
+	}
+	return earlierStart(from, previous.DelayFrom), nil
+}
+
+// mayBeCredible reports whether b is strong enough to lead to [StepUp] by itself. A weaker report
+// must not start the delay, because a delay is never restarted. It might already be over when a
+// report with evidence arrives.
+//
+// The replicated state depends on the result, so this function must stay the same even if
+// [Policy.Weigh] changes.
+func (p *Policy) mayBeCredible(b *ListingBody) bool {
+	tier := b.Tier
+	if b.Part == CaseRoleLinked {
+		tier = 0
+	}
+	return b.Part != CaseRoleVictim && b.Action >= StepUp && b.Category != CategoryName && p.Tiers[tier] >= p.StepUp
+}
+
+// startSettlementDelay sets l.DelayFrom to the start that findDelayStarts found for the item,
+// unless l has an earlier start.
+func (s *stateMachine) startSettlementDelay(l *Listing, id ItemID) {
+	if s.delayStarts != nil {
+		l.DelayFrom = earlierStart(l.DelayFrom, s.delayStarts[id.Item])
+	}
+}
+
+// recordDelayStarts copies the start of each item's delay into the item's outcome.
+func (s *stateMachine) recordDelayStarts() {
+	for i := range s.outcomes {
+		out := &s.outcomes[i]
+		if out.DelayFrom = 0; s.delayStarts != nil && out.Status.canStartDelay() {
+			out.DelayFrom = s.delayStarts[i]
+		}
+	}
+}
+
+// delayStartAfterUndo returns the listing's delay start after an [Undo], the command that reverts a
+// reporter's changes. An undo can bring back a listing that has ended, and that must not start a
+// fresh delay. So if an ended listing has no delay start, its report time is used.
+func (l *Listing) delayStartAfterUndo(now int64) int64 {
+	if l.DelayFrom == 0 && EndangersPrepayments(l.Item.Code) && l.StateAt(now).Terminal() {
+		return l.ReportedAt
+	}
+	return l.DelayFrom
+}
+
+// Mark is a hash of a listing's token (hashed identifier), reporter and source. The mark stays in
+// the ledger after the listing's content is destroyed; see cleared.go. Anybody who knows a token
+// can compute its mark, and so find out whether the listing was about that token.
+type Mark [16]byte
+
+// MarkOf returns the mark for a token, reporter and source.
+func MarkOf(token Token, reporter ID, origin Origin) Mark {
+	return Mark(computeMark(token, reporter, origin))
+}
+
+// Marks returns the marks of the erased listings in this outcome. If there are several marks, their
+// listings belong to the same [Case]. Except after an [Undo], the marks are in the order of
+// [Case.Members].
+func (o *Outcome) Marks() []Mark {
+	// o.Left holds one block of remainsLength bytes per listing. Each block begins with the mark.
+	marks := make([]Mark, len(o.Left)/remainsLength)
+	for i := range marks {
+		marks[i] = Mark([]byte(o.Left[i*remainsLength:][:len(Mark{})]))
+	}
+	return marks
+}
+
+// LookupOutcome returns the first outcome of a command, or nil if the command has no leaf. The state keeps
+// outcomes only until the command's not-after time. After this time, LookupOutcome returns an error if
+// there is no outcome.
+func LookupOutcome(st State, id Hash, notAfter int64) (*CommandOutcome, error) {
+	s := &stateMachine{State: st}
+	if err := s.loadTime(0); err != nil {
+		return nil, err
+	}
+	if found, err := s.loadOutcome(id); found != nil || err != nil {
+		return found, err
+	}
+	if notAfter < s.now {
+		return nil, refuse(TooOld, "not_after", "passed %d s ago on the network's clock, so the outcome of the command may be forgotten; look for it in the ledger", (s.now-notAfter)/1000)
+	}
+	return nil, nil
 }

@@ -1,5 +1,12 @@
 package risk
 
+import (
+	"math"
+	"strings"
+
+	"github.com/risknet/risknet/internal/problem"
+)
+
 // Payment holds the facts about a payment, except for its subjects (the payer, the payee and other
 // identifiers). Every field is optional. For a missing field, rules see the zero value.
 type Payment struct {
@@ -112,4 +119,121 @@ type Verdict struct {
 	Head         Head
 	AgeMillis    int64 // time since the node was last known to be up to date
 	Stale        bool
+}
+
+// ValidPaymentCache caches the currency, countries, channel and scene (domestic or cross-border) of a
+// valid payment. The next payment often has the same values, which then need no validation. The
+// strings are copied, so that the payment can be garbage collected. The zero value matches no
+// payment.
+type ValidPaymentCache struct {
+	text     [64]byte // the five values, concatenated
+	wordEnds [5]uint8 // where each value ends in text
+	valid    bool
+}
+
+func cachedValues(p *Payment) [5]string {
+	return [5]string{p.Currency, p.Country, p.PayerCountry, p.Channel, p.Scene}
+}
+
+// Matches reports whether p has the cached values.
+func (w *ValidPaymentCache) Matches(p *Payment) bool {
+	ends := &w.wordEnds
+	return w.valid && string(w.text[:ends[0]]) == p.Currency && string(w.text[ends[0]:ends[1]]) == p.Country && string(w.text[ends[1]:ends[2]]) == p.PayerCountry &&
+		string(w.text[ends[2]:ends[3]]) == p.Channel && string(w.text[ends[3]:ends[4]]) == p.Scene
+}
+
+// Set caches the values of a valid payment. If they do not fit, the cache is emptied.
+func (w *ValidPaymentCache) Set(p *Payment) {
+	end := 0
+	for i, value := range cachedValues(p) {
+		if end+len(value) > len(w.text) {
+			w.valid = false
+			return
+		}
+		end += copy(w.text[end:], value)
+		w.wordEnds[i] = uint8(end)
+	}
+	w.valid = true
+}
+
+// Decimals returns the number of decimal places of a currency, such as 2 for the yuan and 0 for the
+// yen. The second result is false if the currency is unknown, or if ISO 4217 defines no decimal
+// places for it, as with gold.
+func Decimals(currency string) (n int, known bool) {
+	code, ok := Currencies.Canonical(currency)
+	if !ok {
+		return 0, false
+	}
+	switch code {
+	case "BIF", "BYR", "CLP", "DJF", "GNF", "ISK", "JPY", "KMF", "KRW", "PYG", "RWF", "UGX", "UYI", "VND", "VUV", "XAF", "XOF", "XPF":
+		return 0, true
+	case "BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND":
+		return 3, true
+	case "CLF", "UYW":
+		return 4, true
+	case "XAG", "XAU", "XBA", "XBB", "XBC", "XBD", "XDR", "XPD", "XPT", "XSU", "XTS", "XUA", "XXX":
+		return 0, false
+	}
+	return 2, true
+}
+
+// ParseAmount converts an amount in the main unit of the currency, such as 12.50, to minor units.
+// Zeros after the last decimal of the currency are ignored, as in 1200.00 JPY. But 12.500 is
+// accepted only for a currency with three decimals or more, because it may mean 12,500.
+func ParseAmount(text, currency string) (int64, error) {
+	decimals, known := Decimals(currency)
+	if !known {
+		return 0, problem.Errorf("%.40q cannot be converted, because ISO 4217 does not define the number of decimals for %.40q; use the amount field, in minor units", text, currency)
+	}
+	whole, fraction, hasPoint := strings.Cut(text, ".")
+	switch {
+	case !isDigits(whole) || hasPoint && !isDigits(fraction):
+		return 0, problem.Errorf("%.40q is not an amount; use digits and an optional decimal point, as in 12.50", text)
+	case hasSurplusZeros(whole, fraction, decimals):
+		fraction = fraction[:decimals]
+	case len(fraction) > decimals:
+		return 0, problem.Errorf("%.40q has %d decimals, but %s has %d; specify the amount actually paid", text, len(fraction), currency, decimals)
+	}
+	minor, err := appendDigits(0, whole)
+	if err == nil {
+		minor, err = appendDigits(minor, fraction)
+	}
+	for range decimals - len(fraction) {
+		if err == nil {
+			minor, err = appendDigits(minor, "0")
+		}
+	}
+	if err != nil {
+		return 0, problem.Errorf("{amount}%.40q %w", text, err)
+	}
+	return minor, nil
+}
+
+func isDigits(text string) bool {
+	for i := range len(text) {
+		if text[i] < '0' || text[i] > '9' {
+			return false
+		}
+	}
+	return text != ""
+}
+
+var errAmountTooLarge = problem.Errorf("is too large; the maximum amount is %d minor units", int64(math.MaxInt64))
+
+func appendDigits(n int64, digits string) (int64, error) {
+	for i := range len(digits) {
+		digit := int64(digits[i] - '0')
+		if n > (math.MaxInt64-digit)/10 {
+			return 0, errAmountTooLarge
+		}
+		n = 10*n + digit
+	}
+	return n, nil
+}
+
+// hasSurplusZeros reports whether a fraction has more digits than decimals, but only zeros beyond
+// them. It returns false if the point may separate thousands.
+func hasSurplusZeros(whole, fraction string, decimals int) bool {
+	mayBeThousands := len(fraction) == 3 && len(whole) <= 3 && whole != "0"
+	return len(fraction) > decimals && strings.Trim(fraction[decimals:], "0") == "" && !mayBeThousands
 }

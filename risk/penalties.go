@@ -174,3 +174,131 @@ func (s *stateMachine) dateOlderErrors(r *Reputation) error {
 	}
 	return err
 }
+
+// From protocol 9 on, a reporter that takes back its reports gets one error for all reports that it
+// made within 24 hours, which are called an import here. An undo and a lift as an error cost the
+// same, and the size of the import does not matter. Otherwise a reporter would have a reason to leave
+// a wrong list in force.
+
+// AfterTakingBack returns the reputation after the reporter has taken back the report l at now,
+// under protocol 9 or later. It leaves out a confirmation of the report, which is cancelled too.
+func (r Reputation) AfterTakingBack(l *Listing, now int64) Reputation {
+	r = r.At(now)
+	if !l.IsMerchantLink() {
+		r.chargeTakenBack(l, l.Disputed(), now)
+	}
+	return r
+}
+
+// chargeTakenBack charges a report that was undone, or that its reporter lifted as an error. If the reporter
+// thereby concedes an open complaint, the import counts as one lost complaint instead. Otherwise an
+// undo would be a cheap way out of every complaint.
+func (r *Reputation) chargeTakenBack(l *Listing, isConceded bool, now int64) {
+	list := r.penalties.decode()
+	i := findPenaltyOfImport(list, l.ReportedAt)
+	if i < 0 {
+		i, list = len(list), append(list, penalty{first: l.ReportedAt, last: l.ReportedAt})
+	}
+	p, before := &list[i], list[i]
+	if !p.isImport() { // a sync that was charged for its withdrawals is not charged twice
+		p.kind, p.errors, p.until = penaltyImport, 1, now+takenBackImportMillis
+	}
+	p.first, p.last = min(p.first, l.ReportedAt), max(p.last, l.ReportedAt)
+	losesComplaint := isConceded && p.kind != penaltyDisputedImport
+	if losesComplaint {
+		p.kind, p.errors = penaltyDisputedImport, 0
+	}
+	if *p != before { // most reports of a large import change nothing
+		r.setPenalties(list)
+	}
+	if losesComplaint {
+		r.countLostComplaint(1, now)
+	}
+	r.subtractReport(l)
+}
+
+// findPenaltyOfImport returns the index of the penalty for the import of a report, or else of
+// withdrawals in the same 24 hours. It returns -1 if there is neither.
+func findPenaltyOfImport(list []penalty, reportedAt int64) int {
+	if i := slices.IndexFunc(list, func(p penalty) bool { return p.isImport() && p.covers(reportedAt) }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(list, func(p penalty) bool { return p.covers(reportedAt) })
+}
+
+// chargeWithdrawals charges the error for early withdrawals; see [Withdrawals].
+func (r *Reputation) chargeWithdrawals(now int64) {
+	p := penalty{until: now + yearMillis, errors: 1, kind: penaltyWithdrawal, first: now, last: now}
+	r.setPenalties(append(r.penalties.decode(), p))
+}
+
+// chargeAbuse charges one error for a report that the hub found to be abuse. Such errors replace the
+// error that the import may have cost already.
+func (r *Reputation) chargeAbuse(l *Listing) {
+	list := r.penalties.decode()
+	if i := findPenaltyOfImport(list, l.ReportedAt); i >= 0 && list[i].isImport() {
+		list[i].errors = 0
+		r.setPenalties(list)
+	}
+	r.Errors++
+}
+
+// StrikeErrors strikes out errors of a reporter, beginning with those that would count longest. The
+// command's byte layout is:
+//
+//	reporter 16 | u64 count | text comment
+type StrikeErrors struct {
+	Reporter ID
+	// Count must not exceed the reporter's errors. Collecting the signatures takes time, and a larger
+	// number could strike out errors that the signers have not seen.
+	Count   uint64
+	Comment string
+}
+
+// Kind returns [KindStrikeErrors].
+func (*StrikeErrors) Kind() CommandKind { return KindStrikeErrors }
+
+func (p *StrikeErrors) appendTo(dst []byte) []byte {
+	dst = append(dst, p.Reporter[:]...)
+	return putText(putU64(dst, p.Count), p.Comment)
+}
+
+func (p *StrikeErrors) read(r *reader) {
+	p.Reporter, p.Count, p.Comment = r.id(), r.u64(), r.text(MaxNameBytes)
+}
+
+// Validate returns the error that the command would get if its reporter has the given number of
+// errors, or nil. Clients call it before they collect signatures.
+func (p *StrikeErrors) Validate(errors uint64) error {
+	switch {
+	case errors == 0:
+		return refuse(NothingToDo, "reporter", "the institution has no errors")
+	case p.Count == 0 || p.Count > errors:
+		return refuse(BadField, "errors", "the institution has %d; specify a number from 1 to %[1]d", errors)
+	case hasControlCharacter(p.Comment):
+		return refuse(BadField, "comment", "must be text on one line")
+	}
+	return nil
+}
+
+func (p *StrikeErrors) apply(s *stateMachine) error {
+	stored, err := LoadReputation(s, p.Reporter)
+	if err != nil {
+		return err
+	}
+	if err := p.Validate(stored.At(s.now).Errors); err != nil {
+		return err
+	}
+	r := s.loadReputation(p.Reporter)
+	list, left := r.penalties.decode(), p.Count
+	for i := len(list) - 1; i >= 0; i-- {
+		n := min(left, list[i].errors)
+		list[i].errors -= n
+		left -= n
+	}
+	r.setPenalties(list)
+	if r.Errors < r.Complaints.Errors { // otherwise the next lost complaint would count as a repeat
+		r.Complaints = LostComplaints{}
+	}
+	return nil
+}

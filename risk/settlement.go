@@ -1,6 +1,8 @@
 package risk
 
-import "time"
+import (
+	"time"
+)
 
 // FirstProtocolWithSettlement is the first protocol version in which a single report can delay a
 // settlement. This version also introduced the exception that [Measures.Advice] describes.
@@ -122,3 +124,8 @@ func (m *Measures) Settlement() (advice Advice, until int64) {
 
 // WarnsPayer reports whether the payer should be shown [PayerWarning].
 func (m *Measures) WarnsPayer() bool { return m.prepayments.WarnsPayer }
+
+// EndangersPrepayments reports whether a risk code means that a merchant may keep prepaid money and
+// never deliver. These codes are 09 (fraudulent closure), 13 (takes part in fraud) and 14 (bankrupt
+// or closed).
+func EndangersPrepayments(code uint16) bool { return code == 9 || code == 13 || code == 14 }

@@ -3,10 +3,19 @@ package store
 import (
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"iter"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/risknet/risknet/internal/durable"
 )
 
 // JournalChunk is a range of a journal's notes or alerts, for a backup. A later backup needs only the
@@ -141,4 +150,191 @@ func (t *journalTxn) expireRestoredAlerts(before int64) error {
 	}
 	c.RestoredAlerts -= min(c.RestoredAlerts, uint64(len(expired)))
 	return err
+}
+
+// RestoreJournal merges a backup into the closed journal in dir. savedDir has one file for each
+// [JournalChunk], under its name. Records that are too old at deletionTime are left out. Both times are
+// Unix milliseconds. If RestoreJournal is interrupted, call it again.
+//
+// Notes expire in the order of their numbers, so it writes a new journal, with all notes ordered by time.
+func RestoreJournal(savedDir, dir string, o JournalOptions, now, deletionTime int64) error {
+	merged, old := dir+".restored", dir+".old"
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		_ = os.Rename(old, dir) // exists after a crash between the two renames below
+	}
+	if err := errors.Join(os.RemoveAll(merged), os.RemoveAll(old)); err != nil {
+		return err
+	}
+	m := &journalMerge{savedDir: savedDir, now: now, deletionTime: deletionTime}
+	if err := m.write(dir, merged, o); err != nil {
+		return errors.Join(err, os.RemoveAll(merged))
+	}
+	if err := os.Rename(dir, old); err != nil {
+		return err
+	}
+	if err := os.Rename(merged, dir); err != nil {
+		return err
+	}
+	return errors.Join(durable.SyncDir(filepath.Dir(dir)), os.RemoveAll(old))
+}
+
+func (m *journalMerge) write(dir, mergedDir string, o JournalOptions) (err error) {
+	local, err := OpenJournal(dir, o)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, local.Close()) }()
+	merged, err := OpenJournal(mergedDir, o)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, merged.sync(), merged.Close()) }()
+	m.local, m.merged = local, merged
+	if err := m.mergeAlerts(); err != nil {
+		return err
+	}
+	return m.mergeNotes()
+}
+
+// journalMerge writes the records of a backup and of a local journal into a new journal.
+type journalMerge struct {
+	savedDir          string
+	local, merged     *Journal
+	now, deletionTime int64
+	err               error // of an iterator
+}
+
+// decodeJournalChunk returns the last value of each number in a chunk.
+func decodeJournalChunk(data []byte) (map[uint64][]byte, error) {
+	const keyBytes = 9
+	values := map[uint64][]byte{}
+	for len(data) > 0 {
+		size, sizeBytes := binary.Uvarint(data[min(keyBytes, len(data)):])
+		if sizeBytes <= 0 || size > uint64(len(data)-keyBytes-sizeBytes) {
+			return nil, errors.New("a record of the journal is incomplete")
+		}
+		number, rest := binary.BigEndian.Uint64(data[1:]), data[keyBytes+sizeBytes:]
+		values[number], data = rest[:size], rest[size:]
+	}
+	return values, nil
+}
+
+// saved yields the records of the chunks whose names have a prefix, by rising numbers.
+func (m *journalMerge) saved(name string) iter.Seq2[uint64, []byte] {
+	return func(yield func(uint64, []byte) bool) {
+		files, _ := fs.Glob(os.DirFS(m.savedDir), name+"-*") // the pattern is well-formed
+		for _, file := range files {
+			data, err := os.ReadFile(filepath.Join(m.savedDir, file))
+			var values map[uint64][]byte
+			if err == nil {
+				values, err = decodeJournalChunk(data)
+			}
+			if err != nil {
+				m.err = fmt.Errorf("%s: %w", file, err)
+				return
+			}
+			for _, number := range slices.Sorted(maps.Keys(values)) {
+				if !yield(number, values[number]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// stored yields the local records of a prefix, by rising numbers.
+func (m *journalMerge) stored(prefix byte) iter.Seq2[uint64, []byte] {
+	return func(yield func(uint64, []byte) bool) {
+		err := m.local.journalDB.view(m.local.version.Load(), func(txn *badger.Txn) error {
+			return eachJournalRecord(txn, prefix, 0, 0, func(number uint64, value []byte) bool {
+				return yield(number, slices.Clone(value))
+			})
+		})
+		m.err = errors.Join(m.err, err)
+	}
+}
+
+func (m *journalMerge) mergeAlerts() error {
+	local := m.local.counts.Load()
+	counts := journalCounts{
+		FirstAlert: local.FirstAlert, NextAlert: local.NextAlert, InitialAlert: local.InitialAlert,
+		Cursor: local.Cursor, Rules: local.Rules, Newest: local.Newest, RestoredAt: max(m.now, local.RestoredAt+1),
+	}
+	restored := maps.Collect(m.saved("alerts"))
+	maps.Insert(restored, m.stored(prefixRestoredAlert))
+	maps.DeleteFunc(restored, func(number uint64, value []byte) bool {
+		var a Alert
+		// The local journal has all alerts from InitialAlert on, unless they have expired.
+		return number >= local.InitialAlert || json.Unmarshal(value, &a) != nil || a.At < m.deletionTime-m.local.opts.Keep
+	})
+	counts.RestoredAlerts = uint64(len(restored))
+	if err := m.merged.update(func(t *journalTxn) error {
+		t.counts = counts
+		return nil
+	}); err != nil {
+		return err
+	}
+	own := maps.Collect(m.stored(prefixAlert))
+	return errors.Join(m.err, m.writeAlerts(prefixRestoredAlert, restored), m.writeAlerts(prefixAlert, own))
+}
+
+func (m *journalMerge) writeAlerts(prefix byte, alerts map[uint64][]byte) error {
+	for numbers := range slices.Chunk(slices.Sorted(maps.Keys(alerts)), maxWrites) {
+		err := m.merged.update(func(t *journalTxn) (err error) {
+			for _, number := range numbers {
+				err = errors.Join(err, t.set(numberedKey(prefix, number), alerts[number]))
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// notes decodes records. It skips the notes that are unreadable or too old.
+func (m *journalMerge) notes(records iter.Seq2[uint64, []byte]) iter.Seq[*PaymentNote] {
+	return func(yield func(*PaymentNote) bool) {
+		for _, value := range records {
+			if n, err := decodeNote(value); err == nil && n.At >= m.deletionTime-m.local.opts.Keep && !yield(n) {
+				return
+			}
+		}
+	}
+}
+
+// notesPerWrite is the number of notes that a merge holds in memory.
+const notesPerWrite = 512
+
+func (m *journalMerge) mergeNotes() error {
+	type checkID struct {
+		at          int64
+		transaction string
+	}
+	isLocal := map[checkID]bool{}
+	for n := range m.notes(m.stored(prefixNote)) {
+		isLocal[checkID{n.At, n.Transaction}] = true
+	}
+	var batch []*PaymentNote
+	add := func(n *PaymentNote) {
+		if batch = append(batch, n); len(batch) == notesPerWrite && m.err == nil {
+			m.err, batch = m.merged.Write(batch, m.deletionTime), nil
+		}
+	}
+	nextLocal, stop := iter.Pull(m.notes(m.stored(prefixNote)))
+	defer stop()
+	local, hasLocal := nextLocal()
+	for saved := range m.notes(m.saved("notes")) {
+		for ; hasLocal && local.At <= saved.At; local, hasLocal = nextLocal() {
+			add(local)
+		}
+		if !isLocal[checkID{saved.At, saved.Transaction}] {
+			add(saved)
+		}
+	}
+	for ; hasLocal; local, hasLocal = nextLocal() {
+		add(local)
+	}
+	return errors.Join(m.err, m.merged.Write(batch, m.deletionTime))
 }

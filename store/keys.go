@@ -16,7 +16,7 @@ import (
 //
 //	f | listing key (36)            -> link: id of the newest listing with this key
 //	f | listing key (36) | id (10)  -> link: id of an additional listing with this key;
-//	                                   see risk.Case. Or a plain link; see plainlinks.go
+//	                                   see risk.Case. Or a plain link; see links.go
 //	b | u64 leaf | u16 item         -> salt | body, unless the body is stored in the listing's
 //	                                   record; see beside.go
 //	x | table | u64 time | key      -> empty: the record may be deleted from this time on;

@@ -1,11 +1,16 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/maphash"
+	"maps"
+	"math"
 	"slices"
+	"sync"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -209,4 +214,301 @@ func verifyLinks(txn *badger.Txn) error {
 		}
 		return nil
 	})
+}
+
+// ListingRecords returns the listings with the given ids from the newest state, without their
+// contents (bodies). listings[i] is nil if ids[i] no longer exists.
+func (s *Store) ListingRecords(ids []risk.ListingID) (listings []*risk.Listing, err error) {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
+		listings = make([]*risk.Listing, len(ids))
+		for i, id := range ids {
+			if listings[i], err = risk.LoadListing(&reader{meta: m, txn: txn}, id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return listings, err
+}
+
+// SuspendedListings calls visit for each listing with the state [risk.Suspended], in the order of their
+// ids. Some of them may have expired. It scans the records of all listings.
+func (r *Reader) SuspendedListings(ctx context.Context, version uint64, visit func(*risk.Listing)) error {
+	return r.gen.scan(version, func(txn *badger.Txn) error {
+		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			return visitItemRecord(item, func(key, record []byte) error {
+				if !risk.IsSuspendedRecord(record) {
+					return nil
+				}
+				l, err := risk.ReadListing(risk.ParseListingRecordKey(key), record)
+				if err != nil {
+					return damageErrorf("listing %x: %w", key, err)
+				}
+				visit(l)
+				return nil
+			})
+		})
+	})
+}
+
+// VisitListingsWithoutBody calls visit for each listing that is in force at the given time but is
+// missing a body (the listing's content) that payment checks need. The missing body is either the
+// listing's own, or the body that overrides it; see [risk.Listing.ContentItem].
+//
+// This happens only after a replay of the ledger. A replay rebuilds an earlier state, but some
+// bodies may have been destroyed since then.
+//
+// The argument bodyWithSubject lets visit identify the listing's subject. It is the listing's own body if
+// that still exists, or else the body of an earlier version. If neither exists, bodyWithSubject.Erased() is
+// true.
+func (s *Store) VisitListingsWithoutBody(ctx context.Context, now int64, visit func(l *risk.Listing, bodyWithSubject risk.Body) error) error {
+	return s.scanNewest(func(_ *meta, txn *badger.Txn) error {
+		return walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			return visitItemRecord(item, func(key, record []byte) error {
+				if risk.InForceUntil(record) <= now {
+					return nil
+				}
+				l, err := risk.ReadListing(risk.ParseListingRecordKey(key), record)
+				if err != nil {
+					return damageErrorf("listing %x: %w", key, err)
+				}
+				bodyWithSubject, err := readBody(txn, l.Rev)
+				if err != nil {
+					return err
+				}
+				body := bodyWithSubject
+				if overrideID := l.ContentItem(); overrideID != (risk.ItemID{}) {
+					if body, err = readBody(txn, overrideID); err != nil {
+						return err
+					}
+				}
+				if !bodyWithSubject.Erased() && !body.Erased() {
+					return nil
+				}
+				if bodyWithSubject.Erased() {
+					if bodyWithSubject, err = earlierBody(txn, l.ID); err != nil {
+						return err
+					}
+				}
+				return visit(l, bodyWithSubject)
+			})
+		})
+	})
+}
+
+// earlierBody returns the body of an earlier version of the listing; see [risk.EarlierVersion]. It
+// returns an erased body if none remains.
+func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error) {
+	err = walk(txn, id.AppendTo([]byte{risk.TableEarlierVersions}), func(item *badger.Item) error {
+		return item.Value(func(raw []byte) error {
+			e, err := risk.ReadEarlierVersion(item.Key(), raw)
+			if err != nil {
+				return damageErrorf("earlier version of listing %s: %w", id, err)
+			}
+			if body.Erased() {
+				body, err = readBody(txn, e.Listing.Rev)
+			}
+			return err
+		})
+	})
+	return body, err
+}
+
+// ProtectionsWithoutBody returns the protections that are in force at the given time but whose
+// bodies were destroyed. A protected subject cannot be blocked on reports alone. Only the
+// protection's body identifies that subject. Such bodies are missing only after a replay of the
+// ledger.
+func (s *Store) ProtectionsWithoutBody(now int64) (list []*risk.Protection, err error) {
+	err = s.queryNewest(func(m *meta, txn *badger.Txn) error {
+		list = nil
+		records := m.smallTables[risk.TableProtections]
+		for _, key := range slices.Sorted(maps.Keys(records)) {
+			p, err := risk.ReadProtection([]byte(key), records[key])
+			if err != nil {
+				return damageErrorf("protection %x: %w", key, err)
+			}
+			if !p.ActiveAt(now) {
+				continue
+			}
+			body, err := readBody(txn, p.ID)
+			if err != nil {
+				return err
+			}
+			if body.Erased() {
+				list = append(list, p)
+			}
+		}
+		return nil
+	})
+	return list, err
+}
+
+// An institution can have many listings about one subject, because it may report the subject once
+// for each combination of list and risk code. Ended listings also stay in the state for half a
+// year. A payment check uses at most risk.MaxListingsPerReporter listings per reporting
+// institution. It prefers listings that are in force, and among these the most serious.
+//
+// Making this choice requires reading all of the subject's listings. The choice is therefore cached
+// until one of the listings changes, takes effect or ends.
+
+// chosenListings is the cached choice of listings for one token. A token is the keyed hash of a
+// subject's identifier. A link is an index entry that points from a token to a listing.
+type chosenListings struct {
+	linksSum uint64 // checksum of all of the token's links
+	from     int64  // start of the validity period
+	until    int64  // end of the validity period, exclusive
+	links    []link
+}
+
+// choiceCache holds the choices for up to maxChoices tokens.
+type choiceCache struct {
+	mu    sync.Mutex
+	byKey map[Key]*chosenListings
+}
+
+const maxChoices = 256
+
+func (c *choiceCache) find(k Key, linksSum uint64, now int64) []link {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if cached := c.byKey[k]; cached != nil && cached.linksSum == linksSum && cached.from <= now && now < cached.until {
+		return cached.links
+	}
+	return nil
+}
+
+func (c *choiceCache) save(k Key, choice *chosenListings) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byKey == nil || len(c.byKey) >= maxChoices {
+		c.byKey = map[Key]*chosenListings{}
+	}
+	c.byKey[k] = choice
+}
+
+// chooseListings returns the listings that a check uses for a token. It is called only if some
+// reporter has more than risk.MaxListingsPerReporter listings for the token.
+func (g *generation) chooseListings(txn *badger.Txn, k Key, now int64) ([]risk.ListingDetail, error) {
+	var links []link
+	linksSum := uint64(0)
+	err := walk(txn, subjectPrefix(k.Kind, k.Token), func(item *badger.Item) error {
+		l, err := readLink(item)
+		if err != nil {
+			return err
+		}
+		l.key = risk.ParseListingKey(item.Key()[1:])
+		links = append(links, l)
+		linksSum += maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(item.KeyCopy(nil), l.version))
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	clock, err := risk.LoadClock(&uncachedReader{reader{txn: txn}})
+	if err != nil {
+		return nil, err
+	}
+	now = max(now, clock.Time)
+	if cached := g.choices.find(k, linksSum, now); cached != nil {
+		return readLinkedListings(txn, cached)
+	}
+	all, err := readLinkedListings(txn, links)
+	if err != nil {
+		return nil, err
+	}
+	choice := &chosenListings{linksSum: linksSum}
+	choice.from, choice.until = unchangedPeriod(all, now)
+	var chosen []risk.ListingDetail
+	for start := 0; start < len(all); {
+		end := start + 1
+		for end < len(all) && links[end].key.Reporter == links[start].key.Reporter {
+			end++
+		}
+		for _, i := range mostSerious(all[start:end], now) {
+			choice.links = append(choice.links, links[start+i])
+			chosen = append(chosen, all[start+i])
+		}
+		start = end
+	}
+	g.choices.save(k, choice)
+	return chosen, nil
+}
+
+func readLinkedListings(txn *badger.Txn, links []link) ([]risk.ListingDetail, error) {
+	list := make([]risk.ListingDetail, 0, len(links))
+	for i := range links {
+		detail, err := readLinkedListing(txn, &links[i])
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, *detail)
+	}
+	return list, nil
+}
+
+// unchangedPeriod returns the period around now during which no listing takes effect or expires.
+func unchangedPeriod(list []risk.ListingDetail, now int64) (from, until int64) {
+	from, until = math.MinInt64, math.MaxInt64
+	for i := range list {
+		for _, boundary := range []int64{list[i].Body.Effective, list[i].Listing.Item.Expiry} {
+			if boundary <= now {
+				from = max(from, boundary)
+			} else {
+				until = min(until, boundary)
+			}
+		}
+	}
+	return from, until
+}
+
+// mostSerious returns the indexes of up to risk.MaxListingsPerReporter preferred listings, in ascending order.
+// All listings must come from the same reporter.
+func mostSerious(list []risk.ListingDetail, now int64) []int {
+	indexes := make([]int, len(list))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	if len(list) <= risk.MaxListingsPerReporter {
+		return indexes
+	}
+	rank := func(i int) (inactive, level int) {
+		if !list[i].ActiveAt(now) {
+			inactive = 1
+		}
+		if level = int(list[i].Listing.Item.Level); level == 0 {
+			level = math.MaxInt // level 0 means unset; 1 is the most serious
+		}
+		return inactive, level
+	}
+	slices.SortStableFunc(indexes, func(a, b int) int {
+		inactiveA, levelA := rank(a)
+		inactiveB, levelB := rank(b)
+		return cmp.Or(inactiveA-inactiveB, cmp.Compare(levelA, levelB),
+			cmp.Compare(list[b].Listing.Item.Expiry, list[a].Listing.Item.Expiry))
+	})
+	if first := firstDelay(list); first >= 0 && !slices.Contains(indexes[:risk.MaxListingsPerReporter], first) {
+		indexes[risk.MaxListingsPerReporter-1] = first
+	}
+	indexes = indexes[:risk.MaxListingsPerReporter]
+	slices.Sort(indexes)
+	return indexes
+}
+
+// firstDelay returns the index of the listing with the earliest settlement delay, or -1. That
+// listing is always chosen. Otherwise its reporter could hide it behind other listings and so
+// restart the delay.
+func firstDelay(list []risk.ListingDetail) int {
+	first := -1
+	for i := range list {
+		if from := list[i].Listing.DelayFrom; from != 0 && (first < 0 || from < list[first].Listing.DelayFrom) {
+			first = i
+		}
+	}
+	return first
 }

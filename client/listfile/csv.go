@@ -1,8 +1,12 @@
 package listfile
 
 import (
+	"encoding/csv"
 	"errors"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // maxRecordLines limits the lines of one record. A record can span lines, because a quoted field
@@ -88,4 +92,92 @@ func (r *lineReader) areWholeRows(texts []string) bool {
 
 func (rec *record) parse(separator byte) {
 	rec.fields, rec.err = splitCSVFields(rec.text, separator)
+}
+
+var errOpenQuote = problem.Errorf("a quote is opened and not closed; add the closing quote, or double each quote that is part of the value")
+
+// splitCSVFields splits a record as RFC 4180 describes. It also accepts what payment systems write:
+//
+//   - white space around a quoted field;
+//   - a quote inside a field that does not begin with one;
+//   - ="4200…", which keeps a spreadsheet from rounding the number.
+//
+// It returns errOpenQuote if the text ends inside a quoted field.
+func splitCSVFields(text string, separator byte) (fields []string, err error) {
+	padding := strings.ReplaceAll(" \t\r\u00a0\u3000", string(separator), "")
+	for hasMore := true; hasMore; {
+		var field string
+		start := strings.TrimPrefix(strings.TrimLeft(text, padding), "=")
+		if !strings.HasPrefix(start, `"`) {
+			field, text, hasMore = strings.Cut(text, string(separator))
+			fields = append(fields, field)
+			continue
+		}
+		if field, text, err = cutQuotedField(start); err != nil {
+			return nil, err
+		}
+		fields = append(fields, field)
+		text, hasMore = strings.CutPrefix(strings.TrimLeft(text, padding), string(separator))
+		if !hasMore && text != "" {
+			return nil, problem.Errorf("not CSV: field %d goes on after its closing quote; put the field in quotes and double each quote inside it",
+				len(fields))
+		}
+	}
+	return fields, nil
+}
+
+// cutQuotedField returns the content of the quoted field at the start of text, and the text after
+// its closing quote.
+func cutQuotedField(text string) (field, rest string, err error) {
+	for i := 1; i < len(text); i++ {
+		if text[i] != '"' {
+			continue
+		}
+		if !strings.HasPrefix(text[i+1:], `"`) {
+			return strings.ReplaceAll(text[1:i], `""`, `"`), text[i+1:], nil
+		}
+		i++ // a doubled quote
+	}
+	return "", "", errOpenQuote
+}
+
+// Table describes the layout of a table in a text file. It holds no data.
+type Table struct {
+	Separator byte
+	Header    int // index of the header among the lines that were searched
+}
+
+// separators are the supported column separators, most common first.
+const separators = ",;\t|"
+
+// Cells splits a line into cells. A line that is not valid CSV is returned as one cell.
+func Cells(line string, separator byte) []string {
+	if strings.IndexByte(line, '"') < 0 {
+		return strings.Split(line, string(separator))
+	}
+	if cells, err := splitCSVFields(line, separator); err == nil {
+		return cells
+	}
+	reader := csv.NewReader(strings.NewReader(line))
+	reader.Comma, reader.FieldsPerRecord, reader.LazyQuotes = rune(separator), -1, true
+	if cells, err := reader.Read(); err == nil {
+		return cells
+	}
+	return []string{line}
+}
+
+// SeparatorName returns the plural name of a separator for messages.
+func SeparatorName(separator byte) string { return separatorText(separator).String() }
+
+func separatorText(separator byte) i18n.Text {
+	switch separator {
+	case ';':
+		return i18n.Textf("{layout}semicolons")
+	case '\t':
+		return i18n.Textf("{layout}tabs")
+	case '|':
+		return i18n.Textf("{layout}bars")
+	default:
+		return i18n.Textf("{layout}commas")
+	}
 }

@@ -116,7 +116,7 @@ type RowReader struct {
 	peekedRows       []rowOrError        // rows that Peek has read
 	dateOrder        string              // dayFirst or monthFirst; empty if not known
 	cells            cellReader
-	unit             amountUnit // see tableunit.go
+	unit             amountUnit // see units.go
 	hasMajorUnits    bool       // amounts are in yuan, dollars etc., not in cents
 	isPayments       bool       // the rows are payments
 	currency         tableCurrency

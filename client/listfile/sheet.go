@@ -1,10 +1,16 @@
 package listfile
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/binary"
 	"encoding/csv"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -289,4 +295,232 @@ func formatCSVLine(cells []string, separator byte) string {
 	_ = out.Write(cells) // writing to a strings.Builder never fails
 	out.Flush()
 	return strings.TrimSuffix(text.String(), "\n")
+}
+
+// Rows hidden by a filter are still stored in the workbook, but the sender may have meant to submit
+// only the visible rows.
+
+var (
+	// rowTag matches the start tag of a row that has cells.
+	rowTag    = regexp.MustCompile(`^<(?:\w+:)?row(?:\s[^>]*[^/>])?>$`)
+	rowNumber = regexp.MustCompile(`\sr=["']([0-9]+)["']`)
+	rowHidden = regexp.MustCompile(`\shidden=["'](?:1|true)["']`)
+)
+
+// hiddenRows collects the numbers of the hidden rows in a sheet.
+type hiddenRows struct {
+	currentRow int
+	numbers    []int
+}
+
+// scanTag processes an XML tag. If the tag starts a hidden row, scanTag records the row number.
+func (h *hiddenRows) scanTag(tag []byte) {
+	if !bytes.Contains(tag, []byte("row")) || !rowTag.Match(tag) {
+		return
+	}
+	h.currentRow++
+	if number := rowNumber.FindSubmatch(tag); number != nil {
+		if n, err := strconv.Atoi(string(number[1])); err == nil {
+			h.currentRow = n
+		}
+	}
+	if rowHidden.Match(tag) && len(h.numbers) < maxSheetRows {
+		h.numbers = append(h.numbers, h.currentRow)
+	}
+}
+
+// HiddenRows returns the number of hidden rows below the header.
+func (r *RowReader) HiddenRows() (count int) {
+	if r.lines != nil && r.lines.rows != nil {
+		for _, row := range r.lines.rows.hidden {
+			if row > r.headerLine {
+				count++
+			}
+		}
+	}
+	for _, next := range r.laterSheets {
+		count += next.HiddenRows()
+	}
+	return count
+}
+
+// refuseHiddenRows returns an error if o.RefusesHiddenRows is set and the table has hidden rows.
+func (r *RowReader) refuseHiddenRows(o *RowOptions) error {
+	if n := r.HiddenRows(); n > 0 && o.RefusesHiddenRows {
+		return problem.Errorf("file: the sheet %q has hidden rows (%d); to include them, clear the filter; to exclude them, copy the visible rows into a new workbook", r.lines.sheet, n)
+	}
+	return nil
+}
+
+// mergedRange is a range of merged cells. Its text is in its first cell.
+type mergedRange struct {
+	top, bottom int // row numbers, from 1
+	left, right int // column indexes, from 0
+	text        string
+}
+
+// maxMergedRanges is the maximum number of merged ranges in a sheet.
+const maxMergedRanges = 1 << 20
+
+func (m *mergedRange) String() string {
+	return fmt.Sprintf("%s%d:%s%d", columnName(m.left), m.top, columnName(m.right), m.bottom)
+}
+
+// readMergedAndHidden returns the merged ranges and hidden rows of a sheet. The ranges are stored
+// after the rows, so reading them requires a separate pass over the sheet.
+func (b *workbook) readMergedAndHidden(part string) (ranges []mergedRange, hidden []int, err error) {
+	in, err := b.open(part, maxSheetBytes)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer in.Close()
+	r := newXMLReader(in)
+	if hidden, err = r.skipRows(); err != nil {
+		return nil, nil, err
+	}
+	for {
+		e, err := r.next()
+		if isEOF(err) {
+			break
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if e.name != "mergeCell" {
+			continue
+		}
+		first, last, _ := strings.Cut(e.attribute("ref"), ":")
+		left, top := parseCellName(first)
+		right, bottom := parseCellName(last)
+		if top > 0 && left >= 0 && bottom >= top && right >= left {
+			ranges = append(ranges, mergedRange{top: top, bottom: bottom, left: left, right: right})
+		}
+		if len(ranges) > maxMergedRanges {
+			return nil, nil, errWorkbookTooLarge
+		}
+	}
+	slices.SortFunc(ranges, func(a, b mergedRange) int { return cmp.Or(a.top-b.top, a.left-b.left) })
+	return ranges, hidden, nil
+}
+
+// skipRows skips to the end of a sheet's rows without parsing them as XML. It returns the numbers
+// of the hidden rows.
+func (r *xmlReader) skipRows() (hidden []int, err error) {
+	var rows hiddenRows
+	for {
+		tag, err := r.in.ReadSlice('>')
+		tag = tag[max(0, bytes.LastIndexByte(tag, '<')):] // text may contain > without a <
+		switch {
+		case isEOF(err):
+			return rows.numbers, nil
+		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
+			return nil, err
+		case bytes.HasSuffix(tag, []byte("sheetData>")) && bytes.HasPrefix(tag, []byte("</")):
+			return rows.numbers, nil
+		}
+		rows.scanTag(tag)
+	}
+}
+
+// parseCellName parses a cell reference such as C12. The row is 0 if the reference is invalid.
+func parseCellName(name string) (column, row int) {
+	column = -1
+	for i := range len(name) {
+		switch c := name[i]; {
+		case c >= 'A' && c <= 'Z':
+			if column = (column+1)*26 + int(c-'A'); column >= maxColumns {
+				return -1, 0
+			}
+		case c == '$':
+		default:
+			row, err := strconv.Atoi(strings.TrimPrefix(name[i:], "$"))
+			if err != nil || column < 0 || row < 1 || row > maxSheetRows {
+				return -1, 0
+			}
+			return column, row
+		}
+	}
+	return column, 0
+}
+
+func columnName(column int) string {
+	name := ""
+	for column++; column > 0; column = (column - 1) / 26 {
+		name = string(rune('A'+(column-1)%26)) + name
+	}
+	return name
+}
+
+// sharedStringTable is a workbook's shared string table, which cells refer to by index. The strings are
+// length-prefixed and packed into large blocks. Millions of separate Go strings would need
+// several times the memory.
+type sharedStringTable struct {
+	part   string // path of the table in the workbook's ZIP archive; may be empty
+	isRead bool
+	blocks [][]byte
+	starts []uint32 // for each string, (block index << blockBits) | offset
+}
+
+const (
+	blockBits = 20
+	// maxTexts is the maximum number of shared strings. It is enough for a sheet of 1,048,576 rows
+	// with 12 distinct strings in each row.
+	maxTexts = 12 << 20
+)
+
+func (s *sharedStringTable) add(text string) error {
+	last := len(s.blocks) - 1
+	if last < 0 || len(s.blocks[last])+len(text)+binary.MaxVarintLen32 > cap(s.blocks[last]) {
+		if len(s.blocks) == maxSharedStringsBytes>>blockBits {
+			return errWorkbookTooLarge
+		}
+		s.blocks = append(s.blocks, make([]byte, 0, 1<<blockBits))
+		last++
+	}
+	if len(s.starts) == maxTexts {
+		return errWorkbookTooLarge
+	}
+	if len(text) > 1<<blockBits-binary.MaxVarintLen32 {
+		return errCellTooLong
+	}
+	block := s.blocks[last]
+	s.starts = append(s.starts, uint32(last<<blockBits|len(block)))
+	s.blocks[last] = append(binary.AppendUvarint(block, uint64(len(text))), text...)
+	return nil
+}
+
+// text returns the shared string at the given decimal index.
+func (b *workbook) text(index string) (string, error) {
+	if err := b.readTexts(); err != nil {
+		return "", err
+	}
+	n, err := strconv.Atoi(index)
+	if err != nil || n < 0 || n >= len(b.texts.starts) {
+		return "", errInvalidWorkbook
+	}
+	start := b.texts.starts[n]
+	block := b.texts.blocks[start>>blockBits][start&(1<<blockBits-1):]
+	length, size := binary.Uvarint(block)
+	return string(block[size : size+int(length)]), nil
+}
+
+// readTexts loads the whole table on first use, because a sheet can refer to any entry.
+func (b *workbook) readTexts() error {
+	if b.texts.isRead {
+		return nil
+	}
+	b.texts.isRead = true
+	if b.parts[b.texts.part] == nil {
+		return nil
+	}
+	return b.eachElement(b.texts.part, maxSheetBytes, func(r *xmlReader, e element) error {
+		if e.name != "si" {
+			return nil
+		}
+		text, err := r.text("si")
+		if err != nil {
+			return err
+		}
+		return b.texts.add(text)
+	})
 }

@@ -1,12 +1,14 @@
 package listfile
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/risknet/risknet/internal/problem"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Management reports often state amounts in a scaled unit, such as thousands or 万元 (10,000 yuan).
@@ -58,4 +60,216 @@ func (r *RowReader) refuseScaledUnitInLines(lines []string) error {
 		}
 	}
 	return nil
+}
+
+// A table may declare the unit of its amounts, usually yuan or fen (cents). The declaration can be
+// above the header, in a separate column or in a remark. Callers look for the unit in the title of
+// the amount column, so the reader appends it there: 金额 (amount) becomes 金额(元), amount in yuan.
+// A unit already in the title takes precedence.
+
+const (
+	yuanUnit = "元"
+	fenUnit  = "分"
+
+	unitWords          = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
+	optionalAllPattern = `(?:均|都|皆|一律|全部)?` // Chinese words for "all"
+)
+
+var (
+	// unitSentence matches a declaration such as "amounts in yuan" or 单位：元 (unit: yuan). The
+	// word 单位 can also mean "organisation", so it matches only if a known unit follows.
+	unitSentence = regexp.MustCompile(`(?:单位` + optionalAllPattern + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
+		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalAllPattern + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
+	// unitCell matches a cell that has only a unit.
+	unitCell         = regexp.MustCompile(`^\(?(?:人民币)?[ (]*` + unitWords + `\)*$`)
+	unitTitlePattern = regexp.MustCompile(`^(?:(?:金额|计量|计价|货币|币种|amount_|currency_)?(?:单位|units?))$`)
+)
+
+// ErrContradictingUnits is returned if a table declares several amount units, or declares a unit
+// that conflicts with the amounts already read.
+var ErrContradictingUnits = problem.Errorf("amount: the table specifies conflicting units")
+
+// amountUnit is the state of unit detection.
+type amountUnit struct {
+	isMissing bool   // an amount column has no unit in its title
+	unitName  string // yuanUnit, fenUnit or a foreign currency; empty if unknown
+	column    int    // index of the unit column, or -1
+	// defaultUnit is "yuan", "fen" or ""; see SetDefaultUnit.
+	defaultUnit string
+}
+
+// SetDefaultUnit sets the unit that the caller assumes if the table declares none: "fen", or "yuan"
+// for the major unit of any currency. If a remark declares a unit after amounts were already read
+// in the default unit, the two units must agree. Otherwise the reader returns an error.
+func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
+
+func normaliseUnit(word string) string {
+	switch word {
+	case "元", "圆", "块", "yuan", "rmb", "cny":
+		return yuanUnit
+	case "分", "fen", "cent", "cents", "minor unit", "minor units":
+		return fenUnit
+	}
+	return word
+}
+
+var separatorsToSpaces = strings.NewReplacer(",", " ", ";", " ", "\t", " ", "|", " ", `"`, " ")
+
+// parseUnit returns the unit that a line declares, or "". If the line mentions both CNY and fen,
+// the unit is fen.
+func parseUnit(text string) (unit string) {
+	for _, match := range unitSentence.FindAllStringSubmatch(separatorsToSpaces.Replace(strings.ToLower(norm.NFKC.String(text))), -1) {
+		if word := normaliseUnit(match[1] + match[2] + match[3]); unit == "" || word == fenUnit {
+			unit = word
+		}
+	}
+	return unit
+}
+
+// titleHasUnit reports whether an amount column's title includes a unit.
+func titleHasUnit(title string) bool {
+	title = strings.ToLower(norm.NFKC.String(title))
+	return titleSaysYuan(title) || slices.ContainsFunc([]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"}, func(word string) bool { return strings.Contains(title, word) })
+}
+
+// findUnit looks for the amount unit in a unit column and in the lines around the header, unless
+// the titles already include it. Conflicting units are an error. So is a scaled unit, such as 万元
+// (ten thousand yuan).
+func (r *RowReader) findUnit(lines []string, header int, titles []string) error {
+	if err := r.refuseScaledUnitInLines(lines[:header]); err != nil {
+		return err
+	}
+	if r.detectMissingUnit(); !r.unit.isMissing {
+		return nil
+	}
+	units := []string{r.findUnitColumn(titles, func(col int) string {
+		for _, text := range lines[min(header+1, len(lines)):] {
+			if cells := Cells(text, r.lines.separator); col < len(cells) && !isRemarkOnly(cells) && normaliseUnitCell(cells[col]) != "" {
+				return cells[col]
+			}
+		}
+		return ""
+	})}
+	for _, text := range lines[:header] {
+		units = append(units, parseUnit(text))
+	}
+	for _, text := range lines[min(header+1, len(lines)):] {
+		if cells := Cells(text, r.lines.separator); isRemarkOnly(cells) {
+			if err := r.refuseScaledUnitInLines([]string{text}); err != nil {
+				return err
+			}
+			units = append(units, parseUnit(text))
+		}
+	}
+	for _, unit := range units {
+		switch {
+		case unit == "" || unit == r.unit.unitName:
+		case r.unit.unitName != "":
+			return problem.Errorf("%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.unitName, unit)
+		default:
+			r.unit.unitName = unit
+		}
+	}
+	return r.addUnitToTitles()
+}
+
+func (r *RowReader) detectMissingUnit() {
+	r.unit.column = -1
+	r.unit.isMissing = slices.ContainsFunc(r.Columns, func(c Column) bool { return isAmount(c) && !titleHasUnit(c.Name) })
+}
+
+func (r *RowReader) addUnitToTitles() error {
+	if r.unit.unitName == "" {
+		return nil
+	}
+	if r.unit.unitName == "角" { // jiao, a tenth of a yuan
+		return problem.Errorf("file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and title the column 金额(元)")
+	}
+	for i := range r.Columns {
+		c := &r.Columns[i]
+		if !isAmount(*c) || titleHasUnit(c.Name) {
+			continue
+		}
+		if c.Field == "amount_decimal" && r.unit.unitName == fenUnit {
+			return problem.Errorf("column: %q is read in major units, but the table declares its amounts in fen; convert them to major units, such as 12.50, or %s",
+				c.Name, mapColumnRemedy(c.Name, "amount"))
+		}
+		c.Name += "(" + r.unit.unitName + ")"
+		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && r.unit.unitName != fenUnit
+	}
+	return nil
+}
+
+// isRemarkOnly reports whether a row has a remark about the table and no values.
+func isRemarkOnly(cells []string) bool {
+	filledCount := 0
+	for _, cell := range cells {
+		if cell = strings.Trim(cell, quoteCutset); cell == "" {
+			continue
+		}
+		if filledCount++; filledCount > 2 || isNumberOrID(cell) {
+			return false
+		}
+	}
+	return filledCount > 0
+}
+
+// findUnitColumn looks for a column that gives the unit of each row, and returns the first row's
+// unit. The currency column can serve this purpose. firstCell returns the first value in a column.
+func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) string) (unit string) {
+	for col, title := range titles {
+		hasUnitTitle := unitTitlePattern.MatchString(NormaliseTitle(title))
+		if i := slices.Index(r.columnIndexes, col); i >= 0 && r.Columns[i].Field != "currency" {
+			continue
+		}
+		cell := normaliseUnitCell(firstCell(col))
+		match := unitCell.FindStringSubmatch(cell)
+		if match != nil && (hasUnitTitle || match[1] != "cny" && match[1] != "rmb") {
+			r.unit.column, unit = col, normaliseUnit(match[1])
+		} else if hasUnitTitle && (cell == "" || isScaledUnit(cell)) {
+			r.unit.column = col
+		}
+		if r.unit.column == col {
+			r.Unused = slices.DeleteFunc(r.Unused, func(name string) bool { return name == title })
+			return unit
+		}
+	}
+	return ""
+}
+
+func normaliseUnitCell(cell string) string { return strings.ToLower(normaliseCell(cell)) }
+
+func isScaledUnit(cell string) bool {
+	_, unit := findScaledUnit(cell)
+	return unit != ""
+}
+
+// refuseDifferentRowUnit returns an error for a row whose unit differs from the unit of the first rows.
+func (r *RowReader) refuseDifferentRowUnit(fields []string) error {
+	if !r.unit.isMissing || r.unit.column < 0 || r.unit.column >= len(fields) {
+		return nil
+	}
+	cell := normaliseUnitCell(fields[r.unit.column])
+	match := unitCell.FindStringSubmatch(cell)
+	switch {
+	case match != nil && normaliseUnit(match[1]) != r.unit.unitName, match == nil && isScaledUnit(cell):
+		return problem.Errorf("amount: the unit %s differs from the unit of the first rows; use the same unit in every row", cell)
+	}
+	return nil
+}
+
+// checkAmountUnitRemark reports whether rec is a remark that declares a unit. It returns an error if
+// earlier amounts were read in a different unit.
+func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error) {
+	if !r.unit.isMissing || !isRemarkOnly(rec.fields) {
+		return false, nil
+	}
+	if err := r.refuseScaledUnitInLines([]string{rec.text}); err != nil {
+		return true, fmt.Errorf("%w: %w", ErrContradictingUnits, err)
+	}
+	unit := parseUnit(rec.text)
+	if unit == "" || unit == r.unit.unitName || r.unit.unitName == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
+		return unit != "", nil
+	}
+	return true, problem.Errorf("%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
 }

@@ -1,0 +1,593 @@
+package client
+
+import (
+	"bufio"
+	"compress/flate"
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/gob"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
+)
+
+// A claim is what a listing says, regardless of its subject. An example is "this account is on the
+// blacklist for fraud, according to this source". An import may remove only listings whose claim
+// occurs in its file.
+type claim struct {
+	kind   risk.Kind
+	list   risk.List
+	code   uint16
+	origin risk.Origin
+}
+
+func claimOf(kind risk.Kind, item *risk.Item) claim {
+	return claim{kind: kind, list: item.List, code: item.Code, origin: item.Origin}
+}
+
+// fileSubjects is the set of subjects in an import file. A file has many subjects but few distinct
+// claims. Each map entry therefore stores a claim's number instead of the claim, which keeps the
+// entry at 24 bytes.
+type fileSubjects struct {
+	isListed map[subjectClaim]bool // false if the file only delists the subject
+	claims   map[claim]uint32
+	count    int
+}
+
+// subjectClaim is a subject's token (keyed hash) and its claim number.
+type subjectClaim struct {
+	token risk.Token
+	claim uint32
+}
+
+func newFileSubjects(template *Report, kinds []risk.Kind) *fileSubjects {
+	subjects := &fileSubjects{isListed: map[subjectClaim]bool{}, claims: map[claim]uint32{}}
+	for _, kind := range kinds {
+		subjects.registerClaim(claimOf(kind, &template.Item))
+	}
+	return subjects
+}
+
+// registerClaim returns the number of a claim, assigning one if it is new.
+func (f *fileSubjects) registerClaim(c claim) uint32 {
+	n, ok := f.claims[c]
+	if !ok {
+		n = uint32(len(f.claims))
+		f.claims[c] = n
+	}
+	return n
+}
+
+// hasClaim reports whether a claim occurs in the file.
+func (f *fileSubjects) hasClaim(c claim) bool {
+	_, ok := f.claims[c]
+	return ok
+}
+
+// find looks up a subject under claim c. If the file only delists the subject, isInFile is true and
+// isListed is false.
+func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool) {
+	n, hasNumber := f.claims[c]
+	if !hasNumber {
+		return false, false
+	}
+	isListed, isInFile = f.isListed[subjectClaim{token, n}]
+	return isListed, isInFile
+}
+
+// add records a subject under each of its tokens. The subject counts as listed if any record
+// lists it.
+//
+// isRepeated is true if an earlier record already listed the subject. The import skips such
+// duplicates, which would otherwise overwrite each other on every run.
+func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
+	n := f.registerClaim(c)
+	for i, token := range tokens {
+		key := subjectClaim{token, n}
+		wasListed, isInFile := f.isListed[key]
+		if i == 0 {
+			isRepeated = wasListed
+			if !isInFile {
+				f.count++
+			}
+		}
+		if !isInFile || isListed && !wasListed {
+			f.isListed[key] = wasListed || isListed
+		}
+	}
+	return isRepeated
+}
+
+// addReasonsForDummyValues adds a reason to the answer for each identifier that is a placeholder such as
+// NULL, so that the user notices a column of bogus values. The client must do this because the node
+// sees only hashes. The node notices a placeholder only if its hash is blacklisted.
+func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
+	if answer == nil || answer.Error != "" {
+		return
+	}
+	for i := range q.subjects {
+		s := &q.subjects[i]
+		if s.invalidReason != "" {
+			continue
+		}
+		reason := token.WhyNonIdentifying(s.subject)
+		if reason == token.Identifying || s.subject.Kind == risk.KindDomain { // domains are exempt: even a shared one may be listed
+			continue
+		}
+		isInputReason := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
+		if !slices.ContainsFunc(answer.Reasons, isInputReason) {
+			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
+				Text: "the value " + reason.String() + ", so it counts as not listed", TextZh: "该值" + reason.Chinese() + "，视为未列入名单"})
+		}
+	}
+}
+
+// placeholderHint is the remedy, in both languages, for a value that matches too many
+// subjects, such as a placeholder.
+type placeholderHint token.NonIdentifyingReason
+
+func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
+func (c placeholderHint) Chinese() string {
+	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
+}
+
+var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
+	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
+	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
+}
+
+// recordUnknownWords counts the channels and scenes of a batch that the node did not know. Only the
+// node can tell, because rules and its configuration add words. It says so in a reason.
+func (run *checkRun) recordUnknownWords(b *batch) {
+	for i := range b.questions {
+		payment := b.questions[i].Payment
+		for _, reason := range b.answers[b.answerIndex[i]].Response.GetReasons() {
+			switch {
+			case reason.Rule != "input":
+			case strings.HasPrefix(reason.Text, "payment.channel: "):
+				run.recordUnknownWord("channel", payment.GetChannel(), payment)
+			case strings.HasPrefix(reason.Text, "payment.scene: "):
+				run.recordUnknownWord("scene", payment.GetScene(), payment)
+			}
+		}
+	}
+}
+
+func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Payment) {
+	title := field // the word may come from a flag
+	if i := slices.IndexFunc(run.columns, func(c Column) bool { return c.Field == field }); i >= 0 {
+		title = run.columns[i].Name
+	}
+	amount, currency := payment.GetAmount(), payment.GetCurrency()
+	if decimal, err := risk.ParseAmount(payment.GetAmountDecimal(), currency); err == nil {
+		amount = decimal
+	}
+	run.unknownWords.Add(title, word, 1, currency, amount)
+}
+
+func (run *checkRun) warnAboutUnknownWords() {
+	if run.Warn == nil {
+		return
+	}
+	const effect = "no rule knows these values; correct them, or leave the column out with --column NAME=-"
+	for _, warning := range run.unknownWords.Describe(effect) {
+		run.Warn(warning)
+	}
+}
+
+// An import with Sync set lifts (ends) the listings that are missing from the file. If a line is
+// unreadable, nothing is lifted, because a seemingly missing listing could be on that line.
+
+// UnreadableLinesError means that a sync did not lift the missing listings, because some lines were
+// unreadable.
+type UnreadableLinesError struct {
+	Lines   []int // the first few line numbers
+	Count   int
+	Dropped int // listings missing from the file, but kept
+}
+
+func (e *UnreadableLinesError) Error() string { return e.message().Error() }
+
+// Chinese is like Error, but in Chinese.
+func (e *UnreadableLinesError) Chinese() string { return problem.Chinese(e.message()) }
+
+func (e *UnreadableLinesError) message() error {
+	numbers := strings.Trim(strings.Join(strings.Fields(fmt.Sprint(e.Lines)), ", "), "[]")
+	var lines any = numbers
+	if e.Count > len(e.Lines) {
+		lines = i18n.Textf("{lines}%s and %d more", numbers, e.Count-len(e.Lines))
+	}
+	return problem.Errorf("sync: nothing was lifted, because unreadable lines may contain listed subjects (line numbers: %s). The readable lines lack %d of the current listings; correct the unreadable lines and import the list again", lines, e.Dropped)
+}
+
+// maxShownLines limits the line numbers in the error.
+const maxShownLines = 10
+
+// unreadableLines tracks the rejected lines that might contain an identifier.
+type unreadableLines struct {
+	lines []int
+	count int
+}
+
+// recordUnreadableRow records a rejected row if it might contain an identifier. It ignores
+// published sanctions lists: an entry rejected now was presumably rejected in every earlier import
+// too, so it has no listing to protect.
+func (run *importRun) recordUnreadableRow(rows *RowReader, row Row) {
+	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
+		return
+	}
+	if run.unreadableRows.count++; len(run.unreadableRows.lines) < maxShownLines {
+		run.unreadableRows.lines = append(run.unreadableRows.lines, row.Line)
+	}
+}
+
+// numericKinds are the kinds whose identifiers nearly always have several digits.
+const numericKinds = risk.KindSet(1<<risk.KindPhone | 1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindIP)
+
+// mayHaveIdentifier reports whether text could contain an identifier, as opposed to a footer such
+// as "2 rows".
+func mayHaveIdentifier(text string) bool {
+	digits := 0
+	for _, r := range text {
+		if unicode.IsDigit(r) {
+			digits++
+		}
+	}
+	return digits > 3 || strings.ContainsAny(text, "@/:.*")
+}
+
+// hasIdentifier reports whether a record contains an identifier other than a placeholder such as
+// NULL. A masked identifier counts, because an earlier version of the list may have had it
+// unmasked.
+func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
+	for i, c := range columns {
+		kind, err := risk.ParseKind(c.Field)
+		if err != nil && c.Field != "value" {
+			continue
+		}
+		if err != nil {
+			kind = run.Template.Kind
+		}
+		if numericKinds.Has(kind) && !mayHaveIdentifier(cells[i]) {
+			continue
+		}
+		cell := strings.TrimSpace(cells[i])
+		if cell != "" && (strings.Contains(cell, "*") || token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: cell}) == token.Identifying) {
+			return true
+		}
+	}
+	return false
+}
+
+// setFields sets the report's fields from a record. It continues after an error and returns the
+// first one. isIdentified is false if an error makes it unclear which listing the record refers to.
+func (r *Report) setFields(columns []Column, cells []string) (isIdentified bool, err error) {
+	isIdentified = true
+	for i, c := range columns {
+		fieldErr := r.Set(c.Field, cells[i])
+		if fieldErr == nil {
+			continue
+		}
+		if err == nil {
+			err = fieldErr
+		}
+		switch _, kindErr := risk.ParseKind(c.Field); {
+		case kindErr == nil, c.Field == "value", c.Field == "chain", c.Field == "code", c.Field == "list", c.Field == "origin":
+			isIdentified = false
+		}
+	}
+	return isIdentified, err
+}
+
+// Some UnionPay cards have no Luhn digit; see [token.CardWithoutLuhn]. An import lists such a number if it is
+// told that its identifiers are exact. A check sends the number's tokens together with the reason why it is
+// unreadable, and the node treats it as readable if it is listed.
+
+// cardsWithoutLuhnProtocol is the first protocol in which all nodes look up such a card.
+const cardsWithoutLuhnProtocol = 9
+
+// normaliseListed is like [token.Normalise], for an identifier whose listings are wanted.
+func normaliseListed(kind risk.Kind, raw string) (token.Subject, error) {
+	s, err := token.Normalise(kind, raw)
+	if card, isCard := cardWithoutLuhn(kind, raw, err); isCard {
+		return card, nil
+	}
+	return s, err
+}
+
+// cardWithoutLuhn returns the card for an identifier that [token.Normalise] has refused with err.
+func cardWithoutLuhn(kind risk.Kind, raw string, err error) (token.Subject, bool) {
+	if err == nil || kind != risk.KindCard {
+		return token.Subject{}, false
+	}
+	return token.CardWithoutLuhn(raw)
+}
+
+var errCardsNeedProtocol = problem.Errorf("card: fails its check digit (Luhn); to list such a card, ask the hub to raise the network's protocol to 9")
+
+// refusalOfCardsWithoutLuhn returns the error for a card without a Luhn digit, or nil if the import lists it.
+func (run *importRun) refusalOfCardsWithoutLuhn() error {
+	switch {
+	case !run.Exact:
+		return errCardNeedsExact
+	case run.Keys != nil && !run.Keys.hasCardsWithoutLuhn:
+		return errCardsNeedProtocol
+	}
+	return nil
+}
+
+var errCardNeedsExact = problem.Errorf("card: fails its check digit (Luhn); %s",
+	problem.Remedy("check the digits, or add --exact if this UnionPay card has no check digit",
+		"check the digits; if this UnionPay card has no check digit, say so under “Long numbers that end in zeros”"))
+
+// mayBeListed reports whether a node can look up the subject.
+func (s *questionSubject) mayBeListed() bool { return s.subject.Value != "" }
+
+// sendsTokens reports whether a request has the subject's tokens.
+func (k *Keyring) sendsTokens(s *questionSubject) bool {
+	return s.invalidReason == "" || s.mayBeListed() && k.hasCardsWithoutLuhn
+}
+
+// unreadableError returns the error of the first subject if none is readable, and otherwise nil.
+func (q *Question) unreadableError() error {
+	isReadable := func(s questionSubject) bool { return s.invalidReason == "" }
+	if len(q.subjects) == 0 || slices.ContainsFunc(q.subjects, isReadable) {
+		return nil
+	}
+	return q.subjects[0].parseError()
+}
+
+// explainRefusal replaces a node's refusal of a card that is not listed with the error that
+// [Question.Validate] returns for other unreadable identifiers.
+func (q *Question) explainRefusal(err error) error {
+	if err == nil || status.Code(err) != codes.InvalidArgument {
+		return err
+	}
+	if unreadable, ok := errors.AsType[*invalidFieldError](q.unreadableError()); ok {
+		return unlistedCardError{unreadable}
+	}
+	return err
+}
+
+// unlistedCardError wraps a [risk.Error], so that a caller can tell it from a failed call.
+type unlistedCardError struct{ *invalidFieldError }
+
+func (e unlistedCardError) Unwrap() error { return e.refusal }
+
+// CreditCodes holds merchants and their credit codes (company registration numbers), as read from
+// a table. Nodes receive only tokens (keyed hashes) of these values.
+type CreditCodes struct {
+	// Unreadable is the number of invalid credit codes, and FirstError describes the first one.
+	// Only the code is dropped: the node can still report new listings of that line's merchant.
+	Unreadable int
+	FirstError error
+
+	merchants []merchantWithCode
+}
+
+type merchantWithCode struct {
+	epoch           risk.Epoch
+	number, company risk.Token
+	value           string // the normalised merchant number
+}
+
+// add adds the merchant of a row, with one pair of tokens (merchant number and credit code) for
+// each token key in use.
+func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColumn int) {
+	if companyColumn < 0 || row.Cells[companyColumn] == "" {
+		return
+	}
+	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
+	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
+	if err = errors.Join(err, companyErr); err != nil {
+		if list.Unreadable++; list.Unreadable == 1 { // keep only the first error
+			list.FirstError = problem.Errorf("line %d: %w", row.Line, asFieldError(err))
+		}
+		return
+	}
+	companyTokens, value := keys.ring.ListingTokens(company), strings.Clone(number.Value)
+	for i, lookup := range keys.ring.ListingTokens(number) {
+		list.merchants = append(list.merchants, merchantWithCode{lookup.Epoch, lookup.Token, companyTokens[i].Token, value})
+	}
+}
+
+// ReadWatched reads the subjects that a node should watch for new listings. It is like
+// [Client.ReadTokens], but for a table of merchants it also returns their credit codes.
+func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *CreditCodes, error) {
+	keys, err := c.Keyring(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	list, merchantColumn, companyColumn := &CreditCodes{}, subjectColumn(rows, kind), -1
+	if kind == risk.KindMerchant {
+		companyColumn = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
+	}
+	var tokens []risk.TokenLookup
+	err = keys.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
+		tokens = append(tokens, lookup)
+		list.add(keys, row, merchantColumn, companyColumn)
+	})
+	return sortedTokens(tokens), list, err
+}
+
+// maxWatchedMerchants is the maximum number of merchants in one message.
+const maxWatchedMerchants = 20_000
+
+// WatchCreditCodes sends our merchants' credit codes to the node, replacing the previous list. list
+// may be nil.
+//
+// The codes are compared with those of reported merchants. A match raises a question for our
+// institution: are the two merchants the same business? WatchCreditCodes returns the open questions
+// and the merchant numbers that they refer to.
+func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
+	var merchants []merchantWithCode
+	if list != nil {
+		merchants = list.merchants
+	}
+	numbers = IdentifiersByToken{}
+	for isFirst := true; isFirst || len(merchants) > 0; isFirst = false {
+		batch := merchants[:min(len(merchants), maxWatchedMerchants)]
+		merchants = merchants[len(batch):]
+		in, numbersByToken := &apiv1.WatchMerchantsRequest{Anew: isFirst}, map[string]string{}
+		for i := range batch {
+			m := &batch[i]
+			numbersByToken[string(m.number[:])] = m.value
+			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{Epoch: uint32(m.epoch), Merchant: m.number[:], Company: m.company[:],
+				Acquirer: acquirerPrefix(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
+		}
+		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
+			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)
+		})
+		if IsLinksServiceUnavailable(err) && len(batch) == 0 {
+			return nil, numbers, nil
+		}
+		if err != nil {
+			return questions, numbers, problem.Errorf("the merchants are now watched, but some credit codes could not be compared with those of reported merchants: %w", err)
+		}
+		for _, question := range out.Links {
+			numbers[hex.EncodeToString(question.Merchant.GetToken())] = numbersByToken[string(question.Merchant.GetToken())]
+		}
+		questions = append(questions, out.Links...)
+	}
+	return questions, numbers, nil
+}
+
+// IsLinksServiceUnavailable reports whether a call to the Links service failed because the node is
+// too old or belongs to another institution. That service links merchants that are the same business.
+func IsLinksServiceUnavailable(err error) bool {
+	callErr, ok := errors.AsType[*CallError](err)
+	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)
+}
+
+// waitingRecord is an import record that has been read but not yet sent.
+type waitingRecord struct {
+	Line            int
+	Text            string
+	EncodedListings []byte
+}
+
+// waitingRecords buffers records in a temporary file, because a long list may not fit in memory.
+// Each record includes its raw text for reporting rejections. To protect that text, the file is
+// encrypted with a key held only in memory.
+type waitingRecords struct {
+	file       *os.File
+	key        cipher.Block
+	buffer     *bufio.Writer
+	compressor *flate.Writer
+	encoder    *gob.Encoder
+	count      int
+}
+
+func newWaitingRecords() (w *waitingRecords, err error) {
+	w = &waitingRecords{}
+	secret := make([]byte, 32)
+	_, _ = rand.Read(secret) // never fails
+	if w.key, err = aes.NewCipher(secret); err != nil {
+		return nil, err
+	}
+	if w.file, err = os.CreateTemp("", "risknet-import-"); err != nil {
+		return nil, err
+	}
+	_ = os.Remove(w.file.Name()) // unlink now so that a crash leaves no file; fails on Windows
+	w.buffer = bufio.NewWriterSize(cipher.StreamWriter{S: w.newStream(), W: w.file}, 64<<10)
+	w.compressor, _ = flate.NewWriter(w.buffer, flate.BestSpeed) // fails only for an invalid level
+	w.encoder = gob.NewEncoder(w.compressor)
+	return w, nil
+}
+
+// newStream returns the key stream from the start of the file. A zero IV is safe, because each key
+// is used for one file that is written once.
+func (w *waitingRecords) newStream() cipher.Stream {
+	return cipher.NewCTR(w.key, make([]byte, aes.BlockSize))
+}
+
+// add appends a record. It omits the random salts and hashes, which do not compress.
+func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) error {
+	// An item is the header of a listing, and a body is its content. risk.Comparison is used here
+	// only for its compact encoding.
+	parts := risk.Comparison{Items: append([]risk.Item(nil), items...), Bodies: bodies}
+	for i := range parts.Items {
+		parts.Items[i].Commitment = risk.Hash{}
+	}
+	w.count++
+	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, EncodedListings: parts.Encode()})
+}
+
+// finish flushes the file. No records can be added afterwards.
+func (w *waitingRecords) finish() error {
+	if err := w.compressor.Close(); err != nil {
+		return err
+	}
+	return w.buffer.Flush()
+}
+
+// visit calls fn for each wanted record, in order. Records are numbered from zero. Call finish
+// first.
+func (w *waitingRecords) visit(isWanted func(index int) bool, fn func(Row, []casePart) error) error {
+	in := cipher.StreamReader{S: w.newStream(), R: io.NewSectionReader(w.file, 0, math.MaxInt64)}
+	decoder := gob.NewDecoder(flate.NewReader(in))
+	for index := range w.count {
+		var record waitingRecord
+		if err := decoder.Decode(&record); err != nil {
+			return temporaryFileError(err)
+		}
+		if !isWanted(index) {
+			continue
+		}
+		parts, err := record.decodeParts()
+		if err != nil {
+			return temporaryFileError(err)
+		}
+		if err := fn(Row{Line: record.Line, Text: record.Text}, parts); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// decodeParts rebuilds the record's items and bodies, with fresh salts.
+func (r *waitingRecord) decodeParts() ([]casePart, error) {
+	decoded, err := risk.DecodeComparison(r.EncodedListings)
+	if err != nil {
+		return nil, err
+	}
+	parts := make([]casePart, len(decoded.Items))
+	for i, item := range decoded.Items {
+		p := &parts[i]
+		p.item, p.body = decoded.Items[0], risk.NewBody(decoded.Bodies[i].Data) // Encode writes the shared fields only once
+		p.item.Op, p.item.Kind, p.item.Scope, p.item.Commitment = item.Op, item.Kind, item.Scope, p.body.Commit()
+		content, err := risk.DecodeListingBody(p.body.Data)
+		if err != nil {
+			return nil, err
+		}
+		p.key = listingKey{p.item.Kind, content.Token, p.item.List, p.item.Code, p.item.Origin}
+	}
+	return parts, nil
+}
+
+func (w *waitingRecords) close() {
+	_ = w.file.Close()
+	_ = os.Remove(w.file.Name())
+}
+
+func temporaryFileError(err error) error {
+	return problem.Errorf("import: cannot use the temporary file: %w; free some space, or set TMPDIR to another directory", err)
+}

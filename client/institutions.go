@@ -1,0 +1,338 @@
+package client
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+
+	"google.golang.org/grpc"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+	"github.com/risknet/risknet/token"
+)
+
+// InstitutionCodes returns the directory of acquirer and bank codes, with their aliases.
+func (c *Client) InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.InstitutionCodesResponse, error) {
+		return apiv1.NewRegistryClient(conn).InstitutionCodes(ctx, &apiv1.InstitutionCodesRequest{})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return decodeCodes(out.GetCodes())
+}
+
+// decodeCodes decodes a directory, ignoring identifier kinds that this version does not know.
+func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
+	directory := &risk.InstitutionCodes{Version: in.GetVersion(), Closed: in.GetClosed()}
+	for _, institution := range in.GetInstitutions() {
+		if len(institution.Names) == 0 {
+			return nil, fmt.Errorf("institution codes: an institution has no name; use the same version for client and node")
+		}
+		entry := risk.InstitutionCodeEntry{}
+		for _, name := range institution.Kinds {
+			if kind, err := risk.ParseKind(name); err == nil {
+				entry.Kinds |= 1 << kind
+			}
+		}
+		for _, name := range institution.Names {
+			entry.Names = append(entry.Names, risk.InstitutionName{Name: name.Name, RetiredAt: name.RetiredAtMs})
+		}
+		directory.List = append(directory.List, entry)
+	}
+	return directory, nil
+}
+
+// OtherInstitutionNames maps each name in institutions to the other codes and aliases of the same
+// institution. Retired names are left out.
+func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []string) map[string][]string {
+	indexesByName := map[string][]int{} // directory indexes by name
+	for i := range directory.List {
+		for _, otherName := range directory.List[i].Names {
+			indexesByName[otherName.Name] = append(indexesByName[otherName.Name], i)
+		}
+	}
+	otherNames := map[string][]string{}
+	for _, institution := range institutions {
+		name, err := token.NormaliseCode(0, institution)
+		if err != nil { // not a valid name, so not in the directory
+			continue
+		}
+		for _, i := range indexesByName[name] {
+			for _, otherName := range directory.List[i].Names {
+				if otherName.RetiredAt == 0 && otherName.Name != name && !slices.Contains(otherNames[institution], otherName.Name) {
+					otherNames[institution] = append(otherNames[institution], otherName.Name)
+				}
+			}
+		}
+	}
+	return otherNames
+}
+
+// useCodes makes the keyring resolve institution codes with this directory when it hashes
+// identifiers.
+func (k *Keyring) useCodes(in *apiv1.InstitutionCodes) error {
+	directory, err := decodeCodes(in)
+	if err == nil {
+		k.codes = token.NewCodes(directory, 0) // a time of 0 includes retired names
+		k.ring = k.ring.WithCodes(k.codes)
+	}
+	return err
+}
+
+// addReasonsForUnknownCodes adds a reason to the answer for each institution code that is not in the
+// directory. The node cannot do this, because it sees only hashes.
+func (q *Question) addReasonsForUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
+	if answer == nil || answer.Error != "" {
+		return
+	}
+	for i := range q.subjects {
+		s := &q.subjects[i]
+		if s.invalidReason != "" {
+			continue
+		}
+		if state, code := k.codes.StateOf(s.subject.Kind, s.subject.Value); state == token.CodeUnknown {
+			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
+				Text: token.UnknownCode(s.subject.Kind, code), TextZh: token.UnknownCodeChinese(code)})
+		}
+	}
+}
+
+// UnlistedCodes counts, for each unknown or retired institution code, the records of an import that
+// use it.
+type UnlistedCodes struct{ Records map[UnlistedCode]int }
+
+// UnlistedCode is an unknown or retired code for one identifier kind.
+type UnlistedCode struct {
+	Kind    risk.Kind
+	Code    string
+	Retired bool
+}
+
+// Lines describes the most frequent codes, one per line, followed by a count of the rest.
+func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) { return englishLines(u.LineTexts(keys)) }
+
+// LineTexts is like [UnlistedCodes.Lines], but its texts can also be shown in Chinese.
+func (u *UnlistedCodes) LineTexts(keys *Keyring) (lines []i18n.Text) {
+	const maxShown = 5
+	codes := slices.SortedFunc(maps.Keys(u.Records), func(a, b UnlistedCode) int {
+		return cmp.Or(u.Records[b]-u.Records[a], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Code, b.Code))
+	})
+	for _, code := range codes[:min(len(codes), maxShown)] {
+		records := i18n.Textf("{unlisted codes}1 record")
+		if n := u.Records[code]; n > 1 {
+			records = i18n.Textf("{unlisted codes}%d records", n)
+		}
+		lines = append(lines, i18n.Textf("{unlisted codes}%s: %s (%s); %s", code.Kind, code.describe(), records, code.suggest(keys.codes)))
+	}
+	if remaining := len(codes) - maxShown; remaining > 0 {
+		lines = append(lines, i18n.Textf("%d more institution codes are unknown or retired", remaining))
+	}
+	return lines
+}
+
+// String describes what is wrong with the code.
+func (u UnlistedCode) String() string { return u.describe().String() }
+
+func (u UnlistedCode) describe() i18n.Text {
+	if u.Retired {
+		return i18n.Textf("the institution code %q is retired", u.Code)
+	}
+	return i18n.Textf("no institution has the code %q", u.Code)
+}
+
+// Suggestion returns a hint for the user: the replacement code, or else how to find a valid code.
+func (u UnlistedCode) Suggestion(codes *token.Codes) string { return u.suggest(codes).String() }
+
+func (u UnlistedCode) suggest(codes *token.Codes) i18n.Text {
+	if current := codes.Current(u.Kind, u.Code); current != "" {
+		return i18n.Textf("{unlisted codes}use %s", current)
+	}
+	return i18n.Textf("see risknet institution code list%s", rules.Suggest(u.Code, codes.InUse(u.Kind)))
+}
+
+// countInstitutionCode counts a record whose institution code is unknown or retired. It returns
+// an error instead if the code has no replacement and the hub has declared the directory complete.
+func (run *importRun) countInstitutionCode(s token.Subject) error {
+	if run.Keys == nil || run.allowsUnknownCodes {
+		return nil
+	}
+	state, code := run.Keys.codes.StateOf(s.Kind, s.Value)
+	if state == token.CodeKnown {
+		return nil
+	}
+	unlisted := UnlistedCode{Kind: s.Kind, Code: code, Retired: state == token.CodeRetired}
+	if run.Keys.codes.IsComplete() && run.Keys.codes.Current(s.Kind, code) == "" {
+		return unlisted.refuse(run.Keys.codes)
+	}
+	if run.result.Unlisted == nil {
+		run.result.Unlisted = &UnlistedCodes{Records: map[UnlistedCode]int{}}
+	}
+	run.result.Unlisted.Records[unlisted]++
+	return nil
+}
+
+// refuse returns the error for a record with a code that has no replacement.
+func (u UnlistedCode) refuse(codes *token.Codes) error {
+	similar := rules.Suggest(u.Code, codes.InUse(u.Kind))
+	if u.Retired {
+		return problem.Errorf("%s: the institution code %q is retired; see risknet institution code list%s", u.Kind, u.Code, similar)
+	}
+	return problem.Errorf("%s: no institution has the code %q; see risknet institution code list%s", u.Kind, u.Code, similar)
+}
+
+// InstitutionLetters maps each reporter ID to a short label: A, B, …, Z, AA, AB, … The labels are
+// shown to users who may not see institution names. They follow the order of admission, so they
+// never change.
+func InstitutionLetters(institutions []*apiv1.Institution) map[string]string {
+	letters := map[string]string{}
+	for i, institution := range inOrderOfAdmission(institutions) {
+		for n := i + 1; n > 0; n = (n - 1) / 26 {
+			letters[institution.Reporter] = string(rune('A'+(n-1)%26)) + letters[institution.Reporter]
+		}
+	}
+	return letters
+}
+
+// PurposesOf returns the purposes for which an institution may use the shared data, or zero if it
+// has none.
+func PurposesOf(institution *apiv1.Institution) (risk.Purpose, error) {
+	if institution.Purposes == "" || institution.Purposes == risk.Purpose(0).String() {
+		return 0, nil
+	}
+	return parsePurposes(institution.Purposes)
+}
+
+// ValidatePurposes returns an error if the network would refuse a change of an institution's purposes now.
+func ValidatePurposes(change *risk.SetPurposes, institution *apiv1.Institution) error {
+	role, roleErr := risk.ParseInstitutionRole(institution.Role)
+	stage, stageErr := risk.ParseStage(institution.Stage)
+	purposes, purposesErr := PurposesOf(institution)
+	if err := errors.Join(roleErr, stageErr, purposesErr); err != nil {
+		return err
+	}
+	err := change.Validate(&risk.Institution{Role: role, Stage: stage, Purposes: purposes})
+	if refusal, ok := errors.AsType[*risk.Error](err); ok {
+		return &invalidFieldError{refusal}
+	}
+	return err
+}
+
+// NamedCommitmentOpening reveals which institution is behind a reporter ID. The ledger stores only a
+// commitment: a salted hash of the institution's name. The opening is the name and the salt.
+type NamedCommitmentOpening struct {
+	Opening // an alias of CommitmentOpening
+	Name    string
+}
+
+// LoadOpenings reads the hub's file of admitted institutions, with one line "REPORTER SALT NAME"
+// for each. A missing file yields an empty list.
+func LoadOpenings(path string) (openings []NamedCommitmentOpening, err error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, problem.Errorf("openings: %w; make sure that the file is readable", err)
+	}
+	scanner := bufio.NewScanner(bytes.NewReader(text))
+	for lineNumber := 1; scanner.Scan(); lineNumber++ {
+		line := strings.TrimSpace(scanner.Text())
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		opening, ok := parseOpening(line)
+		if !ok {
+			return nil, problem.Errorf("openings: %s:%d: expected REPORTER SALT NAME, as printed by `institution admit`", path, lineNumber)
+		}
+		openings = append(openings, opening)
+	}
+	return openings, scanner.Err()
+}
+
+// ParseCommitmentOpenings extracts the openings from the comment that cosigners see, and returns
+// the remaining text too. The openings are unverified; see [NamedCommitmentOpening.Matches].
+func ParseCommitmentOpenings(comment string) (openings []NamedCommitmentOpening, rest string) {
+	var otherLines []string
+	for line := range strings.SplitSeq(comment, "\n") {
+		if opening, ok := parseOpening(strings.TrimSpace(line)); ok {
+			openings = append(openings, opening)
+		} else {
+			otherLines = append(otherLines, line)
+		}
+	}
+	return openings, strings.Join(otherLines, "\n")
+}
+
+// String returns the line that [LoadOpenings] reads.
+func (o *NamedCommitmentOpening) String() string {
+	return fmt.Sprintf("%s %x %s", o.Reporter, o.Salt, o.Name)
+}
+
+func parseOpening(line string) (opening NamedCommitmentOpening, ok bool) {
+	reporter, rest, _ := strings.Cut(line, " ")
+	salt, name, _ := strings.Cut(strings.TrimSpace(rest), " ")
+	id, err := risk.ParseID(reporter)
+	saltBytes, hexErr := hex.DecodeString(salt)
+	if opening.Name = strings.TrimSpace(name); err != nil || hexErr != nil || len(saltBytes) != len(opening.Salt) || opening.Name == "" {
+		return opening, false
+	}
+	opening.Reporter, opening.Salt = id, [16]byte(saltBytes)
+	return opening, true
+}
+
+// Matches reports whether the opening matches the institution's commitment.
+func (o *NamedCommitmentOpening) Matches(institution *apiv1.Institution) bool {
+	want := risk.CommitInstitution(o.Salt, o.Reporter, o.Name)
+	return institution.Reporter == o.Reporter.String() && bytes.Equal(institution.Commitment, want[:])
+}
+
+// InstitutionName returns the name of an institution, or "" if no opening matches.
+func InstitutionName(openings []NamedCommitmentOpening, institution *apiv1.Institution) string {
+	for _, o := range openings {
+		if o.Matches(institution) {
+			return o.Name
+		}
+	}
+	return ""
+}
+
+// AddOpening appends an opening to the file, unless it is already there.
+func AddOpening(path string, opening NamedCommitmentOpening) error {
+	opening.Name = strings.TrimSpace(opening.Name)
+	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {
+		return problem.Errorf("name: the institution's name is missing or is not a single line of text")
+	}
+	openings, err := LoadOpenings(path)
+	if err != nil || slices.Contains(openings, opening) {
+		return err
+	}
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return problem.Errorf("openings: %w; make sure that the file is readable", err)
+	}
+	line := opening.String() + "\n"
+	if len(text) > 0 && text[len(text)-1] != '\n' {
+		line = "\n" + line
+	}
+	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return problem.Errorf("openings: %w; add this line to the file manually: %s", err, strings.TrimSpace(line))
+	}
+	_, err = file.WriteString(line)
+	return errors.Join(err, file.Sync(), file.Close())
+}
