@@ -100,7 +100,7 @@ type Importer struct {
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
 	codeTableChoice    codeTableState
-	marksLedger        bool // the ledger marks the commands and the end of an import; see importer.go
+	marksLedger        bool // the ledger marks the commands and the end of an import
 	allowsUnknownCodes bool // institution codes need not be in the directory
 	// onRecord, if set, is called in a dry run with the identifiers of each valid record, including duplicates. Such a
 	// run builds no listings.

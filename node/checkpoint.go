@@ -29,7 +29,7 @@ import (
 )
 
 // A node saves its ledger head (size and root hash) in its anchor, a file outside the data directory.
-// It then signs that head, and asks some peers to cosign it (see checkpoint.go). A peer cosigns if its
+// It then signs that head, and asks some peers to cosign it. A peer cosigns if its
 // own ledger has the same root at that size. Each checkpoint is thus confirmed by several nodes, and
 // a node whose ledger has diverged finds out within one round.
 const (
@@ -42,11 +42,8 @@ const (
 	cosignerTimeout = 500 * time.Millisecond
 )
 
-// checkpoints signs this node's ledger and has other nodes cosign it:
-//
-//   - checkpoint.go: signs checkpoints, collects cosignatures, and cosigns for peers
-//   - checkpoint.go: selects the peers to ask and the cosignatures to serve
-//   - checkpoint.go: saves cosignatures across restarts
+// checkpoints signs this node's ledger, collects cosignatures of peers, and cosigns for them. The
+// cosignatures are saved across restarts.
 type checkpoints struct {
 	*base
 	recovery *recovery // its anchor records what was signed

@@ -28,7 +28,7 @@ import (
 //
 // Therefore, when a node claims an address that differs from its record, we ask the node at the
 // recorded address which raft address it uses. Unless it confirms the new address, we reject raft
-// messages from the new address. See cloneprocess.go for clones that claim the same address.
+// messages from the new address. processHistory finds clones that claim the same address.
 
 // cloneDetector holds the state that is needed to detect cloned nodes.
 type cloneDetector struct {
@@ -36,7 +36,7 @@ type cloneDetector struct {
 	addressChecks map[claimedAddress]*addressCheck
 	runningChecks int // address checks in progress
 
-	histories    map[risk.ID]*processHistory // by node; see cloneprocess.go
+	histories    map[risk.ID]*processHistory // by node
 	logicalClock atomic.Uint64               // see nextLogicalTime
 }
 

@@ -14,8 +14,8 @@ import (
 // over these files:
 //
 //   - raft.go runs the raft replica on the store, through package statemachine.
-//   - members.go and members.go keep the raft configuration in line with the node records.
-//   - raftpeer.go, clones.go and clones.go verify that each server id is used only by its owner.
+//   - members.go keeps the raft configuration in line with the node records.
+//   - raftpeer.go and clones.go verify that each server id is used only by its owner.
 //   - commands.go and peers.go propose commands, or forward them to the leader.
 //   - promise.go and resubmit.go propose a command again if raft dropped it after the client was
 //     told that it had been accepted.

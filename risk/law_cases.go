@@ -369,7 +369,7 @@ func (s *stateMachine) saveOmitted(omitted []CaseMember, shared *Listing, member
 // A case is the group of listings created by one report. If a command lifts, suspends, resumes,
 // extends or revises one of them, the other listings change in the same way. A listing can
 // end without the rest of its case in only two ways: through [stateMachine.leaveCase], or because a
-// newer report omits its identifier (see law_cases.go).
+// newer report omits its identifier.
 //
 // A listing's content is stored in a separate body, and Listing.Rev is the ID of that body. A later
 // report can override the content. Case.Says then holds the ID of the overriding body, and

@@ -15,7 +15,7 @@ import (
 // would reveal who is behind its pseudonym.
 //
 // A link has no evidence of its own. It has the weight of its source (see [Policy.Weigh]) and ends
-// with its source (see link.go). It does not affect any reporter's reputation.
+// with its source. It does not affect any reporter's reputation.
 
 // LinkProtocol is the first protocol with links.
 const LinkProtocol = 8
@@ -78,7 +78,7 @@ func (list *linkList) read(r *reader) {
 	}
 }
 
-// A link is a listing that mirrors the state of another listing, called its source; see link.go.
+// A link is a listing that mirrors the state of another listing, called its source.
 // The source lists a company by its registration number, which is called a credit code.
 //
 // Many commands can change a source. To avoid handling links in each of them, [stateMachine.Put]

@@ -84,8 +84,7 @@ type Listing struct {
 	Clean          CleanCount
 
 	// DelayFrom is the start of the settlement delay that the listing can cause without
-	// confirmation from a second source, or zero if there is none. It requires protocol 8; see
-	// listing.go.
+	// confirmation from a second source, or zero if there is none. It requires protocol 8.
 	DelayFrom int64
 
 	// SuspendedImport is set while the listing is suspended as part of an import, from protocol 9 on. It

@@ -236,7 +236,7 @@ func (s *stateMachine) cancelConfirmation(l *Listing) {
 // simply withdrawn. Or it can undo an import, which reverts all reports from one imported file.
 //
 // These constants define how good reports and errors are counted from protocol 8 on. For protocol 9,
-// see also penalties.go and penalties.go.
+// see also penalties.go.
 
 const (
 	// GoodReportsPerConfirmation is how many of a reporter's reports count as good when another

@@ -64,7 +64,7 @@ func (i *Image) Close() error { return errors.Join(i.File.Close(), os.Remove(i.F
 
 // OpenImage writes an image of the newest state to a temporary file. Commands can be applied
 // meanwhile. OpenImage calls abortErr after each megabyte, and stops if that returns an error. From
-// version 8 of the network protocol on, the image is compressed; see image.go.
+// version 8 of the network protocol on, the image is compressed.
 func (s *Store) OpenImage(abortErr func() error) (*Image, error) {
 	image, _, err := s.openImage(abortErr, true /* mayCompress */)
 	return image, err

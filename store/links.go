@@ -20,7 +20,7 @@ import (
 type link struct {
 	key        risk.ListingKey
 	to         risk.ListingID
-	plain      risk.Token // the listing's plain token, or zero; see links.go
+	plain      risk.Token // the listing's plain token, or zero
 	version    uint64     // badger version before this transaction; 0 if the link did not exist
 	exists     bool       // the link exists
 	isModified bool       // this transaction has written or removed it

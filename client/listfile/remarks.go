@@ -133,7 +133,7 @@ func (f *tableLayout) isIDWithColons(cell string) bool {
 // Tables often contain totals, remarks, signatures and repeated headers between or below the data
 // rows. In a column that accepts any text, such as device IDs, they would be imported as
 // identifiers. A keyword such as "note" does not prove that a row is a remark, because Note12-88213
-// could be a real device ID. A row is skipped only if the whole row matches a pattern in remarks.go.
+// could be a real device ID. A row is skipped only if the whole row matches a pattern in this file.
 
 // skipReasonRemark is the reason under which [RowReader.SkippedByReason] counts such rows.
 const skipReasonRemark = "sums, remarks and signatures beside the rows of the table"
