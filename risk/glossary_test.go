@@ -11,7 +11,7 @@ import (
 
 // The glossary must explain every keyword that can appear in the response to a check.
 func TestGlossaryExplainsResponseKeywords(t *testing.T) {
-	page, err := os.ReadFile("../docs/glossary.md")
+	page, err := os.ReadFile("../docs/reference/glossary.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestGlossaryExplainsResponseKeywords(t *testing.T) {
 	words = append(words, risk.PendingSecond, risk.Active, risk.Suspended, risk.ReviewDue, risk.Renewed, risk.Expired, risk.Withdrawn, risk.LiftedError)
 	for _, word := range words {
 		if !strings.Contains(string(page), "`"+word.String()+"`") {
-			t.Errorf("docs/glossary.md does not explain %s (a %T)", word, word)
+			t.Errorf("docs/reference/glossary.md does not explain %s (a %T)", word, word)
 		}
 	}
 }

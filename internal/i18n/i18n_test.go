@@ -26,7 +26,7 @@ func differentArgument(entry Entry) string {
 	return ""
 }
 
-// avoidedWords maps a word to the one that docs/glossary.md has for the same thing.
+// avoidedWords maps a word to the one that docs/reference/glossary.md has for the same thing.
 var avoidedWords = map[string]string{
 	"你": "您", "回溯预警": "回溯提醒", "指令": "命令", "待授权": "待签",
 	"撤销": "解除 (lift), 撤回 (undo), 吊销 (revoke) or 取消 (cancel)", "撤出": "解除",
