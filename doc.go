@@ -3,4 +3,7 @@
 //
 // README.md is for operators, and DESIGN.md is for developers. internal/repotest enforces which
 // packages may import each other.
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package risknet

@@ -6,6 +6,9 @@
 //
 // Each page is a handler that fills a template. Functions such as riskPages, hubPages and
 // auditPages register the handlers.
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package console
 
 import (

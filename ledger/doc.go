@@ -12,4 +12,7 @@
 //
 // Only one goroutine may use an Edge at a time. All other values and functions can be used from any
 // goroutine.
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package ledger

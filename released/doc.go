@@ -20,4 +20,7 @@
 // What is not held: structs written without field names, numbers that are limits or
 // sizes, and who implements the client interfaces that gRPC generates: each new call
 // adds a method to those, so embed the interface in what stands in for it.
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package released

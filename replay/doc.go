@@ -4,4 +4,7 @@
 //
 // What it simulates is the world around them: institutions that learn of a fraud so
 // long after the payment, and report the terminal where it happened.
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package replay

@@ -146,6 +146,26 @@ var rooms = map[string][]string{
 	"released/freeze": {"internal/frozensums"},
 }
 
+// public are the packages for other programs.
+var public = []string{"ask", "client", "api/v1"}
+
+// keptWorking are the other packages that a program can import. Releases had them, so they stay.
+// This list does not grow: a new package goes below an internal/.
+var keptWorking = []string{
+	"", "audit", "brake", "check", "client/listfile", "client/mask", "client/sealed", "consensus",
+	"console", "docs", "enrol", "escrow", "examples", "explain", "fault", "fields", "figures",
+	"figures/workbook", "ledger", "node", "partner", "released", "replay", "risk", "rules",
+	"rules/industry", "settings", "store", "store/compactiongate", "store/lthash", "store/sst", "testnet",
+	"testnet/bugs", "testnet/chaos", "testnet/sim", "textform", "token",
+
+	"node/alarms", "node/answers", "node/brake", "node/closeddays", "node/cluster", "node/complaints",
+	"node/config", "node/connect", "node/decisions", "node/drafts", "node/env", "node/escrows",
+	"node/exceptions", "node/hubcall", "node/importrun", "node/imports", "node/inbox", "node/ledgerhttp",
+	"node/links", "node/lookback", "node/messages", "node/partners", "node/peerledger", "node/permits",
+	"node/registry", "node/renewal", "node/serving", "node/shared", "node/statemachine", "node/system",
+	"node/trials", "node/usual", "node/velocity", "node/wire",
+}
+
 // everywhere may be imported by each package: errors and texts are made in all of them.
 var everywhere = []string{"internal/problem", "internal/i18n", "internal/rpcerror"}
 
@@ -284,6 +304,42 @@ func TestEachPackageSaysWhatItIs(t *testing.T) {
 	for room := range rooms {
 		if !documented[room] {
 			t.Errorf("package %q has no package comment", room)
+		}
+	}
+}
+
+// importable reports whether a program of another module can import the file's package.
+func (s *source) importable() bool {
+	return !s.test && s.file.Name.Name != "main" && !slices.Contains(strings.Split(s.packageDir, "/"), "internal")
+}
+
+// What a release lets others import has to be kept working for good.
+func TestNewPackagesAreInternal(t *testing.T) {
+	for _, s := range sources(t) {
+		if s.importable() && !slices.Contains(public, s.packageDir) && !slices.Contains(keptWorking, s.packageDir) {
+			t.Errorf("%s: other programs could import the new package %q; move it below an internal/", s.path, s.packageDir)
+		}
+	}
+}
+
+func TestPackagesSayThatTheyAreNotForNewPrograms(t *testing.T) {
+	const notice = "This package is kept working, but is not meant for new programs. " +
+		"They use ask, client and api/v1, and the types that those three expose."
+	says := map[string]bool{}
+	for _, s := range sources(t) {
+		comment := strings.Join(strings.Fields(s.file.Doc.Text()), " ")
+		if s.importable() && strings.Contains(comment, notice) {
+			says[s.packageDir] = true
+		}
+	}
+	for _, dir := range keptWorking {
+		if !says[dir] {
+			t.Errorf("the comment of package %q lacks this paragraph: %s", dir, notice)
+		}
+	}
+	for _, dir := range public {
+		if says[dir] {
+			t.Errorf("package %q is public, but its comment says that it is not", dir)
 		}
 	}
 }

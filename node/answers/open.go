@@ -9,6 +9,9 @@
 //	merchants.go     finds the answers about given payments or a given subject
 //	lateranswers.go  finds payments that were checked again later
 //	outcomes.go      records outcomes at all nodes
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package answers
 
 import (

@@ -11,6 +11,9 @@
 //
 // Identity checks are stored the same way, in a separate set. See identitychecks.go and
 // attestations.go.
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package exceptions
 
 import (

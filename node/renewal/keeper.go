@@ -2,6 +2,9 @@
 //
 //   - keeper.go: reloads changed files, and warns before the certificate expires
 //   - peerchecks.go: detects peers that reject the new certificates
+//
+// This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
+// and the types that those three expose.
 package renewal
 
 import (
