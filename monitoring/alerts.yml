@@ -2,7 +2,7 @@
 #
 # severity: critical is for what harms answers or the network now, warning for what will, and
 # info for what somebody should know. The annotation log has the words by which the
-# node's log and the table of docs/operations.md have the alarm; a semicolon is between two. Thresholds that depend on a setting of the node are
+# node's log and docs/reference/alarms.md have the alarm; a semicolon is between two. Thresholds that depend on a setting of the node are
 # read from the node (risknet_setting).
 groups:
   - name: risknet-health
@@ -15,7 +15,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus."
           description: "Read the end of its log. Some alarms stop a node, and a node with untrusted data answers nothing until it is rebuilt. If the node runs, see the error under Status, Targets in Prometheus. 403 means that the certificate of Prometheus may not read the metrics."
           log: "two nodes' directories may have been swapped; one of the two histories is forged"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetNotWatched
         expr: absent(up{job="risknet"})
         for: 5m
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready. It answers checks with at least stale.advice, or not at all. Use another node."
           log: "not ready: "
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetNoLeader
         expr: max by (job, network) (risknet_raft_leader_known) == 0
         for: 1m
@@ -94,14 +94,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read a listing, and answers deny to checks that need it."
           log: risknet_damage_total
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetStaleAnswers
         expr: increase(risknet_answers_stale_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} answers from old data, so it advises at least stale.advice."
           description: Look at its connection to the other nodes, and at its clock.
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetUnreadableFields
         # A series that has just begun has no increase yet.
         expr: increase(risknet_check_notes_total[15m]) > 0 or (risknet_check_notes_total > 0 unless risknet_check_notes_total offset 15m)
@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: "A program sends {{ $labels.field }} to {{ $labels.instance }} in a form that cannot be read."
           log: risknet_check_notes_total
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetStopsUnusual
         expr: max by (job, network) (risknet_stops_unusual) == 1
         labels: {severity: critical}
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} gets more checks than it can answer in time."
           description: "Send some to another node, or add cores."
-          runbook: docs/metrics.md#alerts
+          runbook: docs/reference/metrics.md#alerts
       - alert: RisknetUnenforced
         expr: risknet_unenforced == 1
         for: 10m
@@ -196,14 +196,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} had old or damaged data, and was rebuilt from the others."
           log: "the data directory cannot be trusted; waiting until a majority of the other voters has as much data as this node had"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetNewLife
         expr: risknet_alarm{alarm="new_life"} == 1
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }} is rebuilding its data, and does not vote until it has caught up."
           log: "this node is rebuilt from the other nodes; aside-"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetNoNetwork
         expr: risknet_alarm{alarm="no_network"} == 1
         for: 5m
@@ -211,7 +211,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no data yet and is waiting for other nodes."
           log: "this node has no network yet; this node was first started with a program older than the network's protocol"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetLastWords
         expr: risknet_alarm{alarm="last_words"} == 1
         for: 1m
@@ -219,14 +219,14 @@ groups:
         annotations:
           summary: "A node does not answer. Run risknet cluster status to see its last alarm."
           log: "does not answer, and said last"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetPeerIgnored
         expr: risknet_alarm{alarm="peer_ignored"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} ignored an impossible answer from another node."
           log: "an impossible answer of another node is ignored"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetAhead
         expr: risknet_alarm{alarm="ahead"} == 1
         labels: {severity: critical}
@@ -255,14 +255,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and another node have different ledgers."
           log: "another node has another root at this size"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetDiverged
         expr: risknet_alarm{alarm="diverged"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The state of {{ $labels.instance }} differs from the majority's, so it has stopped signing checkpoints."
           log: "it has diverged, signs nothing more"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetOwnDataLost
         expr: risknet_alarm{alarm="own_data_lost"} == 1
         labels: {severity: critical}
@@ -300,21 +300,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has too little memory for the payments that its rules count."
           log: "the memory for payments is full"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetJournalLost
         expr: risknet_alarm{alarm="journal_lost"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost its journal, so it cannot raise alerts about earlier payments."
           log: "the journal begins anew, what it held is lost"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetMessagesDamaged
         expr: risknet_alarm{alarm="messages_damaged"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost some holds or warnings. Look at the disk, and request the missing holds again."
           log: "holds and warnings were damaged on the disk"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetRulesBraked
         expr: risknet_alarm{alarm="rules_braked"} == 1
         labels: {severity: warning}
@@ -384,7 +384,7 @@ groups:
         annotations:
           summary: "The hub has registered two nodes with the same address."
           log: "a node record has the raft address of another node"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetHubKeys
         expr: risknet_alarm{alarm="hub_keys"} == 1
         for: 1m
@@ -414,14 +414,14 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow or broken."
           log: "the disk hangs; the log cannot be written"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetStoreDamaged
         expr: risknet_alarm{alarm="store_damaged"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found damage in its state."
           log: "the store is damaged"
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md
       - alert: RisknetCertificateUnusable
         expr: risknet_alarm{alarm="certificate_unusable"} == 1
         labels: {severity: warning}
@@ -490,4 +490,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has raised an alarm that has no alert of its own. Search its log for “alarm”."
-          runbook: docs/operations.md#alarms
+          runbook: docs/reference/alarms.md

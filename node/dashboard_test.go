@@ -47,7 +47,7 @@ var dashboard = []struct {
 }{
 	{"Is my node healthy?", []panel{
 		{"stat", "Ready", "bool_yes_no", 6, []query{{`risknet_ready{}`, "{{instance}}"}}, "Whether the node can answer checks."},
-		{"stat", "Alarms", "none", 6, []query{{`sum by (alarm) (risknet_alarm{}) > 0`, "{{alarm}}"}}, "Current alarms, and the number of nodes that have them. docs/operations.md says what to do."},
+		{"stat", "Alarms", "none", 6, []query{{`sum by (alarm) (risknet_alarm{}) > 0`, "{{alarm}}"}}, "Current alarms, and the number of nodes that have them. docs/reference/alarms.md says what to do."},
 		{"stat", "Certificate ends in", "s", 6, []query{{`risknet_certificate_expires_timestamp_seconds{} - time()`, "{{instance}}"}}, "Issue a new certificate 30 days before."},
 		{"name", "Version", "none", 6, []query{{`risknet_build_info{}`, "{{instance}} {{version}}"}}, "The version of each node's program."},
 		{"timeseries", "Time for one check", "s", 8, []query{

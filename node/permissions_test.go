@@ -66,12 +66,12 @@ func TestListenersAdmitOnlyRolesWithAPermission(t *testing.T) {
 	}
 }
 
-// docs/permissions.md is generated from the permission tables in the code.
+// docs/reference/permissions.md is generated from the permission tables in the code.
 func TestPermissionsPageMatchesTheTables(t *testing.T) {
-	docs.Check(t, "../docs/permissions.md", permissionsPage())
+	docs.Check(t, "../docs/reference/permissions.md", permissionsPage())
 }
 
-const permissionsHead = `# Who may do what
+const permissionsHead = `# Permissions
 
 This page is generated from ` + "`node/permissions.go` and `risk/command.go`" + ` by ` + "`go generate ./docs`" + `.
 
@@ -90,7 +90,7 @@ A node verifies two things:
 | ` + "`recorded`" + ` | nodes that are registered in the ledger with the name and institution in their certificate |
 | – | nobody |
 
-Nobody may use a method or path that is not in these tables. A revoked certificate is refused everywhere. A suspended institution cannot export listings at its own nodes, nor at a [host](hosted.md#stage-and-purposes) that has its reporting id.
+Nobody may use a method or path that is not in these tables. A revoked certificate is refused everywhere. A suspended institution cannot export listings at its own nodes, nor at a [host](../deploy/hosted.md) that has its reporting id.
 
 An institution can also issue certificates from its own CA (setting ` + "`tls.programs`" + `). A node with this setting treats the caller as a member or operator of its own institution. Other nodes refuse these certificates.
 `
@@ -136,9 +136,9 @@ The *founding threshold* is the number of the hub's keys that must sign together
 
 - add or retire one of its own keys, or add a key for another institution;
 - undo another institution's changes;
-- activate a rule set whose text was never active before (activate_rules, from protocol 5 on);
-- turn a rule off for more than one day in a week (switch_rule, from protocol 5 on);
-- roll out a rule set that was never active, or that may stop more than 1% of all payments (stage_rules, from protocol 8 on). One key is enough to run a set in shadow.
+- activate a rule set whose text was never active before (activate_rules);
+- turn a rule off for more than one day in a week (switch_rule);
+- roll out a rule set that was never active, or that may stop more than 1% of all payments (stage_rules). One key is enough to run a set in shadow.
 
 Other rules for signatures:
 
@@ -149,7 +149,7 @@ Other rules for signatures:
 
 ## Stages of an institution
 
-The stage of an institution limits the commands that its role may send. The hub has no stages, and moves the others from stage to stage. From protocol 4 on, it can also undo a suspension within a day, with the founding threshold.
+The stage of an institution limits the commands that its role may send. The hub has no stages, and moves the others from stage to stage. It can also undo a suspension within a day, with the founding threshold.
 
 | stage | may send | next stages |
 |---|---|---|

@@ -1,13 +1,8 @@
 package rules
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
-
-	"cel.dev/cel-go/common/operators"
-	"cel.dev/cel-go/common/overloads"
 
 	"github.com/risknet/risknet/docs"
 	"github.com/risknet/risknet/risk"
@@ -46,29 +41,6 @@ const exampleTests = `- name: 60,000 yuan at two in the morning
   listed: {payee: {level: 2, codes: [46], black: true}}
   want: {advice: allow, shadow: [new-payee-gambling]}
 `
-
-// documentedCalls documents every operator, function and macro that a condition may use.
-var documentedCalls = []struct {
-	syntax, purpose string
-	names           []string
-}{
-	{"`&&` `||` `!` `a ? b : c`", "logic", []string{operators.LogicalAnd, operators.LogicalOr, operators.LogicalNot, operators.NotStrictlyFalse, operators.Conditional}},
-	{"`==` `!=` `<` `<=` `>` `>=`", "comparison", []string{operators.Equals, operators.NotEquals, operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals}},
-	{"`+` `-` `*` `/` `%`", "arithmetic on whole numbers", []string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Modulo, operators.Negate}},
-	{"`46 in payee.codes`, `payee.codes[0]`", "membership and position in a list", []string{operators.In, operators.Index}},
-	{"`payee.codes.size()`, `payment.mcc.startsWith(\"54\")`, `.endsWith(…)`, `.contains(…)`", "length and parts of a text", []string{overloads.Size, overloads.StartsWith, overloads.EndsWith, overloads.Contains}},
-	{"`payee.codes.exists(c, c > 40)`, `.all(…)`, `.exists_one(…)`, `.filter(…)`, `.map(…)`", "a loop over a list; loops do not nest", []string{operators.Exists, operators.All, operators.ExistsOne, operators.Filter, operators.Map}},
-}
-
-// wordMeanings explains the values of string facts. Obvious values have no entry.
-var wordMeanings = map[string]string{
-	"qr_static": "静态码, a printed code of the payee", "qr_dynamic": "动态码, a code made for one payment", "app": "in an app (App 支付)",
-	"web": "on a web page (网页支付)", "mini_program": "in a mini-program (小程序)", "pos": "a card at a terminal (刷卡)", "ecny": "digital yuan (数字人民币)",
-	"transfer": "transfer between accounts (转账)", "netsunion": "through NetsUnion (网联)",
-	"domestic": "wallet and merchant are in China (境内)", "inbound": "a foreign wallet pays in China (外包内用)", "outbound": "a Chinese wallet pays abroad (内包外用)",
-	"onboarding": "taking on a customer or merchant (准入)", "transaction_screening": "deciding on a payment (交易筛查)", "aml": "work against money laundering (反洗钱)",
-	"investigation": "looking into a case (调查)",
-}
 
 // activationSection is the section of the page about the activation of a rule set.
 const activationSection = `## How a set comes into force
@@ -143,18 +115,8 @@ From mildest to strictest: ` + adviceOrder() + `.
 - The facts ` + "`listed`" + `, ` + "`level`" + ` and ` + "`codes`" + ` include listings on the watch list. To keep such a listing from stopping a payment on its own, add ` + "`(payee.black || payee.hint)`" + ` to the condition, as the starter rules do. Do not write ` + "`!payee.watch`" + `: a watch listing would then turn the rule off for a payee that is also on the black list.
 - In a condition, advice is written in capitals and can be compared: ` + "`payee.advice >= HOLD_FUNDS`" + `.
 
-## What a condition may use
-
-| written | for |
-|---|---|
+[Facts](reference/facts.md) lists all that a condition may use.
 `)
-	for _, c := range documentedCalls {
-		fmt.Fprintf(page, "| %s | %s |\n", strings.ReplaceAll(c.syntax, "|", `\|`), c.purpose)
-	}
-	page.WriteString("\nConditions cannot use regular expressions, dates or type conversions. A fact is a whole number, a string, a boolean or a list of numbers. Both sides of a comparison must have the same type, so a merchant category needs quotes: `payment.mcc == \"5411\"`.\n\n")
-	writeLimits(page)
-	writeFacts(page)
-	writeWords(page)
 	docs.Check(t, "../docs/rules.md", page.String())
 }
 
@@ -164,82 +126,6 @@ func adviceOrder() string {
 		names = append(names, "`"+a.String()+"`")
 	}
 	return strings.Join(names, " < ")
-}
-
-func writeLimits(page *strings.Builder) {
-	page.WriteString("## Limits\n\n| | at most |\n|---|---|\n")
-	for _, limit := range []struct {
-		name  string
-		limit int
-	}{
-		{"bytes of a rule set", risk.MaxRuleSetBytes}, {"rules in a set", risk.MaxRules}, {"characters of an `id`", maxRuleID},
-		{"bytes of a condition", risk.MaxRuleBytes}, {"parts of a condition (names, values, operators)", risk.MaxRuleNodes},
-		{"depth of brackets", maxDepth}, {"estimated cost of a condition, in CEL's units", risk.MaxRuleCost}, {"bytes of a reason", risk.MaxTextBytes},
-	} {
-		fmt.Fprintf(page, "| %s | %d |\n", limit.name, limit.limit)
-	}
-}
-
-func writeFacts(page *strings.Builder) {
-	page.WriteString(`
-## Facts
-
-A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level`" + `. The subject is a role in the payment (` + "`payer`, `payee`, `other`" + `), a [kind of identifier](identifiers.md) such as ` + "`phone` or `ip`" + `, or ` + "`any`" + `, which covers all subjects of the payment. An unknown fact is ` + "`false`, `0`, `\"\"`" + ` or an empty list; an unknown hour or weekday is -1. ` + "`WINDOW`" + ` stands for ` + strings.Join(WindowNames[:], ", ") + `.
-
-| fact | of | type | meaning | 中文 |
-|---|---|---|---|---|
-`)
-	for _, g := range FactGroups() {
-		subjects := "–"
-		if _, err := risk.ParseAdvice(strings.ToLower(g.Name)); err == nil {
-			continue // another section of the page explains advice
-		}
-		if len(g.Subjects) > 0 {
-			subjects = strings.Join(g.Subjects, ", ")
-			if first := slices.IndexFunc(g.Subjects, func(s string) bool { _, err := risk.ParseKind(s); return err == nil }); first >= 0 {
-				subjects = strings.Join(g.Subjects[:first], ", ") + ", each kind"
-			}
-		}
-		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
-	}
-	page.WriteString("\nA habit is a subject's usual payment amount. A node remembers it for half a year. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in [config.md](config.md)), so they differ between nodes. These values survive a restart, except for at most the last minute. While a restarted node is still loading them, its answers say so in a reason with the id `input`.\n" + velocityText)
-}
-
-const velocityText = `
-A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. The counts that a rule sees do not include the payment being checked. A node recognises a repeated check in this way:
-
-- With a ` + "`transaction_id`" + `: the id, amount, currency and payee are the same, and the checks are at most a day apart.
-- Without one, or with a placeholder (` + "`null`" + `, ` + "`0`" + `, ` + "`N/A`" + `): the payer, payee, amount and currency are the same, and the times are at most a minute apart. So two real payments that are this similar count as one. If the payer, payee or amount is missing too, each check counts.
-
-More about the counts:
-
-- In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is only a look-up and does not count. Nor does a check whose purpose is onboarding or an investigation.
-- The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
-- To recognise repeated checks, a node remembers recent payments in a table. By default, the number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot per counted subject: two if rules count both payer and payee. When all slots are taken, the node forgets the oldest payments. If a forgotten payment is checked again, it counts twice.
-`
-
-func writeWords(page *strings.Builder) {
-	page.WriteString("\n## Words\n\nThese are the possible values of the string facts. If a condition uses any other value, `risknet rules lint` warns and suggests the right one.\n")
-	for _, f := range FactDocs() {
-		v := vocabularies[f.Name]
-		switch {
-		case v == nil:
-			continue
-		case v.isValid != nil:
-			fmt.Fprintf(page, "\n**`%s`**: %s\n", f.Name, v.description)
-			continue
-		case v == &countries && f.Name != "payment.country":
-			fmt.Fprintf(page, "\n**`%s`**: as `payment.country`\n", f.Name)
-			continue
-		case v.description != "":
-			fmt.Fprintf(page, "\n**`%s`**: %s. %s\n", f.Name, v.description, strings.Join(v.words, " "))
-			continue
-		}
-		fmt.Fprintf(page, "\n**`%s`**\n\n| word | meaning |\n|---|---|\n", f.Name)
-		for _, word := range v.words {
-			fmt.Fprintf(page, "| `%s` | %s |\n", word, wordMeanings[word])
-		}
-	}
 }
 
 func TestRulesPageExamplesCompile(t *testing.T) {
@@ -262,57 +148,5 @@ func TestRulesPageExamplesCompile(t *testing.T) {
 	const rule = "id: a\nphase: in\nadvice: deny\nreason: {en: a, zh: a}\n"
 	if _, err := Merge([]byte(exampleSet), []byte(rule+exampleLines)); err != nil {
 		t.Error(err)
-	}
-}
-
-func TestRulesPageConditionsCompile(t *testing.T) {
-	for _, when := range []string{
-		`46 in payee.codes`, `payee.codes[0] == 46`, `payee.codes.size() > 1`, `payment.mcc.startsWith("54")`, `payment.mcc.endsWith("11") || payment.mcc.contains("41")`,
-		`payee.codes.exists(c, c > 40)`, `payee.codes.all(c, c > 40)`, `payee.codes.exists_one(c, c > 40)`, `payee.codes.filter(c, c > 40).size() > 1`,
-		`payee.codes.map(c, c % 10).size() > 1`, `payee.advice >= HOLD_FUNDS`, `(payee.listed ? 1 : 2) * 3 - 1 < -payee.level / 2 + 5`,
-	} {
-		set := "name: one\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n- {id: a, phase: in, advice: deny, reason: {en: a, zh: a}, when: '" + when + "'}\n"
-		if _, err := Compile([]byte(set)); err != nil {
-			t.Errorf("%s: %v", when, err)
-		}
-	}
-}
-
-func TestRulesPageHasAllOperators(t *testing.T) {
-	var documented []string
-	for _, c := range documentedCalls {
-		documented = append(documented, c.names...)
-	}
-	allowed := slices.Concat(functions, macros)
-	slices.Sort(documented)
-	slices.Sort(allowed)
-	if !slices.Equal(documented, allowed) {
-		t.Errorf("documented operators: got %v, want %v", documented, allowed)
-	}
-}
-
-func TestEachFactIsInOneGroup(t *testing.T) {
-	inGroups := 0
-	for _, g := range FactGroups() {
-		windows := 1
-		if strings.HasSuffix(g.Name, "_WINDOW") {
-			windows = Windows
-		}
-		inGroups += windows * max(1, len(g.Subjects))
-	}
-	if factCount := len(FactDocs()); inGroups != factCount {
-		t.Errorf("got %d facts in groups, want %d", inGroups, factCount)
-	}
-}
-
-func TestLintAcceptsAllRiskTypes(t *testing.T) {
-	types := risk.RiskTypes()
-	for _, riskType := range types {
-		if !isRiskCode(int64(riskType.Code)) {
-			t.Errorf("code %d is a valid risk type, but rules lint warns about it", riskType.Code)
-		}
-	}
-	if len(types) != len(merchantRiskCodes()) {
-		t.Errorf("package risk has %d risk types, but rules lint has %d", len(types), len(merchantRiskCodes()))
 	}
 }

@@ -34,7 +34,7 @@ func fires(t interface {
 	return len(d.Fired) == 1, d
 }
 
-// A word is the value of a field such as the channel. It is documented if docs/rules.md lists it.
+// A word is the value of a field such as the channel. It is documented if docs/reference/facts.md lists it.
 func TestRuleAndPaymentMaySpellAWordDifferently(t *testing.T) {
 	channel := func(word string) risk.Payment { return risk.Payment{Channel: word} }
 	currency := func(code string) risk.Payment { return risk.Payment{Currency: code} }

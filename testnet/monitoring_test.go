@@ -273,9 +273,9 @@ func (p *prometheus) wantValidAlerts() {
 	}
 }
 
-// Each alarm in the operations guide must have an alerting rule.
+// Each alarm in the manual must have an alerting rule.
 func TestDocumentedAlarmsHaveAlertRules(t *testing.T) {
-	guide, err := os.ReadFile("../docs/operations.md")
+	guide, err := os.ReadFile("../docs/reference/alarms.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -283,7 +283,7 @@ func TestDocumentedAlarmsHaveAlertRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(guide), "\n## Alarms\n")
+	_, table, _ := strings.Cut(string(guide), "\n## Alarms of a node\n")
 	table, _, _ = strings.Cut(table, "|\n\n") // the end of the first table
 	var logTexts []string
 	for _, log := range regexp.MustCompile(`(?m)^ +log: "?(.*?)"?$`).FindAllStringSubmatch(string(rules), -1) {

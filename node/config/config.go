@@ -22,7 +22,7 @@ import (
 // paths are relative to the file. Each key can be overridden by an environment variable, such as
 // RISKNET_NODE_STALE_MAX_AGE for stale.max_age.
 //
-// docs/config.md and example.yaml are generated from the field comments.
+// docs/reference/settings.md and example.yaml are generated from the field comments.
 type Config struct {
 	// The name of the node, such as n1. It appears in logs and in `cluster status`.
 	Name string `yaml:"name"`
@@ -186,9 +186,9 @@ type Journal struct {
 
 // Imports: lists that the institution imports. All nodes of the institution need the same settings.
 type Imports struct {
-	// Applies when a script runs `risknet list import`, and [unusually many subjects of the list
-	// were paid recently](importing.md#whom-a-list-would-hit). With `true`, the import fails and
-	// sends nothing. With `false`, it continues, and the inbox gets an entry.
+	// Applies when a script runs `risknet list import`, and unusually many subjects of the list
+	// were paid recently. With `true`, the import fails and sends nothing. With `false`, it
+	// continues, and the inbox gets an entry.
 	Stop bool `yaml:"stop"`
 }
 

@@ -125,9 +125,9 @@ journal:
 
 # Lists that the institution imports. All nodes of the institution need the same settings.
 imports:
-  # Applies when a script runs risknet list import, and [unusually many subjects of the
-  # list were paid recently](importing.md#whom-a-list-would-hit). With true, the import
-  # fails and sends nothing. With false, it continues, and the inbox gets an entry.
+  # Applies when a script runs risknet list import, and unusually many subjects of the
+  # list were paid recently. With true, the import fails and sends nothing. With false, it
+  # continues, and the inbox gets an entry.
   #stop: false
 
 # Timing and log of Raft. The defaults suit nodes within one country. 0 means the default.
