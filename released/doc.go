@@ -1,7 +1,7 @@
 // Package released holds later versions to what programs, scripts and files rely on
 // in each released one. It has tests alone.
 //
-// For a release named R, by its tag or its commit:
+// For a release named R, such as v0.1.0:
 //
 //	R_test.go       a program that uses every exported name of each package, with its type;
 //	                it has to compile, and the names in JSON have to be the same

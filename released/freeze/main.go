@@ -21,7 +21,7 @@ import (
 )
 
 func main() {
-	name := flag.String("name", "", "what to call the `release`: its tag, or its commit")
+	name := flag.String("name", "", "version of the `release`, such as v1.2.0")
 	tree := flag.String("tree", ".", "`folder` that holds the source of the release")
 	flag.Parse()
 	if err := run(*name, *tree); err != nil {
@@ -32,7 +32,7 @@ func main() {
 
 func run(name, tree string) error {
 	if name == "" {
-		return fmt.Errorf("-name is missing; give the tag or the commit of the release")
+		return fmt.Errorf("-name is missing; give the version of the release, such as v1.2.0")
 	}
 	written := []string{"released/" + name, "released/" + name + "_test.go"}
 	if err := frozensums.RequireNew(".", written...); err != nil {

@@ -16,7 +16,7 @@ import (
 // hasProtocol8Data reports whether the release has undo, staged rule sets, the brake, escrows, links
 // and habits. All releases from v0.3.0 on have them.
 func (r *release) hasProtocol8Data() bool {
-	return !slices.Contains([]string{"13a3970", "e40fe86b"}, filepath.Base(r.dir))
+	return !slices.Contains([]string{"v0.1.0", "v0.2.0"}, filepath.Base(r.dir))
 }
 
 // protocol8Facts are values that the script leaves in a node. Each names the beginning of a fact's id,
