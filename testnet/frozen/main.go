@@ -15,7 +15,7 @@ import (
 
 func main() {
 	program := flag.String("program", "", "path to the released `program` (required)")
-	release := flag.String("release", "", "`name` of the release, such as its commit (required)")
+	release := flag.String("release", "", "`version` of the release, such as v1.2.0 (required)")
 	outDir := flag.String("out", frozensums.DataDir, "`directory` in which to store the frozen release")
 	flag.Parse()
 	if *program == "" || *release == "" || flag.NArg() > 0 {
