@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -329,7 +330,7 @@ func (a *Asker) start(ctx context.Context) error {
 	}
 	a.startError.Store(&err)
 	a.starting.Go(func() {
-		for wait := minRetryPause; pause(a.ctx, jitter(wait)); wait = nextWait(wait) {
+		for wait := minRetryPause; loop.Pause(a.ctx, jitter(wait)); wait = nextWait(wait) {
 			err := a.connect(a.ctx)
 			if err == nil {
 				return

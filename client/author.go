@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -146,7 +147,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 		if a.Retrying != nil {
 			a.Retrying(err)
 		}
-		if !pause(ctx, wait) {
+		if !loop.Pause(ctx, wait) {
 			return nil, ctx.Err()
 		}
 	}

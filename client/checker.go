@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
 	"github.com/risknet/risknet/risk"
@@ -280,7 +281,7 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 		}
 		keyringOutdated := status.Code(err) == codes.FailedPrecondition
 		nodeBusy := errors.Is(err, errNodeBusy)
-		if !keyringOutdated && !nodeBusy && !retryable(err) || time.Since(run.lastAnswerAt) > limit || !pause(ctx, wait) {
+		if !keyringOutdated && !nodeBusy && !retryable(err) || time.Since(run.lastAnswerAt) > limit || !loop.Pause(ctx, wait) {
 			return wrapCallError(address, err)
 		}
 		if keyringOutdated {

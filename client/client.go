@@ -15,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -140,7 +141,7 @@ func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.Client
 		}
 		previousErr = err
 		isPastDeadline := !time.Now().Before(deadline) && (tries > 1 || c.pinned)
-		if !retryable(err) || isPastDeadline || allRefusedCert || !pause(ctx, wait) {
+		if !retryable(err) || isPastDeadline || allRefusedCert || !loop.Pause(ctx, wait) {
 			return wrapCallError(conn.address, err)
 		}
 	}
@@ -187,18 +188,6 @@ const (
 )
 
 func nextWait(wait time.Duration) time.Duration { return min(wait*2, maxRetryPause) }
-
-// pause sleeps for the given duration. It returns false if ctx is done first.
-func pause(ctx context.Context, wait time.Duration) bool {
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
-}
 
 // retryable reports whether a call may be repeated, because its outcome is not known or because the node could not
 // handle it.

@@ -21,6 +21,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/client/sealed"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -74,24 +75,18 @@ func (c *Client) complaint(ctx context.Context, request *apiv1.GetComplaintReque
 // the filter's limit. next is the cursor for resuming, or "" if there are no more complaints.
 func (c *Client) Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (next string, err error) {
 	request := proto.CloneOf(filter)
-	for {
-		response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListComplaintsResponse, error) {
+	fetch := func(after string) (*apiv1.ListComplaintsResponse, error) {
+		request.After = after
+		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListComplaintsResponse, error) {
 			return apiv1.NewComplaintsClient(conn).ListComplaints(ctx, request)
 		})
-		if err == nil {
-			err = visit(response)
-		}
-		if err != nil {
-			return request.After, err
-		}
-		request.After = response.Next
-		if filter.Limit > 0 {
-			request.Limit -= min(request.Limit, uint32(len(response.Complaints)))
-		}
-		if response.Next == "" || filter.Limit > 0 && request.Limit == 0 {
-			return response.Next, nil
-		}
 	}
+	return loop.Pages(filter.After, fetch, func(page *apiv1.ListComplaintsResponse) (bool, error) {
+		if err := visit(page); err != nil {
+			return false, err
+		}
+		return reduceLimit(&request.Limit, len(page.Complaints)), nil
+	})
 }
 
 // ComplaintRefusals returns, for each listing, why a complaint about it would be refused now. An

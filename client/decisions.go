@@ -18,6 +18,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -38,24 +39,22 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 // an error. It is "" if there are no more decisions.
 func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (next string, err error) {
 	request := proto.CloneOf(filter)
-	for {
-		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDecisionsResponse, error) {
+	fetch := func(after string) (*apiv1.ListDecisionsResponse, error) {
+		request.After = after
+		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDecisionsResponse, error) {
 			return apiv1.NewDecisionsClient(conn).ListDecisions(ctx, request)
 		})
-		if err == nil {
-			err = visit(out)
-		}
-		if err != nil {
-			return request.After, rewordOldNodeError(err)
-		}
-		request.After = out.Next
-		if filter.Limit > 0 {
-			request.Limit -= min(request.Limit, uint32(len(out.Decisions)))
-		}
-		if out.Next == "" || filter.Limit > 0 && request.Limit == 0 {
-			return out.Next, nil
-		}
 	}
+	next, err = loop.Pages(filter.After, fetch, func(page *apiv1.ListDecisionsResponse) (bool, error) {
+		if err := visit(page); err != nil {
+			return false, err
+		}
+		return reduceLimit(&request.Limit, len(page.Decisions)), nil
+	})
+	if err != nil {
+		return next, rewordOldNodeError(err)
+	}
+	return next, nil
 }
 
 // DecisionSubject builds a subject for a decision filter. field is KIND or ROLE.KIND, such as

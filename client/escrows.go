@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -43,7 +44,7 @@ func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string
 		tokens, _ := keys.makeSubject("", subject, nil)
 		tokens.Acquirer = acquirerPrefix(subject)
 		out, err = call(tokens, keys.version)
-		if !hasStaleScopes(err) || !time.Now().Before(deadline) || !pause(ctx, wait) {
+		if !hasStaleScopes(err) || !time.Now().Before(deadline) || !loop.Pause(ctx, wait) {
 			break
 		}
 		keys, err = c.FreshKeyring(ctx)
@@ -106,21 +107,24 @@ func (c *Client) ChangeEscrowOrders(ctx context.Context, in *apiv1.ChangeEscrowO
 // EscrowOrders returns the orders that match a filter and have changed since the cursor
 // filter.After. It returns each order once, in its newest state.
 func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) (list []*apiv1.EscrowOrder, err error) {
-	in, indexByOrder := proto.CloneOf(filter), map[string]int{}
-	for hasMore := true; hasMore; {
-		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrowOrders, in)
-		if err != nil {
-			return nil, err
+	request := proto.CloneOf(filter)
+	fetch := func(after uint64) ([]*apiv1.EscrowOrder, bool, error) {
+		request.After = after
+		page, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrowOrders, request)
+		return page.GetOrders(), page.GetMore(), err
+	}
+	indexByOrder := map[string]int{}
+	err = loop.Items(filter.After, (*apiv1.EscrowOrder).GetCursor, fetch, func(o *apiv1.EscrowOrder) error {
+		if i, isSeen := indexByOrder[o.Order]; isSeen {
+			list[i] = o
+			return nil
 		}
-		for _, o := range out.Orders {
-			if i, isSeen := indexByOrder[o.Order]; isSeen {
-				list[i] = o
-			} else {
-				indexByOrder[o.Order], list = len(list), append(list, o)
-			}
-			in.After = o.Cursor
-		}
-		hasMore = out.More
+		indexByOrder[o.Order] = len(list)
+		list = append(list, o)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	return list, nil
 }
@@ -128,26 +132,25 @@ func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrder
 // FollowEscrowOrders calls visit for every order that matches filter. It then waits for changes
 // until ctx is done, and reconnects if the node becomes unreachable.
 func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, visit func(*apiv1.EscrowOrder) error) error {
-	orders := cursorReader[apiv1.EscrowOrder]{cursor: (*apiv1.EscrowOrder).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
-		in := proto.CloneOf(filter)
-		in.After = after
-		return apiv1.NewEscrowsClient(conn).WatchEscrowOrders(ctx, in)
-	}}
-	return orders.read(ctx, c, filter.After, true, visit)
+	open := func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
+		request := proto.CloneOf(filter)
+		request.After = after
+		return apiv1.NewEscrowsClient(conn).WatchEscrowOrders(ctx, request)
+	}
+	reader := cursorReader[apiv1.EscrowOrder]{open: open, cursor: (*apiv1.EscrowOrder).GetCursor}
+	return reader.read(ctx, c, filter.After, true, visit)
 }
 
 // CustomerOrders returns our customers' open orders that an acquirer holds in escrow.
 func (c *Client) CustomerOrders(ctx context.Context, acquirer string) (list []*apiv1.EscrowOrder, err error) {
-	for in := (&apiv1.ListCustomerOrdersRequest{Partner: acquirer}); ; in.After = list[len(list)-1].Order {
-		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListCustomerOrders, in)
-		if err != nil {
-			return nil, err
-		}
-		// The last condition ends the loop if the acquirer's node repeats a page.
-		if list = append(list, out.Orders...); !out.More || len(list) == 0 || list[len(list)-1].Order <= in.After {
-			return list, nil
-		}
-	}
+	return collectItems((*apiv1.EscrowOrder).GetOrder, func(after string) ([]*apiv1.EscrowOrder, bool, error) {
+		request := &apiv1.ListCustomerOrdersRequest{Partner: acquirer, After: after}
+		page, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListCustomerOrders, request)
+		orders := page.GetOrders()
+		// If the acquirer's node repeats a page, the list must still end.
+		hasAdvanced := len(orders) > 0 && orders[len(orders)-1].Order > after
+		return orders, page.GetMore() && hasAdvanced, err
+	})
 }
 
 // ConfirmDeliveries informs an acquirer that customers of the institution received their orders.
@@ -159,13 +162,12 @@ func (c *Client) ConfirmDeliveries(ctx context.Context, acquirer string, orders 
 // Confirmations returns the institution's delivery confirmations, sorted by acquirer and order
 // number.
 func (c *Client) Confirmations(ctx context.Context) (list []*apiv1.DeliveryConfirmation, err error) {
-	for in := (&apiv1.ListConfirmationsRequest{}); ; in.AfterPartner, in.AfterOrder = list[len(list)-1].Partner, list[len(list)-1].Order {
-		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListConfirmations, in)
-		if err != nil {
-			return nil, err
-		}
-		if list = append(list, out.Confirmations...); !out.More || len(out.Confirmations) == 0 {
-			return list, nil
-		}
-	}
+	type position struct{ partner, order string }
+	positionOf := func(d *apiv1.DeliveryConfirmation) position { return position{d.Partner, d.Order} }
+	return collectItems(positionOf, func(after position) ([]*apiv1.DeliveryConfirmation, bool, error) {
+		request := &apiv1.ListConfirmationsRequest{AfterPartner: after.partner, AfterOrder: after.order}
+		page, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListConfirmations, request)
+		confirmations := page.GetConfirmations()
+		return confirmations, page.GetMore() && len(confirmations) > 0, err
+	})
 }

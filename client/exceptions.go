@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -139,13 +138,13 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 	err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		list = nil
 		stream, err := apiv1.NewOverridesClient(conn).ExportOverrides(ctx, &apiv1.OverridesRequest{})
-		for err == nil {
-			var batch *apiv1.OverridesResponse
-			if batch, err = stream.Recv(); err == nil {
+		if err == nil {
+			err = loop.Receive(stream, func(batch *apiv1.OverridesResponse) error {
 				list = append(list, batch.Overrides...)
-			}
+				return nil
+			})
 		}
-		if isEOF(err) {
+		if err == nil {
 			return nil
 		}
 		if list == nil && isOldNodeError(err) { // fall back for first-release nodes
@@ -451,10 +450,11 @@ func (c *exceptionCopier) run(ctx context.Context) {
 			node.Close()
 		}
 	}()
-	for wait := minRefreshInterval; pause(ctx, wait); {
+	schedule := loop.Schedule{Pause: minRefreshInterval, WaitFirst: true}
+	for range schedule.Rounds(ctx) {
 		start := time.Now()
 		c.update(ctx)
-		wait = max(minRefreshInterval, refreshPauseFactor*time.Since(start))
+		schedule.Pause = max(minRefreshInterval, refreshPauseFactor*time.Since(start))
 	}
 }
 
@@ -484,21 +484,22 @@ func (c *Client) copyExceptions(ctx context.Context, old *ownExceptions) (*ownEx
 	}
 	stream, err := apiv1.NewOverridesClient(conn).CopyOverrides(ctx, request)
 	var snapshot *ownExceptions
-	for err == nil {
-		var part *apiv1.ExceptionsPart
-		if part, err = stream.Recv(); err != nil || len(part.Groups)+len(part.Sums) == 0 {
-			continue
-		}
-		if snapshot == nil {
-			snapshot = &ownExceptions{}
-		}
-		snapshot.checksums = part.Sums // only the last part carries checksums
-		err = snapshot.addPart(part)
+	if err == nil {
+		err = loop.Receive(stream, func(part *apiv1.ExceptionsPart) error {
+			if len(part.Groups)+len(part.Sums) == 0 {
+				return nil
+			}
+			if snapshot == nil {
+				snapshot = &ownExceptions{}
+			}
+			snapshot.checksums = part.Sums // only the last part carries checksums
+			return snapshot.addPart(part)
+		})
 	}
 	switch code := status.Code(err); {
 	case code == codes.Unimplemented || code == codes.PermissionDenied:
 		return c.listExceptions(ctx, conn)
-	case !errors.Is(err, io.EOF):
+	case err != nil:
 		return nil, err
 	case snapshot == nil && old != nil:
 		return old, nil

@@ -19,6 +19,7 @@ import (
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -42,22 +43,23 @@ type FigureNode interface {
 // KeptDays returns the latest version of each closed day on the node, still encrypted. If ownOnly
 // is set, it omits other institutions' days, which only the hub and auditors can read.
 func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (days []*apiv1.ClosedDay, err error) {
-	request := &apiv1.ListDaysRequest{From: from, To: to, Own: ownOnly}
-	for {
-		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDaysResponse, error) {
+	fetch := func(after string) (*apiv1.ListDaysResponse, error) {
+		request := &apiv1.ListDaysRequest{From: from, To: to, Own: ownOnly, After: after}
+		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListDaysResponse, error) {
 			return apiv1.NewFiguresClient(conn).ListDays(ctx, request)
 		})
-		if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-			return nil, problem.Errorf("endpoint: the node does not support closed days; update the node")
-		}
-		if err != nil {
-			return nil, err
-		}
-		if days = append(days, out.Days...); out.Next == "" {
-			return days, nil
-		}
-		request.After = out.Next
 	}
+	_, err = loop.Pages("", fetch, func(page *apiv1.ListDaysResponse) (bool, error) {
+		days = append(days, page.Days...)
+		return true, nil
+	})
+	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
+		return nil, problem.Errorf("endpoint: the node does not support closed days; update the node")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return days, nil
 }
 
 // KeepDays stores closed days on our node, which forwards them to the hub.

@@ -11,39 +11,30 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
 // Inbox calls visit for each inbox entry that changed after the cursor.
 func (c *Client) Inbox(ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error) error {
-	request := &apiv1.ListInboxRequest{After: after, States: states}
-	for {
-		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListInboxResponse, error) {
-			return apiv1.NewInboxClient(conn).ListInbox(ctx, request)
+	fetch := func(after uint64) ([]*apiv1.InboxEntry, bool, error) {
+		page, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListInboxResponse, error) {
+			return apiv1.NewInboxClient(conn).ListInbox(ctx, &apiv1.ListInboxRequest{After: after, States: states})
 		})
-		if err != nil {
-			return err
-		}
-		for _, entry := range out.Entries {
-			if err := visit(entry); err != nil {
-				return err
-			}
-			request.After = entry.Cursor
-		}
-		if !out.More {
-			return nil
-		}
+		return page.GetEntries(), page.GetMore(), err
 	}
+	return loop.Items(after, (*apiv1.InboxEntry).GetCursor, fetch, visit)
 }
 
 // FollowInbox is like [Client.Inbox], but then waits for new entries until ctx is done. It
 // reconnects if the node becomes unreachable.
 func (c *Client) FollowInbox(ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error) error {
-	entries := cursorReader[apiv1.InboxEntry]{cursor: (*apiv1.InboxEntry).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.InboxEntry], error) {
+	open := func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.InboxEntry], error) {
 		return apiv1.NewInboxClient(conn).WatchInbox(ctx, &apiv1.ListInboxRequest{After: after, States: states})
-	}}
-	return entries.read(ctx, c, after, true, visit)
+	}
+	reader := cursorReader[apiv1.InboxEntry]{open: open, cursor: (*apiv1.InboxEntry).GetCursor}
+	return reader.read(ctx, c, after, true, visit)
 }
 
 // HandleEntry assigns an inbox entry or records its result. Personal numbers in the By field are
@@ -195,10 +186,11 @@ func whyNotShared(entry *apiv1.InboxEntry) i18n.Text {
 // then waits for new alerts until ctx is done. After a disconnect it resumes at the next alert, so no alert is
 // delivered twice. It never fails over, because each node has its own alerts.
 func (c *Client) WatchAlerts(ctx context.Context, after uint64, follow bool, handle func(*apiv1.Alert) error) error {
-	alerts := cursorReader[apiv1.Alert]{cursor: (*apiv1.Alert).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.Alert], error) {
+	open := func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.Alert], error) {
 		return apiv1.NewAlertsClient(conn).WatchAlerts(ctx, &apiv1.WatchAlertsRequest{After: after, Follow: follow})
-	}}
-	return alerts.read(ctx, c, after, follow, handle)
+	}
+	reader := cursorReader[apiv1.Alert]{open: open, cursor: (*apiv1.Alert).GetCursor}
+	return reader.read(ctx, c, after, follow, handle)
 }
 
 // cursorReader reads a resumable stream of items, such as alerts. Cursors are specific to a node,
@@ -214,20 +206,14 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 	var visitErr error
 	readStream := func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		stream, err := r.open(ctx, conn, after)
-		for err == nil {
-			var item *T
-			if item, err = stream.Recv(); err != nil {
-				break
-			}
-			if visitErr = visit(item); visitErr != nil {
-				return visitErr
-			}
+		if err != nil {
+			return err
+		}
+		return loop.Receive(stream, func(item *T) error {
+			visitErr = visit(item)
 			after = r.cursor(item)
-		}
-		if isEOF(err) {
-			return nil
-		}
-		return err
+			return visitErr
+		})
 	}
 	for wait := minRetryPause; ; wait = nextWait(wait) {
 		previousCursor := after
@@ -243,7 +229,7 @@ func (r cursorReader[T]) read(ctx context.Context, c *Client, after uint64, foll
 		if after != previousCursor {
 			wait = minRetryPause
 		}
-		if !pause(ctx, wait) {
+		if !loop.Pause(ctx, wait) {
 			return ctx.Err()
 		}
 	}

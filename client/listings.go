@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -94,7 +95,7 @@ func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (re
 			if unknownIndex = slices.Index(batchReporters, ""); unknownIndex < 0 {
 				break
 			}
-			if time.Since(start) > maxReporterWait || !pause(ctx, minRetryPause) {
+			if time.Since(start) > maxReporterWait || !loop.Pause(ctx, minRetryPause) {
 				return nil, errors.Join(ctx.Err(), refusalOf(batch[unknownIndex], &apiv1.Outcome{Refusal: risk.NotFound.String()}))
 			}
 		}
@@ -110,29 +111,27 @@ func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (re
 // next is the cursor after the last page that visit accepted, and can be used to resume even after
 // an error. It is "" if there are no more listings.
 func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error) (next string, err error) {
-	request := proto.Clone(filter).(*apiv1.FindListingsRequest)
-	for {
-		page, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.FindListingsResponse, error) {
+	request := proto.CloneOf(filter)
+	fetch := func(after string) (*apiv1.FindListingsResponse, error) {
+		request.After = after
+		return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.FindListingsResponse, error) {
 			return apiv1.NewRegistryClient(conn).FindListings(ctx, request)
 		})
-		if err == nil {
-			// Older nodes ignore the filter by epoch (token key version), so apply it here too.
-			if request.Epoch != 0 {
-				page.Listings = slices.DeleteFunc(page.Listings, func(l *apiv1.Listing) bool { return l.Epoch != request.Epoch })
-			}
-			err = visit(page)
-		}
-		if err != nil {
-			return request.After, explainFind(err)
-		}
-		request.After = page.Next
-		if filter.Limit > 0 {
-			request.Limit -= min(request.Limit, uint32(len(page.Listings)))
-		}
-		if page.Next == "" || filter.Limit > 0 && request.Limit == 0 {
-			return page.Next, nil
-		}
 	}
+	next, err = loop.Pages(filter.After, fetch, func(page *apiv1.FindListingsResponse) (bool, error) {
+		// Older nodes ignore the filter by epoch (token key version), so apply it here too.
+		if request.Epoch != 0 {
+			page.Listings = slices.DeleteFunc(page.Listings, func(l *apiv1.Listing) bool { return l.Epoch != request.Epoch })
+		}
+		if err := visit(page); err != nil {
+			return false, err
+		}
+		return reduceLimit(&request.Limit, len(page.Listings)), nil
+	})
+	if err != nil {
+		return next, explainFind(err)
+	}
+	return next, nil
 }
 
 // explainFind rewords the error from an older node that cannot filter listings. Filtering on the

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -235,7 +236,7 @@ func sendUnaryLoad(ctx context.Context, p *pace, c *loadCaller) {
 		} else {
 			c.recordFailure(err, 1)
 			if p == nil {
-				pause(ctx, time.Millisecond)
+				loop.Pause(ctx, time.Millisecond)
 			}
 		}
 	}
@@ -250,7 +251,7 @@ func withDrainTime(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // sendStreamLoad sends over a stream until the test ends, and opens a new stream whenever one breaks.
 func sendStreamLoad(ctx context.Context, p *pace, c *loadCaller) {
-	for runLoadStream(ctx, p, c) != nil && pause(ctx, minRetryPause) {
+	for runLoadStream(ctx, p, c) != nil && loop.Pause(ctx, minRetryPause) {
 	}
 }
 
@@ -642,7 +643,7 @@ func (p *pace) next(ctx context.Context) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	at := p.moment(i)
-	if wait := time.Until(at); wait > 0 && !pause(ctx, wait) {
+	if wait := time.Until(at); wait > 0 && !loop.Pause(ctx, wait) {
 		return time.Time{}, false
 	}
 	p.given.Add(1)

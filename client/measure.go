@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -235,7 +236,7 @@ func (p *publishRun) measureCommand(ctx context.Context, in *apiv1.CheckRequest,
 	waitForNodes := p.watchNodes(watchCtx, in, wantListed)
 	start := p.due
 	if wait := time.Until(p.due); wait > 0 {
-		if !pause(ctx, wait) {
+		if !loop.Pause(ctx, wait) {
 			return nil, ctx.Err()
 		}
 		start = time.Now()
@@ -302,7 +303,7 @@ func (c *Client) waitForListedState(ctx context.Context, address string, in *api
 			in.MinSize = answer.Size + 1 // another command came first; wait for the next
 		case !retryable(err):
 			return time.Time{}, wrapCallError(address, err)
-		case !pause(ctx, time.Millisecond):
+		case !loop.Pause(ctx, time.Millisecond):
 			return time.Time{}, ctx.Err()
 		}
 		if ctx.Err() != nil {

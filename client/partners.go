@@ -15,6 +15,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -75,38 +76,27 @@ func (c *Client) AnswerHold(ctx context.Context, request *apiv1.AnswerHoldReques
 // Holds calls visit for each matching hold that changed after the filter's cursor. No hold is
 // visited twice, even after a failover.
 func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visit func(*apiv1.Hold) error) error {
-	request, isSeen := proto.CloneOf(filter), map[string]bool{}
-	for {
-		response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
+	request := proto.CloneOf(filter)
+	fetch := func(after uint64) ([]*apiv1.Hold, bool, error) {
+		request.After = after
+		page, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
 			return apiv1.NewHoldsClient(conn).ListHolds(ctx, request)
 		})
-		if err != nil {
-			return err
-		}
-		for _, h := range response.Holds {
-			if request.After = h.Cursor; isSeen[h.Id] {
-				continue
-			}
-			isSeen[h.Id] = true
-			if err := visit(h); err != nil {
-				return err
-			}
-		}
-		if !response.More {
-			return nil
-		}
+		return page.GetHolds(), page.GetMore(), err
 	}
+	return loop.Items(filter.After, (*apiv1.Hold).GetCursor, fetch, oncePerID(visit))
 }
 
 // FollowHolds is like [Client.Holds], but then waits for changes until ctx is done. It reconnects
 // if the node becomes unreachable.
 func (c *Client) FollowHolds(ctx context.Context, filter *apiv1.ListHoldsRequest, visit func(*apiv1.Hold) error) error {
-	holds := cursorReader[apiv1.Hold]{cursor: (*apiv1.Hold).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.Hold], error) {
+	open := func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.Hold], error) {
 		request := proto.CloneOf(filter)
 		request.After = after
 		return apiv1.NewHoldsClient(conn).WatchHolds(ctx, request)
-	}}
-	return holds.read(ctx, c, filter.After, true, visit)
+	}
+	reader := cursorReader[apiv1.Hold]{open: open, cursor: (*apiv1.Hold).GetCursor}
+	return reader.read(ctx, c, filter.After, true, visit)
 }
 
 // HoldNotice returns the text of the notice to the merchant about a hold.
@@ -141,27 +131,15 @@ func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarning
 
 // Warnings calls visit once for each matching warning that changed after the filter's cursor.
 func (c *Client) Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, visit func(*apiv1.OrderWarning) error) error {
-	request, isSeen := proto.CloneOf(filter), map[string]bool{}
-	for {
-		response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
+	request := proto.CloneOf(filter)
+	fetch := func(after uint64) ([]*apiv1.OrderWarning, bool, error) {
+		request.After = after
+		page, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
 			return apiv1.NewWarningsClient(conn).ListWarnings(ctx, request)
 		})
-		if err != nil {
-			return err
-		}
-		for _, w := range response.Warnings {
-			if request.After = w.Cursor; isSeen[w.Id] {
-				continue
-			}
-			isSeen[w.Id] = true
-			if err := visit(w); err != nil {
-				return err
-			}
-		}
-		if !response.More {
-			return nil
-		}
+		return page.GetWarnings(), page.GetMore(), err
 	}
+	return loop.Items(filter.After, (*apiv1.OrderWarning).GetCursor, fetch, oncePerID(visit))
 }
 
 // Partners returns the other institutions that run a node, with the number of requests exchanged
@@ -184,23 +162,20 @@ func (c *Client) SetAcceptance(ctx context.Context, request *apiv1.SetAcceptance
 // Each message comes with its receipt. An empty id selects all
 // messages.
 func (c *Client) PartnerMessages(ctx context.Context, id string, visit func(*apiv1.KeptMessage) error) error {
-	request := &apiv1.ListMessagesRequest{About: id}
-	for {
-		response, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
-			return apiv1.NewPartnersClient(conn).ListMessages(ctx, request)
+	fetch := func(after uint64) (*apiv1.ListMessagesResponse, error) {
+		return callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListMessagesResponse, error) {
+			return apiv1.NewPartnersClient(conn).ListMessages(ctx, &apiv1.ListMessagesRequest{About: id, After: after})
 		})
-		if err != nil {
-			return err
-		}
-		for _, m := range response.Messages {
+	}
+	_, err := loop.Pages(0, fetch, func(page *apiv1.ListMessagesResponse) (bool, error) {
+		for _, m := range page.Messages {
 			if err := visit(m); err != nil {
-				return err
+				return false, err
 			}
 		}
-		if request.After = response.Next; request.After == 0 {
-			return nil
-		}
-	}
+		return true, nil
+	})
+	return err
 }
 
 // ValidMerchant returns an error if text is not a valid merchant identifier.

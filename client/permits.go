@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -50,7 +51,7 @@ func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minL
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CheckPermitResponse, error) {
 			return apiv1.NewPermitsClient(conn).CheckPermit(ctx, request)
 		})
-		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !pause(ctx, wait) {
+		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !loop.Pause(ctx, wait) {
 			return out, err
 		}
 		if keys, err = c.FreshKeyring(ctx); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -258,7 +259,7 @@ func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, 
 			answer, err = apiv1.NewChecksClient(conn).Check(ctx, in)
 			return err
 		})
-		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !pause(ctx, wait) {
+		if status.Code(err) != codes.FailedPrecondition || !time.Now().Before(deadline) || !loop.Pause(ctx, wait) {
 			if err == nil {
 				q.addReasonsForDummyValues(answer)
 				q.addReasonsForUnknownCodes(keys, answer)

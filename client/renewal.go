@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -173,13 +174,13 @@ func (c *Client) EarlierImports(ctx context.Context, reporter risk.ID, r *Import
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) ([]*ImportSummary, error) {
 		collector := newChangeCollector(UndoRange{Reporter: reporter, To: r.From})
 		stream, err := apiv1.NewRegistryClient(conn).ListChanges(ctx, request)
-		for err == nil {
-			var message *apiv1.ListChangesResponse
-			if message, err = stream.Recv(); err == nil {
-				err = collector.countListingsIn(r.existing, message)
-			}
+		if err != nil {
+			return nil, err
 		}
-		if !isEOF(err) {
+		err = loop.Receive(stream, func(message *apiv1.ListChangesResponse) error {
+			return collector.countListingsIn(r.existing, message)
+		})
+		if err != nil {
 			return nil, err
 		}
 		imports := slices.DeleteFunc(collector.allImports, func(s *ImportSummary) bool { return s.ChangedReports == 0 })

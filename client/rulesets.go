@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -58,7 +59,7 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 		if version := newestVersion(sets, hash[:]); version > newestVersion(before, hash[:]) {
 			return version, nil
 		}
-		if !time.Now().Before(deadline) || !pause(ctx, wait) {
+		if !time.Now().Before(deadline) || !loop.Pause(ctx, wait) {
 			return 0, problem.Errorf("rules: the set was published, but the node does not show it yet; run risknet rules history to check")
 		}
 	}
@@ -254,7 +255,7 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
 		firstErr = cmp.Or(firstErr, rewordTrialError(wrapCallError(conn.address, err)))
-		if err == nil || isTimeout || !retryable(err) || failures.addAndCheckAllFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !pause(ctx, minRetryPause) {
+		if err == nil || isTimeout || !retryable(err) || failures.addAndCheckAllFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !loop.Pause(ctx, minRetryPause) {
 			return out, rewordTrialError(wrapCallError(conn.address, err))
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -163,19 +164,20 @@ func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(
 		collector := newChangeCollector(r)
 		address, err := c.attempt(ctx, !c.pinned, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 			stream, err := apiv1.NewRegistryClient(conn).ListChanges(ctx, request)
-			for err == nil {
-				var message *apiv1.ListChangesResponse
-				if message, err = stream.Recv(); err == nil {
-					err = collector.add(message)
-				}
+			if err != nil {
+				return err
+			}
+			showProgress := func() {
 				if progress != nil {
 					progress(len(collector.reports))
 				}
 			}
-			if isEOF(err) {
-				return nil
-			}
-			return err
+			defer showProgress() // also for an empty stream
+			return loop.Receive(stream, func(message *apiv1.ListChangesResponse) error {
+				err := collector.add(message)
+				showProgress()
+				return err
+			})
 		})
 		if len(collector.reports) > 0 || outageStart.IsZero() {
 			outageStart = time.Now()
@@ -185,7 +187,7 @@ func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(
 			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporterInRange}
 		case err == nil:
 			return collector, nil
-		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < retryTimeout && pause(ctx, wait): // start over, possibly on another node
+		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < retryTimeout && loop.Pause(ctx, wait): // start over, possibly on another node
 		default:
 			return nil, rewordListChangesError(wrapCallError(address, err))
 		}

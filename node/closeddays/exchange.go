@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/risk"
 )
@@ -37,19 +38,13 @@ type exchangeState struct {
 // Run exchanges days with other nodes until the context ends.
 func (k *Keeper) Run(ctx context.Context) error {
 	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
-	tick := time.NewTicker(retryInterval)
-	defer tick.Stop()
-	for {
+	schedule := loop.Schedule{Every: retryInterval, Wake: k.wakeSignal}
+	for range schedule.Rounds(ctx) {
 		if err := k.exchangeWithHub(ctx); err != nil && ctx.Err() == nil {
 			k.Log.Warn("cannot send closed days to other nodes", "error", err)
 		}
-		select {
-		case <-k.wakeSignal:
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
 	}
+	return nil
 }
 
 // exchangeWithHub exchanges days with the nodes of other institutions. Only the hub's nodes accept.
@@ -165,23 +160,21 @@ func (k *Keeper) fetchAll(ctx context.Context, client apiv1.FiguresClient, peerI
 // institution, fetch accepts only this institution's days.
 func (k *Keeper) fetch(ctx context.Context, client apiv1.FiguresClient, peerInstitution, from, to string) error {
 	localInstitution := k.Institution()
-	for req := (&apiv1.ListDaysRequest{From: from, To: to}); ; {
-		callCtx, cancel := context.WithTimeout(ctx, callTimeout)
-		resp, err := client.ListDays(callCtx, req)
-		cancel()
-		if err != nil {
-			return err
-		}
-		for _, day := range resp.Days {
+	listDays := func(after string) (*apiv1.ListDaysResponse, error) {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		return client.ListDays(ctx, &apiv1.ListDaysRequest{From: from, To: to, After: after})
+	}
+	_, err := loop.Pages("", listDays, func(page *apiv1.ListDaysResponse) (bool, error) {
+		for _, day := range page.Days {
 			if peerInstitution != localInstitution && day.Institution != localInstitution || k.validateDay(0, day) != nil {
 				continue
 			}
 			if _, err := k.days.put(day); err != nil {
-				return err
+				return false, err
 			}
 		}
-		if req.After = resp.Next; req.After == "" {
-			return nil
-		}
-	}
+		return true, nil
+	})
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
@@ -45,20 +46,18 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 	if r.logs == nil {
 		return nil
 	}
-	ticker := time.NewTicker(gapInterval)
-	defer ticker.Stop()
 	start := now().UnixMilli()
 	allowed, stricter := &gapRecorder{log: r.logs.Allowed, from: start}, &gapRecorder{log: r.logs.Advised, from: start} // Advised holds the answers stricter than "allow"
-	for done := false; !done; {
-		select {
-		case <-ctx.Done():
-			done = true
-		case <-ticker.C:
-		}
+	record := func() {
 		to := now().UnixMilli()
 		allowed.record(to, r.skippedSinceGap.Swap(0))
 		stricter.record(to, 0)
 	}
+	schedule := loop.Schedule{Every: gapInterval, WaitFirst: true}
+	for range schedule.Rounds(ctx) {
+		record()
+	}
+	record() // the time since the last round
 	return nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/internal/owndata"
@@ -101,14 +102,7 @@ func InternalError(err error) error { return status.Error(codes.Internal, err.Er
 
 // Pause sleeps for d. It returns false if ctx is done first.
 func Pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
+	return loop.Pause(ctx, d)
 }
 
 // WriteFile atomically and durably replaces a file.

@@ -3,6 +3,7 @@ package escrows
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
@@ -157,23 +159,25 @@ func (s *Service) ListEscrowOrders(ctx context.Context, req *apiv1.ListEscrowOrd
 		return nil, withStatus(err)
 	}
 	s.refresh(ctx)
-	timeout := time.NewTimer(min(time.Duration(req.WaitMs)*time.Millisecond, maxWait))
-	defer timeout.Stop()
-	for {
-		response, changed, err := s.listOrders(req)
+	waitCtx, cancel := context.WithTimeout(ctx, min(time.Duration(req.WaitMs)*time.Millisecond, maxWait))
+	defer cancel()
+	var response *apiv1.ListEscrowOrdersResponse
+	err := loop.Watch(waitCtx, s.Closing, func() (changed <-chan struct{}, err error) {
+		response, changed, err = s.listOrders(req)
 		if err != nil || len(response.Orders) > 0 || req.WaitMs == 0 {
-			return response, err
+			return nil, err
 		}
-		select {
-		case <-changed:
-		case <-timeout.C:
-			return response, nil
-		case <-ctx.Done():
-			return nil, status.FromContextError(ctx.Err()).Err()
-		case <-s.Closing:
-			return nil, rpcerror.Errorf(problem.NotNow, "this node is shutting down; resume from the last cursor received")
-		}
+		return changed, nil
+	})
+	switch {
+	case err == nil || response == nil: // without a response, listOrders has failed
+		return response, err
+	case errors.Is(err, loop.ErrClosing):
+		return nil, rpcerror.Errorf(problem.NotNow, "this node is shutting down; resume from the last cursor received")
+	case ctx.Err() != nil:
+		return nil, status.FromContextError(ctx.Err()).Err()
 	}
+	return response, nil // nothing has changed within req.WaitMs
 }
 
 func (s *Service) listOrders(req *apiv1.ListEscrowOrdersRequest) (response *apiv1.ListEscrowOrdersResponse, changed <-chan struct{}, err error) {
@@ -192,16 +196,10 @@ func (s *Service) listOrders(req *apiv1.ListEscrowOrdersRequest) (response *apiv
 // WatchEscrowOrders streams the orders that have changed after a cursor, including future changes.
 func (s *Service) WatchEscrowOrders(req *apiv1.ListEscrowOrdersRequest, stream grpc.ServerStreamingServer[apiv1.EscrowOrder]) error {
 	req.WaitMs = uint32(maxWait.Milliseconds())
-	for {
-		response, err := s.ListEscrowOrders(stream.Context(), req)
-		if err != nil {
-			return err
-		}
-		for _, o := range response.Orders {
-			if err := stream.Send(o); err != nil {
-				return err
-			}
-			req.After = o.Cursor
-		}
+	waitForPage := func(after uint64) ([]*apiv1.EscrowOrder, bool, error) {
+		req.After = after
+		page, err := s.ListEscrowOrders(stream.Context(), req)
+		return page.GetOrders(), true, err // a watch has no last page
 	}
+	return loop.Items(req.After, (*apiv1.EscrowOrder).GetCursor, waitForPage, stream.Send)
 }

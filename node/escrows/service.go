@@ -34,6 +34,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
@@ -139,7 +140,9 @@ func Open(e *env.Env, records *shared.Store, deps Dependencies) (s *Service, err
 func (s *Service) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
-	for lastError := ""; ctx.Err() == nil; env.Pause(ctx, tickInterval) {
+	lastError := ""
+	schedule := loop.Schedule{Pause: tickInterval}
+	for range schedule.Rounds(ctx) {
 		s.sendPending(ctx, &senders)
 		err := s.tick()
 		if err == nil {

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/wire"
@@ -135,7 +136,8 @@ func (s *replicatedSet) sendDifferingBuckets(req *apiv1.ExceptionsRequest, build
 // Run keeps the exceptions up to date, and raises the alarms about them, until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
 	defer siblings.StartIfNoNode(ctx, k.Env, k.copyStep)()
-	for env.Pause(ctx, siblings.Interval) {
+	schedule := loop.Schedule{Pause: siblings.Interval, WaitFirst: true}
+	for range schedule.Rounds(ctx) {
 		k.peerResponses.update(k.Env, int(k.fetches.Load()), int(k.answeredFetches.Load()))
 		k.orphans.refresh(k) // finds exceptions whose hash key was retired
 	}

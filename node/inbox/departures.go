@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -51,21 +52,19 @@ type departureSearch struct {
 
 // watchDepartures keeps the entries about departed partners up to date, until the context ends.
 func (k *Keeper) watchDepartures(ctx context.Context) {
-	search, delay := &departureSearch{}, firstStatusRetry
-	for {
+	search := &departureSearch{}
+	schedule := loop.Schedule{Wake: k.membershipChanged}
+	for cause := range schedule.Rounds(ctx) {
+		if cause == loop.Due {
+			schedule.Pause = min(2*schedule.Pause, updateInterval)
+		} else {
+			schedule.Pause = firstStatusRetry
+		}
 		if err := k.findDepartures(ctx, search, k.fetchStatuses); err != nil && ctx.Err() == nil {
 			k.Log.Warn("failed to determine which partners are suspended or have left; will retry", "error", err)
 		}
 		if len(search.pendingNodes) == 0 {
-			delay = updateInterval
-		}
-		select {
-		case <-k.membershipChanged:
-			delay = firstStatusRetry
-		case <-time.After(delay):
-			delay = min(2*delay, updateInterval)
-		case <-ctx.Done():
-			return
+			schedule.Pause = updateInterval
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -43,22 +44,13 @@ func (w *hubWatch) handleTransaction(transaction *store.TransactionChanges) {
 }
 
 func (k *Keeper) watchAsHub(ctx context.Context) {
-	for {
+	schedule := loop.Schedule{Pause: updateInterval, Wake: k.hubWatch.changed}
+	for range schedule.Rounds(ctx) {
 		start := time.Now()
 		if err := k.updateHubEntries(ctx); err != nil && ctx.Err() == nil {
 			k.Log.Warn("failed to update the hub's entries about suspensions and members; will retry", "error", err)
 		}
-		select {
-		case <-time.After(hubPauseFactor * time.Since(start)):
-		case <-ctx.Done():
-			return
-		}
-		select {
-		case <-k.hubWatch.changed:
-		case <-time.After(updateInterval):
-		case <-ctx.Done():
-			return
-		}
+		loop.Pause(ctx, hubPauseFactor*time.Since(start))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/importrun"
 	"github.com/risknet/risknet/node/shared"
@@ -139,22 +140,17 @@ func (k *Keeper) Run(ctx context.Context) error {
 	watchers.Go(func() { k.watchDepartures(ctx) }) // runs separately because it waits for other nodes
 	watchers.Go(func() { k.watchAsHub(ctx) })      // runs separately because it scans all listings
 	defer watchers.Wait()
-	ticker := time.NewTicker(updateInterval)
-	defer ticker.Stop()
-	for {
-		moreAlerts := k.alerts.MoreAlerts()
+	schedule := loop.Schedule{Every: updateInterval, Wake: k.wakeSignal}
+	for cause := range schedule.Rounds(ctx) {
+		if cause == loop.Due {
+			k.scheduleSubjectRecheck()
+		}
+		schedule.Changed = k.alerts.MoreAlerts()
 		if err := k.updateEntries(ctx); err != nil && ctx.Err() == nil {
 			k.Log.Warn("failed to update the inbox; will retry", "error", err)
 		}
-		select {
-		case <-k.wakeSignal:
-		case <-moreAlerts:
-		case <-ticker.C:
-			k.scheduleSubjectRecheck()
-		case <-ctx.Done():
-			return nil
-		}
 	}
+	return nil
 }
 
 // updateEntries updates the inbox with everything that happened since the last call.

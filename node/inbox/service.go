@@ -5,14 +5,14 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/internal/rpcerror"
-	"github.com/risknet/risknet/node/env"
-
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/internal/loop"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
+	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -48,26 +48,23 @@ func (k *Keeper) WatchInbox(req *apiv1.ListInboxRequest, stream grpc.ServerStrea
 	if err := validateStates(req.States); err != nil {
 		return err
 	}
-	for after := req.After; ; {
-		changed := k.Changed()
+	lastSent := req.After
+	read := func(after uint64) ([]*apiv1.InboxEntry, bool, error) {
 		entries, hasMore := k.After(after, maxEntriesPerResponse, req.States)
-		for _, e := range entries {
-			if err := stream.Send(e); err != nil {
-				return err
-			}
-			after = e.Cursor
-		}
-		if hasMore {
-			continue
-		}
-		select {
-		case <-changed:
-		case <-stream.Context().Done():
-			return stream.Context().Err()
-		case <-k.Closing:
-			return rpcerror.Errorf(problem.NotNow, "this node is shutting down; reconnect and resume from the last cursor")
-		}
+		return entries, hasMore, nil
 	}
+	send := func(e *apiv1.InboxEntry) error {
+		lastSent = e.Cursor
+		return stream.Send(e)
+	}
+	err := loop.Watch(stream.Context(), k.Closing, func() (<-chan struct{}, error) {
+		changed := k.Changed()
+		return changed, loop.Items(lastSent, (*apiv1.InboxEntry).GetCursor, read, send)
+	})
+	if errors.Is(err, loop.ErrClosing) {
+		return rpcerror.Errorf(problem.NotNow, "this node is shutting down; reconnect and resume from the last cursor")
+	}
+	return err
 }
 
 func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error) {

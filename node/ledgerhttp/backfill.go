@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -38,16 +39,15 @@ const (
 // node already trusts, so any node can supply it.
 func (s *Server) Backfill(ctx context.Context) error {
 	missingLeaves, delay := uint64(0), minBackfillDelay
-	for {
+	var schedule loop.Schedule
+	for range schedule.Rounds(ctx) {
 		before := s.State.LedgerFrom()
 		if before == 0 {
 			if missingLeaves > 0 {
 				s.Log.Info("the ledger is complete", "fetched", missingLeaves)
 				missingLeaves = 0
 			}
-			if !env.Pause(ctx, time.Second) { // keep polling: a snapshot may be installed at any time
-				return nil
-			}
+			schedule.Pause = time.Second // keep polling: a snapshot may be installed at any time
 			continue
 		}
 		if missingLeaves == 0 {
@@ -59,14 +59,14 @@ func (s *Server) Backfill(ctx context.Context) error {
 				return nil // the apply loop reports state errors
 			}
 			s.Log.Debug("failed to fetch older ledger entries; will retry", "error", err)
-			if !env.Pause(ctx, delay) {
-				return nil
-			}
+			schedule.Pause = delay
 			delay = min(2*delay, maxBackfillDelay)
 			continue
 		}
+		schedule.Pause = 0
 		delay = minBackfillDelay
 	}
+	return nil
 }
 
 // fetchChunk tries each peer in turn, starting with the peer that supplied the previous chunk.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -35,8 +36,9 @@ func needsDelivery(link *apiv1.MerchantLink) bool {
 func (k *Keeper) deliverAnswers(ctx context.Context) {
 	var hub *risk.NodeRecord // the hub node that responded last
 	lastErrText := ""
-	for {
-		wait := updateInterval
+	schedule := loop.Schedule{Wake: k.deliverySignal}
+	for range schedule.Rounds(ctx) {
+		schedule.Pause = updateInterval
 		if answers := k.selectLinks(needsDelivery); len(answers) > 0 {
 			var err error
 			if hub, err = k.sendInBatches(ctx, hub, answers); err == nil {
@@ -45,16 +47,7 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 				lastErrText = err.Error()
 				k.Log.Warn("failed to send answers about merchants to the hub; will retry", "error", err)
 			}
-			wait = deliveryInterval
-		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-k.deliverySignal:
-		case <-timer.C:
-		case <-ctx.Done():
-		}
-		if timer.Stop(); ctx.Err() != nil {
-			return
+			schedule.Pause = deliveryInterval
 		}
 	}
 }

@@ -1,11 +1,13 @@
 package lookback
 
 import (
+	"errors"
 	"strings"
 
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
@@ -54,35 +56,36 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 	if s.keeper == nil {
 		return rpcerror.Errorf(problem.WrongState, "alerts are unavailable because this node's journal is disabled; set journal.keep and journal.bytes")
 	}
-	journal := s.keeper.journal
-	for after := req.After; ; {
-		changed := journal.Changed()
-		alerts, lost, err := journal.Alerts(after, alertsPerRead)
-		if err != nil {
-			return env.InternalError(err)
-		}
-		for i := range alerts {
-			msg := alertMessage(&alerts[i])
-			msg.Lost, lost = lost, 0
-			if err := stream.Send(msg); err != nil {
-				return err
-			}
-			after = msg.Cursor
-		}
-		if len(alerts) == alertsPerRead {
-			continue
-		}
-		if !req.Follow {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-stream.Context().Done():
-			return stream.Context().Err()
-		case <-s.keeper.Closing:
-			return rpcerror.Errorf(problem.NotNow, "this node is shutting down; reconnect and resume from the last cursor")
-		}
+	lastSent := req.After
+	send := func(alert *apiv1.Alert) error {
+		lastSent = alert.Cursor
+		return stream.Send(alert)
 	}
+	err := loop.Watch(stream.Context(), s.keeper.Closing, func() (changed <-chan struct{}, err error) {
+		if req.Follow {
+			changed = s.keeper.journal.Changed()
+		}
+		return changed, loop.Items(lastSent, (*apiv1.Alert).GetCursor, s.alertsAfter, send)
+	})
+	if errors.Is(err, loop.ErrClosing) {
+		return rpcerror.Errorf(problem.NotNow, "this node is shutting down; reconnect and resume from the last cursor")
+	}
+	return err
+}
+
+// alertsAfter returns a page of alerts. The first one counts the alerts that were lost before it.
+func (s *Service) alertsAfter(cursor uint64) (page []*apiv1.Alert, hasMore bool, err error) {
+	alerts, lost, err := s.keeper.journal.Alerts(cursor, alertsPerRead)
+	if err != nil {
+		return nil, false, env.InternalError(err)
+	}
+	for i := range alerts {
+		page = append(page, alertMessage(&alerts[i]))
+	}
+	if len(page) > 0 {
+		page[0].Lost = lost
+	}
+	return page, len(page) == alertsPerRead, nil
 }
 
 func alertMessage(alert *store.Alert) *apiv1.Alert {

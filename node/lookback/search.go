@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -109,19 +110,11 @@ const (
 // because a node that is catching up would alert on changes that have since been reverted.
 func (k *Keeper) searchChanges(ctx context.Context) {
 	examiner := k.newExaminer()
-	ticker := time.NewTicker(fullSearchInterval)
-	defer ticker.Stop()
-	for {
-		isFullSearchDue := false
-		select {
-		case <-ctx.Done():
+	schedule := loop.Schedule{Every: fullSearchInterval, WaitFirst: true, Wake: k.backlog.wake}
+	for cause := range schedule.Rounds(ctx) {
+		isFullSearchDue := cause == loop.Due
+		if cause == loop.Woken && !env.Pause(ctx, searchDelay) {
 			return
-		case <-ticker.C:
-			isFullSearchDue = true
-		case <-k.backlog.wake:
-			if !env.Pause(ctx, searchDelay) {
-				return
-			}
 		}
 		for k.checker.Age() > k.Config.Stale.MaxAge || k.writeError() != nil {
 			if !env.Pause(ctx, k.Config.Stale.AskEvery) {

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -80,13 +81,14 @@ func (s *StoppedPayments) Run(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
-	for env.Pause(ctx, s.nextPollDelay()) {
-		if s.checker.Age() > s.Config.Stale.MaxAge || s.writeError() != nil {
-			continue
+	schedule := loop.Schedule{Pause: s.nextPollDelay(), WaitFirst: true}
+	for range schedule.Rounds(ctx) {
+		if s.checker.Age() <= s.Config.Stale.MaxAge && s.writeError() == nil {
+			if err := s.searchAfterChange(ctx); err != nil && ctx.Err() == nil {
+				s.Log.Warn("failed to re-evaluate stopped payments after a rule change; will retry", "error", err)
+			}
 		}
-		if err := s.searchAfterChange(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("failed to re-evaluate stopped payments after a rule change; will retry", "error", err)
-		}
+		schedule.Pause = s.nextPollDelay()
 	}
 	return nil
 }

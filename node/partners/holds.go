@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/env"
@@ -396,18 +397,12 @@ func matchesPartner(first *apiv1.PartnerMessage, ownName, partner, direction str
 
 func (s *Service) WatchHolds(req *apiv1.ListHoldsRequest, stream grpc.ServerStreamingServer[apiv1.Hold]) error {
 	req.WaitMs, req.NewestFirst = uint32(MaxWait.Milliseconds()), false
-	for {
-		response, err := s.ListHolds(stream.Context(), req)
-		if err != nil {
-			return err
-		}
-		for _, h := range response.Holds {
-			if err := stream.Send(h); err != nil {
-				return err
-			}
-			req.After = h.Cursor
-		}
+	waitForPage := func(after uint64) ([]*apiv1.Hold, bool, error) {
+		req.After = after
+		page, err := s.ListHolds(stream.Context(), req)
+		return page.GetHolds(), true, err // a watch has no last page
 	}
+	return loop.Items(req.After, (*apiv1.Hold).GetCursor, waitForPage, stream.Send)
 }
 
 func (s *Service) GetHoldNotice(_ context.Context, req *apiv1.GetHoldNoticeRequest) (*apiv1.HoldNotice, error) {

@@ -41,6 +41,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/mask"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
@@ -169,16 +170,10 @@ func (s *Service) mayDelete() bool {
 
 // repeat runs task every second and on each signal from wake, until the context ends.
 func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, task func() error) {
-	tick := time.NewTicker(tickInterval)
-	defer tick.Stop()
-	for ctx.Err() == nil {
+	schedule := loop.Schedule{Every: tickInterval, Wake: wake}
+	for range schedule.Rounds(ctx) {
 		if err := task(); err != nil && ctx.Err() == nil {
 			s.Log.Warn("failed to process holds and warnings; retrying every second", "error", err)
-		}
-		select {
-		case <-wake:
-		case <-tick.C:
-		case <-ctx.Done():
 		}
 	}
 }

@@ -3,6 +3,7 @@ package partners
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/messages"
@@ -123,18 +125,12 @@ func (s *Service) ListWarnings(ctx context.Context, req *apiv1.ListWarningsReque
 
 func (s *Service) WatchWarnings(req *apiv1.ListWarningsRequest, stream grpc.ServerStreamingServer[apiv1.OrderWarning]) error {
 	req.WaitMs, req.NewestFirst = uint32(MaxWait.Milliseconds()), false
-	for {
-		response, err := s.ListWarnings(stream.Context(), req)
-		if err != nil {
-			return err
-		}
-		for _, w := range response.Warnings {
-			if err := stream.Send(w); err != nil {
-				return err
-			}
-			req.After = w.Cursor
-		}
+	waitForPage := func(after uint64) ([]*apiv1.OrderWarning, bool, error) {
+		req.After = after
+		page, err := s.ListWarnings(stream.Context(), req)
+		return page.GetWarnings(), true, err // a watch has no last page
 	}
+	return loop.Items(req.After, (*apiv1.OrderWarning).GetCursor, waitForPage, stream.Send)
 }
 
 // waitFor calls find immediately and again after each change, until find returns true or waitMS
@@ -142,20 +138,18 @@ func (s *Service) WatchWarnings(req *apiv1.ListWarningsRequest, stream grpc.Serv
 func (s *Service) waitFor(ctx context.Context, waitMS uint32, find func() (found bool)) error {
 	waitCtx, cancel := context.WithTimeout(ctx, min(time.Duration(waitMS)*time.Millisecond, MaxWait))
 	defer cancel()
-	for {
+	err := loop.Watch(waitCtx, s.Closing, func() (<-chan struct{}, error) {
 		changed := s.messageStore.Changed()
 		if find() || waitMS == 0 {
-			return nil
+			return nil, nil
 		}
-		select {
-		case <-changed:
-		case <-waitCtx.Done():
-			if ctx.Err() != nil {
-				return status.FromContextError(ctx.Err()).Err()
-			}
-			return nil
-		case <-s.Closing:
-			return rpcerror.Errorf(problem.NotNow, "this node is closing; continue after the last cursor")
-		}
+		return changed, nil
+	})
+	switch {
+	case errors.Is(err, loop.ErrClosing):
+		return rpcerror.Errorf(problem.NotNow, "this node is closing; continue after the last cursor")
+	case err != nil && ctx.Err() != nil:
+		return status.FromContextError(ctx.Err()).Err()
 	}
+	return nil
 }

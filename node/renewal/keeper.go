@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -49,15 +50,14 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var group errgroup.Group
 	group.Go(func() error { return checks.run(ctx) })
 	certReloader, expiryReminder := &reloader{}, &reminder{}
-	for {
+	schedule := loop.Schedule{Pause: reloadInterval}
+	for range schedule.Rounds(ctx) {
 		if certReloader.reload(k) {
 			checks.restart()
 		}
 		expiryReminder.remind(k)
-		if !env.Pause(ctx, reloadInterval) {
-			return group.Wait()
-		}
 	}
+	return group.Wait()
 }
 
 // reloader reloads the certificate files. It raises an alarm only if the same error occurs twice in

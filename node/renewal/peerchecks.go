@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/loop"
 )
 
 // Open connections survive a certificate change. If a CA rotation left out one node, nobody would
@@ -59,18 +60,16 @@ func (pc *peerChecks) restart() {
 
 // run retries each peer in every round until a handshake succeeds.
 func (pc *peerChecks) run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-pc.restarted:
+	schedule := loop.Schedule{Pause: checkInterval, WaitFirst: true, Wake: pc.restarted}
+	for cause := range schedule.Rounds(ctx) {
+		if cause == loop.Woken {
 			pc.accepted = map[nodeAddress]bool{}
-		case <-time.After(checkInterval):
 		}
 		if pc.accepted != nil {
 			pc.checkAll(ctx)
 		}
 	}
+	return nil
 }
 
 // checkAll tests all peers that are not verified yet.

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/importrun"
 	"github.com/risknet/risknet/node/shared"
@@ -102,17 +103,10 @@ func (h *hints) unsentHints() (unsent []*apiv1.ListingHint, ids []string) {
 }
 
 func (k *Keeper) exchangeHints(ctx context.Context) {
-	tick := time.NewTicker(exchangeInterval)
-	defer tick.Stop()
-	for {
+	schedule := loop.Schedule{Every: exchangeInterval, Wake: k.hints.wakeSignal}
+	for range schedule.Rounds(ctx) {
 		if err := k.exchangeOnce(ctx); ctx.Err() == nil {
 			k.hints.exchangeErrors.logOnce(k.Log, "cannot exchange hints about listings with the hub", err)
-		}
-		select {
-		case <-k.hints.wakeSignal:
-		case <-tick.C:
-		case <-ctx.Done():
-			return
 		}
 	}
 }

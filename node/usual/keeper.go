@@ -27,6 +27,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/importrun"
 	"github.com/risknet/risknet/node/shared"
@@ -130,8 +131,12 @@ func (k *Keeper) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	defer group.Wait()
 	group.Go(func() { k.exchangeHints(ctx) })
-	for n := 1; env.Pause(ctx, countInterval); n++ {
-		if k.collectCounts(); n%countsPerComparison != 0 {
+	counts := 0
+	schedule := loop.Schedule{Pause: countInterval, WaitFirst: true}
+	for range schedule.Rounds(ctx) {
+		k.collectCounts()
+		counts++
+		if counts%countsPerComparison != 0 {
 			continue
 		}
 		k.compareErrors.logOnce(k.Log, "failed to compare the share of stopped payments with its usual level", k.saveAndCompare())

@@ -8,7 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/backup"
-	"github.com/risknet/risknet/node/env"
+	"github.com/risknet/risknet/internal/loop"
 )
 
 const (
@@ -38,7 +38,8 @@ func (s *Service) Run(ctx context.Context, hasState func() bool) error {
 	if s.Config.Backup.Dir == "" {
 		return nil
 	}
-	for ; ctx.Err() == nil; env.Pause(ctx, tickInterval) {
+	schedule := loop.Schedule{Pause: tickInterval}
+	for range schedule.Rounds(ctx) {
 		s.tick(ctx, hasState())
 	}
 	return nil

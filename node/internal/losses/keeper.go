@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"
@@ -191,7 +192,9 @@ const (
 
 // Run keeps the state, the incident and a restore up to date until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
-	for lastError := ""; ; {
+	lastError := ""
+	schedule := loop.Schedule{WaitFirst: true}
+	round := func() {
 		err := k.round(ctx)
 		if err != nil && ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()
@@ -200,24 +203,25 @@ func (k *Keeper) Run(ctx context.Context) error {
 		k.mu.Lock()
 		isAssessed, hasIncident := k.isAssessed, k.state.Incident != nil
 		k.mu.Unlock()
-		wait := roundInterval
+		schedule.Pause = roundInterval
 		if !isAssessed {
-			wait = startInterval
+			schedule.Pause = startInterval
 		}
-		var inboxChanged <-chan struct{}
+		schedule.Changed = nil
 		if hasIncident && err == nil {
-			inboxChanged = k.deps.Inbox.Changed()
-		}
-		select {
-		case <-ctx.Done():
-			k.recordFiles()
-			_ = k.save() // the data directory may be gone, and the node reports that
-			return nil
-		case <-inboxChanged:
-			env.Pause(ctx, startInterval) // a busy inbox must not make this loop spin
-		case <-time.After(wait):
+			schedule.Changed = k.deps.Inbox.Changed()
 		}
 	}
+	round() // even if ctx is done, so that a round always precedes the record of the files below
+	for cause := range schedule.Rounds(ctx) {
+		if cause == loop.Woken {
+			loop.Pause(ctx, startInterval) // a busy inbox must not make this loop spin
+		}
+		round()
+	}
+	k.recordFiles()
+	_ = k.save() // the data directory may be gone, and the node reports that
+	return nil
 }
 
 func (k *Keeper) round(ctx context.Context) error {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/risk"
@@ -40,7 +41,8 @@ func Run(ctx context.Context, e *env.Env, steps ...*owndata.CopyStep) {
 	var durations sync.Map // how long the last answered copy of a pair has taken
 	var copies sync.WaitGroup
 	defer copies.Wait()
-	for ; ctx.Err() == nil; env.Pause(ctx, Interval) {
+	schedule := loop.Schedule{Pause: Interval}
+	for range schedule.Rounds(ctx) {
 		siblings, _ := e.Siblings() // an unreadable state raises an alarm elsewhere
 		for _, sibling := range siblings {
 			for _, step := range steps {
