@@ -225,7 +225,7 @@ func (d *Demo) report(ctx context.Context, institution string, domains []string)
 
 func (d *Demo) importDomains(ctx context.Context, institution string, domains []string) (emptyResult client.ImportResult, err error) {
 	template := client.NewReport(risk.KindDomain, d.now())
-	if err := template.Set("code", "3"); err != nil { // the type of risk; see docs/codes.md
+	if err := template.Set("code", "3"); err != nil { // the type of risk; see docs/reference/codes.md
 		return emptyResult, err
 	}
 	return d.importValues(ctx, institution, template, domains)
@@ -299,10 +299,7 @@ func (d *Demo) checkDomain(ctx context.Context, c *client.Client, name, domain s
 	if err != nil {
 		return err
 	}
-	reason := i18n.Textf("it is not listed")
-	if len(answer.Reasons) > 0 {
-		reason = explain.Textf(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
-	}
+	reason := firstReason(answer, i18n.Textf("it is not listed"))
 	d.printLine("%s: %-28s %-8s %s", name, domain, answer.Advice, reason)
 	if answer.Listed != wantListed {
 		return fmt.Errorf("%s: %s: got listed=%v, want %v", name, domain, answer.Listed, wantListed)
@@ -310,25 +307,61 @@ func (d *Demo) checkDomain(ctx context.Context, c *client.Client, name, domain s
 	return nil
 }
 
+// demoRule has a lower limit than the starter rule night-large, so that it changes an answer.
 const demoRule = `
   - id: demo-night-large
     phase: pre
-    when: payment.currency == "CNY" && payment.amount >= 5000000 && payment.hour < 6
+    when: payment.currency == "CNY" && payment.amount >= 500000 && payment.hour < 6
     advice: step_up
     reason:
-      en: A payment of 50,000 yuan or more between midnight and six
+      en: A payment of 5,000 yuan or more between midnight and six
       zh: 夜间大额交易
     mode: on
 `
 
 func (d *Demo) publishRule(ctx context.Context) error {
-	d.printStep("the hub publishes a rule: between midnight and 6 a.m., verify the payer if the amount is 50,000 yuan or more")
+	d.printStep("the hub publishes a rule: between midnight and 6 a.m., verify the payer if the amount is 5,000 yuan or more")
+	if err := d.checkNightPayment(ctx, risk.Allow); err != nil {
+		return err
+	}
 	version, err := d.publishRuleSet(ctx, append(slices.Clone(industry.Source), demoRule...))
 	if err != nil {
 		return err
 	}
 	d.printLine("rule set %d is in force on every node", version)
+	return d.checkNightPayment(ctx, risk.StepUp)
+}
+
+// checkNightPayment checks a payment that only demoRule stops, and prints the answer. It returns an
+// error if the advice is not the wanted one.
+func (d *Demo) checkNightPayment(ctx context.Context, want risk.Advice) error {
+	// The starter rules read the hour at UTC+8, where 18:00 UTC is two in the morning.
+	lastNight := d.now().Truncate(24 * time.Hour).Add(-6 * time.Hour)
+	q := client.Question{Payment: &apiv1.Payment{Amount: 800_000, Currency: "CNY", TimeMs: lastNight.UnixMilli()}}
+	if err := q.Set("payee.domain", "shop.example.org"); err != nil {
+		return err
+	}
+	var answer *apiv1.CheckResponse
+	err := d.withHubClient(ctx, i18n.Textf("%s to answer a check", d.anyRunningNode()), func(ctx context.Context, c *client.Client) (err error) {
+		answer, err = c.Check(ctx, &q)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	d.printLine("8,000 yuan at 2 a.m.: %-8s %s", answer.Advice, firstReason(answer, i18n.Textf("no rule applies")))
+	if answer.Advice != want.String() {
+		return fmt.Errorf("the payment at night got the advice %s, want %s", answer.Advice, want)
+	}
 	return nil
+}
+
+// firstReason returns the text of an answer's first reason, or fallback if it has none.
+func firstReason(answer *apiv1.CheckResponse, fallback explain.Text) explain.Text {
+	if len(answer.Reasons) == 0 {
+		return fallback
+	}
+	return explain.Textf(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
 }
 
 // anyRunningNode returns the name of a running node, or "" if there is none.

@@ -19,33 +19,23 @@ import (
 	"github.com/risknet/risknet/replay"
 )
 
-const figuresInEnglish = `   Each row applies a different policy to the same payments. An institution learns of a fraud a week later.
+const figuresInEnglish = `   Both rows have the same payments and the same rules. An institution learns of a fraud a week later.
    A payment counts as stopped if the advice was to verify the payer, or anything stricter.
 
    frauds stopped, of 1,900  good payments stopped, of 20,914
-                      1,300                             1,800  each institution knows only its own reports
-                      1,200                             1,400  reports are shared, and one report is enough
-                      1,100                             1,000  reports are shared, and two institutions must agree
-                      1,000                               600  risknet: reports are shared and weighted by credibility, with the starter rules
-                        900                               200  the same rules as risknet, but nothing is shared
+                        900                               200  each institution knows only its own reports
+                      1,000                               600  risknet: the institutions share their reports
 
-   risknet stops 1,000 frauds. Institutions on their own stop 1,300, but they also stop 1,800 good payments, where risknet stops 600.
-   With the same rules, sharing stops 1,000 frauds instead of 900, and 600 good payments instead of 200.
    ` + "`risknet replay`" + ` runs this comparison on your own payments.
 `
 
-const figuresInChinese = `   每一行用一种办法判断同一批交易。机构在欺诈发生一周后才得知。
+const figuresInChinese = `   两行使用同一批交易、同一套规则。机构在欺诈发生一周后才得知。
    “拦截”指至少要求核验付款人身份。
 
    拦截欺诈（共 1,900 笔）  误拦正常交易（共 20,914 笔）
-                     1,300                         1,800  各机构只凭自己报送的名单
-                     1,200                         1,400  名单共享，一家报送即拦截
-                     1,100                         1,000  名单共享，两家都报送才拦截
-                     1,000                           600  risknet：名单共享、按可信度加权，并配合初始规则
-                       900                           200  规则与 risknet 相同，但名单不共享
+                       900                           200  各机构只凭自己报送的名单
+                     1,000                           600  risknet：各机构共享名单
 
-   共享后拦截欺诈 1,000 笔；各机构只凭自己报送的名单时为 1,300 笔，误拦的正常交易则是 1,800 笔，而不是 600 笔。
-   规则相同时，共享使拦截的欺诈从 900 笔增加到 1,000 笔，误拦的正常交易从 200 笔增加到 600 笔。
    用 risknet replay 可以测算自己的交易。
 `
 

@@ -13,13 +13,14 @@ import (
 	"github.com/risknet/risknet/replay"
 )
 
-// policyDescriptions describes each way of sharing reports that package replay simulates.
-var policyDescriptions = map[string]explain.Text{
-	replay.Alone:           i18n.Textf("each institution knows only its own reports"),
-	replay.SharedOne:       i18n.Textf("reports are shared, and one report is enough"),
-	replay.SharedTwo:       i18n.Textf("reports are shared, and two institutions must agree"),
-	replay.Default:         i18n.Textf("risknet: reports are shared and weighted by credibility, with the starter rules"),
-	replay.DefaultUnshared: i18n.Textf("the same rules as risknet, but nothing is shared"),
+// comparedPolicies are the rows of the demo's table. They have the same rules, so their difference
+// is the effect of sharing.
+var comparedPolicies = []struct {
+	name        string
+	description explain.Text
+}{
+	{replay.DefaultUnshared, i18n.Textf("each institution knows only its own reports")},
+	{replay.Default, i18n.Textf("risknet: the institutions share their reports")},
 }
 
 // showBenefit replays generated payments to show the benefit of sharing fraud reports.
@@ -45,10 +46,10 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 	return nil
 }
 
-// printComparison prints the result of each policy, and explains the figures.
+// printComparison prints the results with and without sharing, and explains the figures.
 func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
-	d.printLine("Each row applies a different policy to the same payments. An institution learns of a fraud a week later.")
+	d.printLine("Both rows have the same payments and the same rules. An institution learns of a fraud a week later.")
 	d.printLine("A payment counts as stopped if the advice was to verify the payer, or anything stricter.")
 	d.printLine("")
 	tableWriter := table.NewWriter()
@@ -61,19 +62,14 @@ func (d *Demo) printComparison(result *replay.Result) {
 		d.localize(i18n.Textf("frauds stopped, of %s", frauds)),
 		d.localize(i18n.Textf("good payments stopped, of %s", good)),
 	})
-	for _, name := range replay.Policies() {
-		tally := result.Policies[name]
+	for _, policy := range comparedPolicies {
+		tally := result.Policies[policy.name]
 		// Caught is the number of frauds stopped. The field Stopped counts good payments only.
-		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.localize(policyDescriptions[name])})
+		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.localize(policy.description)})
 	}
 	for _, line := range strings.Split(tableWriter.Render(), "\n") {
 		d.printLine("%s", line)
 	}
 	d.printLine("")
-	shared, unshared, alone := result.Policies[replay.Default], result.Policies[replay.DefaultUnshared], result.Policies[replay.Alone]
-	d.printLine("risknet stops %s frauds. Institutions on their own stop %s, but they also stop %s good payments, where risknet stops %s.",
-		explain.FormatNumber(shared.Caught()), explain.FormatNumber(alone.Caught()), explain.FormatNumber(alone.Stopped), explain.FormatNumber(shared.Stopped))
-	d.printLine("With the same rules, sharing stops %s frauds instead of %s, and %s good payments instead of %s.",
-		explain.FormatNumber(shared.Caught()), explain.FormatNumber(unshared.Caught()), explain.FormatNumber(shared.Stopped), explain.FormatNumber(unshared.Stopped))
 	d.printLine("`risknet replay` runs this comparison on your own payments.")
 }
