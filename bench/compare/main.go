@@ -1,9 +1,11 @@
 // Command compare benchmarks risknet against its performance targets, and against alternatives that
-// a user could choose. It writes the report docs/results/speed.md, with one row for each
-// measurement. Both sides of a row are measured on the same machine in the same run, so their ratio
-// is meaningful even if the machine is busy.
+// a user could choose. It writes the report bench/compare/results.md, with one row for each
+// measurement; docs/results/speed.md quotes from it, and a test compares the two.
 //
-//	go run ./bench/compare [--rows unary,stream,…] [--goes 5] [--for 5s] [--out docs/results/speed.md]
+// Both sides of a row are measured on the same machine in the same run, so their ratio is
+// meaningful even if the machine is busy.
+//
+//	go run ./bench/compare [--rows unary,stream,…] [--goes 5] [--for 5s] [--out FILE]
 //
 //	go run ./bench/compare --against OTHER-RISKNET --goes 10 --rows unary,batch > both.txt
 //	benchstat -col program both.txt
@@ -47,7 +49,7 @@ func main() {
 	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks")
 	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "number of listings in the largest benchmarks")
 	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "number of answers to verify under load")
-	flag.StringVar(&opts.out, "out", "docs/results/speed.md", "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
+	flag.StringVar(&opts.out, "out", "bench/compare/results.md", "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
 	otherProgram := flag.String("against", "", "compare this version with another risknet `program`, and print the results for benchstat")
 	reportOnly := flag.Bool("report", false, "write the report from saved results, without measuring")
 	echo := echoFlags()

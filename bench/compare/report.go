@@ -67,7 +67,7 @@ func formatTable(opts options, list []reportRow) string {
 			machines = append(machines, m)
 		}
 	}
-	fmt.Fprintf(&b, "# Speed\n\nThe command `go run ./bench/compare` generates this table in about an hour. To measure only some rows, add a flag such as `--rows unary,stream`. Clients and servers shared one machine. The measurements ran on %s. Each figure is the median of several runs; the last column shows the number of runs and the date. Each run measures risknet and its peer in turn, and the ratio is the median of the per-run ratios. For time and memory, a ratio above 1 means that risknet uses more than the peer.\n\n",
+	fmt.Fprintf(&b, "# Speed\n\nThe manual has [a summary](../../docs/results/speed.md) of this report.\n\nThe command `go run ./bench/compare` generates this table in about an hour. To measure only some rows, add a flag such as `--rows unary,stream`. Clients and servers shared one machine. The measurements ran on %s. Each figure is the median of several runs; the last column shows the number of runs and the date. Each run measures risknet and its peer in turn, and the ratio is the median of the per-run ratios. For time and memory, a ratio above 1 means that risknet uses more than the peer.\n\n",
 		strings.Join(machines, " and "))
 	b.WriteString("| row | what | peer | peer's result | our result | unit | ratio | target | reached | runs, day |\n|---|---|---|---|---|---|---|---|---|---|\n")
 	for i := range list {

@@ -38,7 +38,7 @@ func TestMatrix(t *testing.T) {
 	}
 	resultsFile := os.Getenv("RISKNET_CHAOS_RESULTS")
 	if resultsFile == "" {
-		resultsFile = filepath.Join(root, "docs", "results", "reliability.jsonl")
+		resultsFile = filepath.Join(root, "testnet", "chaos", "results.jsonl")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -80,7 +80,7 @@ func TestMatrix(t *testing.T) {
 	for _, name := range externalRows {
 		t.Run(name, func(t *testing.T) { measureExternalRow(ctx, t, root, name, resultsFile) })
 	}
-	page := filepath.Join(root, "docs", "results", "reliability.md")
+	page := filepath.Join(root, "testnet", "chaos", "results.md")
 	if path := os.Getenv("RISKNET_CHAOS_PAGE"); path != "" {
 		page = path
 	}

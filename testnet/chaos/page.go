@@ -12,6 +12,8 @@ import (
 // pageHead is the introduction of the results page.
 const pageHead = `# Reliability
 
+The manual has [a summary](../../docs/results/reliability.md) of this report.
+
 One command runs networks of real processes, injects faults, continuously verifies the invariants below, and writes this page:
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
