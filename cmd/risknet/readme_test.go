@@ -9,8 +9,8 @@ import (
 
 const readme = "../../README.md"
 
-// readmeCommands lists the README's code blocks. TestReadmeGuide runs the first, and .ci/run runs
-// the second.
+// readmeCommands lists the README's commands. TestReadmeGuide runs the first, and .ci/run runs the
+// second.
 var readmeCommands = []string{"go run ./cmd/risknet demo\n", "go test ./...\n"}
 
 func TestReadmeIsShortAndHasOnlyTestedCommands(t *testing.T) {
@@ -24,7 +24,13 @@ func TestReadmeIsShortAndHasOnlyTestedCommands(t *testing.T) {
 		}
 		var commands []string
 		for _, block := range guideBlocks(string(text)) {
-			commands = append(commands, block.text)
+			if !isShell(block) {
+				continue
+			}
+			for line := range strings.Lines(block.text) {
+				command, _, _ := strings.Cut(line, "#")
+				commands = append(commands, strings.TrimSpace(command)+"\n")
+			}
 		}
 		if !slices.Equal(commands, readmeCommands) {
 			t.Errorf("%s has the commands %q, not %q", path, commands, readmeCommands)
