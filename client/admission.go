@@ -256,3 +256,28 @@ func ReadPublicKey(name string, text []byte) (risk.PublicKey, error) {
 	}
 	return publicKey(key), nil
 }
+
+// Admission describes an institution that the hub admits to the network.
+type Admission struct {
+	Name string
+	Role risk.InstitutionRole
+	Keys []risk.PublicKey
+}
+
+// CommitmentOpening proves which institution is behind a reporting id. The ledger stores only a
+// commitment, which is a hash of these fields and the institution's name. The hub keeps the opening
+// and shows it only to the auditor.
+type CommitmentOpening struct {
+	Reporter risk.ID
+	Salt     [16]byte
+}
+
+// Admit admits an institution under a new reporting id.
+func Admit(ctx context.Context, author *Author, a Admission) (CommitmentOpening, *apiv1.Receipt, error) {
+	var opening CommitmentOpening
+	_, _ = rand.Read(opening.Reporter[:]) // never fails since Go 1.24
+	_, _ = rand.Read(opening.Salt[:])
+	receipt, err := author.Do(ctx, &risk.Admit{Reporter: opening.Reporter, Role: a.Role, Keys: a.Keys,
+		Commitment: risk.CommitInstitution(opening.Salt, opening.Reporter, a.Name)}, nil, nil)
+	return opening, receipt, err
+}

@@ -502,3 +502,94 @@ func answeringInstitution(ctx context.Context) string {
 func withShortAnswers(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, apiv1.ShortAnswersHeader, "1")
 }
+
+// recordUnknownWords counts the channels and scenes of a batch that the node did not know. Only the
+// node can tell, because rules and its configuration add words. It says so in a reason.
+func (run *checkRun) recordUnknownWords(b *batch) {
+	for i := range b.questions {
+		payment := b.questions[i].Payment
+		for _, reason := range b.answers[b.answerIndex[i]].Response.GetReasons() {
+			switch {
+			case reason.Rule != "input":
+			case strings.HasPrefix(reason.Text, "payment.channel: "):
+				run.recordUnknownWord("channel", payment.GetChannel(), payment)
+			case strings.HasPrefix(reason.Text, "payment.scene: "):
+				run.recordUnknownWord("scene", payment.GetScene(), payment)
+			}
+		}
+	}
+}
+
+func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Payment) {
+	title := field // the word may come from a flag
+	if i := slices.IndexFunc(run.columns, func(c Column) bool { return c.Field == field }); i >= 0 {
+		title = run.columns[i].Name
+	}
+	amount, currency := payment.GetAmount(), payment.GetCurrency()
+	if decimal, err := risk.ParseAmount(payment.GetAmountDecimal(), currency); err == nil {
+		amount = decimal
+	}
+	run.unknownWords.Add(title, word, 1, currency, amount)
+}
+
+func (run *checkRun) warnAboutUnknownWords() {
+	if run.Warn == nil {
+		return
+	}
+	const effect = "no rule knows these values; correct them, or leave the column out with --column NAME=-"
+	for _, warning := range run.unknownWords.Describe(effect) {
+		run.Warn(warning)
+	}
+}
+
+// RunOffline checks every record in a file without contacting a node. It calls ask for one record at a time,
+// in file order, and returns the number of records answered. c.Client is not used.
+func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (int, error) {
+	c, err := c.withAmountUnit(rows)
+	if err != nil {
+		return 0, err
+	}
+	run := &checkRun{Checker: c, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns)}
+	for answered := 0; ; answered++ {
+		row, err := rows.Next()
+		if isEOF(err) {
+			return answered, nil
+		}
+		if err != nil {
+			return answered, problem.Errorf("read line %d: %w", rows.LineOf(Row{}), err)
+		}
+		answer := Answer{Line: row.Line, Error: row.Fault}
+		if row.Fault == "" {
+			q, err := run.makeQuestion(&row)
+			if errors.Is(err, errNoUnit) {
+				return answered, ambiguousUnitAfterRowsError(row.Line, err)
+			}
+			if err == nil {
+				request, _ := q.request(keys, nil)
+				answer.Response, err = ask(ctx, request)
+			}
+			if err != nil {
+				answer.Error = status.Convert(asFieldError(err)).Message()
+			}
+		}
+		if err := c.Answer(answer); err != nil {
+			return answered, err
+		}
+	}
+}
+
+// AskOffline is like [Client.Check], but calls ask instead of a node. keys is the keyring for
+// hashing identifiers. To query old data, pass the keyring that was in use at the time.
+func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (*apiv1.CheckResponse, error) {
+	if err := q.Validate(); err != nil {
+		return nil, err
+	}
+	request, _ := q.request(keys, nil)
+	answer, err := ask(ctx, request)
+	if err != nil {
+		return nil, asFieldError(q.explainRefusal(err))
+	}
+	q.addReasonsForDummyValues(answer)
+	q.addReasonsForUnknownCodes(keys, answer)
+	return answer, nil
+}

@@ -5,12 +5,9 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -19,7 +16,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/client/sealed"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
@@ -96,61 +92,6 @@ func (c *Client) ComplaintRefusals(ctx context.Context, listings ...risk.Listing
 	return response.GetRefusals(), err
 }
 
-// SealingKeys returns the institutions' public encryption keys, by reporter ID. A reporter ID is an
-// institution's pseudonym in the ledger. SealingKeys also returns the reporter of each given
-// listing, or "" for an unknown listing.
-func (c *Client) SealingKeys(ctx context.Context, listings ...risk.ListingID) (keys map[string][]byte, reporters []string, err error) {
-	response, err := c.fetchKeysAndRefusals(ctx, listings)
-	keys = map[string][]byte{}
-	for _, k := range response.GetKeys() {
-		if k.Algorithm == uint32(risk.HPKE1) { // newer programs may use other algorithms
-			keys[k.Reporter] = k.Public
-		}
-	}
-	return keys, response.GetReporters(), err
-}
-
-func (c *Client) fetchKeysAndRefusals(ctx context.Context, listings []risk.ListingID) (*apiv1.SealingKeysResponse, error) {
-	request := &apiv1.SealingKeysRequest{}
-	for _, id := range listings {
-		request.Listings = append(request.Listings, id.String())
-	}
-	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.SealingKeysResponse, error) {
-		return apiv1.NewComplaintsClient(conn).SealingKeys(ctx, request)
-	})
-}
-
-// Seal masks phone numbers and other personal numbers in content, then encrypts it for the
-// readers. keyless lists the readers that were left out because they have no key.
-func Seal(content ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
-	content.Text = mask.Text(content.Text)
-	content.Papers = slices.Clone(content.Papers)
-	for i := range content.Papers {
-		content.Papers[i].Name = mask.Text(content.Papers[i].Name)
-	}
-	if content.Text == "" && len(content.Papers) == 0 {
-		return risk.NewBody(nil), nil, nil
-	}
-	var publicKeys [][]byte
-	slices.Sort(readers)
-	for _, reader := range slices.Compact(readers) {
-		if key := keys[reader]; key != nil {
-			publicKeys = append(publicKeys, key)
-		} else if reader != "" {
-			keyless = append(keyless, reader)
-		}
-	}
-	if len(publicKeys) == 0 {
-		return body, keyless, problem.Errorf("note: no recipient has a sealing key yet, so the note cannot be sent; omit the note, or ask the hub to run risknet key seal")
-	}
-	text, err := json.Marshal(content)
-	if err != nil {
-		return body, keyless, err
-	}
-	data, err := sealed.Seal(text, publicKeys...)
-	return risk.NewBody(data), keyless, err
-}
-
 // DecryptContent decrypts body with the profile's keys. It returns nil if body is empty.
 func (p *Profile) DecryptContent(body []byte) (*ComplaintContent, error) {
 	if len(body) == 0 {
@@ -209,44 +150,6 @@ func AnswerComplaints(ctx context.Context, sender Sender, list []PreparedAct) (*
 
 func appendSealedText(items []risk.Item, bodies []risk.Body, body risk.Body) ([]risk.Item, []risk.Body) {
 	return append(items, risk.Item{Op: risk.ItemSealedText, Commitment: body.Commit()}), append(bodies, body)
-}
-
-// sealingBlock is the PEM block type of a private encryption key.
-const sealingBlock = "RISKNET SEALING KEY"
-
-// NewSealingKey writes a private key to a new file that only its owner can read, and returns the public key.
-func NewSealingKey(file string) (public []byte, err error) {
-	private, public, err := sealed.NewKey()
-	if err != nil {
-		return nil, err
-	}
-	return public, createPEMFile(file, &pem.Block{Type: sealingBlock, Bytes: private}, 0o600)
-}
-
-// errNoSealingKeys means that the profile has no private encryption key. Without a key we cannot
-// tell whether the text was encrypted for us, so the message lists all possible readers.
-var errNoSealingKeys = problem.Errorf("words: the text is encrypted, and this profile has no sealing_keys. The reporter, the hub, the auditor and the institution that filed the complaint can read it. If you are one of them, add your institution's key file to sealing_keys. You can create a key with risknet key seal, but a new key cannot decrypt earlier texts")
-
-// sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
-// only if no key can be loaded.
-func (p *Profile) sealingKeys() (keys [][]byte, err error) {
-	for i, path := range p.SealingKeys {
-		text, readErr := os.ReadFile(path)
-		if readErr != nil {
-			err = errors.Join(err, problem.Errorf("profile: sealing_keys[%d]: %w", i, readErr))
-			continue
-		}
-		block, _ := pem.Decode(text)
-		if block == nil || block.Type != sealingBlock {
-			err = errors.Join(err, problem.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; use a file created by risknet key seal", i, path))
-			continue
-		}
-		keys = append(keys, block.Bytes)
-	}
-	if len(keys) > 0 {
-		return keys, nil
-	}
-	return nil, cmp.Or(err, errNoSealingKeys)
 }
 
 // ValidateComplaintParty returns an error if the act belongs to another party of the complaint. own

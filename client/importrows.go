@@ -3,26 +3,18 @@ package client
 import (
 	"bufio"
 	"compress/flate"
-	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/rand"
 	"encoding/gob"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"math"
 	"os"
-	"slices"
 	"strings"
 	"unicode"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
-	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -114,83 +106,6 @@ func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepea
 		}
 	}
 	return isRepeated
-}
-
-// addReasonsForDummyValues adds a reason to the answer for each identifier that is a placeholder such as
-// NULL, so that the user notices a column of bogus values. The client must do this because the node
-// sees only hashes. The node notices a placeholder only if its hash is blacklisted.
-func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
-	if answer == nil || answer.Error != "" {
-		return
-	}
-	for i := range q.subjects {
-		s := &q.subjects[i]
-		if s.invalidReason != "" {
-			continue
-		}
-		reason := token.WhyNonIdentifying(s.subject)
-		if reason == token.Identifying || s.subject.Kind == risk.KindDomain { // domains are exempt: even a shared one may be listed
-			continue
-		}
-		isInputReason := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
-		if !slices.ContainsFunc(answer.Reasons, isInputReason) {
-			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
-				Text: "the value " + reason.String() + ", so it counts as not listed", TextZh: "该值" + reason.Chinese() + "，视为未列入名单"})
-		}
-	}
-}
-
-// placeholderHint is the remedy, in both languages, for a value that matches too many
-// subjects, such as a placeholder.
-type placeholderHint token.NonIdentifyingReason
-
-func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
-func (c placeholderHint) Chinese() string {
-	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
-}
-
-var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
-	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
-	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
-}
-
-// recordUnknownWords counts the channels and scenes of a batch that the node did not know. Only the
-// node can tell, because rules and its configuration add words. It says so in a reason.
-func (run *checkRun) recordUnknownWords(b *batch) {
-	for i := range b.questions {
-		payment := b.questions[i].Payment
-		for _, reason := range b.answers[b.answerIndex[i]].Response.GetReasons() {
-			switch {
-			case reason.Rule != "input":
-			case strings.HasPrefix(reason.Text, "payment.channel: "):
-				run.recordUnknownWord("channel", payment.GetChannel(), payment)
-			case strings.HasPrefix(reason.Text, "payment.scene: "):
-				run.recordUnknownWord("scene", payment.GetScene(), payment)
-			}
-		}
-	}
-}
-
-func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Payment) {
-	title := field // the word may come from a flag
-	if i := slices.IndexFunc(run.columns, func(c Column) bool { return c.Field == field }); i >= 0 {
-		title = run.columns[i].Name
-	}
-	amount, currency := payment.GetAmount(), payment.GetCurrency()
-	if decimal, err := risk.ParseAmount(payment.GetAmountDecimal(), currency); err == nil {
-		amount = decimal
-	}
-	run.unknownWords.Add(title, word, 1, currency, amount)
-}
-
-func (run *checkRun) warnAboutUnknownWords() {
-	if run.Warn == nil {
-		return
-	}
-	const effect = "no rule knows these values; correct them, or leave the column out with --column NAME=-"
-	for _, warning := range run.unknownWords.Describe(effect) {
-		run.Warn(warning)
-	}
 }
 
 // An import with Sync set lifts (ends) the listings that are missing from the file. If a line is
@@ -334,149 +249,6 @@ func (run *importRun) refusalOfCardsWithoutLuhn() error {
 	return nil
 }
 
-var errCardNeedsExact = problem.Errorf("card: fails its check digit (Luhn); %s",
-	problem.Remedy("check the digits, or add --exact if this UnionPay card has no check digit",
-		"check the digits; if this UnionPay card has no check digit, say so under “Long numbers that end in zeros”"))
-
-// mayBeListed reports whether a node can look up the subject.
-func (s *questionSubject) mayBeListed() bool { return s.subject.Value != "" }
-
-// sendsTokens reports whether a request has the subject's tokens.
-func (k *Keyring) sendsTokens(s *questionSubject) bool {
-	return s.invalidReason == "" || s.mayBeListed() && k.hasCardsWithoutLuhn
-}
-
-// unreadableError returns the error of the first subject if none is readable, and otherwise nil.
-func (q *Question) unreadableError() error {
-	isReadable := func(s questionSubject) bool { return s.invalidReason == "" }
-	if len(q.subjects) == 0 || slices.ContainsFunc(q.subjects, isReadable) {
-		return nil
-	}
-	return q.subjects[0].parseError()
-}
-
-// explainRefusal replaces a node's refusal of a card that is not listed with the error that
-// [Question.Validate] returns for other unreadable identifiers.
-func (q *Question) explainRefusal(err error) error {
-	if err == nil || status.Code(err) != codes.InvalidArgument {
-		return err
-	}
-	if unreadable, ok := errors.AsType[*invalidFieldError](q.unreadableError()); ok {
-		return unlistedCardError{unreadable}
-	}
-	return err
-}
-
-// unlistedCardError wraps a [risk.Error], so that a caller can tell it from a failed call.
-type unlistedCardError struct{ *invalidFieldError }
-
-func (e unlistedCardError) Unwrap() error { return e.refusal }
-
-// CreditCodes holds merchants and their credit codes (company registration numbers), as read from
-// a table. Nodes receive only tokens (keyed hashes) of these values.
-type CreditCodes struct {
-	// Unreadable is the number of invalid credit codes, and FirstError describes the first one.
-	// Only the code is dropped: the node can still report new listings of that line's merchant.
-	Unreadable int
-	FirstError error
-
-	merchants []merchantWithCode
-}
-
-type merchantWithCode struct {
-	epoch           risk.Epoch
-	number, company risk.Token
-	value           string // the normalised merchant number
-}
-
-// add adds the merchant of a row, with one pair of tokens (merchant number and credit code) for
-// each token key in use.
-func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColumn int) {
-	if companyColumn < 0 || row.Cells[companyColumn] == "" {
-		return
-	}
-	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
-	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
-	if err = errors.Join(err, companyErr); err != nil {
-		if list.Unreadable++; list.Unreadable == 1 { // keep only the first error
-			list.FirstError = problem.Errorf("line %d: %w", row.Line, asFieldError(err))
-		}
-		return
-	}
-	companyTokens, value := keys.ring.ListingTokens(company), strings.Clone(number.Value)
-	for i, lookup := range keys.ring.ListingTokens(number) {
-		list.merchants = append(list.merchants, merchantWithCode{lookup.Epoch, lookup.Token, companyTokens[i].Token, value})
-	}
-}
-
-// ReadWatched reads the subjects that a node should watch for new listings. It is like
-// [Client.ReadTokens], but for a table of merchants it also returns their credit codes.
-func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *CreditCodes, error) {
-	keys, err := c.Keyring(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	list, merchantColumn, companyColumn := &CreditCodes{}, subjectColumn(rows, kind), -1
-	if kind == risk.KindMerchant {
-		companyColumn = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
-	}
-	var tokens []risk.TokenLookup
-	err = keys.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
-		tokens = append(tokens, lookup)
-		list.add(keys, row, merchantColumn, companyColumn)
-	})
-	return sortedTokens(tokens), list, err
-}
-
-// maxWatchedMerchants is the maximum number of merchants in one message.
-const maxWatchedMerchants = 20_000
-
-// WatchCreditCodes sends our merchants' credit codes to the node, replacing the previous list. list
-// may be nil.
-//
-// The codes are compared with those of reported merchants. A match raises a question for our
-// institution: are the two merchants the same business? WatchCreditCodes returns the open questions
-// and the merchant numbers that they refer to.
-func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
-	var merchants []merchantWithCode
-	if list != nil {
-		merchants = list.merchants
-	}
-	numbers = IdentifiersByToken{}
-	for isFirst := true; isFirst || len(merchants) > 0; isFirst = false {
-		batch := merchants[:min(len(merchants), maxWatchedMerchants)]
-		merchants = merchants[len(batch):]
-		in, numbersByToken := &apiv1.WatchMerchantsRequest{Anew: isFirst}, map[string]string{}
-		for i := range batch {
-			m := &batch[i]
-			numbersByToken[string(m.number[:])] = m.value
-			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{Epoch: uint32(m.epoch), Merchant: m.number[:], Company: m.company[:],
-				Acquirer: acquirerPrefix(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
-		}
-		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
-			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)
-		})
-		if IsLinksServiceUnavailable(err) && len(batch) == 0 {
-			return nil, numbers, nil
-		}
-		if err != nil {
-			return questions, numbers, problem.Errorf("the merchants are now watched, but some credit codes could not be compared with those of reported merchants: %w", err)
-		}
-		for _, question := range out.Links {
-			numbers[hex.EncodeToString(question.Merchant.GetToken())] = numbersByToken[string(question.Merchant.GetToken())]
-		}
-		questions = append(questions, out.Links...)
-	}
-	return questions, numbers, nil
-}
-
-// IsLinksServiceUnavailable reports whether a call to the Links service failed because the node is
-// too old or belongs to another institution. That service links merchants that are the same business.
-func IsLinksServiceUnavailable(err error) bool {
-	callErr, ok := errors.AsType[*CallError](err)
-	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)
-}
-
 // waitingRecord is an import record that has been read but not yet sent.
 type waitingRecord struct {
 	Line            int
@@ -590,4 +362,39 @@ func (w *waitingRecords) close() {
 
 func temporaryFileError(err error) error {
 	return problem.Errorf("import: cannot use the temporary file: %w; free some space, or set TMPDIR to another directory", err)
+}
+
+// Aliases for the types of package listfile.
+type (
+	// Format is the format of an input file.
+	Format = listfile.Format
+	// Column maps a column of a CSV header, or a key of a JSON object, to a field.
+	Column = listfile.Column
+	// Row is one record of an input file.
+	Row = listfile.Row
+	// RowReader reads records in order.
+	RowReader = listfile.RowReader
+	// RowOptions configures a RowReader.
+	RowOptions = listfile.RowOptions
+)
+
+// The formats; see package listfile.
+const (
+	FormatValues = listfile.FormatValues
+	FormatCSV    = listfile.FormatCSV
+	FormatNDJSON = listfile.FormatNDJSON
+	FormatIPsum  = listfile.FormatIPsum
+	FormatUN     = listfile.FormatUN
+	FormatOFAC   = listfile.FormatOFAC
+)
+
+// ParseFormat returns the format with this name.
+func ParseFormat(name string) (Format, error) { return listfile.ParseFormat(name) }
+
+// ParseColumn parses a mapping of the form NAME=FIELD.
+func ParseColumn(text string) (Column, error) { return listfile.ParseColumn(text) }
+
+// NewRowReader returns a reader for a file. It reads a table's header immediately.
+func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
+	return listfile.NewRowReader(in, o)
 }

@@ -1,24 +1,19 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/internal/blame"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
-	"github.com/risknet/risknet/token"
 )
 
 // ListingOutcomes holds the per-listing results of one or more commands.
@@ -143,244 +138,24 @@ func explainFind(err error) error {
 	return err
 }
 
-// IsInvalidRequest reports whether the node rejected the request as invalid, so that retrying is pointless.
-func (e *CallError) IsInvalidRequest() bool { return e.Status.Code() == codes.InvalidArgument }
-
-// IsNotFound reports whether the node does not have the requested record.
-func (e *CallError) IsNotFound() bool { return e.Status.Code() == codes.NotFound }
-
-// ParseLocalTime parses a time such as "2026-01-31 12:00" into Unix milliseconds. A bare date means
-// the start of that day in local time. zone, the time zone's name, is set only for a bare date.
-func ParseLocalTime(text string) (millis int64, zone string, err error) {
-	span, err := parseSpan(text, time.Local)
-	if span.day {
-		zone = zoneName(time.UnixMilli(span.first))
+// SendFeedback tells the network what action the sender's institution took in response to the
+// given listings. The receipt has one outcome for each listing, in the same order.
+func SendFeedback(ctx context.Context, to Sender, action risk.Advice, listings ...risk.ListingID) (*apiv1.Receipt, error) {
+	p := &risk.Feedback{}
+	for _, id := range listings {
+		p.Acts = append(p.Acts, risk.Act{Target: id, Action: action})
 	}
-	return span.first, zone, err
+	receipt, err := to.Do(ctx, p, nil, nil)
+	return receipt, errors.Join(err, firstRefusal(receipt, listings))
 }
 
-// liftWithdrawn lifts (ends) listings with the reason "withdrawn", or just counts them in a dry
-// run. Listings that have already ended are ignored.
-func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, note string) error {
-	return run.liftWithReason(ctx, risk.LiftWithdrawn, ids, note)
-}
-
-// liftWithReason lifts listings, normally with concurrent commands.
-//
-// A case is a group of listings that were reported together. LiftKeepingCase removes a listing from
-// its case. Two such commands may change the same case, so they are sent one at a time.
-func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
-	if run.To == nil || len(ids) == 0 { // a dry run has no sender
-		run.result.Lifted += len(ids)
-		return nil
+// SendFinding tells the network what the sender found when it investigated the given
+// listings. The receipt has one outcome for each listing, in the same order.
+func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, listings ...risk.ListingID) (*apiv1.Receipt, error) {
+	p := &risk.Findings{}
+	for _, id := range listings {
+		p.List = append(p.List, risk.Finding{Target: id, Result: result})
 	}
-	// Nodes store listings in ID order, and lift them five times faster if the IDs are sorted.
-	slices.SortFunc(ids, func(a, b risk.ListingID) int {
-		return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
-	})
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(cmp.Or(run.InFlight, defaultInFlight))
-	if reason == risk.LiftKeepingCase {
-		group.SetLimit(1)
-	}
-	reportProgress := run.beginStage("lift", len(ids))
-	for batch := range slices.Chunk(ids, risk.MaxItems) {
-		if groupCtx.Err() != nil {
-			break
-		}
-		group.Go(func() error {
-			items, bodies := liftItems(reason, note, batch)
-			receipt, err := sendItems(groupCtx, run.To, items, bodies)
-			if err != nil {
-				return fmt.Errorf("lift: %w", err)
-			}
-			return run.countLifted(batch, receipt, reportProgress)
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return err
-	}
-	return ctx.Err()
-}
-
-// countLifted counts the outcomes of one command.
-func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, reportProgress func(int)) error {
-	run.mu.Lock()
-	defer run.mu.Unlock()
-	for i, outcome := range receipt.Outcomes {
-		switch {
-		case outcome.Status == risk.Lifted.String():
-			run.result.Lifted++
-		case outcome.Refusal == risk.Ended.String() || outcome.Refusal == risk.NotFound.String():
-		default:
-			return problem.Errorf("lift: listing %s: %w", ids[min(i, len(ids)-1)], refusal(outcome.Refusal))
-		}
-	}
-	run.result.includeLedgerIndex(receipt.Leaf)
-	reportProgress(len(ids))
-	return nil
-}
-
-// beginStage announces a new import stage for progress reporting. Call the returned function with
-// the number of newly finished items. That function is not safe for concurrent use.
-func (run *importRun) beginStage(name string, total int) func(finished int) {
-	if run.Stage == nil {
-		return func(int) {}
-	}
-	report, done := run.Stage(name, total), 0
-	return func(finished int) {
-		doneBefore := done
-		if done += finished; done/risk.MaxItems > doneBefore/risk.MaxItems || done == total {
-			report(done)
-		}
-	}
-}
-
-// reportedPlace is a terminal or shop that is listed because stolen cards were used there.
-type reportedPlace struct {
-	subject  *apiv1.Subject
-	payments []blame.StoppedPayment
-}
-
-// cleanPlaceDays is how far back [Client.CleanPlaces] reads decisions. Under the built-in policy,
-// the listing of a terminal or shop expires in less than half that time.
-const cleanPlaceDays = 60
-
-// disputeSampleDays is how far back estimateDisputeDelay reads confirmed frauds.
-const disputeSampleDays = 180
-
-// CleanPlaces finds terminals and shops that were listed for stolen-card fraud, but where our
-// customers' payments are now free of fraud; see [blame.IsClean]. It returns the other
-// institutions' listings of those places. Once enough institutions report [risk.FoundClean] for a
-// listing, the listing stops blocking payments until the next fraud.
-func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Time) ([]risk.ListingID, error) {
-	undisputedAfter, err := c.estimateDisputeDelay(ctx, now)
-	if err != nil {
-		return nil, err
-	}
-	places, err := c.reportedPlaces(ctx, now, undisputedAfter)
-	if err != nil {
-		return nil, err
-	}
-	var cleanListings []risk.ListingID
-	for _, place := range places {
-		listings, err := c.ListingsOf(ctx, place.subject.Kind, place.subject.Tokens)
-		if err != nil {
-			return nil, err
-		}
-		listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return l.Code != uint32(blame.PlaceCode) || !InForce(l, now) })
-		lastFraudMs := int64(0)
-		for _, l := range listings {
-			lastFraudMs = max(lastFraudMs, cmp.Or(max(l.OccurredFromMs, l.OccurredToMs), l.SourceDateMs, l.ReportedAtMs))
-		}
-		if !blame.IsClean(place.payments, lastFraudMs) {
-			continue
-		}
-		for _, l := range listings {
-			if l.Reporter == reporter.String() {
-				continue
-			}
-			id, err := risk.ParseItemID(l.Id)
-			if err != nil {
-				return nil, err
-			}
-			cleanListings = append(cleanListings, id)
-		}
-	}
-	return cleanListings, nil
-}
-
-// estimateDisputeDelay estimates how long disputes take to arrive. An older payment counts as
-// undisputed. The result is zero if too few frauds are known.
-func (c *Client) estimateDisputeDelay(ctx context.Context, now time.Time) (time.Duration, error) {
-	var delays []time.Duration
-	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -disputeSampleDays).UnixMilli(), ToMs: now.UnixMilli()}
-	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		for _, d := range page.Decisions {
-			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-paidAt(d)))*time.Millisecond)
-		}
-		return nil
-	})
-	delay, _ := blame.DiscoveryDelay(delays)
-	return delay, err
-}
-
-// reportedPlaces returns the places whose listings stopped payments, most recent first. It reads
-// only decisions with the advice step_up or stricter, which are rare.
-func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAfter time.Duration) (places []*reportedPlace, err error) {
-	placesByKey := map[string]*reportedPlace{}
-	request := &apiv1.ListDecisionsRequest{Advice: risk.StepUp.String(), FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(), ToMs: now.UnixMilli()}
-	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) (err error) {
-		for _, d := range page.Decisions {
-			subject := placeToBlame(d)
-			if subject == nil {
-				continue
-			}
-			key := subject.Kind + string(subject.Tokens[0].Token)
-			if placesByKey[key] == nil {
-				placesByKey[key] = &reportedPlace{subject: subject}
-				places = append(places, placesByKey[key])
-			}
-			p := stoppedPayment(d, now, undisputedAfter)
-			if p.Outcome == blame.OutcomeUnknown && p.HasUsualAmount { // the amount is usual for the payer
-				if p.Outcome, err = c.outcomeFromIdentityCheck(ctx, d); err != nil {
-					return err
-				}
-			}
-			placesByKey[key].payments = append(placesByKey[key].payments, p)
-		}
-		return nil
-	})
-	return places, err
-}
-
-// outcomeFromIdentityCheck infers the outcome of a stopped payment. It returns OutcomeGood if the payer
-// passed an identity check within a day.
-func (c *Client) outcomeFromIdentityCheck(ctx context.Context, decision *apiv1.Decision) (outcome blame.Outcome, err error) {
-	request := &apiv1.ListDecisionsRequest{TransactionId: decision.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
-		FromMs: decision.AtMs, ToMs: decision.AtMs + (24 * time.Hour).Milliseconds()}
-	if token.IsMissingNumber(request.TransactionId) || request.TransactionId == "" {
-		return blame.OutcomeUnknown, nil
-	}
-	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
-		if slices.ContainsFunc(page.Decisions, func(d *apiv1.Decision) bool { return samePayer(payerOf(decision), d) }) {
-			outcome = blame.OutcomeGood
-		}
-		return nil
-	})
-	return outcome, err
-}
-
-// placeToBlame returns the decision's subject that is listed for stolen-card fraud, or nil.
-func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
-	for _, r := range d.Answer.GetReasons() {
-		if r.Listing != "" && r.Code == uint32(blame.PlaceCode) && r.Subject >= 0 && int(r.Subject) < len(d.Subjects) && len(d.Subjects[r.Subject].Tokens) > 0 {
-			return d.Subjects[r.Subject]
-		}
-	}
-	return nil
-}
-
-// stoppedPayment converts a decision to a [blame.StoppedPayment]. An approved payment counts as
-// good once it has gone undisputed for undisputedAfter. If undisputedAfter is zero, a payment
-// counts as good only if it was confirmed as good.
-func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Duration) blame.StoppedPayment {
-	p := blame.StoppedPayment{At: paidAt(d)}
-	if payer := payerOf(d); payer != nil {
-		p.Payer = payer.Kind + string(payer.Tokens[0].Token)
-	}
-	for _, f := range d.Facts {
-		if f.About == risk.RolePayer.String() {
-			p.HasUsualAmount = p.Payer != "" && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, d.Payment.GetAmount())
-		}
-	}
-	switch finding := d.LastFinding().GetResult(); {
-	case finding == "confirmed_good":
-		p.Outcome = blame.OutcomeGood
-	case finding != "":
-		p.Outcome = blame.OutcomeFraud
-	case undisputedAfter > 0 && d.Authorization().GetResult() == "approved" && !now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
-		p.Outcome = blame.OutcomeGood
-	}
-	return p
+	receipt, err := to.Do(ctx, p, nil, nil)
+	return receipt, errors.Join(err, firstRefusal(receipt, listings))
 }

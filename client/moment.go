@@ -115,3 +115,13 @@ func (r *Report) SetZone(zone *time.Location) { r.now = r.now.In(zone) }
 // ZoneName returns a human-readable name for a zone. For the local zone, it consults the system
 // settings.
 func ZoneName(zone *time.Location) string { return zoneName(time.Now().In(zone)) }
+
+// ParseLocalTime parses a time such as "2026-01-31 12:00" into Unix milliseconds. A bare date means
+// the start of that day in local time. zone, the time zone's name, is set only for a bare date.
+func ParseLocalTime(text string) (millis int64, zone string, err error) {
+	span, err := parseSpan(text, time.Local)
+	if span.day {
+		zone = zoneName(time.UnixMilli(span.first))
+	}
+	return span.first, zone, err
+}

@@ -191,3 +191,15 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 	}
 	return sender.Do(ctx, command, nil, nil) // the version is already active, so the network will refuse
 }
+
+// Lives returns how long listings may live, by risk code. otherDays is the limit in days for all
+// codes that are not in lifetimes.
+func (c *Client) Lives(ctx context.Context) (lifetimes []risk.MaxLifetime, otherDays uint32, err error) {
+	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LivesResponse, error) {
+		return apiv1.NewRegistryClient(conn).Lives(ctx, &apiv1.LivesRequest{})
+	})
+	for _, l := range out.GetLives() {
+		lifetimes = append(lifetimes, risk.MaxLifetime{Code: uint16(l.Code), Days: uint16(l.Days)})
+	}
+	return lifetimes, out.GetOtherDays(), err
+}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -294,3 +295,79 @@ func isPaymentAllowed(answer *apiv1.CheckResponse) bool {
 }
 
 var sayNoSubjects = problem.Remedy("use --no-subjects if the payment has no subjects", "check the box if the payment has no subjects")
+
+// addReasonsForDummyValues adds a reason to the answer for each identifier that is a placeholder such as
+// NULL, so that the user notices a column of bogus values. The client must do this because the node
+// sees only hashes. The node notices a placeholder only if its hash is blacklisted.
+func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
+	if answer == nil || answer.Error != "" {
+		return
+	}
+	for i := range q.subjects {
+		s := &q.subjects[i]
+		if s.invalidReason != "" {
+			continue
+		}
+		reason := token.WhyNonIdentifying(s.subject)
+		if reason == token.Identifying || s.subject.Kind == risk.KindDomain { // domains are exempt: even a shared one may be listed
+			continue
+		}
+		isInputReason := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
+		if !slices.ContainsFunc(answer.Reasons, isInputReason) {
+			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
+				Text: "the value " + reason.String() + ", so it counts as not listed", TextZh: "该值" + reason.Chinese() + "，视为未列入名单"})
+		}
+	}
+}
+
+// placeholderHint is the remedy, in both languages, for a value that matches too many
+// subjects, such as a placeholder.
+type placeholderHint token.NonIdentifyingReason
+
+func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
+func (c placeholderHint) Chinese() string {
+	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
+}
+
+var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
+	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
+	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
+}
+
+var errCardNeedsExact = problem.Errorf("card: fails its check digit (Luhn); %s",
+	problem.Remedy("check the digits, or add --exact if this UnionPay card has no check digit",
+		"check the digits; if this UnionPay card has no check digit, say so under “Long numbers that end in zeros”"))
+
+// mayBeListed reports whether a node can look up the subject.
+func (s *questionSubject) mayBeListed() bool { return s.subject.Value != "" }
+
+// sendsTokens reports whether a request has the subject's tokens.
+func (k *Keyring) sendsTokens(s *questionSubject) bool {
+	return s.invalidReason == "" || s.mayBeListed() && k.hasCardsWithoutLuhn
+}
+
+// unreadableError returns the error of the first subject if none is readable, and otherwise nil.
+func (q *Question) unreadableError() error {
+	isReadable := func(s questionSubject) bool { return s.invalidReason == "" }
+	if len(q.subjects) == 0 || slices.ContainsFunc(q.subjects, isReadable) {
+		return nil
+	}
+	return q.subjects[0].parseError()
+}
+
+// explainRefusal replaces a node's refusal of a card that is not listed with the error that
+// [Question.Validate] returns for other unreadable identifiers.
+func (q *Question) explainRefusal(err error) error {
+	if err == nil || status.Code(err) != codes.InvalidArgument {
+		return err
+	}
+	if unreadable, ok := errors.AsType[*invalidFieldError](q.unreadableError()); ok {
+		return unlistedCardError{unreadable}
+	}
+	return err
+}
+
+// unlistedCardError wraps a [risk.Error], so that a caller can tell it from a failed call.
+type unlistedCardError struct{ *invalidFieldError }
+
+func (e unlistedCardError) Unwrap() error { return e.refusal }

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"google.golang.org/grpc"
@@ -12,40 +11,6 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
-
-// SendFeedback tells the network what action the sender's institution took in response to the
-// given listings. The receipt has one outcome for each listing, in the same order.
-func SendFeedback(ctx context.Context, to Sender, action risk.Advice, listings ...risk.ListingID) (*apiv1.Receipt, error) {
-	p := &risk.Feedback{}
-	for _, id := range listings {
-		p.Acts = append(p.Acts, risk.Act{Target: id, Action: action})
-	}
-	receipt, err := to.Do(ctx, p, nil, nil)
-	return receipt, errors.Join(err, firstRefusal(receipt, listings))
-}
-
-// SendFinding tells the network what the sender found when it investigated the given
-// listings. The receipt has one outcome for each listing, in the same order.
-func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, listings ...risk.ListingID) (*apiv1.Receipt, error) {
-	p := &risk.Findings{}
-	for _, id := range listings {
-		p.List = append(p.List, risk.Finding{Target: id, Result: result})
-	}
-	receipt, err := to.Do(ctx, p, nil, nil)
-	return receipt, errors.Join(err, firstRefusal(receipt, listings))
-}
-
-// Lives returns how long listings may live, by risk code. otherDays is the limit in days for all
-// codes that are not in lifetimes.
-func (c *Client) Lives(ctx context.Context) (lifetimes []risk.MaxLifetime, otherDays uint32, err error) {
-	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LivesResponse, error) {
-		return apiv1.NewRegistryClient(conn).Lives(ctx, &apiv1.LivesRequest{})
-	})
-	for _, l := range out.GetLives() {
-		lifetimes = append(lifetimes, risk.MaxLifetime{Code: uint16(l.Code), Days: uint16(l.Days)})
-	}
-	return lifetimes, out.GetOtherDays(), err
-}
 
 // Protections returns all protections, including ended ones. See [Protect].
 func (c *Client) Protections(ctx context.Context) ([]*apiv1.Protection, error) {
