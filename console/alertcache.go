@@ -26,7 +26,7 @@ type alertCache struct {
 
 // read fetches new alerts from the node and returns all cached alerts. To keep the page responsive,
 // it stops fetching after slowDataTimeout. In that case isComplete is false.
-func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
+func (c *alertCache) read(ctx context.Context, node Node) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	start := time.Now()

@@ -110,4 +110,4 @@ type auditHandlers struct {
 	newestEntriesCache backgroundValue[*newestEntries]
 }
 
-func (h *auditHandlers) openLedger() (auditLedger, error) { return openAuditLedger(h.node.Profile()) }
+func (c *Console) openLedger() (auditLedger, error) { return openAuditLedger(c.node.Profile()) }

@@ -107,7 +107,7 @@ func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, 
 			return err
 		}
 	}
-	page.IsHub = h.Console.role == roleHub
+	page.IsHub = h.role() == roleHub
 	if page.PossibleAnswers, err = h.possibleAnswers(pc, complaint, network.Hub); err != nil {
 		return err
 	}

@@ -105,7 +105,7 @@ func (c *Console) redirectToEditResult(pc *pageContext, page *editView) error {
 }
 
 func (c *Console) editResultPage(pc *pageContext) error {
-	page, err := taskResult[*editView](c, pc, "number", "Edit rules")
+	page, err := taskResult[*editView](pc, "number", "Edit rules")
 	if page == nil || err != nil {
 		return err
 	}
@@ -217,12 +217,12 @@ const progressDelay = 400 * time.Millisecond
 
 // taskResult returns the result of the task whose number is in the path variable pathVar. If the
 // task is still running, it renders a progress page and returns the zero value and a nil error.
-func taskResult[T any](c *Console, pc *pageContext, pathVar, title string) (result T, err error) {
+func taskResult[T any](pc *pageContext, pathVar, title string) (result T, err error) {
 	number, err := strconv.Atoi(pc.PathValue(pathVar))
 	if err != nil {
 		return result, errPageNotFound
 	}
-	t := c.tasks.get(number)
+	t := pc.console.tasks.get(number)
 	if t == nil {
 		return result, newPageError("path: this console no longer has this result; start again")
 	}

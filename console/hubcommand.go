@@ -139,10 +139,9 @@ type hubCommandView struct {
 }
 
 func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
-	c := pc.console
 	page := hubCommandView{FormURL: cmd.formURL, ValuesHash: cmd.valuesHash(), Fields: cmd.editableFields, Error: pc.explainError(cmd.err)}
 	if cmd.params != nil {
-		explainer, err := c.newExplainer(pc)
+		explainer, err := pc.console.newExplainer(pc)
 		if err != nil {
 			return err
 		}
@@ -152,7 +151,7 @@ func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
 		}
 		page.Effect = pc.newEffectView(&effect)
 		page.Effect.Warnings = append(page.Effect.Warnings, cmd.extraWarnings...)
-		page.Effect.RuleDiff = c.ruleChanges(pc, cmd.params)
+		page.Effect.RuleDiff = pc.console.ruleChanges(pc, cmd.params)
 	}
 	for _, f := range cmd.hiddenFields {
 		if !slices.ContainsFunc(cmd.editableFields, func(editable field) bool { return editable.Name == f.Name }) {
@@ -163,11 +162,11 @@ func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
 		page.Effect.Trial = cmd.trial.Text
 	}
 	if cmd.needsQuorum {
-		author, err := c.node.Author(pc.Context())
+		author, err := pc.console.node.Author(pc.Context())
 		if err != nil {
 			return err
 		}
-		cosignerKeys, err := c.findCosignerSet(pc, author)
+		cosignerKeys, err := pc.console.findCosignerSet(pc, author)
 		if err != nil && cmd.err == nil {
 			cmd.err, page.Error = err, pc.explainError(err)
 		}

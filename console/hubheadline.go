@@ -34,7 +34,7 @@ func (c *Console) startReadingLastDay() func(time.Duration) (*newestEntries, int
 	return c.lastDayCache.refresh(newestEntriesMaxAge, c.tasks.running.Go, func() (*newestEntries, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
-		return (&auditHandlers{Console: c}).readNewestEntries(ctx, 0), nil
+		return c.readNewestEntries(ctx, 0), nil
 	})
 }
 

@@ -341,7 +341,7 @@ type conformanceView struct {
 }
 
 func (c *Console) conformancePage(pc *pageContext) error {
-	report, err := taskResult[*client.Conformance](c, pc, "task", "Conformance test")
+	report, err := taskResult[*client.Conformance](pc, "task", "Conformance test")
 	if report == nil || err != nil {
 		return err
 	}

@@ -72,9 +72,9 @@ func (h *auditHandlers) cachedNewestEntries(lastReport *verificationReport, size
 
 // readNewestEntries reads the newest ledger entries. verifiedCount is the number of entries already
 // verified.
-func (h *auditHandlers) readNewestEntries(ctx context.Context, verifiedCount uint64) *newestEntries {
+func (c *Console) readNewestEntries(ctx context.Context, verifiedCount uint64) *newestEntries {
 	newest := &newestEntries{verifiedCount: verifiedCount, readAt: time.Now(), readFailed: true}
-	ledger, err := h.openLedger()
+	ledger, err := c.openLedger()
 	if err != nil {
 		return newest
 	}

@@ -242,14 +242,13 @@ func (c *Console) currentCountLabel(pc *pageContext, request *apiv1.FindListings
 }
 
 func (pc *pageContext) showListings(page *listingsView, err error) error {
-	c := pc.console
 	status := http.StatusOK
 	if err != nil {
 		status = httpStatus(err)
 	}
 	page.Error, page.SubjectOptions, page.Views = pc.explainError(err), allSubjectOptions, pc.listingViews(page.View)
 	title := "Our listings"
-	if c.role == roleHub {
+	if pc.console.role == roleHub {
 		title, page.IsHub = hubListingsTab.Title, page.OtherName == ""
 	}
 	if page.OtherName != "" {

@@ -83,7 +83,7 @@ func (c *Console) importTask(r *report, l locale, isDryRun bool) func(context.Co
 // show it. If caching fails, the page shows only the identifier's kind.
 func (c *Console) rememberReportedIdentifier(ctx context.Context, kind risk.Kind, value string) {
 	if s, err := c.node.ListedSubject(ctx, kind, value); err == nil {
-		(&searchHandlers{Console: c}).rememberIdentifier(s, value)
+		c.rememberIdentifier(s, value)
 	}
 }
 

@@ -403,12 +403,12 @@ func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisions
 
 // rememberIdentifier caches a raw identifier in memory, indexed by its tokens (keyed hashes). Pages
 // can then show the identifier instead of a token.
-func (h *searchHandlers) rememberIdentifier(s *apiv1.Subject, text string) {
+func (c *Console) rememberIdentifier(s *apiv1.Subject, text string) {
 	byToken := client.IdentifiersByToken{}
 	for _, t := range s.Tokens {
 		byToken[hex.EncodeToString(t.Token)] = text
 	}
-	h.identifiers.add(byToken)
+	c.identifiers.add(byToken)
 }
 
 // findInstitutions finds institutions by id or by part of their name. Members can find only their

@@ -147,8 +147,8 @@ func (pc *pageContext) newDaySummary(hours *hourlyPaymentCounts, unusualHours []
 // listing, so a payee with several listings occurs in several entries.
 func (pc *pageContext) countPayees(entries []*apiv1.InboxEntry) int {
 	payees, payeeByListing := map[string]bool{}, map[string]string{}
-	if c := pc.console; len(entries) > 1 && c.node.Profile().Role() != roleHub { // the hub's node has no alerts
-		alerts, _, _, _ := c.alerts.read(pc.Context(), c.node) // on error, each listing counts as one payee
+	if len(entries) > 1 && pc.console.node.Profile().Role() != roleHub { // the hub's node has no alerts
+		alerts, _, _, _ := pc.console.alerts.read(pc.Context(), pc.console.node) // on error, each listing counts as one payee
 		for _, a := range alerts {
 			if a.Token != nil {
 				payeeByListing[a.Listing] = encodeSubject(&apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}})

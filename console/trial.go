@@ -163,7 +163,7 @@ func (l locale) newTallyRow(effect, name string, t *apiv1.Tally) tallyRow {
 }
 
 func (c *Console) trialPage(pc *pageContext) error {
-	result, err := taskResult[*trialResult](c, pc, "number", "Past payments")
+	result, err := taskResult[*trialResult](pc, "number", "Past payments")
 	if result == nil || err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (c *Console) trialPage(pc *pageContext) error {
 }
 
 func (c *Console) trialCSV(pc *pageContext) error {
-	result, err := taskResult[*trialResult](c, pc, "number", "Past payments")
+	result, err := taskResult[*trialResult](pc, "number", "Past payments")
 	if result == nil || err != nil {
 		return err
 	}
@@ -249,7 +249,7 @@ func (l locale) adviceCounts(tallies []*apiv1.Tally) string {
 }
 
 func (c *Console) hitsPage(pc *pageContext) error {
-	result, err := taskResult[*apiv1.HitsResult](c, pc, "number", "Hits at the members")
+	result, err := taskResult[*apiv1.HitsResult](pc, "number", "Hits at the members")
 	if result == nil || err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (c *Console) hitsPage(pc *pageContext) error {
 }
 
 func (c *Console) hitsCSV(pc *pageContext) error {
-	result, err := taskResult[*apiv1.HitsResult](c, pc, "number", "Hits at the members")
+	result, err := taskResult[*apiv1.HitsResult](pc, "number", "Hits at the members")
 	if result == nil || err != nil {
 		return err
 	}
