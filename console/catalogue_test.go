@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -11,6 +10,9 @@ import (
 	"testing"
 
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/web"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
@@ -26,7 +28,10 @@ var laterTextPatterns = []*regexp.Regexp{
 
 func laterTextsOfSource(t *testing.T) (texts []string) {
 	t.Helper()
-	sources, _ := fs.Glob(os.DirFS("."), "*.go")
+	sources, _ := fs.Glob(os.DirFS("."), "internal/*/*.go")
+	if len(sources) == 0 {
+		t.Fatal("found no source files")
+	}
 	for _, name := range sources {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
@@ -52,13 +57,12 @@ func TestTextsThatAreTranslatedLaterAreInTheCatalogue(t *testing.T) {
 	} {
 		texts = slices.AppendSeq(texts, maps.Keys(labels))
 	}
-	for _, labels := range labelsByPage {
-		texts = slices.AppendSeq(texts, maps.Values(labels))
+	for _, area := range append(New(nodeWithoutProfile{}, "", "").areas, web.Area{Labels: web.CommonLabels}) {
+		for _, labels := range area.Labels {
+			texts = slices.AppendSeq(texts, maps.Values(labels))
+		}
 	}
-	texts = slices.AppendSeq(texts, maps.Values(searchHints))
-	for _, filter := range holdFilters {
-		texts = append(texts, filter.title)
-	}
+	texts = slices.AppendSeq(texts, maps.Values(web.SearchHints))
 	slices.Sort(texts)
 	for _, text := range slices.Compact(texts) {
 		if !i18n.KeyOf(text).IsTranslated() {
@@ -75,17 +79,17 @@ func TestEachProtocolTermIsTranslated(t *testing.T) {
 	for s := risk.StageApplied; s <= risk.StageExited; s++ {
 		words = append(words, s.String())
 	}
-	for _, f := range append(paymentForm(), decisionFilterForm()...) {
+	for _, f := range append(payments.PaymentForm(), payments.DecisionFilterForm()...) {
 		words = append(words, f.Terms...)
 	}
 	for _, word := range words {
-		if protocolTermsInChinese[word] == "" {
+		if web.ProtocolTermsInChinese[word] == "" {
 			t.Errorf("%q is missing", word)
 		}
 	}
 	// A form for an identifier offers these roles, such as payee.
-	for _, role := range allSubjectOptions.Roles {
-		if name := (locale{chinese: true}).subjectLabel(role, ""); name == "" || name == role {
+	for _, role := range web.AllSubjectOptions.Roles {
+		if name := (web.Locale{Chinese: true}).SubjectLabel(role, ""); name == "" || name == role {
 			t.Errorf("role %s is called %q", role, name)
 		}
 	}
@@ -104,12 +108,6 @@ func TestReasonsForUnknownPastAnswersAreTranslated(t *testing.T) {
 	}
 }
 
-func TestFormErrorsOnChinesePagesAreOnlyInChinese(t *testing.T) {
-	l := locale{chinese: true}
-	if got := l.errorView(errors.Join(errNoReason, errNoOrderAmount)); *got != (errorView{Text: "请选择原因；请核实并填写订单总金额"}) {
-		t.Errorf("the page shows two errors of the console as %q", got)
-	}
-	if got := l.errorView(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "reason: is missing; choose one\ndisk full" {
-		t.Errorf("the page hides an error that does not come from the console: %q", got)
-	}
-}
+type nodeWithoutProfile struct{ Node }
+
+func (nodeWithoutProfile) Profile() *client.Profile { return &client.Profile{} }

@@ -4,127 +4,112 @@
 // such as phone numbers are replaced with keyed hashes, called tokens, before they leave this
 // process. Nodes therefore learn no more from the console than they do from the command line.
 //
-// Each page is a handler that fills a template. Functions such as riskPages, hubPages and
-// auditPages register the handlers.
+// Each page is a handler that fills a template. Both lie in the package of the page's area, such as
+// internal/holds, whose file routes.go lists the pages. Package internal/web has what they share.
 //
 // This package is kept working, but is not meant for new programs. They use ask, client and api/v1,
 // and the types that those three expose.
 package console
 
 import (
-	"context"
 	"net/http"
-	"path/filepath"
-	"sync"
-	"sync/atomic"
 
-	apiv1 "github.com/risknet/risknet/api/v1"
-	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/ownwrites"
+	"github.com/risknet/risknet/console/internal/auditor"
+	"github.com/risknet/risknet/console/internal/complaints"
+	"github.com/risknet/risknet/console/internal/holds"
+	"github.com/risknet/risknet/console/internal/inbox"
+	"github.com/risknet/risknet/console/internal/institutions"
+	"github.com/risknet/risknet/console/internal/listings"
+	"github.com/risknet/risknet/console/internal/month"
+	"github.com/risknet/risknet/console/internal/network"
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/rulesets"
+	"github.com/risknet/risknet/console/internal/search"
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/today"
+	"github.com/risknet/risknet/console/internal/web"
 )
 
-// Node is the subset of [client.Client] that the pages use.
+// Node is the subset of the methods of client.Client that the pages use.
 type Node interface {
-	riskNode
-	hubNode
-	auditNode
-	Profile() *client.Profile
-	// Author returns a signer for commands, using the profile's keys.
-	Author(ctx context.Context) (*client.Author, error)
-	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
+	web.Node
 }
 
 // Console is one user's session. It is safe for concurrent use.
 type Console struct {
-	node  Node
-	guard *guard
-	pages http.Handler
-
-	// institutionNamesPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
-	// names. The path is empty unless the user's role may see those names.
-	institutionNamesPath string
-	profilePath          string      // path of the profile; empty if unknown
-	isDemo               bool        // see [Console.MarkDemo]
-	role                 string      // role in the user's certificate
-	menu                 []menuEntry // menu for this role
-	hasSearch            bool        // whether this role has a search page
-
-	tasks  taskSet
-	writes ownwrites.Tracker // of all requests and tasks; the next page waits for their copies
-
-	// keysMu guards the profile's encryption keys.
-	keysMu sync.RWMutex
-
-	language             atomic.Pointer[locale] // nil means the browser's preference
-	theme                atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
-	userName             atomic.Pointer[string] // the user's name; nil if unknown
-	recentChecks         recentChecks
-	reports              reportStore
-	alerts               alertCache
-	identifiers          knownIdentifiers
-	ruleSets             sync.Map      // maps a version to its ruleSet; a published set never changes
-	trialSummaries       sync.Map      // maps a rule set's SHA-256 to the summary of its last test on past payments
-	todayEventCounter    ledgerCounter // counts ledger events for the hub's start page
-	weeklyCounter        ledgerCounter // new listings per institution and week
-	nodeStatus           nodeStatusCache
-	outages              outageTracker
-	menuCounts           menuCounts
-	stoppedPaymentsCache backgroundValue[*stoppedSummary]
-	yesterdayCache       backgroundValue[*dayTotals]
-	monthCounts          sync.Map                        // maps a month to its *backgroundValue[[]figures.RiskStatistic]
-	lastDayCache         backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
-	openLedgerReader     func() (leafReader, error)
+	session  *web.Session
+	areas    []web.Area
+	inbox    *inbox.Handlers
+	listings *listings.Handlers
+	network  *network.Handlers
 }
 
 // New returns a console. address is the host:port that browsers must use. directory contains the
 // profile and, for the hub and auditors, openings.txt.
 func New(node Node, address, directory string) *Console {
-	role := node.Profile().Role()
-	if menus[role] == nil { // for example, a profile without a certificate
-		role = roleMember
-	}
-	c := &Console{node: node, guard: newGuard(address), role: role, menu: menus[role], tasks: newTaskSet()}
-	if role == roleHub || role == roleAuditor {
-		c.institutionNamesPath = filepath.Join(directory, "openings.txt")
-	}
-	c.tasks.context = c.writes.Track(c.tasks.context)
-	c.openLedgerReader = c.openLog
-	c.pages = http.StripPrefix("/"+c.guard.secret, c.routes())
-	return c
+	return assemble(web.NewSession(node, address, directory))
 }
 
-// routeTable maps ServeMux patterns to handlers.
-type routeTable map[string]func(*pageContext) error
-
-// pageGroups returns the handlers of all pages, grouped by topic.
-func (c *Console) pageGroups() []routeTable {
-	return []routeTable{c.riskPages(), c.complaintPages(), c.partnerPages(), c.hubPages(), c.auditPages(), c.searchPages()}
-}
-
-func (c *Console) routes() *http.ServeMux {
-	mux := http.NewServeMux()
-	fallbacks := routeTable{
-		"GET /{$}": func(pc *pageContext) error { return pc.redirect(c.menu[0].Path()) },
-		"/":        func(pc *pageContext) error { return errPageNotFound },
+// assemble creates the handlers of each area. An area gets those of the areas that it builds on.
+func assemble(session *web.Session) *Console {
+	paymentsPages := payments.New(session)
+	listingsPages := listings.New(session)
+	holdsPages := holds.New(session, paymentsPages)
+	signingPages := signing.New(session)
+	complaintsPages := complaints.New(session, paymentsPages, signingPages)
+	rulesetsPages := rulesets.New(session, signingPages)
+	institutionsPages := institutions.New(session, signingPages)
+	networkPages := network.New(session)
+	monthPages := month.New(session)
+	auditorPages := auditor.New(session, paymentsPages)
+	inboxPages := inbox.New(session, paymentsPages, signingPages, networkPages)
+	todayPages := today.New(session, networkPages, auditorPages, inboxPages)
+	searchPages := search.New(session, paymentsPages, listingsPages, complaintsPages, signingPages)
+	areas := []web.Area{
+		paymentsPages.Area(),
+		listingsPages.Area(),
+		holdsPages.Area(),
+		complaintsPages.Area(),
+		signingPages.Area(),
+		rulesetsPages.Area(),
+		institutionsPages.Area(),
+		networkPages.Area(),
+		monthPages.Area(),
+		auditorPages.Area(),
+		inboxPages.Area(),
+		todayPages.Area(),
+		searchPages.Area(),
 	}
-	for _, group := range append(c.pageGroups(), fallbacks) {
-		for pattern, handler := range group {
-			c.hasSearch = c.hasSearch || pattern == "POST /search"
-			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { c.serve(w, r, handler) })
-		}
-	}
-	for _, name := range []string{"console.css", "old.css", "icon.svg", "live.js"} {
-		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, embeddedFiles, name) })
-	}
-	return mux
+	session.Mount(areas, inboxPages)
+	return &Console{session: session, areas: areas, inbox: inboxPages, listings: listingsPages, network: networkPages}
 }
 
 // ServeHTTP serves the user's own browser and rejects all other clients.
-func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if c.guard.admit(w, r) {
-		c.pages.ServeHTTP(w, r)
+func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.session.ServeHTTP(w, r) }
+
+// Link returns a one-time URL that opens a page, such as "decisions?advice=deny". An empty page
+// opens the start page.
+func (c *Console) Link(page string) string { return c.session.Link(page) }
+
+// ParsePage validates a relative page URL, as copied from a page's footer.
+func ParsePage(text string) (string, error) { return web.ParsePage(text) }
+
+// Pages returns the paths of all pages in the role's menu, in menu order.
+func (c *Console) Pages() (paths []string) {
+	for _, entry := range c.session.Menu {
+		for _, tab := range entry.Tabs {
+			paths = append(paths, tab.Path)
+		}
 	}
+	return paths
 }
 
 // MarkDemo labels every page as showing sample data.
-func (c *Console) MarkDemo() { c.isDemo = true }
+func (c *Console) MarkDemo() { c.session.IsDemo = true }
+
+// SetProfilePath sets the path of the profile file, so that the console can add new encryption keys
+// to the profile.
+func (c *Console) SetProfilePath(file string) { c.session.ProfilePath = file }
+
+// SetUserName sets the user's name, which colleagues see in the shared inbox.
+func (c *Console) SetUserName(name string) { c.inbox.SetUserName(name) }

@@ -44,7 +44,7 @@ var tableInputs = func() map[string]*tableField {
 			}
 			return textBetween(web.t, web.post(200, "inbox-watch", "kind", "merchant", "values", text), `role="status">`, "</p>")
 		}},
-		"complaintparts.html note": nil, "complaintparts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
+		"parts.html note": nil, "parts.html paper": nil, "countersign.html file": nil, "drafts.html file": nil,
 		"edit.html source": nil, "edit.html file": nil, "trial.html source": nil, "institution.html file": nil, "newcomer.html file": nil, "warningsend.html orders": nil,
 	}
 }()
@@ -52,7 +52,7 @@ var tableInputs = func() map[string]*tableField {
 var inputPattern = regexp.MustCompile(`<(?:input type="file"|textarea)[^>]* name="([a-z_]+)"`)
 
 func TestTableInputsListIsComplete(t *testing.T) {
-	pages, err := filepath.Glob("templates/*.html")
+	pages, err := filepath.Glob("internal/*/templates/*.html")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,8 @@ var translatingCalls = map[string][]int{
 	"i18n.Textf": {0}, "problem.Errorf": {0}, "problem.Remedy": {0, 1}, "rpcerror.Errorf": {1},
 	"cmd/risknet:tr": {0}, "cmd/risknet:usagef": {0}, "cmd/risknet:printf": {1},
 	"cmd/risknet:note": {1}, "cmd/risknet:confirm": {2}, "cmd/risknet:requireProtocol": {3},
-	"console:.translate": {0}, "console:phrase": {0}, "console:newPageError": {0},
+	"console:.Translate": {0}, "console:Phrase": {0}, "console:web.Phrase": {0},
+	"console:Errorf": {0}, "console:web.Errorf": {0},
 	"console:newMenuEntry": {0}, "console:addSource": {0},
 	"explain:.addEffect": {0}, "explain:add": {0}, "explain:addChange": {1},
 	"rules:c.errorAt": {2}, "rules:reader.errorAt": {1}, "rules:.addProblem": {2}, "rules:.requiredField": {3},
@@ -117,6 +118,9 @@ func (s *source) addGoFile(path string) error {
 	}
 	name := strings.TrimPrefix(filepath.ToSlash(path), top)
 	folder := filepath.ToSlash(filepath.Dir(name))
+	if strings.HasPrefix(folder, "console/") { // all areas use the same kit
+		folder = "console"
+	}
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.CallExpr:

@@ -101,7 +101,6 @@ var rooms = map[string][]string{
 	"testnet/bugs":           {},
 	"testnet/chaos":          {"api/v1", "risk", "token", "rules/industry", "node", "client", "testnet", "fault"},
 	"testnet/frozen":         {"api/v1", "risk", "client", "internal/frozensums"},
-	"console":                {"internal/alarmtext", "api/v1", "escrow", "figures", "figures/workbook", "risk", "rules", "client", "client/listfile", "client/mask", "explain", "fields", "audit", "partner", "textform", "internal/wallclock", "internal/ownwrites"},
 	"cmd/risknet":            {"internal/alarmtext", "internal/tally", "api/v1", "escrow", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock", "internal/ownwrites", "internal/backup"},
 	"bench/compare":          {"api/v1", "client", "risk"},
 	"bench/peers":            {"risk", "check", "client"},
@@ -141,6 +140,24 @@ var rooms = map[string][]string{
 	"internal/trustedtime": {"internal/durable"},
 
 	"testnet/internal/mistakes": {},
+
+	// The console: the assembly, the areas, and the kit, web, which imports no area.
+	"console":                       {"console/internal/auditor", "console/internal/complaints", "console/internal/holds", "console/internal/inbox", "console/internal/institutions", "console/internal/listings", "console/internal/month", "console/internal/network", "console/internal/payments", "console/internal/rulesets", "console/internal/search", "console/internal/signing", "console/internal/today", "console/internal/web"},
+	"console/internal/auditor":      {"console/internal/ledgercount", "console/internal/payments", "console/internal/web", "api/v1", "audit", "client", "explain", "internal/wallclock", "risk"},
+	"console/internal/complaints":   {"console/internal/ledgercount", "console/internal/listings", "console/internal/payments", "console/internal/signing", "console/internal/web", "api/v1", "client", "client/mask", "internal/wallclock", "risk"},
+	"console/internal/holds":        {"console/internal/payments", "console/internal/web", "api/v1", "client", "client/mask", "escrow", "explain", "fields", "figures", "partner", "risk"},
+	"console/internal/inbox":        {"console/internal/complaints", "console/internal/holds", "console/internal/network", "console/internal/payments", "console/internal/signing", "console/internal/web", "api/v1", "client", "escrow", "explain", "fields", "internal/wallclock", "partner", "risk"},
+	"console/internal/institutions": {"console/internal/ledgercount", "console/internal/network", "console/internal/signing", "console/internal/web", "api/v1", "audit", "client", "explain", "risk"},
+	"console/internal/ledgercount":  {"console/internal/web", "risk"},
+	"console/internal/listings":     {"console/internal/payments", "console/internal/web", "api/v1", "audit", "client", "internal/wallclock", "risk", "rules"},
+	"console/internal/month":        {"console/internal/web", "api/v1", "client", "figures", "figures/workbook", "internal/wallclock"},
+	"console/internal/network":      {"console/internal/web", "api/v1", "internal/alarmtext", "internal/wallclock", "risk"},
+	"console/internal/payments":     {"console/internal/web", "api/v1", "client", "explain", "figures", "risk", "rules"},
+	"console/internal/rulesets":     {"console/internal/payments", "console/internal/signing", "console/internal/web", "api/v1", "client", "explain", "internal/wallclock", "risk", "rules", "textform"},
+	"console/internal/search":       {"console/internal/complaints", "console/internal/holds", "console/internal/listings", "console/internal/payments", "console/internal/signing", "console/internal/web", "api/v1", "client", "explain", "fields", "internal/wallclock", "risk"},
+	"console/internal/signing":      {"console/internal/web", "api/v1", "client", "explain", "internal/wallclock", "risk", "rules"},
+	"console/internal/today":        {"console/internal/auditor", "console/internal/complaints", "console/internal/inbox", "console/internal/ledgercount", "console/internal/network", "console/internal/payments", "console/internal/web", "api/v1", "client", "explain", "figures", "risk"},
+	"console/internal/web":          {"api/v1", "audit", "client", "client/listfile", "explain", "fields", "figures", "internal/ownwrites", "internal/wallclock", "partner", "risk", "rules"},
 
 	// What later versions are held to. The tests there import every room.
 	"released":        {},

@@ -1,0 +1,61 @@
+package auditor
+
+import (
+	"errors"
+	"io/fs"
+	"net/url"
+
+	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// explainAuditError explains an error from package audit, with a remedy.
+func explainAuditError(pc *web.Page, err error) *web.ErrorView {
+	return pc.WithLabels(auditErrorView(pc.Locale, err))
+}
+
+func auditErrorView(l web.Locale, err error) *web.ErrorView {
+	if web.IsPageError(err) {
+		return l.ErrorView(err)
+	}
+	view := l.BaseErrorView(err)
+	if view == nil || view.Hint != "" {
+		return view
+	}
+	var urlError *url.Error
+	if errors.As(err, &urlError) {
+		view.Hint = l.Translate("The ledger cannot be read from the node. Check that the node is running, and that the setting “http” in your profile has the node's address.")
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		view.Hint = l.Translate("You cannot write into the directory of your profile. Copy the profile and the files that it names into a directory of your own, and open the console with the copy.")
+	}
+	if !l.Chinese || view.Hint != "" {
+		return view
+	}
+	_, isForbidden := errors.AsType[*audit.ForbiddenError](err)
+	_, failedVerification := problemFromError(err)
+	switch {
+	case isForbidden:
+		view.Hint = l.Translate("The node does not show this to your certificate. Use the profile of an auditor or of the hub.")
+	case failedVerification:
+		view.Hint = l.Translate("The ledger has failed a verification. Verify all of it under “Verify” before you draw conclusions.")
+	case problem.FieldOf(err) == tokenKeysField:
+		view.Hint = l.Translate("The token key of that time is retired. Get its file from the hub, and save it under the path below.")
+	case problem.FieldOf(err) == "profile":
+		view.Hint = l.Translate("The settings http and log_key of your profile are missing or wrong. Ask the hub for them.")
+	default:
+		view.Hint = problem.ForConsole(problem.Chinese(err), err)
+	}
+	return view
+}
+
+// explainErrors returns a handler that shows the errors of handler with a remedy.
+func explainErrors(handler web.Handler) web.Handler {
+	return func(pc *web.Page) error {
+		if err := handler(pc); err != nil {
+			return pc.Render(web.StatusOf(err), "error.html", "Error", "", explainAuditError(pc, err))
+		}
+		return nil
+	}
+}

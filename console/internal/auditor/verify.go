@@ -1,0 +1,269 @@
+package auditor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
+)
+
+// verifyView is the page where an auditor verifies the ledger and the data stored on each node. It
+// shows the latest report.
+type verifyView struct {
+	Error           *web.ErrorView      // why the last verification did not finish
+	Report          *verificationReport // nil if nothing has been verified yet
+	IsClean         bool
+	Verdict         web.Verdict
+	Aspects         []verifiedAspect
+	UnreadableNodes string
+	SignedBy        string
+	Cosigners       []string
+	Problems        []problemView
+	Nodes           []nodeResult
+	ResultsDir      string
+	Task            *web.Todo     // the auditor's next to-do item, or nil
+	IsComplete      bool          // the whole ledger is verified
+	Headline        *web.Headline // nil if the ledger cannot be read
+	IsLoading       bool          // the newest entries are still loading
+}
+
+// verifiedAspect is the result of one aspect of a verification, such as the signatures.
+type verifiedAspect struct{ Tone, Text, Explanation string }
+
+// nodeResult is the result for one node. Explanation is set if the node failed.
+type nodeResult struct {
+	verifiedNode
+	Explanation string
+}
+
+// nodeResults returns the result to show for each node. It replaces connection errors with a plain
+// explanation, and leaves other errors as they are.
+func nodeResults(l web.Locale, nodes []verifiedNode) (results []nodeResult) {
+	for _, n := range nodes {
+		result := nodeResult{n, n.Error}
+		if n.Answer == nodeUnreadable && isConnectionFailure(n.Error) {
+			result.Explanation = l.Translate("The node did not respond. Repeat the verification when the node is running again.")
+		}
+		results = append(results, result)
+	}
+	return results
+}
+
+type problemView struct{ Text, Detail, Evidence string }
+
+var errNotAuditor = web.Errorf("profile: this is a member profile, but only the auditor and the hub may read a node's records; open the console with an auditor or hub profile")
+
+func (h *Handlers) verifyPage(pc *web.Page) error {
+	if h.resultsDir == "" {
+		return errNotAuditor
+	}
+	h.mu.Lock()
+	taskID := h.verifyTask
+	h.mu.Unlock()
+	var taskErr error
+	if t := h.Tasks.Get(taskID); t != nil {
+		if !t.HasEnded() {
+			return pc.ShowProgress("Verify the ledger", t)
+		}
+		taskErr = t.Err
+	}
+	lastReport, err := loadLastReport(h.resultsDir)
+	page := &verifyView{Report: lastReport, Error: explainAuditError(pc, cmp.Or(taskErr, err)), ResultsDir: h.resultsDir}
+	size, sizeErr := h.ledgerSize(pc.Context())
+	if sizeErr == nil {
+		page.Task, page.IsComplete = verificationTodo(pc, lastReport, size), lastReport.countUnverified(size) == 0
+		if newest := h.cachedNewestEntries(lastReport, size); newest == nil {
+			page.IsLoading = true
+		} else if reporterNames, err := h.LoadNames(pc); err == nil {
+			page.Headline = ledgerHeadline(pc, lastReport, newest, reporterNames)
+		} else {
+			return err
+		}
+	}
+	if lastReport != nil {
+		page.IsClean, page.UnreadableNodes, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), formatNodes(pc.Locale, lastReport.UnreadableNodes()), FormatNode(pc.Locale, lastReport.SignedBy), nodeResults(pc.Locale, lastReport.Nodes)
+		page.Verdict, page.Aspects = verificationVerdict(pc.Locale, lastReport, lastReport.countUnverified(size), sizeErr == nil), verifiedAspects(pc.Locale, lastReport)
+		for _, cosigner := range lastReport.Cosigned {
+			page.Cosigners = append(page.Cosigners, pc.Translate("%s at %s", FormatNode(pc.Locale, cosigner), web.FormatTime(cosigner.AtMS)))
+		}
+		for _, p := range lastReport.Problems {
+			page.Problems = append(page.Problems, problemView{problemText(pc.Locale, &p), p.Text, p.Evidence})
+		}
+	}
+	return pc.Render(http.StatusOK, "verify.html", "Verify the ledger", "verify", page)
+}
+
+// verificationVerdict summarizes a verification in one sentence. On success, it also
+// mentions any nodes and newer entries that were not checked. unverifiedCount is meaningful only if
+// isSizeKnown is true.
+func verificationVerdict(l web.Locale, r *verificationReport, unverifiedCount uint64, isSizeKnown bool) web.Verdict {
+	if !r.hasNoProblems() {
+		return web.Verdict{Text: l.Translate("Something is wrong."), Explanation: l.Translate("The problems and the affected nodes are listed below.")}
+	}
+	result := web.Verdict{Text: l.Translate("Nothing is wrong."), Explanation: l.Translate("%s entries since the network was founded%s. No entry has been changed, removed or inserted.", explain.FormatNumber(r.Size), formatEntryRange(l, r.Size))}
+	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
+	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
+		result.Explanation += l.Translate(" The copies on all %d nodes were also checked.", nodeCount)
+	case unreadable == 0 && nodeCount > 0:
+		result.Explanation += l.Translate(" Everything was checked, including the copies on all %d nodes.", nodeCount)
+	case unreadable > 0:
+		result.Text += l.Translate(" Copies that could not be checked: %d of %d.", unreadable, nodeCount)
+	}
+	if !isSizeKnown {
+		result.Explanation += l.Translate(" There may be newer entries; the node did not report the current ledger size.")
+	} else if unverifiedCount > 0 {
+		result.Text += l.Translate(" Newer entries, not verified yet: %s.", explain.FormatNumber(unverifiedCount))
+	}
+	return result
+}
+
+// formatEntryRange formats the range of entry numbers in a ledger of the given size. Numbering
+// starts at 0.
+func formatEntryRange(l web.Locale, size uint64) string {
+	if size < 2 {
+		return ""
+	}
+	return l.Translate(" (numbers 0 to %d)", size-1)
+}
+
+// verifiedAspects returns the result of each aspect of a verification, or nil if the ledger did not
+// pass.
+func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
+	if !r.Passed {
+		return nil
+	}
+	historyText := l.Translate("Nodes that have signed this same ledger: %d.", 1+len(r.Cosigned))
+	if r.Before > 0 { // Before: the number of entries verified earlier
+		historyText += l.Translate(" The ledger still begins with the %s entries verified earlier.", explain.FormatNumber(r.Before))
+	}
+	matchingCopies, tone := 0, "good"
+	for _, n := range r.Nodes {
+		if n.Answer == nodeMatches {
+			matchingCopies++
+		}
+	}
+	if matchingCopies < len(r.Nodes) {
+		tone = "warn"
+	}
+	return []verifiedAspect{
+		{"good", explain.FormatNumber(r.Size) + l.Translate(" signatures"), l.Translate("Each entry was signed by an authorised institution, with a key that was valid at the time.")},
+		{"good", explain.FormatNumber(r.Size) + l.Translate(" decisions"), l.Translate("Each decision was recomputed on this machine and follows from the preceding entries.")},
+		{"good", l.Translate("One history"), historyText},
+		{tone, l.Translate("%d of %d copies", matchingCopies, len(r.Nodes)), l.Translate("The data stored at these nodes matches the ledger.")},
+	}
+}
+
+// startVerification starts a verification, unless one is already running.
+func (h *Handlers) startVerification(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	if h.resultsDir == "" {
+		return errNotAuditor
+	}
+	fromScratch := pc.PostForm.Get("anew") != ""
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.Tasks.Get(h.verifyTask); t == nil || t.HasEnded() {
+		lang := pc.Locale
+		h.verifyTask = h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
+			return nil, h.runVerification(ctx, t, lang, fromScratch)
+		})
+	}
+	return pc.Redirect("verify")
+}
+
+func (h *Handlers) runVerification(ctx context.Context, t *web.Task, lang web.Locale, fromScratch bool) error {
+	ledger, err := h.openLedger()
+	if err != nil {
+		return err
+	}
+	defer ledger.Close()
+	nodes, _ := ledger.Nodes(ctx) // needed only for names, so errors are ignored
+	audit.LimitMemory()
+	report := &verificationReport{BeganMS: wallclock.Now().UnixMilli()}
+	showEntryProgress := func(done, total uint64) {
+		t.SetProgress(web.Progress{Text: lang.Translate("Checking each entry of the ledger."), Done: done, Total: total})
+	}
+	showNodeProgress := func(done, total int) {
+		t.SetProgress(web.Progress{Text: lang.Translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
+	}
+	showEntryProgress(0, 0)
+	// Verify the ledger first, then the data stored on each node (States). The Passed callback runs
+	// between the two steps. The results are saved in h.resultsDir.
+	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
+		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}})
+	if err != nil {
+		if _, isFinding := problemFromError(err); !isFinding || outcome == nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	report.addResults(outcome, err, nodes, h.Node.Profile().HTTP)
+	report.EndedMS = wallclock.Now().UnixMilli()
+	if lastReport, err := loadLastReport(h.resultsDir); err == nil && lastReport != nil {
+		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.hasNoProblems()}}, lastReport.Earlier...)
+		report.Earlier = report.Earlier[:min(len(report.Earlier), maxEarlierReports)]
+	}
+	return errors.Join(report.saveEvidence(h.resultsDir, outcome.Alarms), report.save(h.resultsDir))
+}
+
+// lastReport returns the latest report, or an error if there is none.
+func (h *Handlers) lastReport() (*verificationReport, error) {
+	if h.resultsDir == "" {
+		return nil, errNotAuditor
+	}
+	lastReport, err := loadLastReport(h.resultsDir)
+	if err == nil && lastReport == nil {
+		err = web.Errorf("path: nothing has been verified yet; start on the Verify page")
+	}
+	return lastReport, err
+}
+
+func (h *Handlers) verifyCSV(pc *web.Page) error {
+	report, err := h.lastReport()
+	if err != nil {
+		return err
+	}
+	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	table := [][]string{{pc.Translate("Verified at"), pc.Translate("Ledger"), pc.Translate("Entries verified before"), pc.Translate("Ledger size"), pc.Translate("Root"), pc.Translate("Signed by"), pc.Translate("Node"), pc.Translate("Institution"),
+		pc.Translate("Ledger size of the node"), pc.Translate("Records"), pc.Translate("Result"), pc.Translate("Details")}}
+	add := func(node, institution, size, records, result, details string) {
+		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, FormatNode(pc.Locale, report.SignedBy), node, institution, size, records, result, details})
+	}
+	for _, n := range report.Nodes {
+		add(n.Name, n.Institution, formatUint(n.Size), formatUint(n.Records), pc.TermLabel(n.Answer), n.Error)
+	}
+	for _, p := range report.Problems {
+		if p.Kind != problemNodeRecords { // already listed in the nodes' rows
+			add(formatNodes(pc.Locale, p.Accused), "", "", "", problemText(pc.Locale, &p), p.Text)
+		}
+	}
+	return pc.SendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)
+}
+
+// sendEvidence serves an evidence file. Anyone who knows the network's id can verify the evidence.
+func (h *Handlers) sendEvidence(pc *web.Page) error {
+	report, err := h.lastReport()
+	if err != nil {
+		return err
+	}
+	name := pc.PathValue("file")
+	if name == "" || !slices.ContainsFunc(report.Problems, func(p auditProblem) bool { return p.Evidence == name }) {
+		return web.ErrPageNotFound
+	}
+	data, err := os.ReadFile(filepath.Join(h.resultsDir, name))
+	if err != nil {
+		return err
+	}
+	return pc.SendFile(name, data)
+}

@@ -1,0 +1,350 @@
+package complaints
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/listings"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// complaintView is the page of one complaint with all its steps. A complaint is a listed person's
+// objection to the listing. The institution that reported the listing answers first, then the hub
+// decides.
+type complaintView struct {
+	complaintRow
+	Basis             string // the reporter's reason for standing by the listing
+	Steps             []complaintStep
+	MissingAnswerText string // explains what happens if the answer never comes
+	IsHub             bool
+	PossibleAnswers   []web.Option // answers available to this institution now
+	// ReaderField lets the hub share the complaint's encrypted texts with another institution.
+	ReaderField  web.Field
+	ChosenAnswer string
+	Receipt      string // the complainant's receipt; see NeedsReceipt
+	WasForwarded bool   // an answer was just forwarded to the hub
+	Note         string
+	Papers       []paperFormField
+	KeyNotice    *keyNotice // nil unless the encryption key is missing
+	AccessHint   string     // how to get access to texts that cannot be decrypted
+	DraftID      string     // id of a draft decision that awaits an auditor's signature
+	Error        *web.ErrorView
+}
+
+type complaintStep struct {
+	Title, Text, DecryptionNote string
+	AtMS                        int64
+	Papers                      []client.DocumentInfo
+}
+
+var stepLabels = []web.Field{{Name: "open", Label: "Somebody objects"}, {Name: "concede", Label: "The reporter accepts the objection"}, {Name: "confirm", Label: "The reporter stands by the listing"},
+	{Name: "ask_papers", Label: "The reporter asks for papers"}, {Name: "send_papers", Label: "The papers have arrived"}, {Name: "cancel", Label: "The complaint is taken back"},
+	{Name: "uphold", Label: "The hub decides: the listing stays"}, {Name: "amend", Label: "The hub decides: the listing stays, with milder advice"}, {Name: "overturn", Label: "The hub decides: the listing ends"},
+	{Name: "share", Label: "More institutions can read the text"}}
+
+func (h *Handlers) complaintPage(pc *web.Page) error {
+	return h.showComplaint(pc, &complaintView{}, nil)
+}
+
+// viewFromAnswerForm returns a page prefilled from a submitted form, so that the user need not
+// retype anything.
+func viewFromAnswerForm(form url.Values) *complaintView {
+	papers, _ := parseHiddenPapers(form) // on error, the user must select the files again
+	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, ChosenAnswer: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: toHiddenPapers(papers)}
+}
+
+// findComplaint fetches a complaint by id. The optional query parameter "size" is the minimum
+// ledger size that the node must reach before it answers.
+func (h *Handlers) findComplaint(pc *web.Page, idText string) (*apiv1.Complaint, error) {
+	id, err := risk.ParseID(idText)
+	if err != nil {
+		return nil, web.ErrPageNotFound
+	}
+	minSize, _ := strconv.ParseUint(pc.URL.Query().Get("size"), 10, 64) // zero accepts any size
+	return h.Node.Complaint(pc.Context(), id.String(), minSize)
+}
+
+// showComplaint renders a complaint, keeping any form input already in page.
+func (h *Handlers) showComplaint(pc *web.Page, page *complaintView, formErr error) error {
+	id := cmp.Or(pc.PathValue("id"), page.ID)
+	complaint, err := h.findComplaint(pc, id)
+	if web.IsNotFound(err) {
+		if entry := h.FindForwardedObjection(pc.Context(), id); entry != nil {
+			return showWaitingObjection(pc, entry)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	reporterNames, err := h.LoadNames(pc)
+	if err != nil {
+		return err
+	}
+	network, err := h.Node.Network(pc.Context())
+	if err != nil {
+		return err
+	}
+	page.complaintRow = h.newComplaintRow(pc, complaint, reporterNames, network.Hub)
+	if complaint.WaitsFor == "" {
+		holidays, err := h.fetchHolidays(pc)
+		if err != nil {
+			return err
+		}
+		page.addLastDeadline(pc.Locale, complaint, holidays)
+	}
+	if complaint.Basis != "" {
+		page.Basis = pc.LookupLabel(basisLabels, complaint.Basis)
+	}
+	page.MissingAnswerText, page.Steps = missingAnswerText(pc.Locale, complaint), h.decryptSteps(pc, complaint)
+	if h.role() != web.RoleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.DecryptionNote != "" }) {
+		page.AccessHint = accessRequestText(pc.Locale, complaint)
+		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
+			return err
+		}
+	}
+	page.IsHub = h.role() == web.RoleHub
+	if page.PossibleAnswers, err = h.possibleAnswers(pc, complaint, network.Hub); err != nil {
+		return err
+	}
+	page.ReaderField = web.Field{Name: "reader", Label: "Let another institution read this"}
+	if page.ReaderField.Institutions, err = h.possibleReaders(pc, complaint, network.Hub); err != nil {
+		return err
+	}
+	if len(page.PossibleAnswers) > 0 {
+		if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // the answer form has the HTML id "said"
+			return err
+		}
+	}
+	query := pc.URL.Query()
+	page.WasForwarded = query.Has("passed") // set by forwardAnswer
+	if id, err := risk.ParseHash(query.Get("draft")); err == nil {
+		page.DraftID = id.String()
+	}
+	status := http.StatusOK
+	if formErr != nil {
+		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
+	}
+	return pc.Render(status, "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
+}
+
+// decryptSteps returns the steps of a complaint, decrypting every text for which the profile has a
+// key.
+func (h *Handlers) decryptSteps(pc *web.Page, complaint *apiv1.Complaint) (steps []complaintStep) {
+	h.KeysMu.RLock()
+	defer h.KeysMu.RUnlock()
+	profile := h.Node.Profile()
+	decrypted := profile.DecryptSteps(complaint)
+	for i, s := range complaint.Steps {
+		step := complaintStep{Title: pc.LookupLabel(stepLabels, s.Act), AtMS: s.AtMs}
+		if s.Act == "" { // an automatic step, not sent by an institution
+			step.Title = pc.LookupLabel(StateLabels, complaint.State)
+		}
+		switch {
+		case decrypted[i].Err != nil && len(profile.SealingKeys) == 0:
+			step.DecryptionNote = pc.Translate("This text is sealed, and your profile has no key for it.")
+		case decrypted[i].Err != nil:
+			step.DecryptionNote = pc.Translate("This text is encrypted, and only other institutions can read it.")
+		case decrypted[i].Words != nil:
+			step.Text, step.Papers = decrypted[i].Words.Text, decrypted[i].Words.Papers
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
+func accessRequestText(l web.Locale, complaint *apiv1.Complaint) string {
+	return l.Translate("Only the hub can share the sealed texts. Contact the hub about complaint %s. Ask its staff to open the complaint in their console, select your institution under “Let another institution read this”, and press “Let them read it”. The texts will then appear on this page.", complaint.Id)
+}
+
+// missingAnswerText explains what happens if nobody answers the complaint.
+func missingAnswerText(l web.Locale, complaint *apiv1.Complaint) string {
+	switch complaint.State {
+	case risk.Open.String():
+		if complaint.Late {
+			return l.Translate("The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.", web.FormatTime(complaint.EndsMs))
+		}
+		return l.Translate("If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.", web.FormatTime(complaint.DueMs), web.FormatTime(complaint.EndsMs))
+	case risk.AwaitingDocuments.String():
+		return l.Translate("The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.")
+	case risk.Confirmed.String(), risk.Referred.String():
+		return l.Translate("The listing stays as it is. If the hub's decision is %d days late, the listing then advises at most verifying the person.", risk.HubLateDays)
+	}
+	return ""
+}
+
+// possibleAnswers returns the answers that this institution can give to a complaint.
+func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub string) (answers []web.Option, err error) {
+	if h.role() == web.RoleAuditor {
+		return nil, nil
+	}
+	institutions, err := h.Node.Institutions(pc.Context())
+	if err != nil {
+		return nil, err
+	}
+	canReporterAnswer := slices.ContainsFunc(institutions, func(i *apiv1.Institution) bool {
+		return i.Reporter == complaint.Reporter && i.Stage == risk.StageLive.String()
+	})
+	for _, act := range client.AllowedActs(complaint, h.Node.Profile().Reporter, hub, canReporterAnswer) {
+		switch act {
+		case risk.Concede:
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Accept the objection: the listing ends")})
+		case risk.ConfirmListing:
+			for _, basis := range basisLabels {
+				answers = append(answers, web.Option{Value: act.String() + " " + basis.Name, Text: pc.Translate("Stand by the listing: %s", pc.Translate(basis.Label))})
+			}
+		case risk.AskPapers:
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Ask for papers")})
+		case risk.SendPapers:
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Confirm that the papers have arrived")})
+		case risk.Cancel:
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Take the complaint back, as the person wishes")})
+		case risk.Uphold:
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing stays as it is")})
+		case risk.Amend: // one option for each possible cap on the listing's advice
+			for strictest := risk.HoldFunds; strictest >= risk.Observe; strictest-- {
+				answers = append(answers, web.Option{Value: act.String() + " " + strictest.String(), Text: pc.Translate("The listing stays, and advises at most: %s", pc.TermLabel(strictest.String()))})
+			}
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The person is a victim: the listing stops no payment")})
+		case risk.Overturn:
+			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing ends")})
+		}
+	}
+	return append(answers, h.answersNeedingReceipt(pc, complaint, hub)...), nil
+}
+
+// NeedsReceipt reports whether the form must ask for the complainant's receipt, a secret code
+// issued with the complaint. The hub requires this code whenever an institution forwards an answer
+// on the complainant's behalf.
+func (p *complaintView) NeedsReceipt() bool {
+	return slices.ContainsFunc(p.PossibleAnswers, func(o web.Option) bool { return needsReceipt(o.Value) })
+}
+
+// parseComplaintAnswer parses an option value produced by possibleAnswers.
+func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) {
+	name, detail, _ := strings.Cut(text, " ")
+	if name == "" {
+		return answer, web.Errorf("act: an answer is required; select one")
+	}
+	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.ConfirmListing {
+		answer.Basis, err = risk.ParseBasis(detail)
+	} else if err == nil && answer.Act == risk.Amend && detail != "" {
+		answer.AtMost, err = risk.ParseAdvice(detail)
+	}
+	return answer, err
+}
+
+// describeEffects describes what an answer would do to the listing, for the confirmation page.
+func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.ComplaintAnswer, adviceText string) (texts []string) {
+	switch answer.Act {
+	case risk.Concede:
+		falseReports := 1 // the penalty for conceding; a late answer adds one
+		if complaint.Late {
+			falseReports++
+		}
+		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, falseReports))
+	case risk.ConfirmListing:
+		return []string{l.Translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.Translate("If the hub ends the listing:") + " " + penaltyText(l, complaint, 3)}
+	case risk.AskPapers:
+		return []string{l.Translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
+	case risk.SendPapers:
+		return []string{l.Translate("The listing stays as it is. The reporter's deadline runs again.")}
+	case risk.Cancel:
+		return []string{l.Translate("The listing stays as it is, and the complaint is closed without a decision. A new complaint about the listing is possible after 90 days, or when its reporter has reported something new.")}
+	case risk.Uphold:
+		return []string{l.Translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
+	case risk.Amend:
+		if answer.AtMost == 0 {
+			return []string{l.Translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), penaltyText(l, complaint, 1)}
+		}
+		return []string{l.Translate("The listing stays. Its strictest advice is then: %s.", adviceText), penaltyText(l, complaint, 1)}
+	case risk.Overturn:
+		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, 3))
+	}
+	return nil
+}
+
+// penaltyText says that n false reports are counted against the reporter. If the complaint's ground
+// is risk.NoLongerApplies, the listing was originally correct, so one fewer is counted.
+func penaltyText(l web.Locale, complaint *apiv1.Complaint, n int) string {
+	if complaint.Ground == risk.NoLongerApplies.String() {
+		n--
+	}
+	return l.Translate("Errors that this counts against the reporter: %d.", n)
+}
+
+func describeLiftEffects(l web.Locale, complaint *apiv1.Complaint) []string {
+	texts := []string{l.Translate("The listing %s ends at once, at all institutions. That cannot be undone.", complaint.Listing)}
+	if complaint.Ground == risk.NotMe.String() {
+		return append(texts, l.Translate("If the listing belongs to a case with several identifiers, the other identifiers stay listed."))
+	}
+	return append(texts, l.Translate("If the listing belongs to a case with several identifiers, the listings of all of them end."))
+}
+
+// errListingFound stops the search early. It does not indicate a failure.
+var errListingFound = errors.New("listing found")
+
+// searchListing starts a background search for a complaint's listing. The complaint stores only the
+// listing's id, and nodes have no index by id. The search therefore scans all of the reporter's
+// listings, which can take a while.
+func (h *Handlers) searchListing(pc *web.Page) error {
+	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	lang := pc.Locale
+	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
+		foundURL, readCount := "", uint64(0)
+		_, err := h.Node.Find(ctx, &apiv1.FindListingsRequest{Reporter: complaint.Reporter, Ended: true}, func(response *apiv1.FindListingsResponse) error {
+			readCount += uint64(response.Read)
+			t.SetProgress(web.Progress{Text: lang.Translate("The listings are being searched."), Done: readCount})
+			for _, listing := range response.Listings {
+				if listing.Id == complaint.Listing {
+					foundURL = listings.ListingURL(listing)
+					return errListingFound
+				}
+			}
+			return nil
+		})
+		if foundURL != "" {
+			return foundURL, nil
+		}
+		if err == nil {
+			err = web.Errorf("listing: the network has none with this id")
+		}
+		return "", err
+	})
+	return pc.Redirect("complaints/listing/" + strconv.Itoa(number))
+}
+
+// listingSearchPage shows the progress of the search, and opens the listing once it is found.
+func (h *Handlers) listingSearchPage(pc *web.Page) error {
+	number, err := strconv.Atoi(pc.PathValue("task"))
+	if err != nil {
+		return web.ErrPageNotFound
+	}
+	t := h.Tasks.Get(number)
+	if t == nil {
+		return web.ErrPageNotFound
+	}
+	if !t.HasEnded() {
+		return pc.ShowProgress(pc.Translate("Search for the listing"), t)
+	}
+	foundURL, ok := t.Result.(string)
+	switch {
+	case !ok: // the number belongs to a different kind of task
+		return web.ErrPageNotFound
+	case t.Err != nil:
+		return t.Err
+	}
+	return pc.Redirect(foundURL)
+}

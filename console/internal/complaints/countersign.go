@@ -1,0 +1,177 @@
+package complaints
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+// signerChoice is an auditor's key that the user can select.
+type signerChoice struct{ Key, Name string }
+
+func (h *Handlers) auditorKeys(pc *web.Page) (choices []signerChoice, err error) {
+	institutions, err := h.Node.Institutions(pc.Context())
+	if err != nil {
+		return nil, err
+	}
+	reporterNames, err := h.LoadNames(pc)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := client.AuditorKeys(institutions, wallclock.Now())
+	for _, k := range keys {
+		choices = append(choices, signerChoice{k.Key.String(), reporterNames.DisplayName(k.Reporter.String())})
+	}
+	return choices, err
+}
+
+// withAuditor returns a copy of author whose commands also require the chosen auditor's signature.
+func (h *Handlers) withAuditor(pc *web.Page, author *client.Author) (*client.Author, error) {
+	institutions, err := h.Node.Institutions(pc.Context())
+	if err != nil {
+		return nil, err
+	}
+	keys, err := client.AuditorKeys(institutions, wallclock.Now())
+	if err != nil {
+		return nil, err
+	}
+	if chosenKey := pc.PostForm.Get("cosigner"); chosenKey != "" {
+		keys = slices.DeleteFunc(keys, func(s risk.Signer) bool { return s.Key.String() != chosenKey })
+	}
+	if len(keys) != 1 {
+		pc.PostForm.Del("cosigner")
+		return nil, web.Errorf("cosigner: choose the auditor who signs; if there is none, the hub has to take one in first")
+	}
+	return author.DraftingWith(keys...), nil
+}
+
+// draftDecision saves a decision as a draft on the hub's node, to await an auditor's signature.
+func (h *Handlers) draftDecision(pc *web.Page, author *client.Author, answer client.PreparedAct) error {
+	_, err := client.AnswerComplaints(pc.Context(), author, []client.PreparedAct{answer})
+	draftedErr, ok := errors.AsType[*client.AddedToDraftError](err)
+	if !ok {
+		return err
+	}
+	draftedErr.Draft.Comment = pc.Translate("Decision about complaint %s", answer.Complaint)
+	if err := h.Node.PutDraft(pc.Context(), draftedErr.Draft); err != nil {
+		return fmt.Errorf("draft: %w", err)
+	}
+	return pc.Redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
+}
+
+// downloadDraft serves a draft as a file, which the hub then sends to the auditor.
+func (h *Handlers) downloadDraft(pc *web.Page) error {
+	draft, err := h.signing.FindDraft(pc)
+	if err != nil {
+		return err
+	}
+	return sendDraftFile(pc, draft, "decision")
+}
+
+func sendDraftFile(pc *web.Page, draft *client.CommandDraft, name string) error {
+	text, err := draft.Encode()
+	if err != nil {
+		return err
+	}
+	pc.Out.Header().Set("Content-Type", "application/octet-stream")
+	pc.Out.Header().Set("Content-Disposition", `attachment; filename="`+name+"-"+draft.ID().String()[:12]+`.draft"`)
+	_, _ = pc.Out.Write(text)
+	return nil
+}
+
+// countersignView is the page on which an auditor reads and signs the hub's decision on a
+// complaint.
+type countersignView struct {
+	Effects           []signing.EffectView
+	ComplaintIDs      []string
+	Comment           string
+	DraftJSON         string // posted back by the next form
+	NeedsOwnSignature bool
+	Error             *web.ErrorView
+}
+
+func (h *Handlers) countersignPage(pc *web.Page) error {
+	return pc.Render(http.StatusOK, "countersign.html", "Sign a decision of the hub", "complaints/sign", &countersignView{})
+}
+
+// countersign shows what an uploaded draft would do. Once the auditor confirms, it serves the
+// signed draft as a download.
+func (h *Handlers) countersign(pc *web.Page) error {
+	fileContent, _, err := pc.ReadFormFile("file", web.MaxFormBytes)
+	if err != nil {
+		return err
+	}
+	isConfirmed := pc.PostForm.Get("do") == "sign"
+	text := fileContent
+	if isConfirmed {
+		text = nil
+		err = json.Unmarshal([]byte(pc.PostForm.Get("text")), &text)
+	}
+	page := &countersignView{}
+	draft, err := h.parseDecisionDraft(pc, page, text, err)
+	if err == nil && isConfirmed {
+		var signer *client.Author
+		if signer, err = h.Node.Cosigner(); err == nil {
+			err = signer.Cosign(draft)
+		}
+		if err == nil {
+			return sendDraftFile(pc, draft, "signed")
+		}
+	}
+	status := http.StatusOK
+	if err != nil {
+		status, page.Error = web.StatusOf(err), pc.ExplainError(signing.DraftError(err))
+	}
+	return pc.Render(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
+}
+
+// parseDecisionDraft parses a draft and describes its effects in page. It fails if none of the
+// profile's keys is among the draft's signers.
+func (h *Handlers) parseDecisionDraft(pc *web.Page, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
+	if formErr != nil {
+		return nil, web.ErrUnreadableForm
+	}
+	if len(text) == 0 {
+		return nil, web.Errorf("file: is missing; choose the draft that you were given")
+	}
+	draft, err := client.ParseCommandDraft(text)
+	if err != nil {
+		return nil, fmt.Errorf("file: it %w", err)
+	}
+	h.KeysMu.RLock()
+	explanations, _, err := h.signing.ExplainDraft(pc, draft, web.SubjectRow{}, h.Node.Profile())
+	h.KeysMu.RUnlock()
+	if err != nil {
+		return nil, err
+	}
+	ownKeys, err := h.signing.ProfileKeyIDs()
+	if err != nil {
+		return nil, err
+	}
+	if page.NeedsOwnSignature, err = draft.MaySign(ownKeys...); err != nil {
+		return nil, err
+	}
+	for i := range explanations {
+		page.Effects = append(page.Effects, signing.NewEffectView(pc.Locale, &explanations[i]))
+	}
+	commands, _ := draft.Commands()
+	for _, command := range commands {
+		if p, ok := command.Params.(*risk.AnswerComplaints); ok {
+			for _, a := range p.Answers {
+				page.ComplaintIDs = append(page.ComplaintIDs, a.Complaint.String())
+			}
+		}
+	}
+	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // omit the lines that map reporter ids to names
+	encodedText, err := json.Marshal(text)
+	page.DraftJSON = string(encodedText)
+	return draft, err
+}

@@ -1,0 +1,312 @@
+package complaints
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// maxObjections limits how many objections the console remembers. They are held in memory only.
+const maxObjections = 50
+
+// objection is a customer's challenge to the listings that stopped a payment. It becomes one
+// complaint per listing. Each complaint has a receipt, a code with which the customer can track it.
+// The receipts are generated before sending, so a retry reuses them. The customer's statement is
+// encrypted so that only authorized institutions can read it.
+type objection struct {
+	decision, ground, note string
+	papers                 []client.DocumentInfo // attached files
+	keylessReaders         []string              // intended readers that have no encryption key
+	complaints             []client.Objection
+
+	mu      sync.Mutex
+	isSent  bool
+	hubNode string // node that received the objection; empty if the user works at the hub
+}
+
+// objectionStore holds the most recent objections entered in this console. At the hub, it also
+// holds the results of processing forwarded objections.
+type objectionStore struct {
+	mu                sync.Mutex
+	next              int
+	recentObjections  [maxObjections]*objection
+	forwardingResults []*forwardingResults
+}
+
+func (s *objectionStore) add(obj *objection) (number int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.recentObjections[s.next%maxObjections] = obj
+	s.next++
+	return s.next - 1
+}
+
+func (s *objectionStore) get(numberText string) (*objection, error) {
+	number, err := strconv.Atoi(numberText)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err != nil || number < 0 || number >= s.next || number < s.next-maxObjections {
+		return nil, errObjectionExpired
+	}
+	return s.recentObjections[number%maxObjections], nil
+}
+
+var errObjectionExpired = web.Errorf("path: this objection is no longer stored in the console; search for its receipt on the Complaints page")
+
+// addForwardingResults stores r and returns the URL of its page.
+func (s *objectionStore) addForwardingResults(r *forwardingResults) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.forwardingResults = append(s.forwardingResults, r)
+	return "complaints/passed/" + strconv.Itoa(len(s.forwardingResults)-1)
+}
+
+// findForwardingResults returns the results with the given number, or nil.
+func (s *objectionStore) findForwardingResults(number int) *forwardingResults {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if number < 0 || number >= len(s.forwardingResults) {
+		return nil
+	}
+	return s.forwardingResults[number]
+}
+
+// objectionFormView is the form for entering a customer's objection.
+type objectionFormView struct {
+	Decision      string
+	Listings      []string
+	IsHub         bool // the user works at the hub, so no forwarding is needed
+	Disputed      []disputedListing
+	Grounds       []web.Option
+	Ground, Note  string
+	Papers        []paperFormField
+	KeyNotice     *keyNotice
+	BlockingError *web.ErrorView // why the objection cannot be sent yet
+	Error         *web.ErrorView
+}
+
+type disputedListing struct{ Listing, RiskType string }
+
+func (h *Handlers) objectionFormPage(pc *web.Page) error {
+	return h.showObjectionForm(pc, pc.URL.Query(), nil)
+}
+
+func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr error) error {
+	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), IsHub: h.role() == web.RoleHub, Ground: form.Get("ground"), Note: form.Get("note"), Error: pc.ExplainError(formErr)}
+	chosenPapers, _ := parseHiddenPapers(form) // on error, the user must select the files again
+	page.Papers = toHiddenPapers(chosenPapers)
+	ids, answer, err := h.disputedListings(pc, form)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		row := disputedListing{Listing: id.String()}
+		for _, r := range answer.GetReasons() {
+			if r.Listing == row.Listing {
+				row.RiskType = pc.RiskTypeName(r.Code)
+			}
+		}
+		page.Disputed = append(page.Disputed, row)
+	}
+	for _, g := range groundLabels {
+		page.Grounds = append(page.Grounds, web.Option{Value: g.Name, Text: pc.Translate(g.Label)})
+	}
+	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // the objection form has the HTML id "said"
+		return err
+	}
+	hubKeyErr, err := h.checkHubKey(pc)
+	if err != nil {
+		return err
+	}
+	page.BlockingError = pc.ExplainError(hubKeyErr)
+	query := url.Values{}
+	if page.Decision != "" {
+		query.Set("decision", page.Decision)
+	}
+	if len(page.Listings) > 0 {
+		query["listing"] = page.Listings
+	}
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "object.html", "The person objects", web.URL("complaints/new", query), page)
+}
+
+func isEmpty(text string) bool { return text == "" }
+
+// disputedListings returns the listings specified in the form. If the form specifies a decision (a
+// stored check result) instead, it returns the listings that caused that decision.
+func (h *Handlers) disputedListings(pc *web.Page, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
+	if h.role() == web.RoleAuditor {
+		return nil, nil, web.Errorf("profile: an auditor cannot take objections; the institution that has stopped the payment can")
+	}
+	if form.Get("listing") != "" {
+		for _, text := range form["listing"] {
+			id, err := risk.ParseItemID(text)
+			if err != nil {
+				return nil, nil, err
+			}
+			ids = append(ids, id)
+		}
+		return ids, nil, nil
+	}
+	if form.Get("decision") == "" {
+		return nil, nil, web.Errorf("decision: is missing; search for the payment, and start from its page")
+	}
+	decision, err := h.Node.Decision(pc.Context(), form.Get("decision"))
+	if err != nil {
+		return nil, nil, err
+	}
+	ids, err = client.DisclosableListings(decision)
+	switch {
+	case errors.Is(err, client.ErrNoticeForbidden):
+		err = web.Errorf("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so you cannot give a receipt for an objection either; ask your compliance officer")
+	case errors.Is(err, client.ErrNoListing):
+		err = web.Errorf("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection")
+	}
+	return ids, decision.Answer, err
+}
+
+// prepareObjection encrypts the customer's statement and generates the receipts.
+func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
+	ids, _, err := h.disputedListings(pc, form)
+	if err != nil {
+		return err
+	}
+	message, err := readNoteAndAttachments(form)
+	if err != nil {
+		return h.showObjectionForm(pc, form, err)
+	}
+	if form.Get("ground") == "" {
+		return h.showObjectionForm(pc, form, web.Errorf("ground: is missing; choose what is wrong"))
+	}
+	ground, err := risk.ParseGround(form.Get("ground"))
+	if err != nil {
+		return h.showObjectionForm(pc, form, err)
+	}
+	sealer, err := client.NewSealer(pc.Context(), h.Node, ids...)
+	if err != nil {
+		return err
+	}
+	obj := &objection{decision: form.Get("decision"), ground: ground.String(), note: message.Text, papers: message.Papers}
+	var keylessReporters []string
+	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
+	if err != nil {
+		return h.showObjectionForm(pc, form, explainMissingReaderKey(err))
+	}
+	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
+		return h.showObjectionForm(pc, form, errors.New(complaintRefusalText(pc.Locale, obj.complaints[0].Refusal)))
+	}
+	obj.keylessReaders = readerDisplayNames(pc.Locale, sealer, keylessReporters, "")
+	number := strconv.Itoa(h.objections.add(obj))
+	// Skip the preview if the user asked to send immediately and there is nothing to warn about.
+	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
+		pc.SetPathValue("number", number)
+		return h.sendObjection(pc)
+	}
+	return pc.Redirect("complaints/objected/" + number)
+}
+
+// objectionView previews an objection, and shows its receipts once it has been sent.
+type objectionView struct {
+	Number, Decision, Ground, Note string
+	Papers                         []client.DocumentInfo
+	KeylessReaders                 []string
+	Listings                       string
+	IsSent                         bool
+	IsHub                          bool // the user works at the hub, so no forwarding is needed
+	HubNode                        string
+	Receipts                       []receiptView
+	Error                          *web.ErrorView
+}
+
+type receiptView struct{ Receipt, Complaint, Listing, Refusal string }
+
+func (h *Handlers) preparedObjectionPage(pc *web.Page) error {
+	return h.showObjection(pc, nil)
+}
+
+func (h *Handlers) showObjection(pc *web.Page, formErr error) error {
+	obj, err := h.objections.get(pc.PathValue("number"))
+	if err != nil {
+		return err
+	}
+	obj.mu.Lock()
+	defer obj.mu.Unlock()
+	page := &objectionView{Number: pc.PathValue("number"), Decision: obj.decision, Ground: pc.LookupLabel(groundLabels, obj.ground), Note: obj.note, Papers: obj.papers, KeylessReaders: obj.keylessReaders,
+		IsSent: obj.isSent, IsHub: h.role() == web.RoleHub, HubNode: obj.hubNode, Error: pc.ExplainError(formErr)}
+	var listings []string
+	for _, complaint := range obj.complaints {
+		if complaint.Refusal == "" {
+			listings = append(listings, complaint.Listing.String())
+		}
+		page.Receipts = append(page.Receipts, receiptView{client.ReceiptText(complaint.Receipt), complaint.Complaint.String(), complaint.Listing.String(), complaintRefusalText(pc.Locale, complaint.Refusal)})
+	}
+	page.Listings = strings.Join(listings, ", ")
+	title, status := pc.Translate("Send the objection"), http.StatusOK
+	if obj.isSent {
+		title = pc.Translate("Receipt for the person")
+	}
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "objected.html", title, "", page)
+}
+
+// sendObjection forwards an objection to the hub, which files the complaint under the hub's name.
+// This hides the sending institution from everyone else. If the user works at the hub, the
+// complaint is opened directly.
+func (h *Handlers) sendObjection(pc *web.Page) error {
+	obj, err := h.objections.get(pc.PathValue("number"))
+	if err != nil {
+		return err
+	}
+	if err := h.sendObjectionOnce(pc, obj); err != nil {
+		return h.showObjection(pc, err)
+	}
+	return pc.Redirect("complaints/objected/" + pc.PathValue("number"))
+}
+
+func (h *Handlers) sendObjectionOnce(pc *web.Page, obj *objection) error {
+	obj.mu.Lock()
+	defer obj.mu.Unlock()
+	if obj.isSent {
+		return nil // the button was pressed twice
+	}
+	author, err := pc.Author()
+	if err != nil {
+		return err
+	}
+	obj.hubNode, _, err = client.FileComplaints(pc.Context(), h.Node, author, obj.complaints, false)
+	if obj.isSent = err == nil; errors.Is(err, client.ErrNoHubKey) {
+		return errNoHubKey
+	}
+	return err
+}
+
+// receipts returns an objection's receipts for the printed notice, or nil if the objection has not
+// been sent yet.
+func (s *objectionStore) receipts(number string) (receipts []string) {
+	obj, err := s.get(number)
+	if err != nil {
+		return nil
+	}
+	obj.mu.Lock()
+	defer obj.mu.Unlock()
+	for _, complaint := range obj.complaints {
+		if obj.isSent && complaint.Refusal == "" {
+			receipts = append(receipts, client.ReceiptText(complaint.Receipt))
+		}
+	}
+	return receipts
+}

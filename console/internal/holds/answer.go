@@ -1,0 +1,212 @@
+package holds
+
+import (
+	"cmp"
+	"net/url"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/partner"
+)
+
+// holdForm is a form for answering or changing a hold, which is a request to withhold the funds for
+// an order. A page has several of these forms, so the field names are prefixed with Action.
+type holdForm struct {
+	Action, Title, Explanation, Button string
+	Fields                             []web.Field
+}
+
+// holdForms returns a form for each action that is currently valid for the hold.
+func holdForms(l web.Locale, hold *apiv1.Hold, now int64, values url.Values) (forms []holdForm) {
+	if !hold.Received {
+		return requesterForms(l, hold, values)
+	}
+	canCorrectRefusal := hold.State == partner.Refused && now < hold.AnswerByMs
+	isExtensionRequested := fields.WaitsForPerson(hold) && fields.IsHeld(hold)
+	if fields.WaitsForPerson(hold) || canCorrectRefusal && hold.AllowedBy == "" {
+		forms = append(forms, allowForm(l, hold))
+	}
+	switch {
+	case hold.ToDo == partner.ToHold || hold.ToDo == partner.ToExtend || canCorrectRefusal && hold.AllowedBy != "":
+		forms = append(forms, confirmHeldForm(l, hold, values))
+	case fields.IsHeld(hold) && !hold.Withdrawn:
+		correctionForm := confirmHeldForm(l, hold, values)
+		correctionForm.Title, correctionForm.Explanation, correctionForm.Button = l.Translate("Correct the amount"), l.Translate("Use this if the amount held differs from the amount on this page."), l.Translate("Correct it")
+		forms = append(forms, correctionForm)
+	}
+	switch {
+	case hold.State == partner.Asked, hold.State == partner.Refused && hold.ToDo == partner.ToHold:
+		forms = append(forms, holdForm{Action: partner.Refused, Title: l.Translate("Refuse"), Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."), Button: l.Translate("Refuse"),
+			Fields: prefixFields(l, partner.Refused, values, reasonField(l, fields.RefusalReasons), web.Field{Name: "words", Label: "Words for the partner"})})
+	case isExtensionRequested || hold.ToDo == partner.ToExtend:
+		forms = append(forms, holdForm{Action: partner.Refused, Title: l.Translate("Refuse the later end"), Explanation: l.Translate("The money stays held until %s, as before.", web.FormatTime(hold.HeldUntilMs)), Button: l.Translate("Refuse the later end"),
+			Fields: prefixFields(l, partner.Refused, values, web.Field{Name: "words", Label: "Words for the partner"})})
+	}
+	if partner.WentToMerchant(hold) { // the hold has ended, but the money can still be returned
+		forms = append(forms, holdForm{Action: partner.Returned, Title: l.Translate("Return the money to the payer"), Button: l.Translate("It is returned"),
+			Explanation: l.Translate("The hold has ended. Press this only if the whole amount has since been returned to the payer."),
+			Fields:      prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Words for the partner"})})
+	}
+	if fields.IsHeld(hold) {
+		forms = append(forms,
+			holdForm{Action: partner.Released, Title: l.Translate("Release the money"), Explanation: l.Translate("Press this when the merchant can have the money."), Button: l.Translate("It is released"),
+				Fields: prefixFields(l, partner.Released, values, reasonField(l, fields.ReleaseReasons), web.Field{Name: "words", Label: "Words for the partner"})},
+			holdForm{Action: partner.Returned, Title: l.Translate("Return the money to the payer"), Explanation: l.Translate("Press this when the money is on its way back. That ends the hold."), Button: l.Translate("It is returned"),
+				Fields: prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Words for the partner"})})
+	}
+	return forms
+}
+
+func allowForm(l web.Locale, hold *apiv1.Hold) holdForm {
+	durationText := l.Translate("for %d hours at most", hold.Hours)
+	if hold.WantedUntilMs != 0 {
+		durationText = l.Translate("{hold}until %s", web.FormatTime(hold.WantedUntilMs))
+	}
+	f := holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow it"),
+		Explanation: l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
+			partner.Amount(hold.Amount, hold.Currency), hold.Order, durationText)}
+	if fields.IsHeld(hold) {
+		f.Explanation = l.Translate("Police or a court want the money held until %s. Reference: %s", web.FormatTime(hold.WantedUntilMs), hold.Reference)
+	}
+	return f
+}
+
+// confirmHeldForm returns the form for confirming that the money is held. It is needed only if the
+// settlement system does not confirm automatically.
+func confirmHeldForm(l web.Locale, h *apiv1.Hold, values url.Values) holdForm {
+	return holdForm{Action: partner.Held, Title: l.Translate("Confirm that the money is held"), Button: l.Translate("It is held"),
+		Explanation: l.Translate("Press this when your settlement system holds the money. Look up the order first: you may hold the money only if a customer of %s paid it.", h.Partner),
+		Fields: prefixFields(l, partner.Held, values,
+			web.Field{Name: "amount", Label: "Amount held", Value: figures.Money(cmp.Or(h.Held, h.Amount), h.Currency)},
+			web.Field{Name: "whole", Label: "Whole amount of the order", Example: "500.00"},
+			web.Field{Name: "payer", Label: "Whose customer paid the order?", Options: []web.Option{{}, {Value: "theirs", Text: h.Partner}, {Value: "another", Text: l.Translate("another institution's")}}},
+			web.Field{Name: "until", Label: "Held until, if that is earlier than asked for", Type: "datetime-local"},
+			web.Field{Name: "words", Label: "Words for the partner"})}
+}
+
+func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []holdForm) {
+	if hold.Withdrawn || hold.State != partner.Asked && !fields.IsHeld(hold) {
+		return nil
+	}
+	if fields.IsHeld(hold) {
+		forms = append(forms, holdForm{Action: partner.Extend, Title: l.Translate("Extend the hold"), Button: l.Translate("Ask for a later end"),
+			Explanation: l.Translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHoldHours, hold.Partner),
+			Fields: prefixFields(l, partner.Extend, values, web.Field{Name: "reference", Label: "Reference of police or court"},
+				web.Field{Name: "until", Label: "End date in the document", Type: "date"})})
+	}
+	return append(forms, holdForm{Action: partner.Withdraw, Title: l.Translate("Take the request back"), Button: l.Translate("It is not needed any more"),
+		Explanation: l.Translate("Do this as soon as the suspicion is gone. The money is then released.")})
+}
+
+func reasonField(l web.Locale, reasons fields.EnumValues) web.Field {
+	return web.Field{Name: "reason", Label: "The reason", Options: l.EnumOptions(reasons, web.Option{Value: "", Text: l.Translate("Choose one")})}
+}
+
+// prefixFields prefixes the field names with act and fills in the submitted values.
+func prefixFields(l web.Locale, act string, values url.Values, fields ...web.Field) []web.Field {
+	for i := range fields {
+		f := &fields[i]
+		if f.Name = act + "-" + f.Name; values.Has(f.Name) {
+			f.Value = values.Get(f.Name)
+		}
+	}
+	return fields
+}
+
+// actOnHold handles a submitted holdForm.
+func (h *Handlers) actOnHold(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	hold, err := h.holdByID(pc, pc.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	act := pc.PostForm.Get("act")
+	formValue := func(name string) string { return strings.TrimSpace(pc.PostForm.Get(act + "-" + name)) }
+	if act == partner.Withdraw || act == partner.Extend {
+		err = h.changeHold(pc, hold, act, formValue)
+	} else {
+		err = h.answerHold(pc, hold, act, formValue)
+	}
+	if err != nil {
+		return h.showHold(pc, pc.PostForm, err)
+	}
+	return pc.Redirect("holds/" + hold.Id)
+}
+
+func (h *Handlers) changeHold(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
+	request := &apiv1.ChangeHoldRequest{Id: hold.Id, Change: act, Reference: formValue("reference")}
+	if request.UntilMs, err = client.ParseUntil(formValue("until")); err != nil {
+		return errInvalidDate
+	}
+	_, err = h.Node.ChangeHold(pc.Context(), request)
+	return err
+}
+
+func (h *Handlers) answerHold(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
+	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
+	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
+		request.Said = uint32(seenMessages) // lets the node detect newer messages
+	}
+	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
+		return errNoReason
+	}
+	if act == partner.Held {
+		if err := parseConfirmHeldForm(pc.Locale, request, hold, formValue); err != nil {
+			return err
+		}
+	}
+	_, err = h.Node.AnswerHold(pc.Context(), request)
+	return err
+}
+
+// Errors for invalid form input. The page replaces each prefix with the field's label, so that
+// "reason: is missing" reads as a sentence.
+var (
+	errInvalidDate              = web.Errorf("until: invalid date; use the format 2026-12-31")
+	errNoReason                 = web.Errorf("reason: is missing; choose one")
+	errNoOrderAmount            = web.Errorf("whole: is missing; enter the order's total amount")
+	errNoPayer                  = web.Errorf("payer: is missing; look up the order and select the payer's institution")
+	errPayerNotPartnersCustomer = web.Errorf("payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
+)
+
+func parseConfirmHeldForm(l web.Locale, request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
+	if request.Amount, err = fields.Amount("amount", formValue("amount"), hold.Currency); err != nil {
+		return err
+	}
+	if formValue("whole") == "" {
+		return errNoOrderAmount
+	}
+	if request.OrderAmount, err = fields.Amount("whole", formValue("whole"), hold.Currency); err != nil {
+		return err
+	}
+	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
+		return web.Errorf("amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
+	}
+	switch formValue("payer") {
+	case "theirs": // the payer is the partner's customer
+		request.PaidBy = hold.Partner
+	case "":
+		return errNoPayer
+	default:
+		return errPayerNotPartnersCustomer
+	}
+	if text := formValue("until"); text != "" {
+		if request.UntilMs, _, err = client.ParseLocalTime(text); err != nil {
+			return errInvalidDate
+		}
+	}
+	return nil
+}
+
+// repeatRequestValues returns the form values for repeating an earlier request.
+func repeatRequestValues(h *apiv1.Hold) url.Values {
+	return url.Values{"partner": {h.Partner}, "order": {h.Order}, "amount": {figures.Money(h.Amount, h.Currency)}, "currency": {h.Currency},
+		"code": {strconv.Itoa(int(h.Code))}, "note": {h.Words}}
+}

@@ -1,0 +1,130 @@
+package holds
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/fields"
+)
+
+// escrowNode is the part of the node API that the escrow page uses.
+type escrowNode interface {
+	Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error)
+	EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error)
+	EscrowNotice(ctx context.Context, request *apiv1.GetEscrowNoticeRequest) (string, error)
+	ChangeEscrow(ctx context.Context, request *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error)
+}
+
+var _ escrowNode = (*client.Client)(nil)
+
+// escrowView is the escrow page. In an escrow, an acquirer withholds payment for a merchant's
+// orders until delivery. The API calls an order "kept" while its money is withheld.
+type escrowView struct {
+	*apiv1.Escrow
+	web.Pager
+	Facts              []web.Option // label and value pairs
+	SumRows, OrderRows [][]string   // the first row holds the column titles
+	HasExcess          bool         // an order's transfers overlap, so funds may have moved twice
+	CanDecide          bool
+	Form               url.Values // the submitted form, shown again after an error
+	Notice             string
+	Error              *web.ErrorView
+}
+
+const escrowOrdersPerPage = 100
+
+var (
+	errNoEscrow         = web.Errorf("id: there is no such escrow; run `risknet escrow list` to see all escrows")
+	errNoEscrowDecision = web.Errorf("decision: a decision is required; select one")
+	errEscrowDate       = web.Errorf("until: enter the date when the next decision is due, such as 2027-12-31")
+	errEscrowChanged    = web.Errorf("orders: the orders in escrow have just changed; review them again before you decide")
+)
+
+func (h *Handlers) escrowFromURL(pc *web.Page) (escrowNode, *apiv1.Escrow, error) {
+	node, hasEscrows := h.Node.(escrowNode)
+	if !hasEscrows {
+		return nil, nil, errNoEscrow
+	}
+	list, err := node.Escrows(pc.Context(), pc.PathValue("id"))
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(list) == 0 {
+		return nil, nil, errNoEscrow
+	}
+	return node, list[0], nil
+}
+
+func (h *Handlers) escrowPage(pc *web.Page) error { return h.showEscrow(pc, nil) }
+
+func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
+	node, record, err := h.escrowFromURL(pc)
+	if err != nil {
+		return err
+	}
+	orders, err := node.EscrowOrders(pc.Context(), &apiv1.ListEscrowOrdersRequest{Id: record.Id})
+	if err != nil {
+		return err
+	}
+	now := pc.Now().UnixMilli()
+	page := &escrowView{Escrow: record, Form: pc.PostForm, Error: pc.ExplainError(formErr), CanDecide: h.CanWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
+		HasExcess: slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 })}
+	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{Id: record.Id, Language: pc.Translate("en")}); err != nil {
+		return err
+	}
+	path := "escrows/" + record.Id
+	if page.Pager, err = pc.NewPager(path, len(orders), escrowOrdersPerPage); err != nil {
+		return err
+	}
+	// The column "words" holds the user's note.
+	facts := fields.Escrow.Sheet([]*apiv1.Escrow{record}, pc.Format, "state", "end_reason", "ended_at", "suspended_until", "decide_by", "expires_at", "words", "code", "clause", "started_at", "started_by", "id")
+	for i, value := range facts[1] {
+		if value != "" {
+			page.Facts = append(page.Facts, web.Option{Value: value, Text: facts[0][i]})
+		}
+	}
+	slices.SortFunc(orders, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
+	page.SumRows = fields.EscrowSum.Sheet(record.Sums, pc.Format, "currency", "taken_in", "open", "paid_out", "refunded", "returned")
+	page.OrderRows = fields.EscrowOrder.Sheet(orders[page.From:page.To], pc.Format, "order", "paid_by", "amount", "open", "currency", "state", "reason", "hold")
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "escrow.html", "Escrow", path, page)
+}
+
+// decideEscrow records the user's decision for all orders in escrow: pay the money out, return it,
+// or withhold it longer. The first two choices cannot be undone, so they are rejected if the number
+// of withheld orders has changed since the page was shown.
+func (h *Handlers) decideEscrow(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	node, record, err := h.escrowFromURL(pc)
+	if err != nil {
+		return err
+	}
+	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")} // Words is the user's note
+	switch {
+	case request.Change == escrow.Postpone:
+		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {
+			return h.showEscrow(pc, errEscrowDate)
+		}
+	case request.Change != escrow.Pay && request.Change != escrow.Return:
+		return h.showEscrow(pc, errNoEscrowDecision)
+	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)):
+		return h.showEscrow(pc, errEscrowChanged)
+	}
+	if _, err := node.ChangeEscrow(pc.Context(), request); err != nil {
+		return h.showEscrow(pc, err)
+	}
+	return pc.Redirect("escrows/" + url.PathEscape(record.Id))
+}

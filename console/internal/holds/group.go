@@ -1,0 +1,113 @@
+package holds
+
+import (
+	"context"
+	"net/url"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/partner"
+)
+
+// holdGroupNode is the part of the node API that answers a group of holds in one call. It is
+// separate from [web.Node], because adding methods to that public interface would break existing
+// implementations.
+type holdGroupNode interface {
+	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
+}
+
+// holdGroupView shows a group of holds that were requested together for one merchant's orders. A
+// hold is a request to withhold the funds for an order.
+type holdGroupView struct {
+	ID, Summary, RiskType, Note string
+	TrackRecord                 string // how the partner's earlier requests ended
+	Forms                       []holdGroupForm
+}
+
+// holdGroupForm is the form that answers all pending holds in a group. Count and Amount are the
+// number and total amount of those holds.
+type holdGroupForm struct {
+	holdForm
+	Count  int
+	Amount int64
+}
+
+func HoldGroupURL(id string) string {
+	return web.URL("holds", url.Values{"group": {id}, "state": {"all"}})
+}
+
+// newHoldGroupView returns the view of the group with the given id, or nil if id is empty.
+func (h *Handlers) newHoldGroupView(pc *web.Page, id string, values url.Values) (*holdGroupView, error) {
+	if id == "" {
+		return nil, nil
+	}
+	var group []*apiv1.Hold
+	if err := h.Node.Holds(pc.Context(), &apiv1.ListHoldsRequest{Group: id}, func(hold *apiv1.Hold) error {
+		group = append(group, hold)
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	if len(group) == 0 {
+		return nil, web.ErrNoPartnerRecord
+	}
+	first := group[0]
+	page := &holdGroupView{ID: id, RiskType: pc.RiskTypeName(first.Code), Note: first.Words, // Words is a free-text note
+		Summary: pc.Translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
+	if first.Received {
+		page.Summary = pc.Translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
+	}
+	if _, canAnswer := h.Node.(holdGroupNode); !canAnswer || !h.CanWrite() {
+		return page, nil
+	}
+	page.Forms = holdGroupForms(pc.Locale, group, values)
+	var err error
+	if len(page.Forms) > 0 {
+		page.TrackRecord, err = h.describeTrackRecord(pc, first.Partner)
+	}
+	return page, err
+}
+
+func holdGroupForms(l web.Locale, group []*apiv1.Hold, values url.Values) (forms []holdGroupForm) {
+	if pending := partner.Answerable(group, partner.Allow); len(pending) > 0 {
+		sum, currency := partner.Sum(pending)
+		forms = append(forms, holdGroupForm{holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow all %d", len(pending)),
+			Explanation: l.Translate("If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.",
+				partner.Amount(sum, currency), pending[0].Hours)}, len(pending), sum})
+	}
+	if pending := partner.Answerable(group, partner.Refused); len(pending) > 0 {
+		sum, _ := partner.Sum(pending)
+		forms = append(forms, holdGroupForm{holdForm{Action: partner.Refused, Title: l.Translate("Refuse"), Button: l.Translate("Refuse all %d", len(pending)),
+			Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."),
+			Fields:      prefixFields(l, "all", values, reasonField(l, fields.RefusalReasons), web.Field{Name: "words", Label: "Words for the partner"})}, len(pending), sum})
+	}
+	return forms
+}
+
+// answerHoldGroup allows or refuses the pending holds in a group.
+func (h *Handlers) answerHoldGroup(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	form := pc.PostForm
+	count, countErr := strconv.ParseUint(form.Get("count"), 10, 32)
+	amount, amountErr := strconv.ParseInt(form.Get("amount"), 10, 64)
+	node, canAnswer := h.Node.(holdGroupNode)
+	if !canAnswer || countErr != nil || amountErr != nil || count == 0 {
+		return web.ErrUnreadableForm
+	}
+	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
+		Count: uint32(count), Amount: amount}
+	err := errNoReason // a refusal is sent only if it has a reason
+	if request.Answer != partner.Refused || request.Reason != "" {
+		_, err = node.AnswerHoldGroup(pc.Context(), request)
+	}
+	if err != nil {
+		pc.URL.RawQuery = url.Values{"group": {request.Group}, "state": {"all"}}.Encode()
+		return h.showHolds(pc, form, err)
+	}
+	return pc.Redirect(HoldGroupURL(request.Group))
+}

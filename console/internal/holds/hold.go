@@ -1,0 +1,198 @@
+package holds
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// holdView is the page of one hold, with forms for the actions that are currently possible. A hold
+// is a request from one institution to another to withhold the funds for an order. The other
+// institution is called the partner.
+type holdView struct {
+	HoldRow
+	RequestedAmount string // may exceed the amount actually held
+	TrackRecord     string // how the partner's earlier requests turned out
+	DeliveryProblem string // why the latest message is still undelivered
+	Steps           []partnerStep
+	Forms           []holdForm
+	HasNotice       bool   // a notice for the merchant is available
+	RepeatURL       string // URL of a form that repeats the request, or empty
+	Error           *web.ErrorView
+
+	Root           string // the console's root path, a secret that prefixes all links
+	Summary        string // the request in one sentence
+	ExpandedForm   string // action of the form that was just submitted
+	PaymentURL     string // empty if the payment was not found
+	MerchantURL    string
+	MerchantNumber string // empty unless the user entered it in this session
+	WasListed      bool   // the merchant was listed when the payment was checked
+
+	GroupURL string // empty unless requested together with other holds
+}
+
+// partnerStep is one message exchanged about a hold or a warning.
+type partnerStep struct {
+	SentMS, ReceivedMS int64
+	Sender, Text       string
+	Note               string
+}
+
+var messageLabels = []web.Field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
+	{Name: partner.Allow, Label: "allows it"}, {Name: partner.Held, Label: "holds the money"}, {Name: partner.Refused, Label: "refuses"}, {Name: partner.Released, Label: "has released the money"},
+	{Name: partner.Returned, Label: "has returned the money to the payer"}, {Name: partner.Warn, Label: "warns"}, {Name: partner.Seen, Label: "is looking into it"},
+	{Name: partner.Confirmed, Label: "has done something about it"}, {Name: partner.NotConfirmed, Label: "has found nothing wrong"}}
+
+// partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns
+// nil for read-only users.
+func (h *Handlers) partnerSteps(pc *web.Page, id string) (steps []partnerStep, err error) {
+	if !h.CanWrite() {
+		return nil, nil
+	}
+	err = h.Node.PartnerMessages(pc.Context(), id, func(stored *apiv1.KeptMessage) error {
+		m := &apiv1.PartnerMessage{}
+		if err := proto.Unmarshal(stored.GetSigned().GetMessage(), m); err != nil {
+			return err
+		}
+		sender := m.From
+		switch {
+		case m.What == partner.Allow && m.By == "acceptance": // allowed automatically, not by a person
+			sender = pc.Translate("Automatic approval")
+		case m.What == partner.Allow:
+			sender = m.By
+		}
+		steps = append(steps, partnerStep{SentMS: m.AtMs, ReceivedMS: stored.GetReceipt().GetAtMs(), Sender: sender, Text: pc.LookupLabel(messageLabels, m.What), Note: m.Words})
+		return nil
+	})
+	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.SentMS, b.SentMS) })
+	return steps, err
+}
+
+func (h *Handlers) holdByID(pc *web.Page, id string) (hold *apiv1.Hold, err error) {
+	err = h.Node.Holds(pc.Context(), &apiv1.ListHoldsRequest{Id: id}, func(found *apiv1.Hold) error {
+		hold = found
+		return nil
+	})
+	if err == nil && hold == nil {
+		err = web.ErrNoPartnerRecord
+	}
+	return hold, err
+}
+
+func (h *Handlers) holdPage(pc *web.Page) error { return h.showHold(pc, url.Values{}, nil) }
+
+// showHold renders a hold, with its forms prefilled from values.
+func (h *Handlers) showHold(pc *web.Page, values url.Values, formErr error) error {
+	hold, err := h.holdByID(pc, pc.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	page, err := h.newHoldView(pc, hold, values)
+	if err != nil {
+		return err
+	}
+	status := http.StatusOK
+	if formErr != nil {
+		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
+	}
+	return pc.Render(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
+}
+
+func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
+	page = &holdView{HoldRow: NewHoldRow(pc.Locale, hold), RequestedAmount: pc.FormatMoney(hold.Amount, hold.Currency), DeliveryProblem: pc.UndeliveredReason(hold), HasNotice: hold.Received && fields.IsHeld(hold), Root: pc.Root(), ExpandedForm: values.Get("act")}
+	page.Summary = pc.Translate("You have asked %s to hold the funds for this order.", hold.Partner)
+	if hold.Received {
+		page.Summary = pc.Translate("%s asks you to hold the funds for this order.", hold.Partner)
+	}
+	if page.Steps, err = h.partnerSteps(pc, hold.Id); err != nil {
+		return nil, err
+	}
+	if fields.WaitsForPerson(hold) {
+		if page.TrackRecord, err = h.describeTrackRecord(pc, hold.Partner); err != nil {
+			return nil, err
+		}
+	}
+	if h.CanWrite() {
+		page.Forms = holdForms(pc.Locale, hold, pc.Now().UnixMilli(), values)
+		if !hold.Received && (hold.State == partner.Lapsed || hold.State == partner.Expired) {
+			page.RepeatURL = web.URL("holds/ask", repeatRequestValues(hold))
+		}
+	}
+	if hold.Group != "" {
+		page.GroupURL = HoldGroupURL(hold.Group)
+	}
+	if len(hold.MerchantTokens) > 0 {
+		merchant := &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: hold.MerchantTokens}
+		page.MerchantURL, page.MerchantNumber = web.SubjectURL(merchant), h.Identifiers.Lookup(merchant)
+	}
+	h.addPaymentLink(pc, page)
+	return page, nil
+}
+
+// addPaymentLink adds a link to the order's payment, if this institution checked that payment.
+// Errors are ignored, because the page works without the link.
+func (h *Handlers) addPaymentLink(pc *web.Page, page *holdView) {
+	decisions, err := h.payments.DecisionsWithTransactionID(pc.Context(), page.Order)
+	if err != nil || len(decisions) == 0 {
+		return
+	}
+	page.PaymentURL = "decisions/" + decisions[0].Id
+	for i, s := range decisions[0].Subjects {
+		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 && (len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
+			page.MerchantURL, page.MerchantNumber = web.SubjectURL(s), h.Identifiers.Lookup(s)
+			page.WasListed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
+			return
+		}
+	}
+}
+
+// describeTrackRecord summarizes how an institution's earlier requests turned out.
+func (h *Handlers) describeTrackRecord(pc *web.Page, institution string) (string, error) {
+	partners, err := pc.Partners()
+	index := slices.IndexFunc(partners, func(p *apiv1.Partner) bool { return p.Institution == institution })
+	if index < 0 {
+		return "", err
+	}
+	r := partners[index].Received
+	return pc.Translate("proved right: %d, proved wrong: %d, not their customer or no such order: %d", r.GetRight(), r.GetWrong(), r.GetNotTheirs()), err
+}
+
+type holdNoticeView struct {
+	Language, Title, Text string
+	OtherLanguageURL      string
+	ID, Contact           string
+	Error                 *web.ErrorView
+}
+
+// holdNotice shows a printable notice for the merchant, in the language that the user selects.
+func (h *Handlers) holdNotice(pc *web.Page) error {
+	query := pc.URL.Query()
+	noticeLocale := pc.Locale
+	if query.Has("in") {
+		noticeLocale = web.ParseLocale(query.Get("in"))
+	}
+	request := &apiv1.GetHoldNoticeRequest{Id: pc.PathValue("id"), Language: "en", Contact: strings.TrimSpace(query.Get("contact"))}
+	if noticeLocale.Chinese {
+		request.Language = "zh"
+	}
+	text, err := h.Node.HoldNotice(pc.Context(), request)
+	page := &holdNoticeView{Language: noticeLocale.LanguageTag(), ID: request.Id, Contact: request.Contact, Error: pc.ExplainError(err)}
+	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
+	noticeURL := "holds/" + url.PathEscape(request.Id) + "/notice"
+	page.OtherLanguageURL = web.URL(noticeURL, url.Values{"in": {noticeLocale.OtherLanguage().LanguageTag()}, "contact": {request.Contact}})
+	status := http.StatusOK
+	if err != nil {
+		status = web.StatusOf(err)
+	}
+	return pc.Render(status, "holdnotice.html", "Notice for the merchant", web.URL(noticeURL, query), page)
+}

@@ -1,0 +1,147 @@
+package holds
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// partnersView shows each partner's track record. It also lists the partners whose hold
+// requests are approved automatically.
+type partnersView struct {
+	Tables        []partnerTable
+	AutoApprovals []autoApprovalRow
+	Form          []web.Field // empty for read-only users
+	Error         *web.ErrorView
+}
+
+// partnerTable holds the track records for one direction, sent or received.
+type partnerTable struct {
+	Title string
+	Rows  []partnerRow
+}
+
+type partnerRow struct {
+	Institution string
+	*apiv1.PartnerRecord
+}
+
+// autoApprovalRow shows the largest amount for which a partner's hold requests are approved
+// automatically. The API calls this limit an acceptance.
+type autoApprovalRow struct {
+	Partner, Amount string
+	*apiv1.Acceptance
+}
+
+func (h *Handlers) partnersPage(pc *web.Page) error { return h.showPartners(pc, pc.URL.Query(), nil) }
+
+func (h *Handlers) showPartners(pc *web.Page, values url.Values, formErr error) error {
+	list, err := pc.Partners()
+	if err != nil {
+		return err
+	}
+	partners, err := pc.PartnerChoices(values.Get("partner"))
+	if err != nil {
+		return err
+	}
+	page := &partnersView{Tables: partnerTables(pc.Locale, list), Error: pc.ExplainError(formErr)}
+	for _, p := range list {
+		for _, a := range p.Acceptances {
+			page.AutoApprovals = append(page.AutoApprovals, autoApprovalRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
+		}
+	}
+	if h.CanWrite() {
+		page.Form = partnerFormFields(pc.Locale, fields.AcceptanceForm, values, partners)
+	}
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "partners.html", "Partners", "holds/partners", page)
+}
+
+func partnerTables(l web.Locale, list []*apiv1.Partner) []partnerTable {
+	received, sent := partnerTable{Title: l.Translate("Requests from partners")}, partnerTable{Title: l.Translate("Requests to partners")}
+	for _, p := range list {
+		received.Rows = append(received.Rows, partnerRow{p.Institution, cmp.Or(p.Received, &apiv1.PartnerRecord{})})
+		sent.Rows = append(sent.Rows, partnerRow{p.Institution, cmp.Or(p.Sent, &apiv1.PartnerRecord{})})
+	}
+	return []partnerTable{received, sent}
+}
+
+// partnerFormFields converts the definition of a partner message into form fields, prefilled from
+// values.
+func partnerFormFields[M any](l web.Locale, form fields.Form[M], values url.Values, partners []web.InstitutionChoice) (list []web.Field) {
+	for _, f := range form {
+		input := web.Field{Name: f.Name, Label: f.EnglishLabel, Type: f.Type, Value: f.Default, Example: f.Example}
+		switch f.Name {
+		case "partner":
+			input.Institutions = partners
+		case "code":
+			input.Options = append([]web.Option{{}}, suspectRiskTypes(l)...)
+		}
+		if values.Has(f.Name) {
+			input.Value = values.Get(f.Name)
+		}
+		if f.EnglishLabel != "" {
+			list = append(list, input)
+		}
+	}
+	return list
+}
+
+// setAutoApproval sets the largest amount for which a partner's hold requests are approved
+// automatically. An amount of 0 disables automatic approval.
+func (h *Handlers) setAutoApproval(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	request := &apiv1.SetAcceptanceRequest{}
+	err := pc.ResolvePartner(pc.PostForm)
+	if err == nil {
+		err = fields.AcceptanceForm.Read(request, pc.PostForm)
+	}
+	if err == nil {
+		_, err = h.Node.SetAcceptance(pc.Context(), request)
+	}
+	if err != nil {
+		return h.showPartners(pc, pc.PostForm, err)
+	}
+	return pc.Redirect("holds/partners")
+}
+
+func (h *Handlers) partnersCSV(pc *web.Page) error {
+	list, err := h.Node.Partners(pc.Context())
+	if err != nil {
+		return err
+	}
+	sheet := [][]string{{pc.Translate("Partner"), pc.Translate("Direction"), pc.Translate("Hold requests"), pc.Translate("Still open"), pc.Translate("Proved right"), pc.Translate("Proved wrong"), pc.Translate("Not their customer, or no such order"),
+		pc.Translate("Too late"), pc.Translate("Not answered"), pc.Translate("Taken back"), pc.Translate("Expired"), pc.Translate("Warnings"), pc.Translate("Confirmed"), pc.Translate("Not confirmed")}}
+	for _, table := range partnerTables(pc.Locale, list) {
+		for _, r := range table.Rows {
+			row := []string{r.Institution, table.Title}
+			for _, n := range []uint32{r.Holds, r.Open, r.Right, r.Wrong, r.NotTheirs, r.TooLate, r.Unanswered, r.Withdrawn, r.Expired, r.Warnings, r.Confirmed, r.NotConfirmed} {
+				row = append(row, strconv.FormatUint(uint64(n), 10))
+			}
+			sheet = append(sheet, row)
+		}
+	}
+	return pc.SendCSV("partners", sheet)
+}
+
+// suspectRiskTypes returns the risk types that can justify a hold request or a warning. Holds and
+// warnings concern suspects, so the types for victims are omitted.
+func suspectRiskTypes(l web.Locale) []web.Option {
+	return slices.DeleteFunc(l.RiskTypeOptions(), func(o web.Option) bool {
+		code, err := strconv.ParseUint(o.Value, 10, 16)
+		return err == nil && risk.IsVictimType(uint16(code))
+	})
+}

@@ -1,0 +1,83 @@
+// Package holds has the pages about requests between partners: holds, warnings and escrows.
+package holds
+
+import (
+	"embed"
+
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/fields"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Handlers serves the pages of this package.
+type Handlers struct {
+	*web.Session
+	payments *payments.Handlers
+}
+
+// New returns the handlers of one session.
+func New(session *web.Session, payments *payments.Handlers) *Handlers {
+	return &Handlers{Session: session, payments: payments}
+}
+
+// Area returns the routes, templates and labels of the pages.
+func (h *Handlers) Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes: web.Routes{
+			"GET /holds":             h.holdsPage,
+			"GET /holds.csv":         h.holdsCSV,
+			"GET /holds/ask":         h.askHoldPage,
+			"POST /holds/ask":        h.submitHoldRequest,
+			"POST /holds/group":      h.answerHoldGroup,
+			"GET /holds/{id}":        h.holdPage,
+			"POST /holds/{id}":       h.actOnHold,
+			"GET /holds/{id}/notice": h.holdNotice,
+
+			"GET /warnings":       h.warningsPage,
+			"GET /warnings.csv":   h.warningsCSV,
+			"GET /warnings/send":  h.sendWarningPage,
+			"POST /warnings/send": h.sendWarning,
+			"GET /warnings/{id}":  h.warningPage,
+			"POST /warnings/{id}": h.answerWarning,
+
+			"GET /escrows/{id}":  h.escrowPage,
+			"POST /escrows/{id}": h.decideEscrow,
+
+			"GET /holds/partners":     h.partnersPage,
+			"GET /holds/partners.csv": h.partnersCSV,
+			"POST /holds/partners":    h.setAutoApproval,
+		},
+		Forms: map[string][]web.Field{
+			"holds/ask":      partnerFormFields(web.Locale{}, fields.HoldRequestForm, nil, nil),
+			"holds/partners": partnerFormFields(web.Locale{}, fields.AcceptanceForm, nil, nil),
+			"warnings/send":  partnerFormFields(web.Locale{}, fields.WarningRequestForm, nil, nil),
+		},
+		Labels: labels,
+	}
+}
+
+var labels = web.Labels{
+	"escrows": {
+		"decision": "{escrow}Decision",
+		"words":    "{escrow}Reason",
+		"until":    "New date, if you keep them",
+	},
+	"holds": {
+		"state":     "State",
+		"direction": "Direction",
+		"order":     "Order",
+		"amount":    "Amount held",
+		"whole":     "Whole amount of the order",
+		"payer":     "Whose customer paid the order?",
+		"until":     "End date in the document",
+		"reference": "Reference of police or court",
+		"reason":    "The reason",
+		"contact":   "Where the merchant can object, such as a phone number",
+	},
+	"warnings":      {"state": "State", "direction": "Direction", "order": "Order", "result": "What was done"},
+	"warnings/send": {"order": "Orders, one per line, 10 at most", "orders": "Orders, one per line, 10 at most"},
+}

@@ -1,0 +1,109 @@
+package inbox
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/web"
+)
+
+// SetUserName sets the user's name, which colleagues see in the shared inbox.
+func (h *Handlers) SetUserName(name string) {
+	if name = strings.TrimSpace(name); name != "" {
+		h.userName.Store(&name)
+	}
+}
+
+// resolveUserName returns the name to record when the user claims an inbox entry, or "" if none is
+// known. If entered is not empty, it replaces the stored name.
+func (h *Handlers) resolveUserName(entered string) string {
+	h.SetUserName(entered)
+	if name := h.userName.Load(); name != nil {
+		return *name
+	}
+	return ""
+}
+
+// isTakenBy reports whether the entry is claimed by the named user.
+func isTakenBy(e *apiv1.InboxEntry, name string) bool {
+	return e.State == "taken" && name != "" && strings.EqualFold(e.By, name)
+}
+
+// isStillTakenBy reports whether an entry is still claimed by the given colleague. If the claim has
+// changed since the page was loaded, the user must confirm again before taking over the entry.
+func (h *Handlers) isStillTakenBy(ctx context.Context, id, colleague string) bool {
+	entries, err := h.InboxEntries(ctx, false)
+	return err == nil && slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool { return e.Id == id && e.State == "taken" && e.By == colleague })
+}
+
+// changeUserName handles the form that changes the user's name.
+func (h *Handlers) changeUserName(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	name := strings.TrimSpace(pc.PostForm.Get("name"))
+	if name == "" {
+		return h.showInboxError(pc, http.StatusBadRequest, web.Errorf("name: the field is empty; enter your name"))
+	}
+	h.SetUserName(name)
+	return pc.Redirect("inbox?all=no")
+}
+
+// maxNamedColleagues limits the number of names in a claim summary.
+const maxNamedColleagues = 2
+
+// claimSummary describes how many of the entries are claimed, and by whom. It returns "" if all
+// entries are unclaimed.
+func claimSummary(l web.Locale, entries []*apiv1.InboxEntry) string {
+	takenCount, names := 0, []string{}
+	for _, entry := range entries {
+		if entry.State != "taken" {
+			continue
+		}
+		if takenCount++; entry.By != "" && !slices.Contains(names, entry.By) {
+			names = append(names, entry.By)
+		}
+	}
+	switch {
+	case takenCount == 0:
+		return ""
+	case len(names) == 0:
+		return l.WithCount(web.Phrase("Colleagues have taken %d of them"), takenCount)
+	case len(names) == 1:
+		return names[0] + l.WithCount(web.Phrase(" has taken %d of them"), takenCount)
+	}
+	slices.Sort(names)
+	colleagues := strings.Join(names[:min(len(names), maxNamedColleagues)], l.Translate("{username} and "))
+	if len(names) > maxNamedColleagues {
+		colleagues = strings.Join(names[:maxNamedColleagues], l.Translate("{cases}, ")) + l.Translate(" and others")
+	}
+	return colleagues + l.WithCount(web.Phrase(" have taken %d of them"), takenCount)
+}
+
+// inboxLinkTargets lists the top-level paths that an inbox entry can link to; see [entryURL].
+var inboxLinkTargets = []string{"holds", "warnings", "complaints", "alerts", "rules", "permits"}
+
+// FindRelatedEntry returns the open inbox entry that links to page, or nil. Errors are ignored,
+// because the page works without the entry.
+func (h *Handlers) FindRelatedEntry(pc *web.Page, page string) *web.RelatedEntry {
+	if openHold := pc.URL.Query().Get("open"); page == "holds" && openHold != "" { // the holds page shows one selected hold
+		page += "/" + openHold
+	}
+	if _, tab := h.FindMenuEntry("inbox"); tab == "" || !slices.Contains(inboxLinkTargets, web.FirstSegment(page)) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(pc.Context(), web.BriefWait)
+	defer cancel()
+	entries, _ := h.InboxEntries(ctx, false)
+	entries = slices.DeleteFunc(entries, func(e *apiv1.InboxEntry) bool { return entryURL(e) != page || h.isNotice(e) })
+	if len(entries) == 0 {
+		return nil
+	}
+	sortByDeadline(entries, pc.Now())
+	entry := &web.RelatedEntry{InboxEntry: entries[0], Text: describeEntry(pc.Locale, entries[0]), UserName: h.resolveUserName("")}
+	entry.IsClaimedByUser = isTakenBy(entry.InboxEntry, entry.UserName)
+	return entry
+}

@@ -1,0 +1,148 @@
+package inbox
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/risk"
+)
+
+var errInvalidCustomerLines = web.Errorf("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
+
+// watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
+// gets an entry whenever a listing of a watched customer begins or ends.
+func (h *Handlers) watchCustomers(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	kind, err := risk.ParseKind(pc.PostForm.Get("kind"))
+	if err != nil {
+		return h.showInboxError(pc, http.StatusBadRequest, err)
+	}
+	var identifiers client.IdentifiersByToken
+	var tokens []*apiv1.AskedToken
+	if pc.PostForm.Get("none") == "" {
+		if identifiers, tokens, err = h.readCustomers(pc, kind); err != nil {
+			return h.Show(pc, http.StatusBadRequest, &View{Error: pc.ExplainError(err), CustomerForm: pc.PostForm})
+		}
+	}
+	n, err := h.Node.WatchSubjects(pc.Context(), kind, tokens)
+	if err != nil {
+		return h.showInboxError(pc, web.StatusOf(err), err)
+	}
+	h.Identifiers.Add(identifiers)
+	page := &View{Confirmation: pc.Translate("Customers of this kind that the inbox watches now: %d.", n)}
+	if kind == risk.KindMerchant {
+		return h.watchCreditCodes(pc, page)
+	}
+	return h.Show(pc, http.StatusOK, page)
+}
+
+// readCustomers parses the customer list in the form. Invalid lines are an error unless the user
+// chose to skip them, because a silently shortened list would look complete.
+func (h *Handlers) readCustomers(pc *web.Page, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
+	var lineErrors []error
+	// NameSubjects parses the identifiers and converts them to keyed hashes, called tokens.
+	identifiers, tokens, err := h.Node.NameSubjects(pc.Context(), kind, strings.NewReader(pc.PostForm.Get("values")), func(line int, err error) {
+		lineErrors = append(lineErrors, web.Errorf("{console}line %d: %w", line, err))
+	})
+	if err == nil && len(lineErrors) > 0 && (pc.PostForm.Get("partial") == "" || len(tokens) == 0) {
+		err = errors.Join(errInvalidCustomerLines, errors.Join(lineErrors[:min(len(lineErrors), 5)]...))
+	}
+	return identifiers, tokens, err
+}
+
+// linkNode is the part of the node API for links. A merchant reported for fraud may move to another
+// acquirer and get a new merchant number. A link ties that number to the original fraud case. The
+// new acquirer confirms the merchant's identity, and the hub then records the link.
+//
+// linkNode is not part of [web.Node], so that implementations of Node from earlier releases stay valid.
+type linkNode interface {
+	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
+	// EnterLink records the link that an acquirer requested. Only the hub may call it.
+	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
+	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
+	// ReadWatched parses a table of customers to watch, including any company credit codes.
+	ReadWatched(ctx context.Context, kind risk.Kind, rows *client.RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *client.CreditCodes, error)
+	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error)
+}
+
+var _ linkNode = (*client.Client)(nil)
+
+// linkChoices returns the decision buttons for a link's inbox entry.
+func linkChoices(l web.Locale, link *apiv1.MerchantLink) (choices []web.Option) {
+	yes, no := web.Option{Value: "yes", Text: l.Translate("Yes, it belongs to the case")}, web.Option{Value: "no", Text: l.Translate("No, it does not")}
+	switch state := link.GetState(); {
+	case link.GetInstitution() != "" && state == "yes": // only the hub's copy names the requesting institution
+		choices = []web.Option{{Value: "enter", Text: l.Translate("Enter the link")}}
+		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
+			choices = append(choices, web.Option{Value: reason, Text: l.Translate("Refuse: ") + l.Format(explain.LinkReason(reason))})
+		}
+	case link.GetInstitution() != "": // the hub has nothing to decide
+	case state == "asked":
+		choices = []web.Option{yes, no}
+	case state == "yes":
+		choices = []web.Option{{Value: "no", Text: l.Translate("Withdraw the answer")}}
+	case state == "no" || state == "refused":
+		choices = []web.Option{yes}
+	}
+	return choices
+}
+
+// decideMerchantLink handles a click on one of the buttons from [linkChoices].
+func (h *Handlers) decideMerchantLink(pc *web.Page) error {
+	node, hasLinks := h.Node.(linkNode)
+	if !hasLinks {
+		return web.ErrPageNotFound
+	}
+	err := pc.ParseForm()
+	if err != nil {
+		return web.ErrUnreadableForm
+	}
+	switch id, choice := pc.PathValue("id"), pc.PostForm.Get("choice"); choice {
+	case "yes", "no":
+		_, err = node.AnswerLink(pc.Context(), id, choice)
+	case "enter":
+		_, err = node.EnterLink(pc.Context(), id)
+	default:
+		_, err = node.RefuseLink(pc.Context(), id, choice)
+	}
+	if err != nil {
+		return h.showInboxError(pc, web.StatusOf(err), err)
+	}
+	return pc.Redirect(web.URL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
+}
+
+// watchCreditCodes sends the credit codes (company registration numbers) of the watched merchants
+// to the node, and shows the inbox. It ignores invalid lines in the form, because the caller has
+// already handled them.
+func (h *Handlers) watchCreditCodes(pc *web.Page, page *View) error {
+	node, hasLinks := h.Node.(linkNode)
+	if !hasLinks {
+		return h.Show(pc, http.StatusOK, page)
+	}
+	var err error
+	list := &client.CreditCodes{}
+	if pc.PostForm.Get("none") == "" {
+		var rows *client.RowReader
+		rows, err = client.SubjectRows(strings.NewReader(pc.PostForm.Get("values")), risk.KindMerchant, client.RowOptions{Format: client.FormatValues, Guess: true})
+		if err == nil {
+			_, list, err = node.ReadWatched(pc.Context(), risk.KindMerchant, rows, false, func(int, error) {})
+		}
+	}
+	if err == nil {
+		_, _, err = node.WatchCreditCodes(pc.Context(), list)
+	}
+	// list.Unreadable is the number of credit codes that could not be parsed.
+	if page.Error = pc.ExplainError(err); err == nil && list.Unreadable > 0 {
+		page.Confirmation += " " + pc.WithCount(web.Phrase("Invalid credit codes (not checked against fraud cases): %d."), list.Unreadable)
+	}
+	return h.Show(pc, http.StatusOK, page)
+}

@@ -1,0 +1,290 @@
+package inbox
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/complaints"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/escrow"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+// inboxPageSize is the page size of the inbox. Each page load still reads all entries. That is
+// cheap, because a node stores at most 20,000 of them.
+const inboxPageSize = 100
+
+type View struct {
+	HubTodos        []web.Todo // hub tasks that are not inbox entries
+	hubTodoCount    int
+	QuickFilters    []web.FilterLink
+	SelectedKind    string // description of the selected kind, if there is one
+	Entries         []inboxEntry
+	ShowsClosed     bool
+	ToggleClosedURL string
+	Query           string // the URL's query string, preserved when a form is submitted
+	web.Pager
+	Results      []web.Option // results to choose from when closing an entry
+	Actions      []string     // actions that the user can report having taken
+	Kinds        []string     // kinds of identifier, for the customer list
+	Confirmation string
+	Error        *web.ErrorView
+	OverrideForm url.Values // form to resubmit in order to override a colleague's change
+	EntryToClaim string     // entry to claim after the user enters their name
+	ClaimForm    url.Values // form to resubmit with that name
+	UserName     string
+	CustomerForm url.Values // the submitted customer list, if it had errors
+}
+
+// inboxEntry is an entry with its display texts.
+type inboxEntry struct {
+	*apiv1.InboxEntry
+	Title, Identifier, RiskType, Link string
+	Summary                           string // the partner, the order and the amount
+	DueText                           string // when the hold must be answered, or when it ends
+	OutcomeText                       string // how the complaint, request, hold or warning ended
+	IsActionShared                    bool   // the action taken is shared with other institutions
+	CanTakeOver                       bool   // a colleague has claimed the entry
+	NeedsDecision                     bool   // the entry closes only after an answer or a decision
+	Details                           []string
+	LinkChoices                       []web.Option // buttons for linking a merchant to a fraud case
+	UndoCommand                       string       // shell command that withdraws the listings
+}
+
+// resultOptions returns the results that the user can record when closing an entry.
+func resultOptions(l web.Locale) []web.Option {
+	options := []web.Option{{Value: "confirmed", Text: l.Translate("it was right")}, {Value: "wrong", Text: l.Translate("it was wrong")}}
+	for _, r := range risk.HandlingResults() {
+		options = append(options, web.Option{Value: strconv.Itoa(int(r.Code)), Text: l.Localize(r.English, r.Chinese)})
+	}
+	return options
+}
+
+func (h *Handlers) showInboxError(pc *web.Page, status int, err error) error {
+	return h.Show(pc, status, &View{Error: pc.ExplainError(err)})
+}
+
+// Show fills in the rest of page and renders it.
+func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
+	query := pc.URL.Query()
+	page.ShowsClosed, page.Results, page.Kinds, page.UserName = query.Get("all") == "yes", resultOptions(pc.Locale), web.AllSubjectOptions.Kinds, h.resolveUserName("")
+	for a := risk.Allow; a.Valid(); a++ {
+		page.Actions = append(page.Actions, a.String())
+	}
+	entries, err := h.InboxEntries(pc.Context(), page.ShowsClosed)
+	if err != nil {
+		return err
+	}
+	switch {
+	case h.Role == web.RoleHub:
+		page.HubTodos, page.hubTodoCount = h.hubTodosOutsideInbox(pc)
+		if query.Has("what") || cmp.Or(query.Get("page"), "1") != "1" {
+			page.HubTodos = nil
+		}
+	case h.Role != web.RoleHub && !page.ShowsClosed:
+		h.CountTasks(entries, 0) // refreshes the menu's cached counts
+	}
+	page.QuickFilters, entries = h.filterEntries(pc, page, entries, query)
+	sortByDeadline(entries, pc.Now())
+	if page.Pager, err = pc.NewPager("inbox", len(entries), inboxPageSize); err != nil {
+		if number, _ := strconv.Atoi(query.Get("page")); number <= page.PageCount {
+			return err
+		}
+		query.Set("page", strconv.Itoa(page.PageCount)) // the requested page no longer exists; go to the last one
+		return pc.Redirect(web.URL("inbox", query))
+	}
+	if len(query) > 0 {
+		page.Query = "?" + query.Encode()
+	}
+	entries = entries[page.From:page.To]
+	for _, e := range entries {
+		row := inboxEntry{InboxEntry: e, Title: entryTitle(pc.Locale, e), Identifier: h.Identifiers.LookupEntry(e), RiskType: pc.RiskTypeName(e.Code), Link: entryURL(e), IsActionShared: client.IsSharedEntry(e), NeedsDecision: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+		switch {
+		case e.Partner != "":
+			fillPartnerTexts(pc.Locale, &row)
+		case explain.IsAboutComplaintHolds(e): // row.Details will state the outcome
+		case e.Product != "":
+			row.OutcomeText = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + pc.TermLabel(e.Outcome))
+		case e.Outcome != "":
+			row.OutcomeText = pc.LookupLabel(complaints.StateLabels, e.Outcome)
+		}
+		row.LinkChoices, row.NeedsDecision = linkChoices(pc.Locale, e.MerchantLink), row.NeedsDecision || e.MerchantLink.WaitsForDecision()
+		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.UserName)
+		row.Details, row.UndoCommand = pc.FormatAll(explain.Entry(e)), explain.UndoCommandOf(e)
+		page.Entries = append(page.Entries, row)
+	}
+	return pc.Render(status, "inbox.html", "Inbox", web.URL("inbox", pc.URL.Query()), page)
+}
+
+func entryTitle(l web.Locale, e *apiv1.InboxEntry) string {
+	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" || explain.IsAboutComplaintHolds(e) {
+		return describeEntry(l, e)
+	}
+	if len(e.Steps) > 0 || e.Loss != nil {
+		return describeEntry(l, e)
+	}
+	if l.Chinese || slices.ContainsFunc(partnerEntryTitles, func(f web.Field) bool { return f.Name == e.What }) {
+		return l.LookupLabel(partnerEntryTitles, e.What)
+	}
+	return describeEntry(l, e)
+}
+
+// entryURL returns the page where the user deals with the entry, or "" if there is none.
+func entryURL(e *apiv1.InboxEntry) string {
+	switch {
+	case e.Escrow != "":
+		return "escrows/" + e.Escrow
+	case e.Partner != "":
+		return partnerLink(e)
+	case explain.IsAboutComplaintHolds(e):
+		return web.URL("holds", url.Values{"complaint": {e.Complaint}, "state": {"all"}})
+	case e.Complaint != "":
+		return "complaints/" + e.Complaint
+	case e.What == "payments_passed" && e.UndoTo > 0: // only an entry about a whole import has a ledger range to undo
+		return "alerts"
+	case e.What == "payments_passed":
+		return "alerts/" + e.Listing
+	case e.What == "payments_can_go_on":
+		return "alerts/" + strings.TrimPrefix(e.Id, "payments-")
+	case e.What == "rules_changed", e.What == "rules_braked", e.What == "members_braked", e.What == "rule_refuses_good_customers":
+		return "rules"
+	case e.What == "products_asked", e.Product != "":
+		return "permits"
+	case e.What == "complaints_passed":
+		return "complaints"
+	}
+	return ""
+}
+
+// handleEntry records that the user claimed or closed an entry. If a colleague changed the entry in
+// the meantime, it asks whether to override that change.
+func (h *Handlers) handleEntry(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	request := &apiv1.HandleEntryRequest{Id: pc.PathValue("id"), State: pc.PostForm.Get("state"), By: strings.TrimSpace(pc.PostForm.Get("by")),
+		Result: pc.PostForm.Get("result"), Anyway: pc.PostForm.Get("anyway") != ""}
+	if request.State == "taken" {
+		if request.By = h.resolveUserName(request.By); request.By == "" {
+			return h.Show(pc, http.StatusOK, &View{EntryToClaim: request.Id, ClaimForm: pc.PostForm})
+		}
+		if pc.PostForm.Has("from") && h.isStillTakenBy(pc.Context(), request.Id, pc.PostForm.Get("from")) {
+			request.Anyway = true
+		}
+	}
+	actionTaken := risk.Advice(0)
+	if action := pc.PostForm.Get("action"); action != "" && request.State == "done" {
+		var err error
+		if actionTaken, err = risk.ParseAdvice(action); err != nil {
+			return h.showInboxError(pc, http.StatusBadRequest, err)
+		}
+	}
+	entry, err := client.CloseEntry(pc.Context(), h.Node, request, actionTaken)
+	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
+		resubmitForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {pc.PostForm.Get("action")}}
+		return h.Show(pc, http.StatusConflict, &View{Error: pc.ExplainError(err), OverrideForm: resubmitForm})
+	}
+	if err != nil {
+		return h.showInboxError(pc, web.StatusOf(err), err)
+	}
+	if pc.PostForm.Get("stay") != "" { // the form was on the entry's own page
+		return pc.Redirect(entryURL(entry))
+	}
+	query := pc.URL.Query() // the query of the list that the form was on
+	if !query.Has("all") && !query.Has("what") {
+		query.Set("all", "no")
+	}
+	return pc.Redirect(web.URL("inbox", query))
+}
+
+func (h *Handlers) inboxCSV(pc *web.Page) error {
+	entries, err := h.InboxEntries(pc.Context(), true)
+	if err != nil {
+		return err
+	}
+	table := [][]string{{pc.Translate("Time"), pc.Translate("What"), pc.Translate("State"), pc.Translate("Taken by"), pc.Translate("About"), pc.Translate("Listing"), pc.Translate("Advice"), pc.Translate("Complaint"), pc.Translate("Due"), pc.Translate("{inbox}Result"), pc.Translate("How the complaint ended"), pc.Translate("Partner"), pc.Translate("Order"), pc.Translate("Amount"), pc.Translate("Currency"), pc.Translate("Hold request"), pc.Translate("Warning")}}
+	for _, e := range entries {
+		amount := ""
+		if e.Amount != 0 {
+			amount = web.AmountCell(e.Amount, e.Currency)
+		}
+		table = append(table, []string{apiv1.FormatMillis(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + h.Identifiers.LookupEntry(e)), web.IdCell(e.Listing), e.Advice, e.Complaint, apiv1.FormatMillis(e.DueMs), e.Result, e.Outcome,
+			e.Partner, e.Order, amount, e.Currency, e.Hold, e.Warning})
+	}
+	return pc.SendCSV("inbox", table)
+}
+
+// filterEntries returns the inbox's filter links and the entries that match the "what" parameter.
+// That parameter is either one kind, such as "hold_asked", or a topic covering several kinds, such
+// as "holds".
+func (h *Handlers) filterEntries(pc *web.Page, page *View, entries []*apiv1.InboxEntry, query url.Values) (choices []web.FilterLink, selected []*apiv1.InboxEntry) {
+	filter, showAll := query.Get("what"), "no"
+	if page.ShowsClosed {
+		showAll = "yes"
+	}
+	link := func(showAll, filter string) string {
+		query := url.Values{"all": {showAll}}
+		if filter != "" {
+			query.Set("what", filter)
+		}
+		return web.URL("inbox", query)
+	}
+	if page.ToggleClosedURL = link("yes", filter); page.ShowsClosed {
+		page.ToggleClosedURL = link("no", filter)
+	}
+	counts, noticeCount := map[string]int{}, 0 // a notice is an entry that needs no action
+	for _, entry := range entries {
+		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.ShowsClosed && h.isNotice(entry)
+		if isNotice {
+			noticeCount++
+		} else {
+			counts[topicName]++
+		}
+		if filter == entry.What || isNotice && filter == noticeFilter || !isNotice && (filter == "" || filter == topicName) {
+			selected = append(selected, entry)
+		}
+	}
+	choices = []web.FilterLink{{Text: pc.Translate("All"), URL: link(showAll, ""), Count: explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), IsSelected: filter == ""}}
+	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
+		if n := counts[k.topic.name]; n > 0 {
+			choices = append(choices, web.FilterLink{Text: pc.WithCount(k.topic.badge, 0), URL: link(showAll, k.topic.name), Count: explain.FormatNumber(n), IsSelected: filter == k.topic.name}) // the badge has no %d, so the count is ignored
+			delete(counts, k.topic.name)
+		}
+	}
+	if noticeCount > 0 {
+		choices = append(choices, web.FilterLink{Text: pc.Translate("Good to know"), URL: link(showAll, noticeFilter), Count: explain.FormatNumber(noticeCount), IsSelected: filter == noticeFilter})
+	}
+	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
+		page.SelectedKind = pc.WithCount(k.plural, len(selected))
+	}
+	if filter == "payments_passed" && len(selected) > 0 { // count payees, because a payee can have several entries
+		page.SelectedKind = h.allowedBeforeListingText(pc, selected)
+	}
+	return choices, selected
+}
+
+// sortByDeadline sorts open entries by deadline, then by age. Closed entries come last.
+func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
+	closedRank := func(entry *apiv1.InboxEntry) int {
+		if entry.State == "done" {
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(entries, func(a, b *apiv1.InboxEntry) int {
+		if order := closedRank(a) - closedRank(b); order != 0 || a.State == "done" {
+			return order
+		}
+		return cmp.Or(cmp.Compare(effectiveDeadline(a, now), effectiveDeadline(b, now)), cmp.Compare(a.AtMs, b.AtMs))
+	})
+}

@@ -1,0 +1,52 @@
+// Package inbox has the inbox, the tasks that it puts on the start pages, and the counts in the menu.
+package inbox
+
+import (
+	"embed"
+	"sync/atomic"
+
+	"github.com/risknet/risknet/console/internal/network"
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Handlers serves the pages of this package.
+type Handlers struct {
+	*web.Session
+	payments *payments.Handlers
+	signing  *signing.Handlers
+	network  *network.Handlers
+
+	userName   atomic.Pointer[string] // the user's name; nil if unknown
+	menuCounts menuCounts
+}
+
+// New returns the handlers of one session.
+func New(session *web.Session, payments *payments.Handlers, signing *signing.Handlers, network *network.Handlers) *Handlers {
+	return &Handlers{Session: session, payments: payments, signing: signing, network: network}
+}
+
+// Area returns the routes, templates and labels of the pages.
+func (h *Handlers) Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes: web.Routes{
+			"GET /inbox.csv":        h.inboxCSV,
+			"POST /inbox/{id}":      h.handleEntry,
+			"POST /inbox-watch":     h.watchCustomers,
+			"POST /inbox-name":      h.changeUserName,
+			"POST /inbox-link/{id}": h.decideMerchantLink,
+		},
+		Labels: labels,
+	}
+}
+
+var labels = web.Labels{
+	"inbox":       {"action": "What was done", "result": "{inbox}Result"},
+	"inbox-name":  {"name": "{inbox}Name"},
+	"inbox-watch": {"kind": "Kind", "values": "Identifiers"},
+}

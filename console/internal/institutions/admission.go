@@ -1,0 +1,129 @@
+package institutions
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// admissionView holds the forms for admitting an institution.
+type admissionView struct {
+	Name              string
+	Role              web.Field
+	MissingSignatures int // additional signatures needed for immediate admission
+	Cosigners         []signing.CosignerChoice
+	Error             *web.ErrorView
+}
+
+func (h *Handlers) admissionPage(pc *web.Page) error { return h.showAdmission(pc, nil) }
+
+func (h *Handlers) showAdmission(pc *web.Page, formErr error) error {
+	author, err := h.Node.Author(pc.Context())
+	if err != nil {
+		return err
+	}
+	cosignerKeys, _ := h.signing.FindCosignerSet(pc, author) // the error is reported later, by SubmitCommand
+	page := &admissionView{Name: pc.PostForm.Get("name"), MissingSignatures: max(0, cosignerKeys.MissingCount), Cosigners: cosignerKeys.Choices(), Error: pc.ExplainError(formErr),
+		Role: web.Field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "newcomer.html", "Take in an institution", "institutions/new", page)
+}
+
+func (h *Handlers) admitInstitution(pc *web.Page) error {
+	text, fileName, err := pc.ReadFormFile("file", web.MaxFormBytes)
+	if err != nil {
+		return err
+	}
+	name := strings.TrimSpace(pc.PostForm.Get("name"))
+	switch {
+	case name == "":
+		err = web.Errorf("name: is missing; give the name under which the institution applies. The auditor sees this name too")
+	case len(text) == 0:
+		err = web.Errorf("file: is missing; choose the file that the institution has sent")
+	case pc.PostForm.Get("do") == "send":
+		err = h.sendApplication(pc, name, text)
+	default:
+		err = h.writeApplicationOrAdmit(pc, name, fileName, text)
+	}
+	if err != nil {
+		return h.showAdmission(pc, err)
+	}
+	return nil
+}
+
+// writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose
+// "admit", it admits the institution immediately instead, skipping the admission stages. In that
+// case it also saves the secret record that links the institution's name to its pseudonymous
+// reporter id. Package client calls this record an opening.
+func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, text []byte) error {
+	key, err := client.ReadPublicKey(fileName, text)
+	if err != nil {
+		return fmt.Errorf("file: %w", err)
+	}
+	role, err := risk.ParseInstitutionRole(pc.PostForm.Get("role"))
+	if err != nil {
+		return fmt.Errorf("role: %w", err)
+	}
+	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
+	if pc.PostForm.Get("do") == "admit" {
+		return h.signing.SubmitCommand(pc, &signing.Command{NeedsQuorum: true, ResultURL: "institutions"}, func(author *client.Author) error {
+			opening, _, err := client.Admit(pc.Context(), author, admission)
+			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDraft {
+				return err
+			}
+			if openingErr := client.AddOpening(h.InstitutionNamesPath, client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
+				return openingErr // the opening is the only link between name and reporter id
+			}
+			return err
+		})
+	}
+	author, err := h.Node.Author(pc.Context())
+	if err != nil {
+		return err
+	}
+	application, err := client.Draft(author, admission)
+	if err != nil {
+		return err
+	}
+	out, err := application.Text()
+	if err != nil {
+		return err
+	}
+	pc.Out.Header().Set("Content-Type", "application/json")
+	pc.Out.Header().Set("Content-Disposition", `attachment; filename="application-`+application.Reporter[:8]+`.json"`)
+	_, _ = pc.Out.Write(out)
+	return nil
+}
+
+// sendApplication submits an application signed by the applicant. It then records the institution's
+// name in openings.txt, which links names to reporter ids.
+func (h *Handlers) sendApplication(pc *web.Page, name string, text []byte) error {
+	application, params, err := client.ParseApplication(text)
+	if err != nil {
+		return err
+	}
+	if !application.CommitsToName(name) {
+		return web.Errorf("name: the application is not one of %q; give the name under which it was written", name)
+	}
+	author, err := pc.Author()
+	if err != nil {
+		return err
+	}
+	if _, err := application.Send(pc.Context(), author); err != nil {
+		return err
+	}
+	opening := client.NamedCommitmentOpening{Opening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
+	if err := client.AddOpening(h.InstitutionNamesPath, opening); err != nil {
+		return err
+	}
+	return pc.Redirect("institutions/" + params.Reporter.String())
+}

@@ -1,0 +1,188 @@
+package institutions
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/network"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// institutionsPerPage is the page size of the list of institutions.
+const institutionsPerPage = 50
+
+// institutionsView lists the institutions, grouped by admission stage.
+type institutionsView struct {
+	Stages      []stageView
+	StageFilter string // empty shows all stages
+	ExportURL   string
+	web.Pager
+}
+
+// stageView is a stage with its institutions.
+type stageView struct {
+	Stage, Title string
+	Count        int
+	Rows         []institutionRow // only the rows on the current page
+}
+
+// institutionRow is one institution in the list. Its name comes from openings.txt, which maps
+// pseudonymous reporter ids to names.
+type institutionRow struct {
+	*apiv1.Institution
+	Name         string
+	Requirements string // what the institution needs for its next stage
+	Accuracy     string // reporting accuracy in percent; "–" without reports
+	Nodes        []network.NodeView
+}
+
+// stagesInOrder lists the admission stages in order, followed by the stages that can come after
+// going live.
+var stagesInOrder = []risk.Stage{risk.StageApplied, risk.StageVetted, risk.StageSandbox, risk.StageShadow, risk.StageSigned, risk.StageLive,
+	risk.StageQuarantined, risk.StageSuspended, risk.StageExited}
+
+// describeMissingRequirements describes what an institution still needs for its next stage. hasName
+// reports whether openings.txt contains the institution's name, which is needed to find its nodes.
+func describeMissingRequirements(l web.Locale, institution *apiv1.Institution, hasName bool, nodes []network.NodeView) string {
+	stage, _ := risk.ParseStage(institution.Stage)
+	nodeProblem := ""
+	switch {
+	case !hasName:
+		nodeProblem = l.Translate("Its name is not in openings.txt, so its node is not known.")
+	case len(nodes) == 0:
+		nodeProblem = l.Translate("It has no node yet. Ask an operator to invite one (risknet node invite).")
+	case nodes[0].IsDown:
+		nodeProblem = l.Translate("Its node %s does not answer.", nodes[0].Name)
+	case nodes[0].ReporterMissing:
+		nodeProblem = l.Translate("Its node %s has no reporting id. Ask the node's operator to add the id to node.yaml.", nodes[0].Name)
+	}
+	switch stage {
+	case risk.StageApplied:
+		return l.Translate("Check its licence and papers, and approve them.")
+	case risk.StageVetted:
+		return strings.TrimSpace(l.Translate("Open the conformance test for it.") + " " + nodeProblem)
+	case risk.StageSandbox:
+		return strings.TrimSpace(l.Translate("Its node has to pass the conformance test.") + " " + nodeProblem)
+	case risk.StageShadow:
+		return strings.TrimSpace(l.Translate("A contract that says what the institution may use the data for. Two persons have to sign.") + " " + nodeProblem)
+	case risk.StageSigned:
+		return l.Translate("Two persons have to sign. The institution is then live.")
+	case risk.StageQuarantined:
+		return l.Translate("In quarantine, it can report nothing new. To end the quarantine, two persons have to sign.")
+	case risk.StageSuspended:
+		return l.Translate("The suspension can be undone within a day.")
+	}
+	return ""
+}
+
+// readInstitutionsExceptHub returns the institutions, sorted by stage and then by name.
+func (h *Handlers) readInstitutionsExceptHub(pc *web.Page) ([]institutionRow, error) {
+	rows, err := h.readAllInstitutions(pc)
+	return slices.DeleteFunc(rows, institutionRow.IsHub), err
+}
+
+// IsHub reports whether the row describes the hub. The hub can submit listings like a member, but
+// does not go through admission.
+func (r institutionRow) IsHub() bool { return r.Role == risk.RoleHub.String() }
+
+func (h *Handlers) readAllInstitutions(pc *web.Page) ([]institutionRow, error) {
+	institutions, err := h.Node.Institutions(pc.Context())
+	if err != nil {
+		return nil, err
+	}
+	names, err := h.LoadNames(pc)
+	if err != nil {
+		return nil, err
+	}
+	openings, err := client.LoadOpenings(h.InstitutionNamesPath)
+	if err != nil {
+		return nil, err
+	}
+	status, err := h.Node.Status(pc.Context())
+	if err != nil {
+		return nil, err
+	}
+	nodesByInstitution := map[string][]*apiv1.StatusRow{}
+	for _, node := range status {
+		nodesByInstitution[node.Institution] = append(nodesByInstitution[node.Institution], node)
+	}
+	var rows []institutionRow
+	for _, institution := range institutions {
+		name := client.InstitutionName(openings, institution)
+		row := institutionRow{Institution: institution, Name: names.DisplayName(institution.Reporter), Accuracy: "–"}
+		if institution.Reported > 0 {
+			row.Accuracy = formatPerMille(institution.Precision)
+		}
+		if name != "" {
+			row.Nodes = network.NewNodeViews(nodesByInstitution[name], pc.Now())
+		}
+		row.Requirements = describeMissingRequirements(pc.Locale, institution, name != "", row.Nodes)
+		rows = append(rows, row)
+	}
+	stageIndex := func(r institutionRow) int {
+		stage, _ := risk.ParseStage(r.Stage)
+		return slices.Index(stagesInOrder, stage)
+	}
+	slices.SortFunc(rows, func(a, b institutionRow) int {
+		return cmp.Or(cmp.Compare(stageIndex(a), stageIndex(b)), strings.Compare(a.Name, b.Name), strings.Compare(a.Reporter, b.Reporter))
+	})
+	return rows, nil
+}
+
+// formatPerMille formats thousandths as a percentage, such as "83.3%".
+func formatPerMille(perMille uint32) string { return fmt.Sprintf("%d.%d%%", perMille/10, perMille%10) }
+
+func (h *Handlers) institutionsPage(pc *web.Page) error {
+	rows, err := h.readInstitutionsExceptHub(pc)
+	if err != nil {
+		return err
+	}
+	query := pc.URL.Query()
+	page := &institutionsView{StageFilter: query.Get("stage")}
+	counts := map[string]int{}
+	for _, row := range rows {
+		counts[row.Stage]++
+	}
+	if page.StageFilter != "" {
+		rows = slices.DeleteFunc(rows, func(r institutionRow) bool { return r.Stage != page.StageFilter })
+	}
+	if page.Pager, err = pc.NewPager("institutions", len(rows), institutionsPerPage); err != nil {
+		return err
+	}
+	for _, stage := range stagesInOrder {
+		view := stageView{Stage: stage.String(), Title: pc.StageTitle(stage), Count: counts[stage.String()]}
+		for _, row := range rows[page.From:page.To] {
+			if row.Stage == view.Stage {
+				view.Rows = append(view.Rows, row)
+			}
+		}
+		if view.Count > 0 || stage <= risk.StageLive {
+			page.Stages = append(page.Stages, view)
+		}
+	}
+	query.Del("page")
+	page.ExportURL = web.URL("institutions.csv", query)
+	return pc.Render(http.StatusOK, "institutions.html", "Institutions", web.URL("institutions", pc.URL.Query()), page)
+}
+
+func (h *Handlers) institutionsCSV(pc *web.Page) error {
+	rows, err := h.readInstitutionsExceptHub(pc)
+	if err != nil {
+		return err
+	}
+	stageFilter := pc.URL.Query().Get("stage")
+	table := [][]string{{pc.Translate("Institution"), pc.Translate("Reporting id"), pc.Translate("Institution's role"), pc.Translate("Stage"), pc.Translate("Missing for the next stage"), pc.Translate("Reports"), pc.Translate("Lifted as an error"), pc.Translate("Weight of its reports")}}
+	for _, r := range rows {
+		if stageFilter == "" || r.Stage == stageFilter {
+			table = append(table, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Requirements, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Accuracy})
+		}
+	}
+	return pc.SendCSV("institutions", table)
+}

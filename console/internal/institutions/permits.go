@@ -1,0 +1,319 @@
+package institutions
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// permitsView is the page that shows which acquirer may use which product. It also lists the
+// requests for permits that the hub has not answered yet.
+type permitsView struct {
+	IsHub         bool
+	CanRequest    bool   // the user may request a product from the hub
+	OwnCode       string // this institution's code, if the list is filtered by it
+	ShowsAll      bool   // the user asked to see all acquirers
+	Pending       []waitingPermit
+	PendingError  *web.ErrorView // set if Pending could not be read
+	Products      []productPermits
+	RequestForm   []web.Field // fields for a product and an acquirer
+	ReceivingNode string      // name of the node that accepted the user's request
+	Error         *web.ErrorView
+}
+
+type waitingPermit struct {
+	client.WaitingPermit
+	Title string // title of the product
+	Error *web.ErrorView
+}
+
+type productPermits struct {
+	ID, Title string
+	Rows      []permitRow
+}
+
+type permitRow struct {
+	*apiv1.Permit
+	AcquirerText string // the acquirer's code and aliases
+	StateText    string // the state, in words
+	NextStep     string // what the acquirer can do after a refusal
+	IsGranted    bool
+}
+
+func (h *Handlers) permitsPage(pc *web.Page) error { return h.showPermits(pc, pc.URL.Query(), nil) }
+
+func (h *Handlers) showPermits(pc *web.Page, values url.Values, formErr error) error {
+	role := h.Node.Profile().Role()
+	page := &permitsView{IsHub: role == web.RoleHub, CanRequest: role != web.RoleHub && role != web.RoleAuditor, ReceivingNode: values.Get("asked"), Error: pc.ExplainError(formErr)}
+	if ownCode := h.ownInstitutionCode(pc); ownCode != "" {
+		if page.ShowsAll = values.Get("all") != ""; !page.ShowsAll {
+			page.OwnCode = ownCode
+		}
+	}
+	response, err := h.Node.Permits(pc.Context(), "", page.OwnCode)
+	if err != nil {
+		return err
+	}
+	titles, products := map[string]string{}, web.Field{Name: "product", Label: "Product"}
+	for _, p := range response.Products {
+		title := p.Name
+		if pc.Chinese {
+			title = p.NameZh
+		}
+		titles[p.Id] = title
+		products.Options = append(products.Options, web.Option{Value: p.Id, Text: title})
+		page.Products = append(page.Products, productPermits{ID: p.Id, Title: title, Rows: permitRows(pc, response.Permits, p.Id)})
+	}
+	page.RequestForm = []web.Field{products, {Name: "acquirer", Label: "Acquirer's code", Value: page.OwnCode, Example: "0102"}}
+	if page.IsHub || page.CanRequest {
+		readRequests := h.Node.AskedPermits
+		if page.IsHub {
+			readRequests = func(ctx context.Context) ([]client.WaitingPermit, error) { return h.Node.WaitingPermits(ctx) }
+		}
+		requests, err := readRequests(pc.Context())
+		page.PendingError = pc.ExplainError(err)
+		for _, request := range requests {
+			page.Pending = append(page.Pending, waitingPermit{request, titles[request.Product], pc.ExplainError(request.Err)})
+		}
+	}
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "permits.html", "Products", "permits", page)
+}
+
+// ownInstitutionCode returns a member's institution code, or "" if the member is not in the code
+// directory.
+func (h *Handlers) ownInstitutionCode(pc *web.Page) string {
+	profile := h.Node.Profile()
+	if role := profile.Role(); role == web.RoleHub || role == web.RoleAuditor || profile.Institution == "" {
+		return ""
+	}
+	directory, err := h.Node.InstitutionCodes(pc.Context())
+	if err != nil {
+		return ""
+	}
+	code, _ := client.FindAcquirer(directory, profile.Institution) // without a code, the page shows all acquirers
+	return code
+}
+
+func permitRows(pc *web.Page, permits []*apiv1.Permit, product string) (rows []permitRow) {
+	for _, permit := range permits {
+		if permit.Product != product {
+			continue
+		}
+		row := permitRow{Permit: permit, AcquirerText: strings.Join(append([]string{permit.Acquirer}, permit.Names...), " = "), IsGranted: permit.State == risk.PermitGranted.String(), NextStep: permit.WayOut}
+		if pc.Chinese {
+			row.NextStep = permit.WayOutZh
+		}
+		switch day := formatLastDay(permit.UntilMs); permit.State {
+		case risk.PermitGranted.String():
+			row.StateText = pc.Translate("open until %s", day)
+			if permit.Reason != "" {
+				row.StateText = pc.Translate("open until %s, and not extended", day)
+			}
+		case risk.PermitExpired.String():
+			row.StateText = pc.Translate("was open until %s", day)
+		case risk.PermitRevoked.String():
+			row.StateText = pc.Translate("taken away")
+		default:
+			row.StateText = pc.Translate("refused")
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// formatLastDay is like [client.LastDay], but returns "" for zero.
+func formatLastDay(until int64) string {
+	if until == 0 {
+		return ""
+	}
+	return client.LastDay(until)
+}
+
+func (h *Handlers) permitsCSV(pc *web.Page) error {
+	response, err := h.Node.Permits(pc.Context(), "", "")
+	if err != nil {
+		return err
+	}
+	table := [][]string{{pc.Translate("Product"), pc.Translate("Acquirer"), pc.Translate("State"), pc.Translate("Last day"), pc.Translate("What the acquirer has to do")}}
+	for _, p := range response.Products {
+		for _, row := range permitRows(pc, response.Permits, p.Id) {
+			table = append(table, []string{p.Id, row.AcquirerText, row.StateText, formatLastDay(row.UntilMs), row.NextStep})
+		}
+	}
+	return pc.SendCSV("permits", table)
+}
+
+// requestPermit forwards a member's request for a product to the hub.
+func (h *Handlers) requestPermit(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	nodeName := ""
+	code, err := h.parseAcquirer(pc, pc.PostForm)
+	if err == nil {
+		nodeName, err = h.Node.AskPermit(pc.Context(), pc.PostForm.Get("product"), code)
+	}
+	if err != nil {
+		return h.showPermits(pc, pc.PostForm, err)
+	}
+	return pc.Redirect(web.URL("permits", url.Values{"asked": {nodeName}}))
+}
+
+// warnAboutRemainingPermits returns a warning if an institution would keep product permits after
+// its suspension.
+func (h *Handlers) warnAboutRemainingPermits(pc *web.Page, reporter string) ([]string, error) {
+	institution, _ := h.findOpening(pc, reporter) // on error, the name is empty and no code is found
+	code, products, err := client.PermittedProducts(pc.Context(), h.Node, institution.Name)
+	switch {
+	case err != nil || len(products) == 0:
+		return nil, err
+	case code == "":
+		return []string{pc.Translate("The directory of institution codes has no code for this institution, so its products cannot be shown here. If any are open to it, take them away on the Products page.")}, nil
+	}
+	return []string{pc.Translate("The institution (code %s) can still use these products until you take them away on the Products page: %s", code, strings.Join(products, ", "))}, nil
+}
+
+func (h *Handlers) changePermitPage(pc *web.Page) error {
+	cmd, err := h.buildPermitCommand(pc, pc.URL.Query())
+	if err != nil {
+		return h.showPermits(pc, url.Values{}, err)
+	}
+	return h.signing.ShowCommand(pc, cmd)
+}
+
+func (h *Handlers) changePermit(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	cmd, err := h.buildPermitCommand(pc, pc.PostForm)
+	if err != nil {
+		return h.showPermits(pc, url.Values{}, err)
+	}
+	return h.signing.SignCommand(pc, cmd)
+}
+
+// buildPermitCommand builds the hub's decision on one acquirer and product. The command's params
+// stay nil until the form supplies the required last day or reason.
+func (h *Handlers) buildPermitCommand(pc *web.Page, values url.Values) (*signing.Command, error) {
+	change := risk.PermitChange{Product: values.Get("product")}
+	var err error
+	if change.Act, err = risk.ParsePermitAct(values.Get("act")); err != nil || change.Act == risk.AskPermit {
+		return nil, web.ErrPageNotFound
+	}
+	if change.Acquirer, err = h.parseAcquirer(pc, values); err != nil {
+		return nil, err
+	}
+	response, err := h.Node.Permits(pc.Context(), change.Product, change.Acquirer)
+	if err != nil {
+		return nil, err
+	}
+	currentExpiry := int64(0) // expiry of the current permit, or 0
+	for _, permit := range response.Permits {
+		if permit.Product == change.Product && permit.Acquirer == change.Acquirer && permit.State == risk.PermitGranted.String() {
+			currentExpiry = permit.UntilMs
+		}
+	}
+	cmd := &signing.Command{Title: permitTitle(pc.Locale, change.Act, currentExpiry != 0), FormURL: "permits/change", ResultURL: "permits",
+		HiddenFields: []web.Field{{Name: "product", Value: change.Product}, {Name: "acquirer", Value: change.Acquirer}, {Name: "act", Value: change.Act.String()}}}
+	var input web.Field
+	if change.Act == risk.GrantPermit {
+		input = lastDayField(pc, cmd, &change, values.Get("until"), currentExpiry)
+	} else {
+		input = permitReasonField(pc, cmd, &change, values.Get("reason"))
+	}
+	cmd.EditableFields, cmd.HiddenFields = []web.Field{input}, append(cmd.HiddenFields, web.Field{Name: input.Name, Value: input.Value})
+	if change.Until == 0 && change.Reason == 0 {
+		return cmd, nil
+	}
+	changes := []risk.PermitChange{change}
+	cmd.Params = &risk.Permits{Changes: changes}
+	cmd.AfterSend = func(ctx context.Context) error { return h.Node.DropAnswered(ctx, changes) }
+	return cmd, nil
+}
+
+func permitTitle(l web.Locale, act risk.PermitAct, isGranted bool) string {
+	switch {
+	case act == risk.RefusePermit:
+		return l.Translate("Refuse a product")
+	case act == risk.RevokePermit:
+		return l.Translate("Take a product away")
+	case isGranted:
+		return l.Translate("Change the last day")
+	}
+	return l.Translate("Open a product")
+}
+
+// parseAcquirer returns the code of the acquirer entered in a form.
+func (h *Handlers) parseAcquirer(pc *web.Page, values url.Values) (string, error) {
+	directory, err := h.Node.InstitutionCodes(pc.Context())
+	if err != nil {
+		return "", err
+	}
+	name := strings.TrimSpace(values.Get("acquirer"))
+	code, err := client.FindAcquirer(directory, name)
+	switch {
+	case name == "":
+		return "", web.Errorf("acquirer: is missing; give its code, such as 0102")
+	case err != nil:
+		return "", web.Errorf("acquirer: no institution has the code or name %q for its merchants; the hub enters it with the command `risknet institution code add`", name)
+	}
+	return code, nil
+}
+
+// lastDayField returns the form field for a permit's expiry date. If the date is valid, it also sets
+// change.Until. For an existing permit, the field defaults to the current expiry date, so that the
+// permit is not shortened by accident.
+func lastDayField(pc *web.Page, cmd *signing.Command, change *risk.PermitChange, text string, currentExpiry int64) web.Field {
+	input := web.Field{Name: "until", Label: "Last day", Type: "date", Value: text}
+	switch {
+	case text == "" && currentExpiry != 0:
+		input.Value = time.UnixMilli(currentExpiry - 1).Format(time.DateOnly)
+		return input
+	case text == "":
+		input.Value = pc.Now().AddDate(1, 0, 0).Format(time.DateOnly)
+	}
+	until, err := client.ParseUntil(input.Value)
+	now := pc.Now().UnixMilli()
+	switch {
+	case err != nil || until <= now || until > now+risk.MaxPermitMillis:
+		cmd.Err = web.Errorf("until: must be a future day, within three years; write it as 2027-12-31")
+		return input
+	case until == currentExpiry:
+		cmd.Err = web.Errorf("until: %s is the last day already; choose another one", input.Value)
+		return input
+	case until < currentExpiry:
+		cmd.ExtraWarnings = append(cmd.ExtraWarnings, pc.Translate("This shortens the permission, which currently lasts until %s.", formatLastDay(currentExpiry)))
+	}
+	change.Until = until
+	return input
+}
+
+// permitReasonField returns the form field for the reason of a refusal or revocation, and sets
+// change.Reason. The field has no default. The user must choose the reason deliberately, because it
+// is shown to the acquirer and recorded in the ledger.
+func permitReasonField(pc *web.Page, cmd *signing.Command, change *risk.PermitChange, text string) web.Field {
+	input := web.Field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []web.Option{{Value: "", Text: pc.Translate("Choose one")}}}
+	for _, reason := range risk.PermitReasons() {
+		english, chinese := reason.NextStep()
+		input.Options = append(input.Options, web.Option{Value: reason.String(), Text: pc.Localize(english, chinese)})
+	}
+	reason, err := risk.ParsePermitReason(text)
+	if err == nil {
+		change.Reason = reason
+	} else if text != "" || pc.Method == http.MethodPost {
+		cmd.Err = web.Errorf("reason: choose what the acquirer has to do")
+	}
+	return input
+}

@@ -1,0 +1,293 @@
+package listings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// MaxExceptionsToRead limits how many exceptions a page reads. An exception overrides the
+	// network's advice about one identifier, on the institution's own nodes only.
+	MaxExceptionsToRead = 10_000
+	// maxComparedExceptions limits how many exceptions a page compares with the current listings.
+	maxComparedExceptions = 200
+)
+
+type exceptionsView struct {
+	Rows             []exceptionRow
+	StaleBlockCount  int // exceptions that block a subject no longer listed
+	StaleAllowCount  int // exceptions that allow a subject no longer listed
+	IneffectiveCount int
+	IsTruncated      bool
+	IsPartlyCompared bool // some exceptions were not compared with the listings
+	NextPageURL      string
+	AddForm          []web.Field
+	Error            *web.ErrorView
+}
+
+// exceptionRow is one exception in the list. The subject (a merchant, for example) is identified
+// only by keyed hashes called tokens.
+type exceptionRow struct {
+	Kind, Advice, Comment, ExtendURL, EndURL string
+	ExpiresMS                                int64
+	ClearedMS                                int64 // time of the latest withdrawal if the subject is no longer listed; otherwise 0
+	IsIneffective                            bool  // the key used to compute its tokens has been retired
+
+	override *apiv1.Override
+}
+
+// readExceptions returns the exceptions, sorted by [exceptionRow.rank] and then by expiry. It skips
+// those created by an import, because they expire with their listings.
+func (h *Handlers) readExceptions(pc *web.Page) (rows []exceptionRow, hasMore, isPartial bool, err error) {
+	exceptions, hasMore, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead) // skips exceptions created by imports
+	if err != nil {
+		return nil, false, false, err
+	}
+	network, err := h.Node.Network(pc.Context())
+	if err != nil {
+		return nil, false, false, err
+	}
+	for _, exception := range exceptions {
+		query := url.Values{"subject": {exceptionSubject(exception)}}
+		rows = append(rows, exceptionRow{Kind: pc.SubjectLabel("", exception.Kind), Advice: exception.Advice, Comment: exception.Comment, ExpiresMS: exception.ExpiresAtMs, override: exception,
+			IsIneffective: client.HasEndedWithEpoch(exception, network.Epochs),
+			ExtendURL:     web.URL("exceptions/extend", query), EndURL: web.URL("exceptions/end", query)})
+	}
+	slices.SortStableFunc(rows, func(a, b exceptionRow) int { return cmp.Compare(a.ExpiresMS, b.ExpiresMS) })
+	isPartial, err = h.compareWithListings(pc, rows)
+	slices.SortStableFunc(rows, func(a, b exceptionRow) int {
+		return cmp.Compare(b.rank(), a.rank())
+	})
+	return rows, hasMore, isPartial, err
+}
+
+// rank returns how urgently a row needs attention. Higher ranks are listed first.
+func (r *exceptionRow) rank() int {
+	switch {
+	case r.IsIneffective:
+		return 3
+	case r.ClearedMS > 0 && r.Advice != risk.Allow.String():
+		return 2
+	case r.ClearedMS > 0:
+		return 1
+	}
+	return 0
+}
+
+// exceptionSubject encodes an exception's subject for use in a URL.
+func exceptionSubject(exception *apiv1.Override) string {
+	s := &apiv1.Subject{Kind: exception.Kind}
+	for _, t := range exception.Tokens {
+		s.Tokens = append(s.Tokens, &apiv1.AskedToken{Epoch: t.Epoch, Token: t.Token})
+	}
+	return web.EncodeSubject(s)
+}
+
+// compareWithListings sets ClearedMS in each row whose subject had a listing withdrawn and is no
+// longer listed. Such an exception is probably obsolete. isPartial is true if some rows were left
+// unchecked because of the row limit or a timeout.
+func (h *Handlers) compareWithListings(pc *web.Page, rows []exceptionRow) (isPartial bool, err error) {
+	ctx, cancel := context.WithTimeout(pc.Context(), web.SlowDataTimeout)
+	defer cancel()
+	group, groupContext := errgroup.WithContext(ctx)
+	group.SetLimit(8)
+	compared := 0
+	for i := range rows {
+		if rows[i].IsIneffective || rows[i].Advice == risk.Observe.String() {
+			continue
+		}
+		if compared++; compared > maxComparedExceptions || groupContext.Err() != nil {
+			isPartial = true
+			break
+		}
+		group.Go(func() error {
+			s, err := web.ParseSubject(exceptionSubject(rows[i].override))
+			if err != nil {
+				return err
+			}
+			listings, err := h.Node.ListingsOf(groupContext, s.Kind, s.Tokens)
+			if err == nil {
+				rows[i].ClearedMS = client.LastWithdrawalTime(listings)
+			}
+			return err
+		})
+	}
+	if err = group.Wait(); ctx.Err() != nil && pc.Context().Err() == nil {
+		return true, nil
+	}
+	return isPartial, err
+}
+
+func (h *Handlers) exceptionsPage(pc *web.Page) error { return h.showExceptions(pc, nil) }
+
+func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
+	page := &exceptionsView{AddForm: exceptionForm(pc.Locale)}
+	for i, prefill := 0, h.SubjectFromURL(pc.URL.Query()); i < len(page.AddForm); i++ { // prefill the subject given in the URL
+		page.AddForm[i].Value = cmp.Or(prefill.Get(page.AddForm[i].Name), page.AddForm[i].Value)
+	}
+	rows, hasMore, isPartial, err := h.readExceptions(pc)
+	if err != nil {
+		return err
+	}
+	page.IsTruncated, page.IsPartlyCompared = hasMore, isPartial
+	for _, r := range rows {
+		switch {
+		case r.IsIneffective:
+			page.IneffectiveCount++
+		case r.ClearedMS > 0 && r.Advice == risk.Allow.String():
+			page.StaleAllowCount++
+		case r.ClearedMS > 0:
+			page.StaleBlockCount++
+		}
+	}
+	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
+	offset = max(0, min(offset, len(rows)))
+	page.Rows = rows[offset:min(offset+web.RowsPerPage, len(rows))]
+	if offset+web.RowsPerPage < len(rows) {
+		page.NextPageURL = "exceptions?from=" + strconv.Itoa(offset+web.RowsPerPage)
+	}
+	status := http.StatusOK
+	if formErr != nil {
+		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
+		for i := range page.AddForm {
+			page.AddForm[i].Value = pc.PostForm.Get(page.AddForm[i].Name)
+		}
+	}
+	return pc.Render(status, "exceptions.html", "Exceptions", web.URL("exceptions", pc.URL.Query()), page)
+}
+
+func exceptionForm(l web.Locale) []web.Field {
+	return []web.Field{{Name: "kind", Label: "Kind", Options: l.KindOptions()[1:], Value: risk.KindMerchant.String()}, {Name: "value", Label: "Identifier"},
+		{Name: "advice", Label: "Advice at your own nodes", Terms: web.AdviceNames()},
+		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Reason; shown with the answer"}}
+}
+
+func (h *Handlers) addException(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	exception := client.Exception{Value: strings.TrimSpace(pc.PostForm.Get("value")), Comment: strings.TrimSpace(pc.PostForm.Get("comment"))}
+	var errs [3]error
+	exception.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
+	exception.Advice, errs[1] = risk.ParseAdvice(pc.PostForm.Get("advice"))
+	exception.Until, errs[2] = web.EndOfDay(pc.PostForm.Get("until"))
+	err := errors.Join(errs[:]...)
+	if err == nil && exception.Comment == "" {
+		err = web.Errorf("comment: is missing; enter a reason, which will be shown with the check result")
+	}
+	if err == nil {
+		_, err = h.Node.PutOverride(pc.Context(), exception)
+	}
+	if err != nil {
+		return h.showExceptions(pc, err)
+	}
+	return pc.Redirect("exceptions")
+}
+
+// exceptionFromURL returns the exception for the subject given in the URL.
+func (h *Handlers) exceptionFromURL(pc *web.Page) (*apiv1.Override, error) {
+	subject := pc.URL.Query().Get("subject")
+	if _, err := web.ParseSubject(subject); err != nil || subject == "" {
+		return nil, web.ErrInvalidSubject
+	}
+	exceptions, _, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead)
+	if err != nil {
+		return nil, err
+	}
+	index := slices.IndexFunc(exceptions, func(o *apiv1.Override) bool { return exceptionSubject(o) == subject })
+	if index < 0 {
+		return nil, web.Errorf("exception: this exception has already ended; no action is needed")
+	}
+	return exceptions[index], nil
+}
+
+func (h *Handlers) extendExceptionPage(pc *web.Page) error { return h.showExtendException(pc, nil) }
+
+func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
+	exception, err := h.exceptionFromURL(pc)
+	if err != nil {
+		return err
+	}
+	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend an exception", Texts: []string{pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
+		pc.Translate("The exception ends on %s. If you extend it, all nodes of your institution give this advice until the day that you choose, whether the subject is listed or not.", web.FormatTime(exception.ExpiresAtMs))},
+		Fields:     []web.Field{{Name: "until", Label: "Until the end of", Type: "date", Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly)}},
+		ButtonText: pc.Translate("Extend it"), BackURL: "exceptions"}, formErr)
+}
+
+func (h *Handlers) extendException(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	exception, err := h.exceptionFromURL(pc)
+	if err != nil {
+		return err
+	}
+	until, err := web.EndOfDay(pc.PostForm.Get("until"))
+	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
+		err = web.Errorf("until: the exception already lasts that long; choose a later date")
+	}
+	if err == nil {
+		exception.ExpiresAtMs = until.UnixMilli()
+		_, err = h.Node.PutOverrides(pc.Context(), []*apiv1.Override{exception})
+	}
+	if err != nil {
+		return h.showExtendException(pc, err)
+	}
+	return pc.Redirect("exceptions")
+}
+
+func (h *Handlers) endExceptionPage(pc *web.Page) error {
+	exception, err := h.exceptionFromURL(pc)
+	if err != nil {
+		return err
+	}
+	return pc.ShowConfirm(&web.ConfirmView{Title: "Take back an exception", Texts: []string{pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
+		pc.Translate("Without the exception, the nodes of your institution use the listings for this subject again, as they do for all others.")},
+		ButtonText: pc.Translate("Take it back"), BackURL: "exceptions"}, nil)
+}
+
+func (h *Handlers) endException(pc *web.Page) error {
+	exception, err := h.exceptionFromURL(pc)
+	if err == nil {
+		_, err = h.Node.EndOverrides(pc.Context(), []*apiv1.Override{{Kind: exception.Kind, Tokens: exception.Tokens}})
+	}
+	if err != nil {
+		return err
+	}
+	return pc.Redirect("exceptions")
+}
+
+func (h *Handlers) exceptionsCSV(pc *web.Page) error {
+	rows, hasMore, _, err := h.readExceptions(pc)
+	if err != nil {
+		return err
+	}
+	table := [][]string{{pc.Translate("Kind"), pc.Translate("Advice"), pc.Translate("Ends"), pc.Translate("Why"), pc.Translate("Listing taken back"), pc.Translate("Without effect")}}
+	for _, r := range rows {
+		withoutEffect := ""
+		if r.IsIneffective {
+			withoutEffect = pc.Translate("yes")
+		}
+		table = append(table, []string{r.Kind, r.Advice, web.FormatTime(r.ExpiresMS), r.Comment, web.FormatTime(r.ClearedMS), withoutEffect})
+	}
+	name := "exceptions"
+	if hasMore {
+		name = "exceptions-of-the-first-10000"
+	}
+	return pc.SendCSV(name, table)
+}

@@ -1,0 +1,335 @@
+package listings
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+// listingView is the detail page of one listing. A listing puts one subject, such as a merchant, on
+// one of the shared lists.
+type listingView struct {
+	ListingRow
+	StateReason  string      // reason for the last change of state
+	ReportTexts  []web.Field // text fields of the report, such as its note
+	IsCurrent    bool
+	ActionsTaken []string // actions that institutions took because of the listing
+	Appeals      []payments.AppealView
+	Confirmation string // shown after a withdrawal
+	UndoCommand  string // shell command that undoes the withdrawal
+	ExtendURL    string
+	SubjectURL   string
+	LedgerEntry  string // ledger entry number, if the user may read the ledger
+	ObjectionURL string // empty if no objection is possible
+}
+
+// listingFromURL returns the listing identified by the request URL.
+func (h *Handlers) listingFromURL(pc *web.Page) (*apiv1.Listing, error) {
+	s, err := web.ParseSubject(pc.URL.Query().Get("subject"))
+	if err != nil || s == nil {
+		return nil, web.ErrInvalidSubject
+	}
+	listings, err := h.Node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
+	if err != nil {
+		return nil, err
+	}
+	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == pc.PathValue("id") })
+	if index < 0 {
+		return nil, web.Errorf("listing: this listing no longer exists; listings are deleted half a year after they end")
+	}
+	return listings[index], nil
+}
+
+func (h *Handlers) listingPage(pc *web.Page) error {
+	if !pc.URL.Query().Has("subject") {
+		return h.redirectToListing(pc)
+	}
+	listing, err := h.listingFromURL(pc)
+	if err != nil {
+		return err
+	}
+	reporterNames, err := h.LoadNames(pc)
+	if err != nil {
+		return err
+	}
+	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
+	page := &listingView{ListingRow: h.NewListingRow(pc, listing, reporterNames), StateReason: listing.Why, IsCurrent: slices.Contains(web.CurrentListingStates, listing.State),
+		ExtendURL: web.URL("listings/"+listing.Id+"/extend", subjectQuery), SubjectURL: web.URL("about", subjectQuery),
+		ObjectionURL: h.ObjectionLink([]*apiv1.Listing{listing})}
+	if _, tab := h.FindMenuEntry("ledger"); tab != "" {
+		page.LedgerEntry, _, _ = strings.Cut(listing.Id, ".")
+	}
+	for _, f := range []web.Field{{Label: "Note", Value: listingNote(pc.Locale, listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
+		{Label: "Legal basis", Value: listing.LegalBasis}, {Label: "Other identifiers of the same case", Value: OtherIdentifiers(pc.Locale, listing)}} {
+		if f.Value != "" {
+			page.ReportTexts = append(page.ReportTexts, f)
+		}
+	}
+	if leaf, err := strconv.ParseUint(pc.URL.Query().Get("lifted"), 10, 64); err == nil {
+		page.Confirmation = h.withdrawalMessage(pc, listing)
+		if listing.State == risk.Withdrawn.String() && h.canUndo(pc) {
+			page.UndoCommand = client.UndoCommand(leaf, leaf+1)
+		}
+	}
+	for _, t := range listing.Taken {
+		page.ActionsTaken = append(page.ActionsTaken, pc.Translate("%s: %d institutions", pc.TermLabel(t.Action), t.Institutions))
+	}
+	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit holds the appeal instructions
+		page.Appeals = []payments.AppealView{{Listings: []string{listing.Id}, EN: *appeal, ZH: client.ExitInChinese(*appeal)}}
+	}
+	return pc.Render(http.StatusOK, "listing.html", "Listing", web.URL("listings/"+listing.Id, subjectQuery), page)
+}
+
+// redirectToListing handles a URL that has only the listing's id. It looks up the subject in the
+// ledger and redirects to the full URL.
+func (h *Handlers) redirectToListing(pc *web.Page) error {
+	id := pc.PathValue("id")
+	if _, err := risk.ParseItemID(id); err != nil {
+		return web.Errorf("listing: must be a number like 131.0")
+	}
+	listing, err := h.ListingByID(pc.Context(), id)
+	if err != nil {
+		return err
+	}
+	if listing == nil {
+		reason := cmp.Or(h.MissingListingReason(pc, id), "the listing no longer exists")
+		return web.Errorf("listing: not found: %s", reason)
+	}
+	return pc.Redirect(ListingURL(listing))
+}
+
+// withdrawalMessage returns the confirmation shown after the user withdraws a listing.
+func (h *Handlers) withdrawalMessage(pc *web.Page, listing *apiv1.Listing) string {
+	switch listing.State {
+	case risk.Withdrawn.String():
+		return pc.Translate("Taken back: the listing is no longer in force at any institution.")
+	case risk.LiftedError.String():
+		text := pc.Translate("Taken back as an error: the listing is no longer in force at any institution.")
+		if weight, _ := h.ownReportWeight(pc); weight != "" {
+			text += pc.Translate(" The weight of your reports is now %s.", weight)
+		}
+		return text
+	}
+	return ""
+}
+
+// ownReportWeight returns the weight that the network gives to this institution's reports, such as
+// "83.3%". It also returns what the weight would be after one more false report. Unknown values are
+// empty.
+func (h *Handlers) ownReportWeight(pc *web.Page) (current, afterFalseReport string) {
+	institutions, err := h.Node.Institutions(pc.Context())
+	ownReporter := h.Node.Profile().Reporter
+	index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == ownReporter })
+	if err != nil || index < 0 || institutions[index].Precision == 0 {
+		return "", ""
+	}
+	percent := func(perMille uint32) string { return strconv.FormatFloat(float64(perMille)/10, 'f', -1, 64) + "%" }
+	current = percent(institutions[index].Precision)
+	policy, err := h.Node.Policy(pc.Context())
+	if err != nil || policy.Trust == 0 {
+		return current, ""
+	}
+	precision := func(confirmedReports, falseReports uint64) uint32 {
+		return uint32(policy.Precision(risk.Reputation{Reported: confirmedReports + falseReports, Errors: falseReports}))
+	}
+	confirmedReports, falseReports := institutions[index].Good, institutions[index].Errors
+	if precision(confirmedReports, falseReports) != institutions[index].Precision { // older nodes omit the count of confirmed reports
+		return current, ""
+	}
+	return current, percent(precision(confirmedReports-min(confirmedReports, 1), falseReports+1))
+}
+
+// OtherIdentifiers lists the kinds of the other identifiers that were reported together with this
+// listing.
+func OtherIdentifiers(l web.Locale, listing *apiv1.Listing) string {
+	var kinds []string
+	for _, identifier := range listing.Identifiers {
+		if identifier.Listing != listing.Id {
+			kinds = append(kinds, l.SubjectLabel("", identifier.Kind))
+		}
+	}
+	return strings.Join(kinds, ", ")
+}
+
+func (h *Handlers) extendPage(pc *web.Page) error { return h.showExtend(pc, nil) }
+
+func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
+	listing, err := h.listingFromURL(pc)
+	if err != nil {
+		return err
+	}
+	until := time.UnixMilli(max(listing.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
+	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend a listing", Texts: []string{
+		pc.Translate("%s, listing %s: %s.", pc.SubjectLabel("", listing.Kind), listing.Id, pc.RiskTypeName(listing.Code)),
+		pc.Translate("The listing ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", web.FormatTime(listing.ExpiresAtMs)),
+	}, Fields: []web.Field{{Name: "until", Label: "Listed until the end of", Type: "date", Value: until.Format(time.DateOnly)}},
+		ButtonText: pc.Translate("Extend it"), BackURL: h.NewListingRow(pc, listing, nil).URL}, formErr)
+}
+
+func (h *Handlers) extendListing(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	err := h.actOnListing(pc, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
+		until, err := web.EndOfDay(pc.PostForm.Get("until"))
+		if err == nil {
+			_, err = client.Extend(ctx, sender, listing, until)
+		}
+		return err
+	})
+	if err != nil {
+		return h.showExtend(pc, err)
+	}
+	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pc.URL.Query()))
+}
+
+// withdrawPage asks the user to confirm the withdrawal of a listing. The API calls this "lifting"
+// the listing, and the page calls it "taking it back".
+func (h *Handlers) withdrawPage(pc *web.Page) error { return h.showWithdraw(pc, nil) }
+
+func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
+	listing, err := h.listingFromURL(pc)
+	if err != nil {
+		return err
+	}
+	row := h.NewListingRow(pc, listing, nil)
+	texts := []string{pc.Translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Identifier), listing.Id, row.RiskType)}
+	if h.canUndo(pc) {
+		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. If you choose “the case is over”, you can restore the listing within 7 days; the next page says how. If you choose “it was a mistake”, you cannot restore it."))
+	} else {
+		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. That cannot be undone, but the subject can be reported again."))
+	}
+	weightText := pc.Translate("the weight of your reports falls")
+	if currentWeight, reducedWeight := h.ownReportWeight(pc); reducedWeight != "" {
+		weightText = pc.Translate("the weight of your reports falls from %s to about %s", currentWeight, reducedWeight)
+	} else if currentWeight != "" {
+		weightText = pc.Translate("the weight of your reports falls (currently %s)", currentWeight)
+	}
+	texts = append(texts, pc.Translate("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence. In addition, %s.", weightText),
+		pc.Translate("If you choose “the case is over” and later import a file that still names the subject, the subject is listed again."))
+	if otherIdentifiers := OtherIdentifiers(pc.Locale, listing); otherIdentifiers != "" {
+		texts = append(texts, pc.Translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
+	}
+	return pc.ShowConfirm(&web.ConfirmView{Title: "Take back a listing", Texts: texts, Fields: []web.Field{{Name: "note", Label: "Note; personal numbers are masked"}},
+		ReasonButtons: []web.Option{{Value: "error", Text: pc.Translate("Take it back: it was a mistake")}, {Value: "withdrawn", Text: pc.Translate("Take it back: the case is over")}}, BackURL: row.URL}, formErr)
+}
+
+// canUndo reports whether the network's protocol supports undoing a withdrawal.
+func (h *Handlers) canUndo(pc *web.Page) bool {
+	network, err := h.Node.Network(pc.Context())
+	return err == nil && network.Protocol >= client.UndoProtocol
+}
+
+func (h *Handlers) withdrawListing(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	pageQuery := pc.URL.Query()
+	err := h.actOnListing(pc, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
+		reason, err := risk.ParseLiftReason(pc.PostForm.Get("reason"))
+		if err != nil {
+			return err
+		}
+		receipt, err := client.Lift(ctx, sender, reason, pc.PostForm.Get("note"), id)
+		pageQuery.Set("lifted", strconv.FormatUint(receipt.GetLeaf(), 10))
+		return err
+	})
+	if err != nil {
+		return h.showWithdraw(pc, err)
+	}
+	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pageQuery))
+}
+
+// actOnListing calls action with the listing identified by the request URL and a sender that signs
+// with the user's profile.
+func (h *Handlers) actOnListing(pc *web.Page, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
+	listing, err := h.listingFromURL(pc)
+	if err != nil {
+		return err
+	}
+	id, err := risk.ParseItemID(listing.Id)
+	if err != nil {
+		return err
+	}
+	author, err := pc.Author()
+	if err != nil {
+		return err
+	}
+	return action(pc.Context(), author, listing, id)
+}
+
+// ObjectionLink returns the URL of the form for objecting to the listings. It skips a listing if
+// it has ended, if it already has a complaint, or if the law forbids disclosing it to the subject.
+// The result is "" if no listings remain or if the user is an auditor.
+func (h *Handlers) ObjectionLink(listings []*apiv1.Listing) string {
+	query := url.Values{}
+	for _, l := range listings {
+		if !ListingHasEnded(l) && l.Complaint == "" && !risk.IsSecretRisk(l.Code) {
+			query.Add("listing", l.Id)
+		}
+	}
+	if len(query) == 0 || h.Role == web.RoleAuditor {
+		return ""
+	}
+	return web.URL("complaints/new", query)
+}
+
+// ListingByID returns the listing with the given id, or nil if there is none.
+func (h *Handlers) ListingByID(ctx context.Context, text string) (*apiv1.Listing, error) {
+	id, err := risk.ParseItemID(text)
+	if err != nil {
+		return nil, err
+	}
+	log, err := h.OpenLedgerReader()
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	return audit.FindListing(ctx, log, h.Node, id)
+}
+
+// MissingListingReason explains why there is no listing with the given id. It returns "" if the
+// ledger cannot be read.
+func (h *Handlers) MissingListingReason(pc *web.Page, text string) string {
+	id, err := risk.ParseItemID(text)
+	if err != nil {
+		return ""
+	}
+	log, err := h.OpenLedgerReader()
+	if err != nil {
+		return ""
+	}
+	defer log.Close()
+	checkpoint, err := log.Checkpoint(pc.Context())
+	if err != nil || checkpoint.Size == 0 {
+		return ""
+	}
+	if id.Leaf >= checkpoint.Size {
+		return LastEntryText(pc.Locale, checkpoint.Size)
+	}
+	bodies, err := log.Bodies(pc.Context(), id.Leaf)
+	switch {
+	case err != nil:
+		return ""
+	case int(id.Item) < len(bodies) && bodies[id.Item].Erased():
+		return pc.Translate("The text of this listing is deleted. Either the listing was withdrawn, or it ended at least six months ago. Search for its subject to see the remaining information. If this number belongs to a renewal, search for the number of the original listing instead.")
+	}
+	return pc.Translate("Entry %d of the ledger has no listing with this number.", id.Leaf)
+}
+
+func LastEntryText(l web.Locale, size uint64) string {
+	return l.Translate("The last entry of the ledger is %d.", size-1)
+}

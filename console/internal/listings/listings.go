@@ -1,0 +1,388 @@
+package listings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
+	endingSoonPeriod = 7 * 24 * time.Hour
+)
+
+// listingsView is the page that shows the listings reported by one institution.
+type listingsView struct {
+	Views          []web.ViewLink
+	Filter         []web.Field
+	View           string
+	Subject        web.SubjectRow // the identifier in the search form
+	SubjectOptions web.SubjectOptions
+	SearchedKind   string // identifier kind, when searching by identifier
+	Error          *web.ErrorView
+	Rows           []ListingRow
+	ScannedCount   int // records scanned so far, if the scan is incomplete
+	NextPageURL    string
+	CurrentCount   string // such as "All current listings: 12"; shown if no listing ends soon
+	AllURL         string // URL of the view of all current listings
+	FullSearchURL  string // URL of the full background search
+	ExportURL      string
+	IsHub          bool   // the listings are the hub's own
+	OtherName      string // name of the other institution whose listings are shown, if any
+	OtherID        string // that institution's reporter id
+
+	IsNewestFirst bool   // sorted by report time rather than storage order
+	OlderURL      string // URL of the next page when IsNewestFirst is set
+}
+
+type ListingRow struct {
+	Identifier                                                    string // the raw identifier, if still in memory
+	Case                                                          string // the reporter's case number and note
+	LiftURL                                                       string // URL to withdraw the listing; empty if not allowed
+	ID, Kind, RiskType, Level, List, Advice, State, Reporter, URL string
+	ReportedMS, ExpiresMS                                         int64
+	IsOwn                                                         bool
+}
+
+func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterNames web.NamesByReporter) ListingRow {
+	row := ListingRow{Identifier: h.Identifiers.Lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: pc.SubjectLabel("", listing.Kind), RiskType: cmp.Or(pc.RiskTypeName(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
+		List: listing.List, Advice: listing.Advice, State: listing.State, Reporter: reporterNames.DisplayName(listing.Reporter), ReportedMS: listing.ReportedAtMs, ExpiresMS: listing.ExpiresAtMs,
+		IsOwn: listing.Reporter == h.Node.Profile().Reporter, URL: ListingURL(listing), Case: pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing))}
+	if ListingHasEnded(listing) {
+		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)
+	}
+	if row.IsOwn && !ListingHasEnded(listing) {
+		row.LiftURL = web.URL("listings/"+listing.Id+"/lift", url.Values{"subject": {listingSubject(listing)}})
+	}
+	return row
+}
+
+// listingNote returns a listing's note, in the page's language if available.
+func listingNote(l web.Locale, listing *apiv1.Listing) string {
+	return cmp.Or(l.Localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
+}
+
+// ListingURL returns the URL of a listing's page.
+func ListingURL(l *apiv1.Listing) string {
+	return web.URL("listings/"+l.Id, url.Values{"subject": {listingSubject(l)}})
+}
+
+// listingSubject encodes a listing's subject for use in a URL.
+func listingSubject(l *apiv1.Listing) string {
+	return web.EncodeSubject(&apiv1.Subject{Kind: l.Kind, Tokens: []*apiv1.AskedToken{{Epoch: l.Epoch, Token: l.Token}}})
+}
+
+func listingViews(pc *web.Page, current string) (links []web.ViewLink) {
+	for _, view := range []struct{ name, title string }{{"ending", pc.Translate("Ending within 7 days")}, {"newest", pc.Translate("Newest reports")}, {"review", pc.Translate("Review due")}, {"suspended", pc.Translate("Suspended")}, {"all", pc.Translate("All current listings")}} {
+		query := url.Values{"view": {view.name}}
+		if reporter := pc.URL.Query().Get("reporter"); reporter != "" {
+			query.Set("reporter", reporter)
+		}
+		links = append(links, web.ViewLink{Title: view.title, URL: web.URL("listings", query), IsSelected: view.name == current})
+	}
+	return links
+}
+
+// listingFilter parses the filter in the request URL. It returns the node request and the filled
+// form.
+func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []web.Field, error) {
+	query := pc.URL.Query()
+	request := &apiv1.FindListingsRequest{Reporter: h.Node.Profile().Reporter, Kind: query.Get("kind"), List: query.Get("list"), After: query.Get("after")}
+	form := []web.Field{{Name: "kind", Label: "Kind", Options: append([]web.Option{{}}, pc.KindOptions()[1:]...), Value: request.Kind},
+		{Name: "code", Label: "Risk type", Options: append([]web.Option{{}}, pc.RiskTypeOptions()...), Value: query.Get("code")},
+		{Name: "list", Label: "List", Options: append([]web.Option{{}}, listOptions(pc.Locale)...), Value: request.List}}
+	switch query.Get("view") {
+	case "ending", "":
+		request.EndsBeforeMs = wallclock.Now().Add(endingSoonPeriod).UnixMilli()
+	case "review":
+		request.States = []string{risk.ReviewDue.String()}
+	case "suspended":
+		request.States = []string{risk.Suspended.String()}
+	case "all", "newest":
+		request.States = web.CurrentListingStates
+	default:
+		return request, form, web.Errorf("view: must be ending, newest, review, suspended or all")
+	}
+	if text := query.Get("code"); text != "" {
+		code, err := strconv.ParseUint(text, 10, 16)
+		if err != nil {
+			return request, form, web.Errorf("code: must be the number of a risk type, such as 12")
+		}
+		request.Code = new(uint32(code))
+	}
+	if reporter := query.Get("reporter"); reporter != "" && h.Role == web.RoleHub {
+		if _, err := risk.ParseID(reporter); err != nil {
+			return request, form, web.Errorf("reporter: invalid reporting id; open the reports from the institution's page")
+		}
+		request.Reporter = reporter
+	}
+	if request.Reporter == "" {
+		return request, form, web.Errorf("profile: your profile has no reporting id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
+	}
+	return request, form, nil
+}
+
+// findListings runs a search and stops it after roughly maxTime, but never before the node's first
+// response. next is the cursor for resuming the search. scanned is the number of records examined.
+func (h *Handlers) findListings(pc *web.Page, request *apiv1.FindListingsRequest, maxTime time.Duration) (listings []*apiv1.Listing, next string, scanned int, err error) {
+	ctx, cancel := context.WithCancelCause(pc.Context())
+	defer cancel(nil)
+	start := time.Now()
+	_, err = h.Node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
+		listings, next, scanned = append(listings, page.Listings...), page.Next, scanned+int(page.Read)
+		timeLeft := maxTime - time.Since(start)
+		if next != "" && timeLeft <= 0 {
+			return web.ErrTimeBudgetExceeded
+		}
+		// If the timer cancels a later request, the search can resume from the cursor in next.
+		time.AfterFunc(timeLeft, func() { cancel(web.ErrTimeBudgetExceeded) })
+		return nil
+	})
+	if errors.Is(err, web.ErrTimeBudgetExceeded) || next != "" && errors.Is(context.Cause(ctx), web.ErrTimeBudgetExceeded) {
+		err = nil
+	}
+	sortByExpiry(listings)
+	return listings, next, scanned, err
+}
+
+func sortByExpiry(listings []*apiv1.Listing) {
+	slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int { return cmp.Compare(a.ExpiresAtMs, b.ExpiresAtMs) })
+}
+
+func (h *Handlers) listingsPage(pc *web.Page) error {
+	query := pc.URL.Query()
+	if query.Get("subject") != "" {
+		return h.showSubjectListings(pc)
+	}
+	request, form, err := h.listingFilter(pc)
+	page := &listingsView{Filter: form, View: cmp.Or(query.Get("view"), "ending"), Subject: web.SubjectRow{Kind: risk.KindPhone.String()}}
+	if err == nil {
+		if page.OtherName = h.otherReporterName(pc, request); page.OtherName != "" || page.View == "newest" {
+			return h.showNewestListings(pc, request, page)
+		}
+		start := time.Now()
+		if len(query) == 0 && h.hasFewListings(pc, request.Reporter) {
+			return pc.Redirect("listings?view=newest")
+		}
+		request.Limit = web.RowsPerPage
+		var listings []*apiv1.Listing
+		var next string
+		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout-time.Since(start))
+		for _, l := range listings {
+			page.Rows = append(page.Rows, h.NewListingRow(pc, l, nil))
+		}
+		if next != "" {
+			query.Set("after", next)
+			page.NextPageURL = web.URL("listings", query)
+		} else if err == nil && len(page.Rows) == 0 && page.View == "ending" {
+			allQuery := maps.Clone(query)
+			allQuery.Set("view", "all")
+			page.CurrentCount, page.AllURL = h.currentCountLabel(pc, request), web.URL("listings", allQuery)
+			if page.CurrentCount != "" && !query.Has("view") {
+				return pc.Redirect(page.AllURL)
+			}
+		}
+	}
+	query.Del("after")
+	page.ExportURL, page.FullSearchURL = web.URL("listings.csv", query), web.URL("found", query)
+	return showListings(pc, page, err)
+}
+
+// otherReporterName returns the name of the institution that request selects, or "" for the user's
+// own institution.
+func (h *Handlers) otherReporterName(pc *web.Page, request *apiv1.FindListingsRequest) string {
+	if request.Reporter == h.Node.Profile().Reporter {
+		return ""
+	}
+	reporterNames, err := h.LoadNames(pc)
+	if err != nil { // the page is useful without the name
+		return request.Reporter
+	}
+	return reporterNames.DisplayName(request.Reporter)
+}
+
+// currentCountLabel returns a label with the number of current listings that match request,
+// ignoring the request's expiry filter. It returns "" if there are none.
+func (h *Handlers) currentCountLabel(pc *web.Page, request *apiv1.FindListingsRequest) string {
+	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: web.CurrentListingStates, Limit: web.MaxCSVRows}
+	listings, next, _, err := h.findListings(pc, allRequest, web.SlowDataTimeout)
+	if err != nil || len(listings) == 0 {
+		return ""
+	}
+	count := strconv.Itoa(len(listings))
+	if next != "" {
+		count = pc.Translate("more than ") + count
+	}
+	return pc.Translate("All current listings") + pc.Translate(": ") + count
+}
+
+func showListings(pc *web.Page, page *listingsView, err error) error {
+	status := http.StatusOK
+	if err != nil {
+		status = web.StatusOf(err)
+	}
+	page.Error, page.SubjectOptions, page.Views = pc.ExplainError(err), web.AllSubjectOptions, listingViews(pc, page.View)
+	title := "Our listings"
+	if pc.Session.Role == web.RoleHub {
+		title, page.IsHub = web.HubListingsTab.Title, page.OtherName == ""
+	}
+	if page.OtherName != "" {
+		title = pc.Translate("Reports by ") + page.OtherName
+	}
+	return pc.Render(status, "listings.html", title, web.URL("listings", pc.URL.Query()), page)
+}
+
+// showSubjectListings shows all institutions' listings of one identifier.
+func (h *Handlers) showSubjectListings(pc *web.Page) error {
+	_, form, _ := h.listingFilter(pc)
+	page := &listingsView{Filter: form, Subject: web.SubjectRow{Kind: risk.KindPhone.String()}}
+	s, err := web.ParseSubject(pc.URL.Query().Get("subject"))
+	if err != nil {
+		return showListings(pc, page, err)
+	}
+	page.SearchedKind, page.Subject.Kind = pc.SubjectLabel("", s.Kind), s.Kind
+	page.ExportURL = web.URL("listings.csv", pc.URL.Query())
+	page.Rows, err = h.subjectListingRows(pc, s)
+	return showListings(pc, page, err)
+}
+
+func (h *Handlers) subjectListingRows(pc *web.Page, s *apiv1.Subject) (rows []ListingRow, err error) {
+	listings, err := h.Node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
+	if err != nil {
+		return nil, err
+	}
+	reporterNames, err := h.LoadNames(pc)
+	for _, l := range listings {
+		rows = append(rows, h.NewListingRow(pc, l, reporterNames))
+	}
+	return rows, err
+}
+
+// searchListings redirects to the listings of an identifier. The URL contains only keyed hashes of
+// the identifier.
+func (h *Handlers) searchListings(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	row := web.SubjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
+	kind, err := risk.ParseKind(row.Kind)
+	if err == nil && row.Value == "" {
+		err = web.Errorf("value: is missing; enter the identifier to search for")
+	}
+	var s *apiv1.Subject
+	if err == nil {
+		s, err = h.Node.ListedSubject(pc.Context(), kind, row.Value)
+	}
+	if err != nil {
+		_, form, _ := h.listingFilter(pc)
+		return showListings(pc, &listingsView{Filter: form, Subject: row}, err)
+	}
+	return pc.Redirect(web.URL("listings", url.Values{"subject": {web.EncodeSubject(s)}}))
+}
+
+// listingsCSV exports the listings of one identifier, or those matching the filter. A search by
+// filter stops after SlowDataTimeout, so the file may be incomplete.
+func (h *Handlers) listingsCSV(pc *web.Page) error {
+	if text := pc.URL.Query().Get("subject"); text != "" {
+		s, err := web.ParseSubject(text)
+		if err != nil {
+			return err
+		}
+		listings, err := h.Node.ListingsOf(pc.Context(), s.Kind, s.Tokens)
+		if err != nil {
+			return err
+		}
+		return h.sendListingsCSV(pc, "listings", listings)
+	}
+	request, _, err := h.listingFilter(pc)
+	if err != nil {
+		return err
+	}
+	request.Limit = web.MaxCSVRows
+	listings, next, readCount, err := h.findListings(pc, request, web.SlowDataTimeout)
+	if err != nil {
+		return err
+	}
+	name := "listings"
+	if next != "" {
+		name = "listings-of-the-first-" + strconv.Itoa(readCount) + "-records"
+	}
+	return h.sendListingsCSV(pc, name, listings)
+}
+
+func (h *Handlers) sendListingsCSV(pc *web.Page, name string, listings []*apiv1.Listing) error {
+	reporterNames, err := h.LoadNames(pc)
+	if err != nil {
+		return err
+	}
+	table := [][]string{{pc.Translate("Listing"), pc.Translate("Kind"), pc.Translate("Risk type"), pc.Translate("Risk level"), pc.Translate("List"), pc.Translate("Advice"), pc.Translate("State"), pc.Translate("Reported by"), pc.Translate("Reported"), pc.Translate("Ends")}}
+	for _, l := range listings {
+		r := h.NewListingRow(pc, l, reporterNames)
+		table = append(table, []string{web.IdCell(r.ID), r.Kind, r.RiskType, r.Level, r.List, r.Advice, r.State, r.Reporter, web.FormatTime(r.ReportedMS), web.FormatTime(r.ExpiresMS)})
+	}
+	return pc.SendCSV(name, table)
+}
+
+// hasFewListings reports whether all of a reporter's current listings can be fetched in a fraction
+// of SlowDataTimeout. It returns false if there are none. With so few listings, sorting is cheap, so the
+// listings page shows the newest first by default.
+func (h *Handlers) hasFewListings(pc *web.Page, reporter string) bool {
+	listings, next, _, err := h.findListings(pc, &apiv1.FindListingsRequest{Reporter: reporter, States: web.CurrentListingStates, Limit: maxFoundListings}, web.SlowDataTimeout/5)
+	return err == nil && next == "" && len(listings) > 0
+}
+
+// showNewestListings shows an institution's listings, newest first. Sorting requires fetching all
+// of them. If that takes longer than SlowDataTimeout, the page falls back to storage order and says so.
+func (h *Handlers) showNewestListings(pc *web.Page, request *apiv1.FindListingsRequest, page *listingsView) error {
+	query := pc.URL.Query()
+	page.OtherID = request.Reporter // the institution whose listings are shown
+	var listings []*apiv1.Listing
+	var err error
+	next := query.Get("after")
+	if next == "" {
+		request.Limit = maxFoundListings
+		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout)
+	}
+	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
+		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
+			return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs)
+		})
+		offset, _ := strconv.Atoi(query.Get("from")) // defaults to the first page
+		offset = max(0, min(offset, len(listings)))
+		if offset+web.RowsPerPage < len(listings) {
+			query.Set("from", strconv.Itoa(offset+web.RowsPerPage))
+			page.OlderURL = web.URL("listings", query)
+		}
+		listings = listings[offset:min(offset+web.RowsPerPage, len(listings))]
+	} else if err == nil {
+		request.Limit = web.RowsPerPage
+		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout)
+		if next != "" {
+			query.Set("after", next)
+			page.NextPageURL = web.URL("listings", query)
+		}
+	}
+	for _, l := range listings {
+		page.Rows = append(page.Rows, h.NewListingRow(pc, l, nil))
+	}
+	query.Del("after")
+	query.Del("from")
+	page.ExportURL, page.FullSearchURL = web.URL("listings.csv", query), web.URL("found", query)
+	return showListings(pc, page, err)
+}
+
+func ListingHasEnded(l *apiv1.Listing) bool {
+	return !slices.Contains(web.CurrentListingStates, l.State)
+}

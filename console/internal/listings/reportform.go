@@ -1,0 +1,165 @@
+package listings
+
+import (
+	"errors"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// defaultListingPeriod is how long a listing lasts unless the user picks an end date.
+const defaultListingPeriod = 30 * 24 * time.Hour
+
+// These fields let the user specify a table's columns or worksheet when they are not detected
+// automatically.
+var (
+	columnsField = web.Field{Name: "columns", Label: "Columns", Example: "手机号=phone; why=note"}
+	sheetField   = web.Field{Name: "sheet", Label: "Sheet of the workbook"}
+)
+
+// reportForm returns the fields of the report form. They correspond to the options of `risknet list
+// import`. Most reports need only mainFields.
+func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Field) {
+	mainFields = []web.Field{
+		{Name: "kind", Label: "Kind", Options: l.KindOptions(), Value: risk.KindPhone.String()},
+		{Name: "code", Label: "Risk type", Options: l.RiskTypeOptions(), Value: "99"},
+		{Name: "level", Label: "Risk level", Value: "2", Options: []web.Option{{Value: "1", Text: l.Translate("1, the most severe")}, {Value: "2", Text: "2"}, {Value: "3", Text: "3"}}},
+		{Name: "list", Label: "List", Value: "black", Options: listOptions(l)},
+		{Name: "tier", Label: "How well it is proven", Value: "2", Options: []web.Option{{Value: "0", Text: l.Translate("suspicion")}, {Value: "1", Text: l.Translate("probable")}, {Value: "2", Text: l.Translate("established by an inquiry")}, {Value: "3", Text: l.Translate("judged or confessed")}}},
+		{Name: "expires", Label: "Listed until the end of", Type: "date", Value: now.Add(defaultListingPeriod).Format(time.DateOnly)},
+		{Name: "note", Label: "Note; personal numbers are masked"},
+		{Name: "reference", Label: "Number of the case"},
+	}
+	otherFields = []web.Field{
+		{Name: "format", Label: "Layout of the file", Options: []web.Option{{Value: "", Text: l.Translate("detect it automatically")}, {Value: "ipsum", Text: "IPsum"}, {Value: "un-xml", Text: l.Translate("UN Security Council, XML")}, {Value: "ofac-sdn", Text: l.Translate("US Treasury, sdn.csv")}}},
+		columnsField, sheetField,
+		{Name: "code_table", Label: "Numbers of risk types in the file", Options: []web.Option{{Value: "", Text: l.Translate("ask me if the file lists persons")}, {Value: risk.MerchantTable.String(), Text: l.Translate("are those of merchants")}, {Value: risk.PersonTable.String(), Text: l.Translate("are those of persons")}}},
+		{Name: "origin", Label: "Source of the information", Options: []web.Option{{Value: "", Text: l.Translate("an own case")}, {Value: "authority", Text: l.Translate("an authority")}, {Value: "copy", Text: l.Translate("a copy of another list")}}},
+		{Name: "source", Label: "Name of that authority or list"},
+		{Name: "advice", Label: "Advice to all institutions", Terms: web.AdviceNames()},
+		{Name: "here", Label: "Advice at your own nodes only", Terms: web.AdviceNames()[1:]},
+		{Name: "role", Label: "Role in the case", Value: "suspect", Terms: []string{"suspect", "victim", "linked"}},
+		{Name: "category", Label: "Category"},
+		{Name: "channel", Label: "Source channel", Options: channelOptions(l)},
+		{Name: "handling", Label: "What your institution did", Options: l.HandlingOptions()},
+		{Name: "legal_basis", Label: "Legal basis"},
+		{Name: "occurred_from", Label: "It began on", Type: "date"}, {Name: "occurred_to", Label: "It ended on", Type: "date"},
+		{Name: "found", Label: "It was found on", Type: "date"}, {Name: "effective", Label: "In force from", Type: "date"}, {Name: "review", Label: "To be reviewed on", Type: "date"},
+		{Name: "exit_how", Label: "How to appeal"}, {Name: "exit_papers", Label: "Papers for an appeal"}, {Name: "exit_whom", Label: "Contact for an appeal"}, {Name: "exit_days", Label: "Days to answer an appeal", Example: "7"},
+		{Name: "exact", Label: "Long numbers that end in zeros", Options: []web.Option{{Value: "", Text: l.Translate("were rounded by a spreadsheet: refuse them")}, {Value: "yes", Text: l.Translate("are real")}}},
+	}
+	return mainFields, otherFields
+}
+
+func listOptions(l web.Locale) []web.Option {
+	return []web.Option{{Value: "black", Text: l.Translate("black list")}, {Value: "hint", Text: l.Translate("hint: verify the person again")}, {Value: "watch", Text: l.Translate("watch list: observe")}}
+}
+
+// personKinds are the identifier kinds that usually belong to individuals.
+var personKinds = []string{risk.KindPhone.String(), risk.KindCard.String(), risk.KindPerson.String()}
+
+// withoutPersonalRiskTypes returns the form without the risk types for individuals.
+func withoutPersonalRiskTypes(l web.Locale, form []web.Field) []web.Field {
+	for i := range form {
+		if form[i].Name == "code" {
+			form[i].Options = form[i].Options[:len(risk.RiskTypes())]
+		}
+	}
+	return form
+}
+
+func channelOptions(l web.Locale) []web.Option {
+	options := []web.Option{{}}
+	for _, c := range risk.SourceChannels() {
+		options = append(options, web.Option{Value: c.Code, Text: c.Code + " " + l.Localize(c.English, c.Chinese)})
+	}
+	return options
+}
+
+// submittedReport is a submitted report form.
+type submittedReport struct {
+	values url.Values
+	file   *upload // nil if a single identifier was typed
+}
+
+// recordDefaults converts the form into default values for all records. Columns in the file
+// override them.
+func (r *submittedReport) recordDefaults(now time.Time) (client.Report, client.RowOptions, error) {
+	options := client.RowOptions{Format: client.FormatValues, Guess: r.file != nil && r.values.Get("format") == ""}
+	kind, err := risk.Kind(0), error(nil)
+	if name := r.values.Get("kind"); name != "" {
+		kind, err = risk.ParseKind(name)
+	}
+	if name := r.values.Get("format"); name != "" && r.file != nil {
+		options.Format = client.Format(name)
+		if options.Format.Source() != "" {
+			kind = 0 // in a published list, each record has its own kind
+		}
+	}
+	template := client.NewReport(kind, now)
+	template.CodeTable = risk.MerchantTable // the form offers risk types by name, so the code is unambiguous
+	errs := []error{err}
+	mainFields, otherFields := reportForm(web.Locale{}, now)
+	for _, f := range slices.Concat(mainFields, otherFields) {
+		value := r.values.Get(f.Name)
+		switch f.Name {
+		case "kind", "format", "source", "here", "exact", "code_table":
+			continue
+		case "role":
+			if value == f.Value {
+				continue // if unset, the role follows from the risk type
+			}
+		case "sheet":
+			if options.Sheet = value; r.file == nil {
+				options.Sheet = ""
+			}
+			continue
+		case "columns":
+			options.Columns, err = parseColumns(value)
+			errs = append(errs, err)
+			continue
+		case "origin":
+			value, err = formatOrigin(value, r.values.Get("source"), options.Format)
+			errs = append(errs, err)
+		case "note":
+			if web.ContainsChinese(value) {
+				f.Name = "note_zh"
+			}
+		}
+		errs = append(errs, template.Set(f.Name, value))
+	}
+	template.CodeTable = 0
+	if name := r.values.Get("code_table"); name != "" {
+		template.CodeTable, err = risk.ParseCodeTable(name)
+		errs = append(errs, err)
+	}
+	return template, options, errors.Join(errs...)
+}
+
+func formatOrigin(kind, source string, format client.Format) (string, error) {
+	switch {
+	case kind == "" && source == "":
+		return client.OriginOf(format), nil
+	case kind == "":
+		return "own:" + source, nil
+	case source == "":
+		return "", web.Errorf("source: no source was entered; enter the name of the authority or list that supplied the information")
+	}
+	return kind + ":" + source, nil
+}
+
+func parseColumns(text string) (columns []client.Column, err error) {
+	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ';' || r == '；' || r == '\n' }) {
+		column, err := client.ParseColumn(strings.TrimSpace(part))
+		if err != nil {
+			return nil, err
+		}
+		columns = append(columns, column)
+	}
+	return columns, nil
+}

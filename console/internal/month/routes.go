@@ -1,0 +1,42 @@
+// Package month has the report of a month, as a page and as files.
+package month
+
+import (
+	"embed"
+	"sync"
+
+	"github.com/risknet/risknet/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Handlers serves the pages of this package.
+type Handlers struct {
+	*web.Session
+
+	monthCounts sync.Map // maps a month to its *web.BackgroundValue[[]figures.RiskStatistic]
+}
+
+// New returns the handlers of one session.
+func New(session *web.Session) *Handlers {
+	return &Handlers{Session: session}
+}
+
+// Area returns the routes, templates and labels of the pages.
+func (h *Handlers) Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes: web.Routes{
+			"GET /month":       h.monthPage,
+			"GET /month.csv":   h.monthCSV,
+			"GET /month.xlsx":  h.monthWorkbook,
+			"GET /month/print": h.monthPrintPage,
+		},
+		Labels: labels,
+	}
+}
+
+var labels = web.Labels{
+	"month": {"month": "Month of the report"},
+}

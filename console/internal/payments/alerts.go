@@ -1,0 +1,419 @@
+package payments
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/risk"
+)
+
+const (
+	// groupsPerPage limits the groups on the overview page. paymentsPerGroup limits the payments on
+	// a group's own page.
+	groupsPerPage, paymentsPerGroup = 20, 200
+	// previewPaymentCount is how many payments the overview page shows for each group.
+	previewPaymentCount = 10
+)
+
+type alertsView struct {
+	Groups       []AlertView
+	Notes        []string
+	NextPageURL  string
+	NodeEndpoint string
+}
+
+// AlertView is the template data for an AlertGroup. An alert reports that an earlier payment would
+// get a different answer now. The pages call it a "look-back alert".
+type AlertView struct {
+	ID, Title, Level, Advice  string
+	AlertState                string // "listed", "suspended", "withdrawn", …
+	ListingNote, ListingState string // from the listing itself; empty if it was not found
+	AtMS                      int64  // time of the newest alert
+	Payments                  []alertPayment
+	PaymentCount              int
+	// Amounts holds the total per currency of the payments that were not blocked. If the cause is a
+	// rule change, it holds the totals of the payments that can now proceed.
+	Amounts     []string
+	ReleaseText string // explains why the stopped payments can now proceed
+	ListingURL  string
+	SubjectURL  string
+	Identifier  string // the subject's raw identifier, if still in memory
+
+	ActionField, ResultField web.Field
+	Error                    *web.ErrorView
+	Confirmation             string
+}
+
+type alertPayment struct {
+	Transaction, Amount, OriginalAdvice, CurrentAdvice, URL string
+	Rules                                                   string // rules that originally stopped the payment
+	CheckedAtMS                                             int64
+}
+
+func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
+	newestAlert := g.Newest
+	view := AlertView{ID: g.id(), Title: pc.SubjectLabel("", newestAlert.Kind) + ", " + cmp.Or(pc.RiskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))), Level: strconv.Itoa(int(newestAlert.Level)),
+		Advice: newestAlert.AdviceNow, AlertState: g.state(), AtMS: newestAlert.AtMs, PaymentCount: len(g.Payments)}
+	if newestAlert.What == paymentReleased {
+		view.Title, view.ReleaseText = pc.Translate("Payments that can now proceed"), pc.Format(explain.ReleasedPayments(newestAlert.Cause))
+	}
+	if newestAlert.Token != nil {
+		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
+		query := url.Values{"subject": {web.EncodeSubject(subject)}}
+		view.ListingURL, view.SubjectURL, view.Identifier = web.URL("listings/"+newestAlert.Listing, query), web.URL("about", query), pc.Session.Identifiers.Lookup(subject)
+	}
+	sums := map[string]int64{}
+	for _, p := range g.Payments {
+		if (wasNotBlocked(p) || newestAlert.What == paymentReleased) && p.Amount != 0 {
+			sums[p.Currency] += p.Amount
+		}
+	}
+	for _, currency := range slices.Sorted(maps.Keys(sums)) {
+		view.Amounts = append(view.Amounts, client.AmountText(sums[currency], currency))
+	}
+	for _, p := range g.Payments[:min(maxPayments, len(g.Payments))] {
+		payment := alertPayment{Transaction: p.TransactionId, OriginalAdvice: p.AdviceThen, CurrentAdvice: p.AdviceNow, CheckedAtMS: p.CheckedAtMs, URL: web.URL("decisions", decisionsQueryForAlert(p)), Rules: strings.Join(p.Rules, ", ")}
+		if p.Amount != 0 {
+			payment.Amount = client.AmountText(p.Amount, p.Currency)
+		}
+		view.Payments = append(view.Payments, payment)
+	}
+	return view
+}
+
+// decisionsQueryForAlert returns the query that finds the recorded decisions for the alert's
+// payment. It searches by transaction id or, if there is none, by the time of the check.
+func decisionsQueryForAlert(a *apiv1.Alert) url.Values {
+	if a.TransactionId != "" {
+		return url.Values{"transaction": {a.TransactionId}}
+	}
+	checkedAt := time.UnixMilli(a.CheckedAtMs)
+	return url.Values{"from": {checkedAt.Add(-time.Second).Format(time.RFC3339)}, "to": {checkedAt.Add(2 * time.Second).Format(time.RFC3339)}}
+}
+
+func (h *Handlers) alertsPage(pc *web.Page) error {
+	alerts, lostAlerts, isComplete, err := h.Alerts.Read(pc.Context(), h.Node)
+	if err != nil {
+		return err
+	}
+	page := &alertsView{NodeEndpoint: h.Node.Profile().Endpoint}
+	if !isComplete {
+		page.Notes = append(page.Notes, pc.Translate("There are many alerts, so this page shows only those up to %s. Reload it to see newer ones.", web.FormatTime(alerts[len(alerts)-1].AtMs)))
+	}
+	if lostAlerts > 0 {
+		page.Notes = append(page.Notes, pc.Translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
+	}
+	groups := GroupAlerts(alerts)
+	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
+	offset = max(0, min(offset, len(groups)))
+	shownGroups := groups[offset:min(offset+groupsPerPage, len(groups))]
+	for _, g := range shownGroups {
+		page.Groups = append(page.Groups, NewAlertView(pc, g, previewPaymentCount))
+	}
+	if offset+groupsPerPage < len(groups) {
+		page.NextPageURL = "alerts?from=" + strconv.Itoa(offset+groupsPerPage)
+	}
+	h.addCurrentStates(pc, shownGroups, page.Groups)
+	return pc.Render(http.StatusOK, "alerts.html", "Look-back alerts", web.URL("alerts", pc.URL.Query()), page)
+}
+
+// addCurrentStates looks up each group's listing and copies its state and note into views. Any
+// lookup still unfinished after SlowDataTimeout is abandoned.
+func (h *Handlers) addCurrentStates(pc *web.Page, groups []*AlertGroup, views []AlertView) {
+	ctx, cancel := context.WithTimeout(pc.Context(), web.SlowDataTimeout)
+	defer cancel()
+	var lookups errgroup.Group
+	lookups.SetLimit(8)
+	for i, g := range groups {
+		if g.Newest.Token == nil {
+			continue
+		}
+		lookups.Go(func() error {
+			listings, err := h.Node.ListingsOf(ctx, g.Newest.Kind, []*apiv1.AskedToken{g.Newest.Token})
+			index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == g.Newest.Listing })
+			if err != nil || index < 0 {
+				return nil //nolint:nilerr // the page is useful without this state
+			}
+			listing := listings[index]
+			views[i].ListingState, views[i].ListingNote = listing.State, cmp.Or(pc.Localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
+			if !slices.Contains(web.CurrentListingStates, listing.State) || listing.State == risk.Suspended.String() {
+				views[i].AlertState = listing.State
+			}
+			return nil
+		})
+	}
+	_ = lookups.Wait()
+}
+
+// findAlertGroup returns the group whose id is in the request path.
+func (h *Handlers) findAlertGroup(pc *web.Page) (*AlertGroup, error) {
+	alerts, _, _, err := h.Alerts.Read(pc.Context(), h.Node)
+	if err != nil {
+		return nil, err
+	}
+	groups := GroupAlerts(alerts)
+	index := slices.IndexFunc(groups, func(g *AlertGroup) bool { return g.id() == pc.PathValue("listing") })
+	if index < 0 {
+		return nil, web.Errorf("listing: the node no longer has alerts for this listing; search for the payments on the Decisions page")
+	}
+	return groups[index], nil
+}
+
+func (h *Handlers) alertPage(pc *web.Page) error { return h.showAlert(pc, "", nil) }
+
+func (h *Handlers) showAlert(pc *web.Page, confirmation string, formErr error) error {
+	group, err := h.findAlertGroup(pc)
+	if err != nil {
+		return err
+	}
+	views := []AlertView{NewAlertView(pc, group, paymentsPerGroup)}
+	h.addCurrentStates(pc, []*AlertGroup{group}, views)
+	page := &views[0]
+	page.ActionField = web.Field{Name: "action", Terms: web.AdviceNames()}
+	page.ResultField = web.Field{Name: "result", Terms: client.PaymentResults}
+	page.Error, page.Confirmation = pc.ExplainError(formErr), confirmation
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "alert.html", "Look-back alert", "alerts/"+page.ID, page)
+}
+
+// handleAlert handles both forms on an alert's page. The action form tells the network how the
+// institution acted on the listing. The result form records the outcome of payments on the
+// institution's own nodes.
+func (h *Handlers) handleAlert(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	group, err := h.findAlertGroup(pc)
+	if err != nil {
+		return err
+	}
+	confirmation := ""
+	if pc.PostForm.Has("result") {
+		confirmation, err = h.recordResults(pc, group)
+	} else {
+		confirmation, err = h.reportAction(pc, group.Newest.Listing)
+	}
+	return h.showAlert(pc, confirmation, err)
+}
+
+func (h *Handlers) reportAction(pc *web.Page, listing string) (confirmation string, err error) {
+	if pc.PostForm.Get("action") == "" {
+		return "", web.Errorf("action: is missing; select the action that your institution took")
+	}
+	action, err := risk.ParseAdvice(pc.PostForm.Get("action"))
+	if err != nil {
+		return "", err
+	}
+	id, err := risk.ParseItemID(listing)
+	if err != nil {
+		return "", err
+	}
+	author, err := h.Node.Author(pc.Context())
+	if err == nil {
+		_, err = client.SendFeedback(pc.Context(), author, action, id)
+	}
+	return pc.Translate("Noted. The listing now shows that one more institution took this measure, but not which institution."), err
+}
+
+func (h *Handlers) recordResults(pc *web.Page, group *AlertGroup) (string, error) {
+	result := pc.PostForm.Get("result")
+	var outcomes []*apiv1.PaymentOutcome
+	for _, transaction := range pc.PostForm["transaction"] {
+		if transaction == "" || !slices.ContainsFunc(group.Payments, func(p *apiv1.Alert) bool { return p.TransactionId == transaction }) {
+			continue
+		}
+		outcome := &apiv1.PaymentOutcome{TransactionId: transaction}
+		if err := client.SetOutcome(outcome, "result", result); err != nil {
+			return "", err
+		}
+		outcomes = append(outcomes, outcome)
+	}
+	if result == "" || len(outcomes) == 0 {
+		return "", web.Errorf("result: select at least one payment and an outcome")
+	}
+	results, err := h.Node.ReportOutcomes(pc.Context(), outcomes)
+	if err != nil {
+		return "", err
+	}
+	for i, r := range results {
+		if r.Error == "" {
+			continue
+		}
+		decision, err := h.disambiguateDecision(pc.Context(), group, outcomes[i].TransactionId)
+		if err == nil && decision == nil {
+			err = errors.New(r.Error)
+		}
+		if err == nil {
+			err = h.saveOutcome(pc.Context(), decision, &apiv1.PaymentOutcome{Result: outcomes[i].Result})
+		}
+		if err != nil {
+			return "", fmt.Errorf("%s:\n%w", outcomes[i].TransactionId, err)
+		}
+	}
+	return pc.Translate("Noted. Payments: %d.", len(results)), nil
+}
+
+// disambiguateDecision returns the decision that the group's alerts refer to when several payments
+// share transactionID. If only one payment has that id, there is no ambiguity and it returns nil.
+func (h *Handlers) disambiguateDecision(ctx context.Context, group *AlertGroup, transactionID string) (*apiv1.Decision, error) {
+	decisions, err := h.DecisionsWithTransactionID(ctx, transactionID)
+	if err != nil || apiv1.AreOnePayment(decisions) {
+		return nil, err
+	}
+	matching := slices.DeleteFunc(slices.Clone(decisions), func(decision *apiv1.Decision) bool {
+		return !slices.ContainsFunc(group.Payments, func(a *apiv1.Alert) bool {
+			return a.TransactionId == transactionID && max(a.CheckedAtMs-decision.AtMs, decision.AtMs-a.CheckedAtMs) < 1000
+		})
+	})
+	if len(matching) == 0 || !apiv1.AreOnePayment(matching) {
+		return nil, web.Errorf("transaction: several payments have this number; open the right one, and note the outcome there")
+	}
+	return matching[0], nil
+}
+
+func (h *Handlers) alertsCSV(pc *web.Page) error {
+	alerts, _, isComplete, err := h.Alerts.Read(pc.Context(), h.Node)
+	for err == nil && !isComplete {
+		alerts, _, isComplete, err = h.Alerts.Read(pc.Context(), h.Node)
+	}
+	if err != nil {
+		return err
+	}
+	table := [][]string{{pc.Translate("Time"), pc.Translate("Listing"), pc.Translate("Kind"), pc.Translate("Risk type"), pc.Translate("What happened"), pc.Translate("Transaction id"), pc.Translate("Checked"), pc.Translate("Amount"), pc.Translate("Currency"), pc.Translate("Advice then"), pc.Translate("Advice now"), pc.Translate("Rules that stopped the payment")}}
+	for _, a := range slices.Backward(alerts) {
+		amount, currency := "", a.Currency
+		if a.Amount != 0 {
+			amount, currency, _ = strings.Cut(client.AmountText(a.Amount, a.Currency), " ")
+		}
+		event := cmp.Or(a.Cause, a.What)
+		if a.What == paymentReleased {
+			event = paymentReleased
+		}
+		table = append(table, []string{web.FormatTime(a.AtMs), web.IdCell(a.Listing), pc.SubjectLabel("", a.Kind), pc.RiskTypeName(a.Code), pc.TermLabel(event), a.TransactionId, web.FormatTime(a.CheckedAtMs), amount, currency, a.AdviceThen, a.AdviceNow, strings.Join(a.Rules, " ")})
+	}
+	return pc.SendCSV("alerts", table)
+}
+
+// maxAlerts limits the number of cached alerts. Nodes apply the same limit.
+const maxAlerts = 100_000
+
+// alertCache holds the alerts read from the node so far. An alert reports that an earlier payment
+// would get a different answer now. The node sends alerts oldest first, so each page load fetches
+// only the new ones.
+type alertCache struct {
+	mu         sync.Mutex
+	lastCursor uint64 // cursor of the last alert that was read
+	alerts     []*apiv1.Alert
+	lostAlerts uint64 // number of alerts the node dropped before they were read
+}
+
+// Read fetches new alerts from the node and returns all cached alerts. To keep the page responsive,
+// it stops fetching after SlowDataTimeout. In that case isComplete is false.
+func (c *alertCache) Read(ctx context.Context, node web.Node) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	start := time.Now()
+	err = node.WatchAlerts(ctx, c.lastCursor, false, func(a *apiv1.Alert) error {
+		c.alerts, c.lastCursor, c.lostAlerts = append(c.alerts, a), a.Cursor, c.lostAlerts+a.Lost
+		if len(c.alerts)%1000 == 0 && time.Since(start) > web.SlowDataTimeout {
+			return web.ErrTimeBudgetExceeded
+		}
+		return nil
+	})
+	if excess := len(c.alerts) - maxAlerts; excess > 0 {
+		c.alerts = slices.Clone(c.alerts[excess:])
+	}
+	isComplete = !errors.Is(err, web.ErrTimeBudgetExceeded)
+	if !isComplete {
+		err = nil
+	}
+	return c.alerts[:len(c.alerts):len(c.alerts)], c.lostAlerts, isComplete, err
+}
+
+// AlertGroup holds alerts with the same cause. The cause is either a listing or a rule change.
+type AlertGroup struct {
+	Newest   *apiv1.Alert   // the newest alert in the group
+	Payments []*apiv1.Alert // the newest alert of each payment, newest first
+}
+
+// id returns the id of the listing, or the alert's RulesChange if the cause is a change of rules.
+func (g *AlertGroup) id() string { return groupID(g.Newest) }
+
+func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
+
+// GroupAlerts groups alerts by cause, newest group first. An alert that a stopped payment can now
+// proceed is dropped if a later alert shows that a listing applies to that payment.
+func GroupAlerts(alerts []*apiv1.Alert) (groups []*AlertGroup) {
+	type payment struct {
+		id, transaction string
+		checkedAtMs     int64
+	}
+	groupsByID, isSeen, hasListingAlert := map[string]*AlertGroup{}, map[payment]bool{}, map[string]bool{}
+	for _, a := range slices.Backward(alerts) {
+		switch a.What {
+		case "listed", "risen": // "risen" means stricter advice or a more severe risk level
+			hasListingAlert[a.TransactionId] = true
+		case paymentReleased:
+			if hasListingAlert[a.TransactionId] {
+				continue
+			}
+		}
+		id := groupID(a)
+		g := groupsByID[id]
+		if g == nil {
+			g = &AlertGroup{Newest: a}
+			groupsByID[id] = g
+			groups = append(groups, g)
+		}
+		p := payment{id, a.TransactionId, 0}
+		if a.TransactionId == "" {
+			p.checkedAtMs = a.CheckedAtMs
+		}
+		if !isSeen[p] {
+			isSeen[p] = true
+			g.Payments = append(g.Payments, a)
+		}
+	}
+	return groups
+}
+
+// paymentReleased is the alert kind for a payment that was stopped by a rule but would be allowed
+// now.
+const paymentReleased = "can_go_on"
+
+// wasNotBlocked reports whether the payment was neither denied nor held when it was checked, so the
+// money may have been paid out.
+func wasNotBlocked(a *apiv1.Alert) bool {
+	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
+}
+
+// state returns "listed" while the group's listing is in force. Otherwise it returns the reason the
+// listing ended, such as "withdrawn", or "lifted" if the alert has no reason.
+func (g *AlertGroup) state() string {
+	switch {
+	case g.Newest.What != "lifted":
+		return "listed"
+	case g.Newest.Cause == "":
+		return "lifted"
+	}
+	return g.Newest.Cause
+}

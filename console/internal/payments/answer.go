@@ -1,0 +1,171 @@
+package payments
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// AnswerView is the answer to a payment check, prepared for display: the reasons, each rule's
+// result, and how to appeal.
+type AnswerView struct {
+	apiv1.Answer
+	Reasons        []reasonView
+	Weights        []weightView
+	Rules          []ruleView
+	Appeals        []AppealView
+	HasDevice      bool   // the check included a device id
+	IsOnSite       bool   // a payment at a terminal or store, without a device id
+	RollbackNotice string // notice about rules that the node rolled back locally
+	SettlementText string // what to do with the payee's money, if anything
+	WarningText    string // the warning to show to the payer, if any
+}
+
+// CanRecordIdentityCheck reports whether the page should let the user record that the payer passed
+// an identity check. The advice must be step_up, and the payment must either have a device id or be
+// made on site.
+func (a *AnswerView) CanRecordIdentityCheck() bool {
+	return a.Advice == risk.StepUp.String() && (a.HasDevice || a.IsOnSite)
+}
+
+type reasonView struct {
+	apiv1.AnswerReason
+	SourceID    string // id of the rule or listing
+	SubjectName string
+	RiskType    string // the name of the risk code
+	Text        string
+	Condition   string
+}
+
+// weightView shows the combined strength of all reports about one subject of the payment.
+type weightView struct {
+	apiv1.AnswerWeight
+	SubjectName string
+}
+
+// ruleView shows one rule and its result. A shadow rule is evaluated but does not affect the
+// advice.
+type ruleView struct {
+	ID, Text, Condition, Advice, Error string
+	Matched, IsShadow                  bool
+}
+
+// AppealView holds the instructions for appealing against a listing, which the API calls an "exit".
+// Listings with identical instructions share one AppealView.
+type AppealView struct {
+	Listings []string
+	EN, ZH   apiv1.AnswerExit
+}
+
+// NewAnswerView prepares an answer for display. subjects holds the names of the checked subjects,
+// in request order.
+func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, subjects []string) *AnswerView {
+	view := &AnswerView{Answer: apiv1.AnswerOf(response)}
+	subjectName := func(i int32) string {
+		if i < 0 || int(i) >= len(subjects) {
+			return ""
+		}
+		return subjects[i]
+	}
+	if len(view.BrakedRules) > 0 { // rules that the node rolled back for stopping too many payments
+		view.RollbackNotice = pc.Format(explain.BrakedRules(view.BrakedRules))
+	}
+	if view.WarningText = pc.Localize(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
+		view.SettlementText = settlementText(pc.Locale, response)
+	}
+	rulesByID := h.cachedRuleSet(pc, view.RulesVersion)
+	for _, r := range view.Answer.Reasons {
+		reason := reasonView{AnswerReason: r, SourceID: cmp.Or(r.Rule, r.Listing), RiskType: pc.RiskTypeName(r.Code), Text: pc.Localize(r.Text, r.TextZH)}
+		if r.Listing != "" && web.ContainsChinese(r.Text) { // prefer the listing's Chinese note to the generic TextZH
+			reason.Text = r.Text
+		}
+		if r.Subject != nil {
+			reason.SubjectName = subjectName(*r.Subject)
+		}
+		// Omit the condition of a rule in BrakedRules. The node has rolled that rule back to an
+		// earlier version, whose condition may differ.
+		if rule := rulesByID[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
+			reason.Condition = rule.When
+		}
+		view.Reasons = append(view.Reasons, reason)
+		view.addAppeal(&r)
+	}
+	for _, w := range view.Answer.Weights {
+		view.Weights = append(view.Weights, weightView{w, subjectName(w.Subject)})
+	}
+	for _, t := range view.Trace {
+		rule := ruleView{ID: t.Rule, Matched: t.Value, Error: t.Error, IsShadow: slices.Contains(view.Shadow, t.Rule)}
+		if definition := rulesByID[t.Rule]; definition != nil {
+			rule.Text, rule.Condition, rule.Advice = pc.Localize(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
+		}
+		view.Rules = append(view.Rules, rule)
+	}
+	slices.SortStableFunc(view.Rules, func(a, b ruleView) int { return ruleRank(b) - ruleRank(a) })
+	return view
+}
+
+// settlementText describes whether and when the payee should be paid, according to the response.
+func settlementText(l web.Locale, response *apiv1.CheckResponse) string {
+	until := ""
+	if response.SettlementUntilMs != 0 { // show the full date, because the answer may be old
+		until = time.UnixMilli(response.SettlementUntilMs).Format("2006-01-02 15:04 -07:00")
+	}
+	return l.Format(i18n.Textf("Settlement: %[1]s.", explain.Settlement(response.Settlement, until)))
+}
+
+// ruleRank orders rules for display: first the rules that had an error, then those that matched,
+// then the rest.
+func ruleRank(r ruleView) int {
+	switch {
+	case r.Error != "":
+		return 2
+	case r.Matched:
+		return 1
+	}
+	return 0
+}
+
+func (a *AnswerView) addAppeal(r *apiv1.AnswerReason) {
+	if r.Exit == nil { // Exit holds the appeal instructions
+		return
+	}
+	index := slices.IndexFunc(a.Appeals, func(e AppealView) bool { return e.EN == *r.Exit })
+	if index < 0 {
+		index = len(a.Appeals)
+		a.Appeals = append(a.Appeals, AppealView{EN: *r.Exit, ZH: client.ExitInChinese(*r.Exit)})
+	}
+	a.Appeals[index].Listings = append(a.Appeals[index].Listings, r.Listing)
+}
+
+// ruleSet holds the rules of one published version, by id.
+type ruleSet map[string]*rules.Rule
+
+// cachedRuleSet returns a published rule set. It returns nil if the set cannot be read, in which
+// case the page omits the rule details.
+func (h *Handlers) cachedRuleSet(pc *web.Page, version uint32) ruleSet {
+	if cached, ok := h.ruleSets.Load(version); ok {
+		return cached.(ruleSet)
+	}
+	source, err := h.Node.RuleSource(pc.Context(), version)
+	if err != nil {
+		return nil
+	}
+	parsed, err := rules.Parse(source)
+	if err != nil {
+		return nil
+	}
+	rulesByID := ruleSet{}
+	for _, r := range parsed.Rules {
+		rulesByID[r.ID] = r
+	}
+	h.ruleSets.Store(version, rulesByID)
+	return rulesByID
+}

@@ -1,0 +1,185 @@
+package payments
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+)
+
+// CheckForm holds the values of the form for checking a payment.
+type CheckForm struct {
+	Subjects   []web.SubjectRow
+	Payment    []web.Field
+	NoSubjects bool
+}
+
+var phases = []string{"pre", "in", "post"}
+
+// PaymentForm returns the inputs that describe a payment, named as in `risknet check`. The amount
+// is in major units, such as 12.50.
+func PaymentForm() []web.Field {
+	return []web.Field{
+		{Name: "amount_decimal", Label: "Amount", Example: "12.50"},
+		{Name: "currency", Label: "Currency", Example: "CNY"},
+		{Name: "transaction_id", Label: "Transaction id"},
+		{Name: "channel", Label: "Channel", Terms: risk.Channels.Words()},
+		{Name: "phase", Label: "Phase", Terms: phases},
+		{Name: "scene", Label: "Scene", Terms: risk.Scenes.Words()}, // such as domestic or inbound
+		{Name: "mcc", Label: "Merchant category code", Example: "5411"},
+		{Name: "country", Label: "Country of acceptance", Example: "CN"},
+		{Name: "payer_country", Label: "Country of the payer's account", Example: "CN"},
+		{Name: "time", Label: "Time of the payment", Example: "2026-01-31 12:00"},
+		{Name: "purpose", Label: "Purpose", Terms: []string{"transaction_screening", "onboarding", "aml", "investigation"}},
+	}
+}
+
+// ExtraSubjectRows is how many identifier rows the "more" button adds.
+const ExtraSubjectRows = 3
+
+func NewCheckForm() *CheckForm {
+	f := &CheckForm{Payment: PaymentForm()}
+	for _, role := range []string{"payee", "payer", ""} {
+		f.Subjects = append(f.Subjects, web.SubjectRow{Role: role, Kind: risk.KindAccount.String()})
+	}
+	return f
+}
+
+func ParseCheckForm(values url.Values) *CheckForm {
+	f := &CheckForm{Payment: PaymentForm(), NoSubjects: values.Get("no_subjects") != ""}
+	valueAt := func(name string, i int) string {
+		if list := values[name]; i < len(list) {
+			return strings.TrimSpace(list[i])
+		}
+		return ""
+	}
+	for i := range min(len(values["value"]), risk.MaxSubjects) {
+		f.Subjects = append(f.Subjects, web.SubjectRow{Role: valueAt("role", i), Kind: valueAt("kind", i), Value: valueAt("value", i)})
+	}
+	for i := range f.Payment {
+		f.Payment[i].Value = valueAt(f.Payment[i].Name, 0)
+	}
+	return f
+}
+
+// ToCheckRequest converts the form into a check request, as `risknet check` does with its flags.
+func (f *CheckForm) ToCheckRequest() (*client.Question, error) {
+	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
+	values := map[string]string{}
+	for _, p := range f.Payment {
+		values[p.Name] = p.Value
+		if err := question.Set(p.Name, p.Value); err != nil {
+			return nil, err
+		}
+	}
+	if values["amount_decimal"] != "" && values["currency"] == "" {
+		return nil, web.Errorf("currency: is missing; an amount requires a currency, such as CNY")
+	}
+	if len(f.FilledRows()) == 0 && !f.NoSubjects {
+		return nil, web.Errorf("subject: is missing; enter at least one identifier, or check the box if the payment has no subjects. To find an earlier answer by transaction id, open the Decisions page")
+	}
+	for _, s := range f.FilledRows() {
+		if err := question.SetLenient(s.FieldName(), s.Value); err != nil {
+			return nil, err
+		}
+	}
+	return question, question.Validate()
+}
+
+// FilledRows returns the rows that contain an identifier.
+func (f *CheckForm) FilledRows() []web.SubjectRow {
+	return slices.DeleteFunc(slices.Clone(f.Subjects), func(s web.SubjectRow) bool { return s.Value == "" })
+}
+
+type SubjectView struct {
+	Subject        web.SubjectRow
+	SubjectOptions web.SubjectOptions
+}
+
+// CheckView is the check form, with the result of the last check above it.
+type CheckView struct {
+	Form        *CheckForm
+	Subjects    []SubjectView
+	Error       *web.ErrorView
+	Answer      *AnswerView
+	CheckNumber string // the check's number in Handlers.RecentChecks
+}
+
+// showCheckForm renders the form. permalink is a URL that the user can send to a colleague, or
+// empty if the page has none.
+func showCheckForm(pc *web.Page, status int, form *CheckForm, permalink string, answer *AnswerView, err error) error {
+	page := CheckView{Form: form, CheckNumber: pc.PathValue("number"), Error: pc.ExplainError(err), Answer: answer}
+	for _, s := range form.Subjects {
+		page.Subjects = append(page.Subjects, SubjectView{s, web.AllSubjectOptions})
+	}
+	return pc.Render(status, "ask.html", "Ask about a payment", permalink, page)
+}
+
+func (h *Handlers) checkFormPage(pc *web.Page) error {
+	return showCheckForm(pc, http.StatusOK, NewCheckForm(), "ask", nil, nil)
+}
+
+// checkPayment runs the check and redirects to the answer's page.
+func (h *Handlers) checkPayment(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	check := &recentCheck{Form: ParseCheckForm(pc.PostForm)}
+	if pc.PostForm.Has("more") {
+		for range min(ExtraSubjectRows, risk.MaxSubjects-len(check.Form.Subjects)) {
+			check.Form.Subjects = append(check.Form.Subjects, web.SubjectRow{Kind: risk.KindAccount.String()})
+		}
+		return pc.Redirect("ask/" + strconv.Itoa(h.RecentChecks.Add(check)))
+	}
+	var question *client.Question
+	if question, check.err = check.Form.ToCheckRequest(); check.err == nil {
+		check.Answer, check.err = h.Node.Check(pc.Context(), question)
+	}
+	return pc.Redirect("ask/" + strconv.Itoa(h.RecentChecks.Add(check)))
+}
+
+func (h *Handlers) answerPage(pc *web.Page) error {
+	number, err := strconv.Atoi(pc.PathValue("number"))
+	if err != nil {
+		return web.ErrPageNotFound
+	}
+	check := h.RecentChecks.Get(number)
+	switch {
+	case check == nil:
+		return ErrCheckExpired
+	case check.err != nil:
+		return showCheckForm(pc, web.StatusOf(check.err), check.Form, "", nil, check.err)
+	case check.Answer == nil:
+		return showCheckForm(pc, http.StatusOK, check.Form, "", nil, nil)
+	}
+	var subjects []string
+	for _, s := range check.Form.FilledRows() {
+		subjects = append(subjects, pc.SubjectLabel(s.Role, s.Kind)+" "+s.Value)
+	}
+	permalink := ""
+	if check.Answer.DecisionId != "" {
+		permalink = "decisions/" + check.Answer.DecisionId
+	}
+	answer := h.NewAnswerView(pc, check.Answer, subjects)
+	answer.HasDevice = slices.ContainsFunc(check.Form.FilledRows(), func(s web.SubjectRow) bool { return s.Kind == risk.KindDevice.String() })
+	return showCheckForm(pc, http.StatusOK, check.Form, permalink, answer, nil)
+}
+
+var ErrCheckExpired = web.Errorf("path: this answer is no longer stored in the console; search for it on the Decisions page")
+
+// recentCheck is a payment check submitted through the form, with its answer or error.
+type recentCheck struct {
+	Form   *CheckForm
+	Answer *apiv1.CheckResponse
+	err    error
+}
+
+// RecentChecks holds the most recent checks. It lets the user reload an answer or switch its
+// language without checking the payment again.
+type recentChecks = web.RecentValues[recentCheck]

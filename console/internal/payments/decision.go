@@ -1,0 +1,520 @@
+package payments
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+// paymentView is the page of a checked payment. It shows the network's answer and the reasons for
+// it, the recorded outcomes, and what staff may tell the customer.
+type paymentView struct {
+	ID, Transaction  string
+	AtMS             int64
+	Amount           string
+	Channel          string
+	Verdict          web.Verdict
+	OpposingReasons  []reasonRow // the reasons to stop the payment
+	Parties          []paymentParty
+	Details          []web.Field // such as the phase and the country
+	Program, Node    string
+	Answer           *AnswerView
+	Facts            []factsView
+	CallerInfo       *customerGuidance // nil if the payment was not stopped
+	HoldRequestURL   string            // empty if the user may not request a hold
+	Events           []web.TimelineEvent
+	Results          []string // the outcomes that the user can record
+	Note             string
+	Error            *web.ErrorView
+	IdentityRecorded bool   // an identity check was just recorded
+	SimilarRefusals  string // outcomes of other payments refused for the same reason
+}
+
+// paymentParty is a subject of the payment, such as the payer's phone.
+type paymentParty struct {
+	Name, ListingsText string
+	Identifier         string // the raw identifier, if still in memory
+	PageURL, ReportURL string
+}
+
+// customerGuidance is what staff may tell a customer whose payment was stopped.
+type customerGuidance struct {
+	IsForbidden bool // the law forbids any explanation
+	Text        string
+	Appeal      *apiv1.AnswerExit // instructions for an appeal
+	CanObject   bool              // the customer can object to a listing
+}
+
+// reasonRow is one reason for the answer: a listing or a rule. Rules that are no stricter than the
+// listings are combined into a single row.
+type reasonRow struct {
+	Advice      string
+	SharedRules int // number of rules combined in this row; zero for an ordinary row
+	Text        string
+	RiskType    string // set only for a listing
+	Note        string // the listing's note
+	Reporter    string
+	AtMS        int64
+	ExpiresMS   int64
+	URL         string // URL of the listing or rule set
+	SourceID    string // id of the listing or rules
+}
+
+func (h *Handlers) showDecision(pc *web.Page, note string, formErr error) error {
+	decision, err := h.DecisionFromURL(pc)
+	if err != nil {
+		return err
+	}
+	p, answer := decision.Payment, decision.Answer
+	if answer == nil {
+		answer = &apiv1.CheckResponse{}
+	}
+	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Error: pc.ExplainError(formErr),
+		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, IdentityRecorded: pc.URL.Query().Has("identified")}
+	if p.GetAmount() != 0 {
+		page.Amount = pc.FormatMoney(p.Amount, p.Currency)
+	}
+	for _, f := range []web.Field{{Label: "Scene", Value: p.GetScene()}, {Label: "Phase", Value: p.GetPhase()}, {Label: "Merchant category code", Value: p.GetMcc()},
+		{Label: "Country of acceptance", Value: p.GetCountry()}, {Label: "Country of the payer's account", Value: p.GetPayerCountry()}, {Label: "Purpose", Value: p.GetPurpose()}} {
+		if f.Value != "" {
+			page.Details = append(page.Details, f)
+		}
+	}
+	var names []string
+	for _, s := range decision.Subjects {
+		names = append(names, pc.SubjectLabel(s.Role, s.Kind))
+	}
+	for _, f := range decision.Facts {
+		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
+	}
+	page.Answer = h.NewAnswerView(pc, answer, names)
+	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
+	page.Answer.IsOnSite = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" && decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
+		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
+			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
+		})
+	reporterNames, err := h.LoadNames(pc)
+	if err != nil {
+		return err
+	}
+	page.Parties, page.OpposingReasons = h.paymentParties(pc, decision, names), reasonRows(pc.Locale, page.Answer, reporterNames)
+	if page.Transaction != "" && h.Role == web.RoleMember && h.CanWrite() {
+		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision))
+	}
+	page.Verdict, page.CallerInfo = verdictSentence(pc.Locale, decision, page.Answer), h.newCustomerGuidance(pc, decision, page.Answer)
+	sameOrderDecisions, err := h.DecisionsWithTransactionID(pc.Context(), page.Transaction)
+	if err != nil {
+		return err
+	}
+	page.Events = paymentTimeline(pc.Locale, decision, sameOrderDecisions)
+	page.SimilarRefusals = similarRefusals(pc, decision.Id)
+	status := http.StatusOK
+	if formErr != nil {
+		status = web.StatusOf(formErr)
+	}
+	return pc.Render(status, "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
+}
+
+// paymentParties returns the payment's subjects, each with its number of listings.
+func (h *Handlers) paymentParties(pc *web.Page, decision *apiv1.Decision, names []string) (parties []paymentParty) {
+	for i, s := range decision.Subjects {
+		listings := 0
+		for _, r := range decision.Answer.GetReasons() {
+			if r.Listing != "" && int(r.Subject) == i {
+				listings++
+			}
+		}
+		row := paymentParty{Name: names[i], Identifier: h.Identifiers.Lookup(s)}
+		if len(s.Tokens) > 0 {
+			row.PageURL = web.SubjectURL(s)
+			if s.Role == risk.RolePayee.String() && h.CanWrite() {
+				row.ReportURL = web.URL("report", url.Values{"subject": {web.EncodeSubject(s)}})
+			}
+		}
+		if listings > 0 {
+			row.ListingsText = pc.Translate("listings: %d", listings)
+		}
+		parties = append(parties, row)
+	}
+	return parties
+}
+
+// holdRequestValues returns form values that prefill a hold request for the payment.
+func holdRequestValues(decision *apiv1.Decision) url.Values {
+	form := url.Values{"order": {decision.Payment.GetTransactionId()}}
+	if p := decision.Payment; p.GetAmount() != 0 {
+		form.Set("amount", figures.Money(p.Amount, p.Currency))
+		form.Set("currency", p.Currency)
+	}
+	for _, r := range decision.Answer.GetReasons() {
+		if r.Listing != "" && r.Code != 0 {
+			form.Set("code", strconv.Itoa(int(r.Code)))
+			break
+		}
+	}
+	return form
+}
+
+// reasonRows returns a row for each listing and for each rule that is stricter than every listing.
+// The remaining rules do not affect the advice, so they share the last row.
+func reasonRows(l web.Locale, a *AnswerView, reporterNames web.NamesByReporter) (rows []reasonRow) {
+	strictest := risk.Advice(0)
+	for _, r := range a.Reasons {
+		advice, _ := risk.ParseAdvice(r.Advice)
+		if r.Listing == "" {
+			continue
+		}
+		strictest = max(strictest, advice)
+		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.SubjectName, r.Listing), RiskType: r.RiskType, Note: r.Text, AtMS: parseMillis(r.ReportedAt), ExpiresMS: parseMillis(r.ExpiresAt), SourceID: r.Listing}
+		if row.Reporter = r.Reporter; r.Reporter != "" {
+			row.Reporter = reporterNames.DisplayName(r.Reporter)
+		}
+		rows = append(rows, row)
+	}
+	sharedRow := reasonRow{URL: fmt.Sprintf("rules?version=%d", a.RulesVersion)}
+	var texts, ids []string
+	for _, r := range a.Reasons {
+		if r.Listing != "" {
+			continue
+		}
+		if advice, _ := risk.ParseAdvice(r.Advice); len(rows) == 0 || advice > strictest {
+			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, URL: sharedRow.URL, SourceID: r.Rule})
+			continue
+		}
+		texts, ids = append(texts, strings.TrimRight(r.Text, ".。")), append(ids, r.Rule)
+	}
+	if sharedRow.SharedRules = len(ids); sharedRow.SharedRules > 0 {
+		sharedRow.Text, sharedRow.SourceID = strings.Join(texts, " · "), strings.Join(ids, ", ")
+		rows = append(rows, sharedRow)
+	}
+	return rows
+}
+
+func parseMillis(text string) int64 {
+	t, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return 0
+	}
+	return t.UnixMilli()
+}
+
+// subjectInSentence returns a subject's name for use within a sentence, such as "the merchant" or
+// "the payer's phone".
+func subjectInSentence(l web.Locale, s *apiv1.Subject) string {
+	switch {
+	case l.Chinese:
+		return l.SubjectLabel(s.Role, s.Kind)
+	case s.Role == "" || s.Role == risk.RolePayee.String() && s.Kind == risk.KindMerchant.String():
+		return "the " + l.TermLabel(s.Kind)
+	}
+	return "the " + l.TermLabel(s.Role) + "'s " + l.TermLabel(s.Kind)
+}
+
+// verdictSentence summarizes the answer by its main reason, and adds any advice on settlement.
+func verdictSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) web.Verdict {
+	result := mainReasonSentence(l, decision, a)
+	result.Explanation = strings.TrimSpace(result.Explanation + " " + a.SettlementText)
+	return result
+}
+
+// mainReasonSentence describes the reason with the strictest advice. On a tie, a listing wins over
+// a rule.
+//
+// If the payment's advice is step_up or limit, reasons with exactly that advice are preferred. A
+// stricter reason may concern only the settlement with the payee, not the payment itself.
+func mainReasonSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) web.Verdict {
+	result := web.Verdict{Advice: a.Advice, Text: l.Translate("Nothing was found against this payment.")}
+	if len(a.Reasons) == 0 {
+		return result
+	}
+	reasons := a.Reasons
+	if a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() {
+		if matching := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool { return r.Advice != a.Advice }); len(matching) > 0 {
+			reasons = matching
+		}
+	}
+	mainReason := slices.MaxFunc(reasons, func(x, y reasonView) int {
+		adviceX, _ := risk.ParseAdvice(x.Advice)
+		adviceY, _ := risk.ParseAdvice(y.Advice)
+		if order := cmp.Compare(adviceX, adviceY); order != 0 {
+			return order
+		}
+		return cmp.Compare(len(x.Listing), len(y.Listing))
+	})
+	result.Text = mainReason.Text
+	if mainReason.Listing == "" || mainReason.Subject == nil || int(*mainReason.Subject) >= len(decision.Subjects) {
+		return result
+	}
+	var reporters, types []string
+	for _, r := range a.Reasons {
+		if r.Listing == "" || r.Subject == nil || *r.Subject != *mainReason.Subject {
+			continue
+		}
+		if !slices.Contains(reporters, r.Reporter) {
+			reporters = append(reporters, r.Reporter)
+		}
+		if r.RiskType != "" && !slices.Contains(types, r.RiskType) {
+			types = append(types, r.RiskType)
+		}
+	}
+	subjectName := subjectInSentence(l, decision.Subjects[*mainReason.Subject])
+	result.Text = reportersText(l, len(reporters), subjectName, types)
+	for _, w := range a.Weights {
+		if w.Subject == *mainReason.Subject {
+			result.Explanation = adviceLimitText(l, &w.AnswerWeight)
+		}
+	}
+	return result
+}
+
+// reportersText returns a text such as "2 institutions have reported the merchant: Gambling,
+// High-risk merchant."
+func reportersText(l web.Locale, institutions int, subjectName string, types []string) string {
+	typeList := strings.Join(types, l.Translate("{enumeration}, "))
+	switch {
+	case institutions == 1 && len(types) == 0:
+		return l.Translate("One institution has reported %s.", subjectName)
+	case institutions == 1:
+		return l.Translate("One institution has reported %s: %s.", subjectName, typeList)
+	case len(types) == 0:
+		return l.Translate("%d institutions have reported %s.", institutions, subjectName)
+	}
+	return l.Translate("%d institutions have reported %s: %s.", institutions, subjectName, typeList)
+}
+
+// adviceLimitText explains how strict the advice can be, given the number of independent reports about a
+// subject. A single report justifies only mild advice.
+func adviceLimitText(l web.Locale, w *apiv1.AnswerWeight) string {
+	text := l.Translate("With %d independent reports, the strictest possible advice is: %s.", w.Origins, l.TermLabel(w.AtMost))
+	if w.Origins == 1 {
+		text = l.Translate("With only one report, the strictest possible advice is: %s.", l.TermLabel(w.AtMost))
+	}
+	if w.Authority {
+		text += l.Translate(" An authority is among the reporters.")
+	}
+	if w.ReviewDue {
+		text += l.Translate(" A case is awaiting review.")
+	}
+	return text
+}
+
+// newCustomerGuidance returns what staff may tell the customer, or nil if the payment was not stopped.
+func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a *AnswerView) *customerGuidance {
+	_, err := client.NoticeOf(decision, h.Node.Profile().Institution, nil, pc.Chinese)
+	if errors.Is(err, client.ErrNoticeForbidden) {
+		return &customerGuidance{IsForbidden: true}
+	}
+	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
+		return nil
+	}
+	info := &customerGuidance{Text: pc.Translate("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule."), CanObject: len(a.Appeals) > 0}
+	if !info.CanObject {
+		return info
+	}
+	appeal := a.Appeals[0]
+	info.Appeal = &appeal.EN
+	if pc.Chinese {
+		info.Appeal = &appeal.ZH
+	}
+	info.Text = pc.Translate("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get an answer within %d days.", info.Appeal.Days)
+	return info
+}
+
+// paymentTimeline returns a timeline of the order's checks and outcomes, newest first.
+func paymentTimeline(l web.Locale, decision *apiv1.Decision, related []*apiv1.Decision) (events []web.TimelineEvent) {
+	tones := map[string]string{"confirmed_fraud": "bad", "charged_back": "bad", "confirmed_good": "good", "approved": "good"}
+	for _, outcome := range decision.Outcomes {
+		events = append(events, web.TimelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.TermLabel(outcome.Result), Note: outcome.Note})
+	}
+	addAnswer := func(answer *apiv1.Decision, text string) {
+		e := web.TimelineEvent{AtMS: answer.AtMs, Text: text + l.TermLabel(answer.Answer.GetAdvice()), Actor: answer.Node}
+		if answer.Answer.GetAdvice() == risk.Deny.String() {
+			e.Tone = "bad"
+		}
+		events = append(events, e)
+	}
+	addAnswer(decision, l.Translate("Answer: "))
+	for _, answer := range related {
+		if answer.Id != decision.Id && len(events) < 20 {
+			addAnswer(answer, l.Translate("Another check of the same order: "))
+		}
+	}
+	slices.SortStableFunc(events, func(a, b web.TimelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
+	if len(decision.Outcomes) == 0 {
+		events = slices.Insert(events, 0, web.TimelineEvent{Tone: "warn", Text: l.Translate("No outcome was noted yet.")})
+	}
+	return events
+}
+
+// checkOrigin names the institution that made the check. It adds the name of the client program, if
+// that differs from the institution's name.
+func checkOrigin(decision *apiv1.Decision) string {
+	if decision.Program == decision.Institution || decision.Program == "" {
+		return decision.Institution
+	}
+	return strings.TrimPrefix(decision.Institution+" · "+decision.Program, " · ")
+}
+
+// factsView lists the facts about a subject that were used as input to the rules.
+type factsView struct{ SubjectName, Facts string }
+
+func (h *Handlers) decisionPage(pc *web.Page) error { return h.showDecision(pc, "", nil) }
+
+// DecisionFromURL fetches the decision whose id is in the request path. A decision is the stored
+// result of a payment's risk check.
+func (h *Handlers) DecisionFromURL(pc *web.Page) (*apiv1.Decision, error) {
+	id := pc.PathValue("id")
+	if _, err := hex.DecodeString(id); err != nil {
+		return nil, web.ErrPageNotFound
+	}
+	return h.Node.Decision(pc.Context(), id)
+}
+
+// factsText formats facts with the names used in rules. It omits zero and false values, which rules
+// cannot distinguish from unknown facts.
+func factsText(facts *apiv1.Facts) string {
+	var parts []string
+	facts.ProtoReflect().Range(func(descriptor protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		name := string(descriptor.Name())
+		switch {
+		case name == "about": // identifies the subject and is not a fact
+		case name == "codes":
+			parts = append(parts, fmt.Sprint("codes ", facts.Codes))
+		case descriptor.IsList(): // one value per time window
+			for i := range min(value.List().Len(), rules.Windows) {
+				if n := value.List().Get(i).Int(); n != 0 {
+					parts = append(parts, fmt.Sprintf("%s_%s %d", name, rules.WindowNames[i], n))
+				}
+			}
+		case descriptor.Kind() == protoreflect.BoolKind:
+			parts = append(parts, name)
+		default:
+			parts = append(parts, name+" "+value.String())
+		}
+		return true
+	})
+	slices.Sort(parts)
+	return strings.Join(parts, ", ")
+}
+
+// recordOutcome handles the form that records how a payment ended. If the payment was checked
+// several times, the outcome applies to all of its decisions.
+func (h *Handlers) recordOutcome(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	decision, err := h.Node.Decision(pc.Context(), pc.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	outcome := &apiv1.PaymentOutcome{}
+	note := strings.TrimSpace(pc.PostForm.Get("note"))
+	err = errors.Join(client.SetOutcome(outcome, "result", pc.PostForm.Get("result")), client.SetOutcome(outcome, "note", note))
+	if err == nil && outcome.Result == "" {
+		err = web.Errorf("result: an outcome is required; select how the payment ended")
+	}
+	if err == nil {
+		err = h.saveOutcome(pc.Context(), decision, outcome)
+	}
+	if err != nil {
+		return h.showDecision(pc, note, err)
+	}
+	return pc.Redirect("decisions/" + decision.Id)
+}
+
+// saveOutcome records an outcome for all decisions of one payment. Other payments are not affected,
+// even if they have the same transaction id.
+func (h *Handlers) saveOutcome(ctx context.Context, decision *apiv1.Decision, outcome *apiv1.PaymentOutcome) error {
+	decisions, err := h.DecisionsWithTransactionID(ctx, decision.Payment.GetTransactionId())
+	if err != nil {
+		return err
+	}
+	results, err := h.Node.ReportOutcomes(ctx, client.OutcomesForPayment(decision, decisions, outcome))
+	for _, r := range results {
+		if err == nil && r.Error != "" {
+			err = errors.New(r.Error)
+		}
+	}
+	return err
+}
+
+// DecisionsWithTransactionID returns all decisions with the given transaction id.
+func (h *Handlers) DecisionsWithTransactionID(ctx context.Context, transactionID string) (decisions []*apiv1.Decision, err error) {
+	if transactionID == "" {
+		return nil, nil
+	}
+	_, err = h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, Limit: web.MaxCSVRows}, func(page *apiv1.ListDecisionsResponse) error {
+		decisions = append(decisions, page.GetDecisions()...)
+		return nil
+	})
+	return decisions, err
+}
+
+// recordIdentityCheck records that the payer passed an identity check.
+func (h *Handlers) recordIdentityCheck(pc *web.Page) error {
+	decision, err := h.DecisionFromURL(pc)
+	if err != nil {
+		return err
+	}
+	if _, err := h.Node.AddIdentityCheckOf(pc.Context(), decision, client.IdentityCheck{Passed: true}); err != nil {
+		return h.showDecision(pc, "", err)
+	}
+	return pc.Redirect("decisions/" + decision.Id + "?identified=yes")
+}
+
+// PaymentAmount formats a payment's amount, or returns "" if it is unknown.
+func PaymentAmount(l web.Locale, d *apiv1.Decision) string {
+	if d.Payment.GetAmount() == 0 {
+		return ""
+	}
+	return l.FormatMoney(d.Payment.Amount, d.Payment.Currency)
+}
+
+// refusalsTimeout is how long a page waits for statistics on refused payments before rendering
+// without them.
+const refusalsTimeout = 3 * time.Second
+
+// CountRefusals fetches statistics on refused payments. It returns nil on error or timeout.
+func CountRefusals(pc *web.Page, request *apiv1.CountRefusalsRequest) *apiv1.RefusalsResult {
+	node, ok := pc.Session.Node.(interface {
+		CountRefusals(context.Context, *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error)
+	})
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(pc.Context(), refusalsTimeout)
+	defer cancel()
+	result, err := node.CountRefusals(ctx, request)
+	if err != nil {
+		return nil
+	}
+	return result
+}
+
+// similarRefusals summarizes the outcomes of the refusals that share the given decision's
+// reason. It returns "" if that decision was not a refusal.
+func similarRefusals(pc *web.Page, decisionID string) string {
+	rows := CountRefusals(pc, &apiv1.CountRefusalsRequest{DecisionId: decisionID}).GetRefusals()
+	if len(rows) == 0 {
+		return ""
+	}
+	return pc.Format(explain.Refusals(rows[0]))
+}

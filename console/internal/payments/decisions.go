@@ -1,0 +1,311 @@
+package payments
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/risk"
+)
+
+// decisionsView is the search page for decisions, the stored records of past checks.
+type decisionsView struct {
+	Form           []web.Field
+	Subject        web.SubjectRow // the subject entered in the form
+	EncodedSubject string         // the subject filter, as returned by EncodeSubject
+	SubjectLabel   string         // label for that subject's role and kind
+	SubjectOptions web.SubjectOptions
+	Error          *web.ErrorView
+	Rows           []DecisionRow
+	NextPageURL    string
+	ExportURL      string
+	Caveats        []string   // reasons why the list may be incomplete
+	Totals         []web.Stat // overall totals; empty if the list is filtered
+}
+
+// FilterCount returns the number of active filters, which is shown on the collapsed form.
+func (p *decisionsView) FilterCount() (n int) {
+	for _, f := range p.Form {
+		if f.Value != "" {
+			n++
+		}
+	}
+	if p.EncodedSubject != "" {
+		n++
+	}
+	return n
+}
+
+type DecisionRow struct {
+	ID, Advice, Transaction, Amount, Currency, Phase, Reasons string
+	Authorization, LatestOutcome                              string
+	AtMS                                                      int64
+}
+
+func NewDecisionRow(d *apiv1.Decision) DecisionRow {
+	var reasons []string
+	for _, r := range d.Answer.GetReasons() {
+		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
+	}
+	row := DecisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Reasons: strings.Join(reasons, " "),
+		Authorization: d.Authorization().GetResult(), LatestOutcome: d.LastFinding().GetResult()}
+	if d.Payment.GetAmount() != 0 {
+		row.Amount, row.Currency, _ = strings.Cut(client.AmountText(d.Payment.Amount, d.Payment.Currency), " ")
+	}
+	return row
+}
+
+// decisionResults is one page of search results. After an error, it contains the decisions received
+// so far.
+type decisionResults struct {
+	rows         []DecisionRow
+	next         string // cursor of the next page
+	lastResponse *apiv1.ListDecisionsResponse
+}
+
+func (h *Handlers) findDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest) (results decisionResults, err error) {
+	results.lastResponse = &apiv1.ListDecisionsResponse{}
+	results.next, err = h.Node.Decisions(pc.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
+		for _, d := range page.Decisions {
+			results.rows = append(results.rows, NewDecisionRow(d))
+		}
+		results.lastResponse = page
+		return nil
+	})
+	return results, err
+}
+
+func (h *Handlers) decisionsPage(pc *web.Page) error {
+	query := pc.URL.Query()
+	request, form, err := parseDecisionFilter(query)
+	page := &decisionsView{Form: form, Subject: web.SubjectRow{Kind: risk.KindAccount.String()}}
+	if len(query) == 0 {
+		page.Totals = h.stoppedTotals(pc)
+	}
+	if err == nil {
+		if request.Subject != nil {
+			page.EncodedSubject, page.SubjectLabel = query.Get("subject"), pc.SubjectLabel(request.Subject.Role, request.Subject.Kind)
+			page.Subject = web.SubjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
+		}
+		request.Limit = web.RowsPerPage
+		var results decisionResults
+		results, err = h.findDecisions(pc, request)
+		page.Rows, page.Caveats = results.rows, explainMissingDecisions(pc, request, &results)
+		if results.next != "" {
+			query.Set("after", results.next)
+			page.NextPageURL = web.URL("decisions", query)
+		}
+	}
+	query.Del("after")
+	page.ExportURL = web.URL("decisions.csv", query)
+	return showDecisions(pc, page, err)
+}
+
+func showDecisions(pc *web.Page, page *decisionsView, err error) error {
+	status := http.StatusOK
+	if err != nil {
+		status = web.StatusOf(err)
+	}
+	page.Error, page.SubjectOptions = pc.ExplainError(err), web.AllSubjectOptions
+	return pc.Render(status, "decisions.html", "Decisions", web.URL("decisions", pc.URL.Query()), page)
+}
+
+// explainMissingDecisions returns the reasons why a list of decisions may be incomplete.
+func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, results *decisionResults) (gaps []string) {
+	if names := results.lastResponse.Unreachable; len(names) > 0 {
+		gaps = append(gaps, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
+	}
+	if results.lastResponse.LeftOut > 0 {
+		gaps = append(gaps, pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
+	}
+	// Decisions that allowed a payment can have their own retention period.
+	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
+	case results.lastResponse.KeptFromMs <= request.FromMs:
+	case allowKeptSince > 0 && othersKeptSince > 0:
+		gaps = append(gaps, pc.Translate("Stored answers with the advice “allow” go back to %s, and all other answers to %s.", web.FormatTime(allowKeptSince), web.FormatTime(othersKeptSince)))
+	case allowKeptSince > 0:
+		gaps = append(gaps, pc.Translate("Stored answers with the advice “allow” go back to %s. No other answers have been deleted.", web.FormatTime(allowKeptSince)))
+	default:
+		gaps = append(gaps, pc.Translate("Stored answers go back to %s.", web.FormatTime(results.lastResponse.KeptFromMs)))
+	}
+	return gaps
+}
+
+// searchDecisions redirects to a URL that encodes the search and can be reloaded or shared. The
+// subject's identifier appears only as keyed hashes, so it stays out of the browser history.
+func (h *Handlers) searchDecisions(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	query := url.Values{}
+	for _, f := range DecisionFilterForm() {
+		value := strings.TrimSpace(pc.PostForm.Get(f.Name))
+		if millis, day, err := client.ParseLocalTime(value); f.Type != "" && err == nil && day == "" && value != "" {
+			value = time.UnixMilli(millis).Format(time.RFC3339) // adds the time zone, for sharing
+		}
+		if value != "" {
+			query.Set(f.Name, value)
+		}
+	}
+	subject := web.SubjectRow{Role: pc.PostForm.Get("role"), Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
+	if subjectTokens := pc.PostForm.Get("subject"); subjectTokens != "" {
+		query.Set("subject", subjectTokens)
+	}
+	if subject.Value != "" {
+		tokens, err := h.Node.DecisionSubject(pc.Context(), subject.FieldName(), subject.Value)
+		if err != nil {
+			_, form, _ := parseDecisionFilter(query)
+			return showDecisions(pc, &decisionsView{Form: form, Subject: subject}, err)
+		}
+		query.Set("subject", web.EncodeSubject(tokens))
+	}
+	return pc.Redirect(web.URL("decisions", query))
+}
+
+func (h *Handlers) decisionsCSV(pc *web.Page) error {
+	request, _, err := parseDecisionFilter(pc.URL.Query())
+	if err != nil {
+		return err
+	}
+	request.Limit = web.MaxCSVRows
+	results, err := h.findDecisions(pc, request)
+	if err != nil {
+		return err // a partial file would look complete
+	}
+	if len(results.lastResponse.Unreachable) > 0 {
+		return errors.New(explainMissingDecisions(pc, request, &results)[0])
+	}
+	table := [][]string{{pc.Translate("Time"), pc.Translate("Advice"), pc.Translate("Transaction id"), pc.Translate("Amount"), pc.Translate("Currency"), pc.Translate("Phase"), pc.Translate("Reasons"), pc.Translate("Outcome"), pc.Translate("Decision"), pc.Translate("Authorization")}}
+	for _, r := range results.rows {
+		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Reasons, cmp.Or(r.LatestOutcome, r.Authorization), r.ID, r.Authorization})
+	}
+	name := "decisions"
+	if results.next != "" {
+		name = "decisions-newest-10000"
+	}
+	return pc.SendCSV(name, table)
+}
+
+// DecisionFilterForm returns the fields of the decision search. The values end up in the URL, so
+// the form has no field for a subject's identifier. A URL may identify a subject only by keyed
+// hashes, called tokens.
+func DecisionFilterForm() []web.Field {
+	adviceNames := make([]string, 0, risk.Deny)
+	for a := risk.Observe; a.Valid(); a++ {
+		adviceNames = append(adviceNames, a.String())
+	}
+	return []web.Field{
+		{Name: "transaction", Label: "Transaction id"},
+		{Name: "from", Label: "From", Type: "datetime-local"},
+		{Name: "to", Label: "Until", Type: "datetime-local"},
+		{Name: "advice", Label: "This advice or a stricter one", Terms: adviceNames},
+		{Name: "outcome", Label: "Outcome", Terms: append([]string{"none"}, client.PaymentResults...)},
+		{Name: "phase", Label: "Phase", Terms: phases},
+		{Name: "rule", Label: "Rule among the reasons"},
+		{Name: "listing", Label: "Listing among the reasons", Example: "41.7"},
+	}
+}
+
+// parseDecisionFilter parses a decision search. It returns the request and the form filled with the
+// parsed values.
+func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []web.Field, error) {
+	request := &apiv1.ListDecisionsRequest{TransactionId: query.Get("transaction"), Advice: query.Get("advice"), Rule: query.Get("rule"),
+		Listing: query.Get("listing"), Phase: query.Get("phase"), Outcome: query.Get("outcome"), After: query.Get("after")}
+	form := DecisionFilterForm()
+	var errs []error
+	for i := range form {
+		f := &form[i]
+		f.Value = query.Get(f.Name)
+		if f.Type == "" || f.Value == "" {
+			continue
+		}
+		millis, day, err := client.ParseLocalTime(f.Value)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
+			continue
+		}
+		t := time.UnixMilli(millis)
+		if f.Name == "from" {
+			request.FromMs = millis
+		} else {
+			if day != "" { // a date without a time includes the whole day
+				t = t.AddDate(0, 0, 1)
+			}
+			request.ToMs = t.UnixMilli()
+		}
+		f.Value = t.Format(web.InputTimeLayout)
+	}
+	if request.FromMs != 0 && request.ToMs != 0 && request.ToMs <= request.FromMs {
+		errs = append(errs, web.Errorf("to: must be later than the start time; swap the two times"))
+	}
+	var err error
+	if request.Subject, err = web.ParseSubject(query.Get("subject")); err != nil {
+		errs = append(errs, err)
+	}
+	return request, form, errors.Join(errs...)
+}
+
+// stoppedTotals returns the number of payments stopped yesterday, this month and last month. It
+// returns nil if the node does not count payments.
+func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
+	node, ok := h.Node.(CountingNode)
+	if !ok {
+		return nil
+	}
+	now := pc.Now()
+	today := web.StartOfDay(now)
+	month := today.AddDate(0, 0, 1-today.Day())
+	lastMonth := month.AddDate(0, -1, 0)
+	counts, err := node.CountPayments(pc.Context(), lastMonth)
+	if err != nil || counts.GetSinceMs() == 0 { // the page works without totals
+		return nil
+	}
+	monthName := func(t time.Time) string { return t.Format(pc.Translate("January")) }
+	for _, period := range []struct {
+		label    string
+		from, to time.Time
+	}{
+		{pc.Translate("Stopped or sent for verification yesterday"), today.AddDate(0, 0, -1), today},
+		{pc.Translate("In %s so far", monthName(month)), month, now},
+		{pc.Translate("In %s", monthName(lastMonth)), lastMonth, month},
+	} {
+		since := time.UnixMilli(counts.SinceMs)
+		if !since.Before(period.to) {
+			totals = append(totals, web.Stat{Label: period.label, Number: "–", Note: pc.Translate("not counted; counting began %s", pc.FormatDay(since, now))})
+			continue
+		}
+		stopped, refused, checked := sumCountsBetween(counts, period.from, period.to)
+		total := web.Stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: pc.Translate("including %s refused; %s payments checked in total", explain.FormatNumber(refused), explain.FormatNumber(checked))}
+		if since.After(period.from) {
+			total.Note += pc.Translate(", counted since %s", pc.FormatDay(since, now))
+		}
+		total.Link = pc.AbsoluteURL(web.URL("decisions", url.Values{"advice": {risk.StepUp.String()}, "from": {period.from.Format(time.RFC3339)}, "to": {period.to.Format(time.RFC3339)}}))
+		totals = append(totals, total)
+	}
+	return totals
+}
+
+// sumCountsBetween sums the hourly counts in [from, to).
+func sumCountsBetween(counts *apiv1.CountPaymentsResponse, from, to time.Time) (stopped, refused, checked uint64) {
+	for _, h := range counts.GetHours() {
+		if from.UnixMilli() <= h.AtMs && h.AtMs < to.UnixMilli() {
+			stopped, refused, checked = stopped+h.Stopped(), refused+h.Deny, checked+h.Payments()
+		}
+	}
+	return stopped, refused, checked
+}
+
+// CountingNode counts payments by hour. It is separate from [web.Node] so that existing implementations
+// of [web.Node] keep compiling.
+type CountingNode interface {
+	CountPayments(ctx context.Context, since time.Time) (*apiv1.CountPaymentsResponse, error)
+}

@@ -1,0 +1,62 @@
+// Package payments has the pages about payments: the form that checks one, stored decisions, and
+// look-back alerts.
+package payments
+
+import (
+	"embed"
+	"sync"
+
+	"github.com/risknet/risknet/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Handlers serves the pages of this package.
+type Handlers struct {
+	*web.Session
+
+	RecentChecks recentChecks
+	Alerts       alertCache
+	ruleSets     sync.Map // maps a version to its ruleSet; a published set never changes
+}
+
+// New returns the handlers of one session.
+func New(session *web.Session) *Handlers {
+	return &Handlers{Session: session}
+}
+
+// Area returns the routes, templates and labels of the pages.
+func (h *Handlers) Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes: web.Routes{
+			"GET /ask":          h.checkFormPage,
+			"POST /ask":         h.checkPayment,
+			"GET /ask/{number}": h.answerPage,
+
+			"GET /decisions":                  h.decisionsPage,
+			"POST /decisions":                 h.searchDecisions,
+			"GET /decisions.csv":              h.decisionsCSV,
+			"GET /decisions/{id}":             h.decisionPage,
+			"POST /decisions/{id}":            h.recordOutcome,
+			"POST /decisions/{id}/identified": h.recordIdentityCheck,
+
+			"GET /alerts":            h.alertsPage,
+			"GET /alerts.csv":        h.alertsCSV,
+			"GET /alerts/{listing}":  h.alertPage,
+			"POST /alerts/{listing}": h.handleAlert,
+		},
+		Forms: map[string][]web.Field{
+			"ask":       PaymentForm(),
+			"decisions": DecisionFilterForm(),
+		},
+		Labels: labels,
+	}
+}
+
+var labels = web.Labels{
+	"alerts":    {"result": "How the chosen payments ended", "action": "What your institution did on this listing"},
+	"ask":       {"kind": "Kind", "amount": "Amount", "role": "Role in the payment"},
+	"decisions": {"kind": "Kind", "role": "Role in the payment"},
+}

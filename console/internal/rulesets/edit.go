@@ -1,0 +1,198 @@
+package rulesets
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+	"github.com/risknet/risknet/textform"
+)
+
+// editView is the rule set editor, including any problems found in the text.
+type editView struct {
+	Source         string
+	IsCompiled     bool     // compilation was attempted; see Problems for the result
+	MergedRules    []string // ids of rules that were merged into the active set
+	Problems       []ruleProblem
+	Warnings       []ruleProblem
+	Diff           *signing.DiffView // difference from the active set; nil if no set is active
+	RuleCount      int
+	CanChangeRules bool
+	TrialDays      web.Field // how many days of past payments a trial replays
+	Error          *web.ErrorView
+}
+
+// ruleProblem is a problem in a rule set and its position.
+type ruleProblem struct {
+	Line, Column int // Column is 0 if unknown
+	Rule, Text   string
+	SourceLine   string
+}
+
+// trialDayOptions lists the periods that a trial can cover. A trial replays past payments against a
+// rule set to see what it would have answered.
+var trialDayOptions = []string{"1", "7", "30"}
+
+func (h *Handlers) newEditView(source []byte) *editView {
+	return &editView{Source: string(source), CanChangeRules: h.Node.Profile().Role() == web.RoleHub, TrialDays: web.Field{Name: "days", Label: "Payments of the last days", Terms: trialDayOptions, Value: trialDayOptions[0]}}
+}
+
+func (h *Handlers) editPage(pc *web.Page) error {
+	sets, err := h.Node.RuleSets(pc.Context())
+	if err != nil {
+		return err
+	}
+	version := sets.Active
+	if text := pc.URL.Query().Get("version"); text != "" {
+		if version, err = parseVersion(pc, "version", text, sets); err != nil {
+			return err
+		}
+	}
+	var source []byte
+	if version != 0 {
+		if source, err = h.Node.RuleSource(pc.Context(), version); err != nil {
+			return err
+		}
+	}
+	return pc.Render(http.StatusOK, "edit.html", "Edit rules", web.URL("rules/edit", pc.URL.Query()), h.newEditView(source))
+}
+
+// editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
+// shows the editor again.
+func (h *Handlers) editRules(pc *web.Page) error {
+	source, _, err := pc.ReadFormFile("file", risk.MaxRuleSetBytes)
+	if err != nil {
+		return err
+	}
+	if len(source) == 0 {
+		source = []byte(pc.PostForm.Get("source"))
+	}
+	source = bytes.ReplaceAll(textform.AsUTF8(source), []byte("\r\n"), []byte("\n")) // browsers send CRLF
+	page, program, err := h.compileSource(pc, source)
+	if err != nil {
+		return err
+	}
+	action := pc.PostForm.Get("do")
+	if program == nil || action != "try" && action != "publish" {
+		return h.redirectToEditResult(pc, page)
+	}
+	if action == "try" {
+		return h.startTrial(pc, []byte(page.Source), "")
+	}
+	version, err := h.publishSource(pc, []byte(page.Source))
+	if err != nil {
+		page.Error = pc.ExplainError(err)
+		return h.redirectToEditResult(pc, page)
+	}
+	return pc.Redirect(fmt.Sprintf("rules/change?do=activate&version=%d", version))
+}
+
+// redirectToEditResult stores the editor's state and redirects to it, so that the page can be
+// reloaded.
+func (h *Handlers) redirectToEditResult(pc *web.Page, page *editView) error {
+	number := h.Tasks.Start(func(context.Context, *web.Task) (any, error) { return page, nil })
+	return pc.Redirect("rules/edit/" + strconv.Itoa(number))
+}
+
+func (h *Handlers) editResultPage(pc *web.Page) error {
+	page, err := web.TaskResult[*editView](pc, "number", "Edit rules")
+	if page == nil || err != nil {
+		return err
+	}
+	status := http.StatusOK
+	if page.Error != nil {
+		status = http.StatusBadRequest
+	}
+	return pc.Render(status, "edit.html", "Edit rules", "", page)
+}
+
+// compileSource compiles a rule set and compares it with the active set. If source contains only
+// individual rules, they are first merged into the active set. The returned program is nil if
+// source has errors.
+func (h *Handlers) compileSource(pc *web.Page, source []byte) (*editView, *rules.Program, error) {
+	page := h.newEditView(source)
+	page.IsCompiled = true
+	sets, err := h.Node.RuleSets(pc.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	var activeSource []byte
+	var activeSet *rules.Set
+	if sets.Active != 0 {
+		if activeSource, activeSet, err = h.signing.ReadRuleSet(pc, sets.Active); err != nil {
+			return nil, nil, err
+		}
+	}
+	if rules.IsRulesOnly(source) && activeSet != nil {
+		merged, err := rules.Merge(activeSource, source)
+		if err != nil {
+			return page, nil, page.addProblems(pc, err)
+		}
+		page.MergedRules = append(merged.Added, merged.Replaced...)
+		source, page.Source = merged.Source, string(merged.Source)
+	}
+	program, err := rules.CompileNew(source)
+	if err != nil {
+		return page, nil, page.addProblems(pc, err)
+	}
+	page.RuleCount = len(program.Rules())
+	for _, w := range program.Warnings() {
+		page.Warnings = append(page.Warnings, page.newProblem(w.Line, 0, w.Rule, w.Text))
+	}
+	editedSet, err := rules.Parse(source)
+	if err == nil && activeSet != nil {
+		page.Diff = signing.DiffRuleSets(pc.Locale, activeSet, editedSet)
+	}
+	return page, program, err
+}
+
+// addProblems adds the rule problems in err to the page. Any other kind of error is returned.
+func (p *editView) addProblems(pc *web.Page, err error) error {
+	problems, ok := errors.AsType[rules.Problems](err)
+	if !ok {
+		return err
+	}
+	for _, problem := range problems {
+		p.Problems = append(p.Problems, p.newProblem(problem.Line, problem.Column, problem.Rule, problem.Text))
+	}
+	return nil
+}
+
+func (p *editView) newProblem(line, column int, rule, text string) ruleProblem {
+	view := ruleProblem{Line: line, Column: column, Rule: rule, Text: text}
+	if lines := strings.Split(p.Source, "\n"); line > 0 && line <= len(lines) {
+		view.SourceLine = lines[line-1]
+	}
+	return view
+}
+
+// publishSource publishes a rule set without activating it.
+func (h *Handlers) publishSource(pc *web.Page, source []byte) (uint32, error) {
+	author, err := pc.Author()
+	if err != nil {
+		return 0, err
+	}
+	version, err := h.Node.PublishRules(pc.Context(), author, source)
+	if err != nil {
+		return 0, err
+	}
+	// Publishing masks personal numbers in comments, which changes the text's hash. Store the
+	// trial's summary under the new hash too.
+	if summary, ok := h.signing.TrialSummaries.Load(sha256.Sum256(source)); ok {
+		published, err := h.Node.RuleSource(pc.Context(), version)
+		if err != nil {
+			return version, err
+		}
+		h.signing.RememberTrial(published, summary.(string))
+	}
+	return version, nil
+}

@@ -1,0 +1,59 @@
+// Package rulesets has the pages about rule sets: reading, comparing, editing, trying and activating them.
+package rulesets
+
+import (
+	"embed"
+
+	"github.com/risknet/risknet/console/internal/signing"
+	"github.com/risknet/risknet/console/internal/web"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// Handlers serves the pages of this package.
+type Handlers struct {
+	*web.Session
+	signing *signing.Handlers
+}
+
+// New returns the handlers of one session.
+func New(session *web.Session, signing *signing.Handlers) *Handlers {
+	return &Handlers{Session: session, signing: signing}
+}
+
+// Area returns the routes, templates and labels of the pages.
+func (h *Handlers) Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Routes: web.Routes{
+			"GET /rules":                           h.rulesPage,
+			"GET /rules.csv":                       h.rulesCSV,
+			"GET /rules/compare":                   h.comparePage,
+			"GET /rules/compare.csv":               h.compareCSV,
+			"GET /rules/edit":                      h.editPage,
+			"POST /rules/edit":                     h.editRules,
+			"GET /rules/edit/{number}":             h.editResultPage,
+			"POST /rules/trials":                   h.startPublishedTrial,
+			"GET /rules/trials/{number}":           h.trialPage,
+			"GET /rules/trials/{number}/sheet.csv": h.trialCSV,
+			"POST /rules/hits":                     h.startHitCount,
+			"GET /rules/hits/{number}":             h.hitsPage,
+			"GET /rules/hits/{number}/sheet.csv":   h.hitsCSV,
+			"GET /rules/change":                    h.changeRulesPage,
+			"POST /rules/change":                   h.changeRules,
+		},
+		Labels: labels,
+	}
+}
+
+var labels = web.Labels{
+	"rules": {
+		"from":   "From rule set",
+		"to":     "To rule set",
+		"hours":  "Hours",
+		"days":   "Payments of the last days",
+		"file":   "{field}A file, in place of this text",
+		"source": "{field}Enter a whole rule set, or single rules to add to the set in force.",
+	},
+}

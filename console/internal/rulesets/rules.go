@@ -1,0 +1,200 @@
+package rulesets
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+const (
+	// hitsWindow is how far back rule hits are counted. A hit is a payment that a rule matched.
+	hitsWindow = 24 * time.Hour
+	// hitsTimeoutSeconds limits how long a node spends counting hits. It must be below
+	// RequestTimeout, because the page waits for the result.
+	hitsTimeoutSeconds = 20
+)
+
+// rulesView is the page that shows one rule set and the history of all sets. By default, the page
+// shows the active set.
+type rulesView struct {
+	Version        uint32
+	IsActive       bool
+	WasActive      bool  // active earlier, but not now
+	ActiveSinceMS  int64 // 0 if unknown
+	Rules          []ruleRow
+	HasHitCounts   bool
+	Notices        []string
+	History        []historyRow
+	ExportURL      string
+	CanCountHits   bool // the page offers to count hits
+	CanAskMembers  bool // the hub may ask the members for their hits
+	CanChangeRules bool // the hub may change the active rules
+	ActiveVersion  uint32
+	web.Pager
+}
+
+// historyRow is a published rule set.
+type historyRow struct {
+	*apiv1.RuleSet
+	WasEverActive bool   // such a set can be restored with one signature
+	Stage         string // how far a gradual rollout has come; empty if there is none
+	ActiveSinceMS int64  // 0 if inactive or unknown
+}
+
+// historyPageSize is the page size of the history.
+const historyPageSize = 20
+
+func ruleSetHistory(pc *web.Page, sets *apiv1.RuleSetsResponse) (rows []historyRow, p web.Pager, err error) {
+	if p, err = pc.NewPager("rules", len(sets.RuleSets), historyPageSize); err != nil {
+		return nil, p, err
+	}
+	newestFirst := slices.Clone(sets.RuleSets)
+	slices.SortFunc(newestFirst, func(a, b *apiv1.RuleSet) int { return cmp.Compare(b.Version, a.Version) })
+	for _, set := range newestFirst[p.From:p.To] {
+		row := historyRow{RuleSet: set, WasEverActive: set.State != risk.RulesPublished.String()}
+		if sets.Staged != nil && set.Version == sets.Staged.Version {
+			row.Stage = pc.Format(explain.Stage(sets.Staged))
+		}
+		if set.Version == sets.Active {
+			row.ActiveSinceMS = sets.ActiveSinceMs
+		}
+		rows = append(rows, row)
+	}
+	return rows, p, nil
+}
+
+type ruleRow struct {
+	*rules.Rule
+	IsShadow       bool
+	OffUntil, Hits int64
+	Refusals       string // outcomes of the payments that the rule refused
+}
+
+func (h *Handlers) rulesPage(pc *web.Page) error {
+	page, err := h.readRules(pc)
+	if err != nil {
+		return err
+	}
+	sharedURL := web.URL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
+	return pc.Render(http.StatusOK, "rules.html", "Rules", sharedURL, page)
+}
+
+func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
+	sets, err := h.Node.RuleSets(pc.Context())
+	if err != nil {
+		return nil, err
+	}
+	role := h.Node.Profile().Role()
+	page := &rulesView{Version: sets.Active, ActiveVersion: sets.Active, CanChangeRules: role == web.RoleHub}
+	if page.History, page.Pager, err = ruleSetHistory(pc, sets); err != nil {
+		return nil, err
+	}
+	if text := pc.URL.Query().Get("version"); text != "" {
+		number, err := strconv.ParseUint(text, 10, 32)
+		if err != nil {
+			return nil, web.Errorf("version: invalid rule set number; choose a rule set from the history")
+		}
+		page.Version = uint32(number)
+	}
+	page.IsActive = page.Version == sets.Active && sets.Active != 0
+	page.WasActive = !page.IsActive && slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool {
+		return set.Version == page.Version && set.State != risk.RulesPublished.String()
+	})
+	if page.Version == 0 {
+		return page, nil // no rule set is active yet
+	}
+	if staged := sets.Staged; staged != nil && staged.Version == sets.Running {
+		page.Notices = append(page.Notices, pc.Translate("Rule set %d is in force at your institution first. The other institutions still run rule set %d.", sets.Running, sets.Active))
+	} else if sets.Running != sets.Active {
+		page.Notices = append(page.Notices, pc.Translate("This node still runs rule set %d, because its program cannot read the newer set. Ask its operator to update risknet.", sets.Running))
+	}
+	source, err := h.Node.RuleSource(pc.Context(), page.Version)
+	if err != nil {
+		return nil, err
+	}
+	set, err := rules.Parse(source)
+	if err != nil {
+		return nil, web.Errorf("version: this rule set requires a newer version of risknet; update the program")
+	}
+	offUntil := map[string]int64{}
+	if page.IsActive {
+		page.ActiveSinceMS = sets.ActiveSinceMs
+		for _, o := range sets.Off {
+			offUntil[o.Rule] = o.UntilMs
+		}
+	}
+	for _, r := range set.Rules {
+		page.Rules = append(page.Rules, ruleRow{Rule: r, IsShadow: r.Mode == rules.Shadow, OffUntil: offUntil[r.ID]})
+	}
+	query := pc.URL.Query()
+	page.ExportURL, page.CanCountHits = web.URL("rules.csv", query), page.IsActive && !query.Has("hits") && role != web.RoleAuditor
+	page.CanAskMembers = page.IsActive && role == web.RoleHub
+	if page.IsActive && query.Has("hits") {
+		return page, h.countHits(pc, page)
+	}
+	return page, nil
+}
+
+// countHits fills in each rule's hit count, based on the institution's own payments.
+func (h *Handlers) countHits(pc *web.Page, page *rulesView) error {
+	result, err := h.Node.CountHits(pc.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: hitsTimeoutSeconds})
+	if err != nil {
+		return err
+	}
+	hits := map[string]int64{}
+	for _, r := range result.Rules {
+		hits[r.Rule] = int64(r.Live.GetAll().GetPayments() + r.Shadow.GetAll().GetPayments())
+	}
+	addRefusalSummaries(pc, page)
+	for i := range page.Rules {
+		page.Rules[i].Hits = hits[page.Rules[i].ID]
+	}
+	page.HasHitCounts = true
+	// result.Reach describes which payments were examined.
+	page.Notices = append(page.Notices, pc.Translate("Hits were counted in your institution's payments since %s. Payments examined: %d.", web.FormatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
+	for _, m := range result.Reach.GetMissing() {
+		page.Notices = append(page.Notices, pc.Translate("%s cannot be reached, so its answers are missing here.", m.Name))
+	}
+	return nil
+}
+
+func (h *Handlers) rulesCSV(pc *web.Page) error {
+	page, err := h.readRules(pc)
+	if err != nil {
+		return err
+	}
+	table := [][]string{{pc.Translate("Rule"), pc.Translate("Advice"), pc.Translate("Phase"), pc.Translate("Explanation"), pc.Translate("Condition"), pc.Translate("State"), pc.Translate("Hits")}}
+	for _, r := range page.Rules {
+		state, hits := r.Mode.String(), ""
+		if r.OffUntil != 0 {
+			state = "off"
+		}
+		if page.HasHitCounts {
+			hits = strconv.FormatInt(r.Hits, 10)
+		}
+		table = append(table, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), pc.Localize(r.ReasonEN, r.ReasonZH), r.When, state, hits})
+	}
+	return pc.SendCSV("rules-"+strconv.FormatUint(uint64(page.Version), 10), table)
+}
+
+// addRefusalSummaries adds to each rule a summary of the outcomes of its refused payments.
+func addRefusalSummaries(pc *web.Page, page *rulesView) {
+	texts := map[string]string{}
+	for _, row := range payments.CountRefusals(pc, &apiv1.CountRefusalsRequest{}).GetRefusals() {
+		texts[row.Rule] = pc.Format(explain.Refusals(row))
+	}
+	for i := range page.Rules {
+		page.Rules[i].Refusals = texts[page.Rules[i].ID]
+	}
+}

@@ -1,0 +1,267 @@
+package rulesets
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"html/template"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+// trialTimeoutSeconds limits how long nodes spend replaying past payments against a rule set. It
+// also applies when the hub asks for rule hit counts. Both are background tasks, so the limit can be
+// generous.
+const trialTimeoutSeconds = 300
+
+// trialView shows the result of a trial. A trial replays past payments against a rule set to find
+// out which payments would be stopped or allowed.
+type trialView struct {
+	TaskNumber      string
+	Period          string
+	SignURL         string // URL of the page for signing the set, or empty
+	HasNoise        bool   // members have added noise to the figures for privacy
+	Summary         []string
+	Caveats         []string
+	SuppressionNote string // explains why small counts are shown as "few"
+	Charts          *trialCharts
+	Tallies         []tallyRow
+	Examples        []exampleRow
+	Source          string
+}
+
+// tallyRow counts a group of payments, such as those matching one rule, broken down by outcome.
+type tallyRow struct {
+	Effect, Name                                                         string
+	Payments, Fraud, ChargedBack, Good, Approved, Declined, AdviceCounts string
+	count                                                                uint64
+}
+
+type exampleRow struct {
+	ID, Advice, Transaction, Amount, Rules, Outcome string
+	AtMS                                            int64
+}
+
+// trialResult is a trial's result together with its inputs.
+type trialResult struct {
+	*apiv1.TrialResult
+	source  []byte
+	days    int
+	signURL string // URL of the page for signing the set, or empty
+}
+
+// startPublishedTrial starts a trial of a published rule set.
+func (h *Handlers) startPublishedTrial(pc *web.Page) error {
+	if err := pc.ParseForm(); err != nil {
+		return web.ErrUnreadableForm
+	}
+	sets, err := h.Node.RuleSets(pc.Context())
+	if err != nil {
+		return err
+	}
+	version, err := parseVersion(pc, "version", pc.PostForm.Get("version"), sets)
+	if err != nil {
+		return err
+	}
+	source, err := h.Node.RuleSource(pc.Context(), version)
+	if err != nil {
+		return err
+	}
+	signURL := ""
+	if draft := pc.PostForm.Get("draft"); draft != "" {
+		id, err := risk.ParseHash(draft)
+		if err != nil {
+			return web.ErrPageNotFound
+		}
+		signURL = "drafts/" + id.String()
+	} else if version != sets.Active && h.Node.Profile().Role() == web.RoleHub {
+		signURL = fmt.Sprintf("rules/change?do=activate&version=%d", version)
+	}
+	return h.startTrial(pc, source, signURL)
+}
+
+// startTrial starts a trial and redirects to its page. The task keeps the result, so reloading the
+// page does not repeat the trial. Repeats are costly, because each member limits the number of
+// hub queries per day.
+func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error {
+	days, err := strconv.Atoi(cmp.Or(pc.PostForm.Get("days"), trialDayOptions[0]))
+	if err != nil || !slices.Contains(trialDayOptions, strconv.Itoa(days)) {
+		return web.Errorf("days: choose one of %s", strings.Join(trialDayOptions, ", "))
+	}
+	request := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialTimeoutSeconds, Examples: web.RowsPerPage}
+	lang := pc.Locale
+	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
+		t.SetProgress(web.Progress{Text: lang.Translate("The past payments are being read.")})
+		result, err := h.Node.AskTrial(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+		h.signing.RememberTrial(source, formatOneLine(lang, explain.Trial(result)))
+		return &trialResult{result, source, days, signURL}, nil
+	})
+	return pc.Redirect("rules/trials/" + strconv.Itoa(number))
+}
+
+func newTrialView(pc *web.Page, r *trialResult) *trialView {
+	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: pc.FormatAll(explain.Gaps(r.Reach)),
+		Summary: []string{pc.Format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.Translate("Payments in the last 24 hours")}
+	if r.days > 1 {
+		view.Period = pc.WithCount(web.Phrase("Payments in the last %d days"), r.days)
+	}
+	if r.GetReach().GetInstitutions() == 0 {
+		return view
+	}
+	view.HasNoise = pc.Session.Node.Profile().Role() == web.RoleHub
+	view.Summary = append(view.Summary, pc.Format(explain.NewlyStopped(r.TrialResult)), pc.Format(explain.NewlyAllowed(r.TrialResult)))
+	for _, b := range r.Blind { // Blind lists the rules that lacked counter data for some payments
+		if b.GetAll().GetPayments() > 0 {
+			view.Caveats = append(view.Caveats, pc.Translate("Rule %s may apply more often than this trial shows. It uses payment counters, which had no data yet for %s of the payments.", b.Name, pc.Format(explain.Payments(b.All))))
+		}
+	}
+	view.Charts = newTrialCharts(pc.Locale, r.Stopped)
+	view.Tallies = append(changeRows(pc.Locale, pc.Translate("would stop"), r.Stopped), changeRows(pc.Locale, pc.Translate("would let through"), r.Released)...)
+	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
+		view.SuppressionNote = pc.Format(explain.ExplanationOfFew) // explains why small counts are shown as "few"
+	}
+	for _, e := range r.Examples {
+		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
+	}
+	return view
+}
+
+// changeRows breaks down the affected payments by rule, advice, channel and amount. It omits groups
+// whose count is zero or unknown.
+func changeRows(l web.Locale, effect string, change *apiv1.Change) (rows []tallyRow) {
+	for _, group := range []struct {
+		name string
+		list []*apiv1.Tally
+	}{{l.Translate("Rule"), change.GetByRule()}, {l.Translate("Advice"), change.GetByAdvice()}, {l.Translate("Channel"), change.GetByChannel()}, {l.Translate("Amount"), change.GetByAmount()}} {
+		var groupRows []tallyRow
+		for _, t := range group.list {
+			if t.GetAll().GetPayments() > 0 {
+				groupRows = append(groupRows, newTallyRow(l, effect, group.name+" "+l.TermLabel(t.Name), t))
+			}
+		}
+		slices.SortStableFunc(groupRows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
+		rows = append(rows, groupRows...)
+	}
+	return rows
+}
+
+func newTallyRow(l web.Locale, effect, name string, t *apiv1.Tally) tallyRow {
+	count := func(c *apiv1.Count) string { return l.Format(explain.Payments(c)) }
+	return tallyRow{Effect: effect, Name: name, Payments: count(t.GetAll()), Fraud: count(t.GetConfirmedFraud()), ChargedBack: count(t.GetChargedBack()),
+		Good: count(t.GetConfirmedGood()), Approved: count(t.GetApproved()), Declined: count(t.GetDeclined()), count: t.GetAll().GetPayments()}
+}
+
+func (h *Handlers) trialPage(pc *web.Page) error {
+	result, err := web.TaskResult[*trialResult](pc, "number", "Past payments")
+	if result == nil || err != nil {
+		return err
+	}
+	return pc.Render(http.StatusOK, "trial.html", "Past payments", "", newTrialView(pc, result))
+}
+
+func (h *Handlers) trialCSV(pc *web.Page) error {
+	result, err := web.TaskResult[*trialResult](pc, "number", "Past payments")
+	if result == nil || err != nil {
+		return err
+	}
+	return pc.SendCSV("trial", tallyTable(pc.Locale, newTrialView(pc, result).Tallies))
+}
+
+func tallyTable(l web.Locale, rows []tallyRow) [][]string {
+	table := [][]string{{l.Translate("What changes"), l.Translate("Which payments"), l.Translate("Payments"), l.Translate("Confirmed fraud"), l.Translate("Charged back"), l.Translate("Confirmed good"), l.Translate("Approved"), l.Translate("Declined"), l.Translate("Advised")}}
+	for _, r := range rows {
+		table = append(table, []string{r.Effect, r.Name, r.Payments, r.Fraud, r.ChargedBack, r.Good, r.Approved, r.Declined, r.AdviceCounts})
+	}
+	return table
+}
+
+// formatOneLine formats a text as a single line.
+func formatOneLine(l web.Locale, t explain.Text) string {
+	return strings.Join(strings.Fields(l.Format(t)), " ")
+}
+
+// trialCharts visualizes the past payments that a proposed rule set would have stopped.
+type trialCharts struct {
+	OutcomeBar template.HTML // a bar split by the payments' outcomes
+	Legend     []legendRow   // legend for OutcomeBar
+	ByAmount   []web.Bar
+	ByChannel  []web.Bar
+}
+
+// legendRow is one entry of a chart's legend.
+type legendRow struct{ Class, Text string }
+
+// amountBands lists the amount ranges used in trials, in ascending order.
+var amountBands = []string{"none", "below 100", "100 to 999", "1,000 to 9,999", "10,000 to 99,999", "100,000 and more"}
+
+// newTrialCharts returns the charts for the stopped payments, or nil if their number is zero or
+// unknown.
+func newTrialCharts(l web.Locale, stopped *apiv1.Change) *trialCharts {
+	tally := stopped.GetAll()
+	if tally.GetAll().GetPayments() == 0 {
+		return nil
+	}
+	// Institutions suppress small counts for privacy. The Few field is the number of counts that
+	// were suppressed.
+	fraud := &apiv1.Count{Payments: tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(), Few: tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew()}
+	good, total := tally.GetConfirmedGood(), tally.All.Payments
+	unknown := total - min(total, fraud.Payments+good.GetPayments())
+	// "stop", "all" and "main" are CSS classes that set the colors.
+	charts := &trialCharts{Legend: []legendRow{{"stop", l.Translate("fraud or charged back: ") + l.Format(explain.Payments(fraud))},
+		{"all", l.Translate("outcome unknown: ") + explain.FormatNumber(unknown)}, {"main", l.Translate("good customers: ") + l.Format(explain.Payments(good))}}}
+	charts.OutcomeBar = sharesSVG([]web.ColumnPart{{Class: "stop", Count: fraud.Payments}, {Class: "all", Count: unknown}, {Class: "main", Count: good.GetPayments()}}, charts.Legend)
+	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
+		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))
+	})
+	charts.ByAmount, charts.ByChannel = tallyBars(l, byAmount), tallyBars(l, stopped.ByChannel)
+	return charts
+}
+
+// tallyBars returns a bar for each tally with a non-zero count. No bar is drawn for a count that
+// was suppressed for privacy; see [explain.ExplanationOfFew].
+func tallyBars(l web.Locale, tallies []*apiv1.Tally) (bars []web.Bar) {
+	maxPayments := uint64(1)
+	for _, t := range tallies {
+		maxPayments = max(maxPayments, t.GetAll().GetPayments())
+	}
+	for _, t := range tallies {
+		if n := t.GetAll().GetPayments(); n > 0 {
+			bars = append(bars, web.Bar{Text: l.TermLabel(t.Name), Number: l.Format(explain.Payments(t.All)), Class: "main", Width: web.FormatPercent(100 * float64(n) / float64(maxPayments))})
+		}
+	}
+	return bars
+}
+
+// sharesSVG draws parts as proportional segments of one bar.
+func sharesSVG(parts []web.ColumnPart, legend []legendRow) template.HTML {
+	var label []string
+	for _, row := range legend {
+		label = append(label, row.Text)
+	}
+	total, x := uint64(0), 0.0
+	for _, p := range parts {
+		total += p.Count
+	}
+	var out strings.Builder
+	fmt.Fprintf(&out, `<svg class="chart" height="16" role="img" aria-label="%s">`, template.HTMLEscapeString(strings.Join(label, ", ")))
+	for _, p := range parts {
+		width := 100 * float64(p.Count) / float64(max(1, total))
+		if p.Count > 0 {
+			fmt.Fprintf(&out, `<rect class="%s" x="%s%%" width="%s%%" height="16"/>`, template.HTMLEscapeString(p.Class), web.FormatPercent(x), web.FormatPercent(width))
+		}
+		x += width
+	}
+	return template.HTML(out.String() + "</svg>") //nolint:gosec // texts are escaped
+}

@@ -1,0 +1,191 @@
+package today
+
+import (
+	"fmt"
+	"html/template"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/console/internal/inbox"
+	"github.com/risknet/risknet/console/internal/payments"
+	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+)
+
+// inboxPage shows a member's start page. For the hub, or when the URL has a filter, it shows the
+// list of entries instead.
+func (h *Handlers) inboxPage(pc *web.Page) error {
+	if query := pc.URL.Query(); h.Node.Profile().Role() != web.RoleHub && !query.Has("all") && !query.Has("what") {
+		return h.startPage(pc)
+	}
+	return h.inbox.Show(pc, http.StatusOK, &inbox.View{})
+}
+
+// startView is the start page of a risk officer.
+type startView struct {
+	// TitleBadge is a prefix for the page title, such as "(3) ". The number counts the hold
+	// requests that will expire soon.
+	TitleBadge    string
+	Day           string
+	Tasks         []web.Todo // items that need action
+	Notices       []web.Todo // items that need no action
+	InboxLinkText string
+
+	DaySummary *daySummary // nil if the node does not count payments
+	Figures    []web.Stat
+
+	StoppedChart, TotalChart template.HTML // payments per hour
+	Reasons                  []web.Bar
+	SampleCaveat             string // shown if only some payments were read
+	Refusals                 []refusalRow
+	AllRefusalsURL           string
+	IsLoading                bool           // stopped payments are still being read
+	Error                    *web.ErrorView // why some numbers are missing
+}
+
+// daySummary describes whether the last 24 hours were normal.
+type daySummary struct {
+	UnusualHours []unusualHourRow
+	Text         string // shown if no hour was unusual
+}
+
+type unusualHourRow struct{ Text, Cause, Baseline, Link string }
+
+type refusalRow struct {
+	ID, Order, Amount, Reason, LatestOutcome string
+	AtMS                                     int64
+}
+
+var errCountingUnsupported = problem.Errorf("node: this node does not count payments")
+
+// startPage shows a member institution's start page. The hub uses todayPage instead.
+func (h *Handlers) startPage(pc *web.Page) error {
+	now := pc.Now()
+	var entries []*apiv1.InboxEntry
+	var counts *apiv1.CountPaymentsResponse
+	group, ctx := errgroup.WithContext(pc.Context())
+	group.Go(func() (err error) {
+		entries, err = h.InboxEntries(ctx, false)
+		return err
+	})
+	var countErr error // not fatal, because older nodes cannot count payments
+	group.Go(func() error {
+		countErr = errCountingUnsupported
+		if node, ok := h.Node.(payments.CountingNode); ok {
+			counts, countErr = node.CountPayments(ctx, now.Add(-(baselineDays+2)*24*time.Hour))
+		}
+		return nil
+	})
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	h.inbox.CountTasks(entries, 0)
+	tasks, notices := h.inbox.SplitNotices(entries)
+	page := &startView{Day: pc.FormatDayAndTime(now), Tasks: inbox.MostUrgentRows(h.inbox.TodoRows(pc, tasks, now)), Notices: inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now)), InboxLinkText: inbox.AllEntriesText(pc.Locale, len(tasks))}
+	if n := inbox.CountExpiringHoldRequests(entries, now); n > 0 {
+		page.TitleBadge = fmt.Sprintf("(%s) ", web.FormatBadgeCount(n))
+	}
+	hours := newHourlyPaymentCounts(counts, now)
+	unusualHours := hours.unusualHours()
+	var worstHour unusualHour
+	if len(unusualHours) > 0 && !unusualHours[0].isLowTraffic {
+		worstHour = unusualHours[0]
+	}
+	summary, readAtMs := h.startLoadingStoppedPayments(now, worstHour)(web.BriefWait) // waits up to BriefWait
+	if readAtMs == 0 {
+		summary, page.IsLoading = &stoppedSummary{isComplete: true}, true
+	}
+	page.Error = pc.ExplainError(summary.err)
+	if countErr != nil {
+		page.Error = pc.ExplainError(countErr)
+	} else {
+		page.DaySummary = newDaySummary(pc, hours, unusualHours, summary)
+	}
+	if hours.oldestMs != 0 {
+		page.Figures = hours.figures(pc.Locale)
+		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
+		page.StoppedChart, page.TotalChart = stoppedChart.SVG(), allChart.SVG()
+	}
+	page.Figures = append(page.Figures, h.allowedBeforeListingStat(pc, entries))
+	if !page.IsLoading && summary.err == nil {
+		total := hours.sum(displayedHours, 0)
+		missingReason := missingAnswersReason(pc, summary)
+		if page.Figures = append(page.Figures, summary.figures(pc.Locale, total.Deny, missingReason)...); hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
+			page.SampleCaveat = pc.Translate("Based on only %s out of %s payments, because %s.", explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
+		}
+	}
+	addStoppedPayments(pc, page, summary, now)
+	return pc.Render(http.StatusOK, "start.html", "Today", "inbox", page)
+}
+
+// newDaySummary describes the unusual hours in the past day, each with its likely cause.
+func newDaySummary(pc *web.Page, hours *hourlyPaymentCounts, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
+	result := &daySummary{Text: pc.Translate("The last 24 hours were as usual.")}
+	switch {
+	case hours.oldestMs == 0:
+		result.Text = pc.Translate("No payments have been checked yet.")
+	case !hours.hasBaseline():
+		from := time.UnixMilli(hours.baselineReadyAt())
+		result.Text = pc.Translate("Starting on %s this page will show whether the last 24 hours were normal. The comparison requires a week of payment history.", from.Format(pc.Translate("Monday, 2 January,")))
+	}
+	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
+		text, usual := hour.describe(pc.Locale)
+		result.UnusualHours = append(result.UnusualHours, unusualHourRow{text, summary.describeDominantCause(pc.Locale, hour.startMs), usual, pc.AbsoluteURL(hour.link())})
+	}
+	return result
+}
+
+// allowedBeforeListingStat counts the payments that were allowed before their payee was listed. The count
+// is based on the open inbox entries.
+func (h *Handlers) allowedBeforeListingStat(pc *web.Page, entries []*apiv1.InboxEntry) web.Stat {
+	payments, lookBackEntries := 0, []*apiv1.InboxEntry{}
+	for _, entry := range entries {
+		if entry.What == "payments_passed" {
+			payments, lookBackEntries = payments+int(entry.Payments), append(lookBackEntries, entry)
+		}
+	}
+	payees := h.inbox.CountPayees(pc, lookBackEntries)
+	figure := web.Stat{Label: pc.Translate("Allowed before the payee was listed"), Number: explain.FormatNumber(payments), Note: pc.Translate("nothing to review")}
+	if payees > 0 {
+		figure.Note, figure.Link = pc.WithCount(web.Phrase("%d payees to review"), payees), pc.AbsoluteURL("alerts")
+	}
+	return figure
+}
+
+// addStoppedPayments fills in the top reasons for stopped payments and the newest refusals.
+func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, now time.Time) {
+	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
+	page.AllRefusalsURL = pc.AbsoluteURL(decisionsURL(sinceMs, 0, risk.Deny))
+	for _, r := range summary.reasons[:min(len(summary.reasons), maxReasonRows)] {
+		reasonBar := web.Bar{Text: reasonText(pc.Locale, r.Reason), Number: explain.FormatNumber(r.count), Class: "main", Width: web.FormatPercent(100 * float64(r.count) / float64(summary.reasons[0].count))}
+		if r.Rule != "" {
+			reasonBar.Link = pc.AbsoluteURL(web.URL("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
+		}
+		page.Reasons = append(page.Reasons, reasonBar)
+	}
+	for _, decision := range summary.newestRefused {
+		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Reason: reasonText(pc.Locale, strictestReason(decision)), LatestOutcome: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
+		if row.Order == "" {
+			row.Order = pc.Translate("no order number")
+		}
+		if decision.Payment.GetAmount() != 0 {
+			row.Amount = pc.FormatMoney(decision.Payment.Amount, decision.Payment.Currency)
+		}
+		page.Refusals = append(page.Refusals, row)
+	}
+}
+
+// ReloadSeconds returns the page's reload interval in seconds.
+func (p *startView) ReloadSeconds() string {
+	if p.IsLoading {
+		return "1"
+	}
+	return strconv.Itoa(int(time.Minute / time.Second))
+}

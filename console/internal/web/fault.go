@@ -1,0 +1,124 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+)
+
+// ErrorView is an error prepared for display. Hint is an optional explanation.
+type ErrorView struct{ Text, Hint string }
+
+// pageError is an error raised by the console itself. Chinese pages show only its Chinese text.
+type pageError struct{ error }
+
+func (e pageError) Unwrap() error { return e.error }
+
+// Errorf is like [problem.Errorf], but returns a pageError.
+func Errorf(english string, args ...any) error {
+	return pageError{problem.Errorf(english, args...)}
+}
+
+// IsPageError reports whether err is a pageError, or a joined error that consists only of
+// pageErrors.
+func IsPageError(err error) bool {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return !slices.ContainsFunc(joined.Unwrap(), func(err error) bool { return !IsPageError(err) })
+	}
+	_, ok := err.(pageError)
+	return ok
+}
+
+// ExplainError prepares err for display, and returns nil if err is nil.
+func (pc *Page) ExplainError(err error) *ErrorView { return pc.WithLabels(pc.ErrorView(err)) }
+
+// ErrorView is like ExplainError, but leaves the names of fields. On Chinese pages, a pageError is
+// shown in Chinese. Errors from a node or from package client stay in English so that the user can
+// quote them. They get a Chinese hint.
+func (l Locale) ErrorView(err error) *ErrorView {
+	view := l.BaseErrorView(err)
+	if view == nil || !l.Chinese {
+		return view
+	}
+	if IsPageError(err) {
+		return &ErrorView{Text: l.ErrorText(err)}
+	}
+	if text := cmp.Or(problem.Chinese(err), TranslatePartnerFault(err.Error())); text != "" {
+		view.Hint = problem.ForConsole(text, err)
+		return view
+	}
+	if call, ok := errors.AsType[*client.CallError](err); view.Hint == "" || ok && call.IsInvalidRequest() {
+		if hint := l.explainOldFieldErrors(err.Error()); hint != "" && hint != view.Text {
+			view.Hint = hint
+		}
+	}
+	return view
+}
+
+// BaseErrorView returns the view that ErrorView then refines, or nil if err is nil. On Chinese
+// pages, it translates messages found in the translation catalogue, or adds a hint for a failed
+// call or a refused command.
+func (l Locale) BaseErrorView(err error) *ErrorView {
+	if err == nil {
+		return nil
+	}
+	view := &ErrorView{Text: l.forConsole(err.Error(), err)}
+	if !l.Chinese {
+		return view
+	}
+	if key := (i18n.Key{English: err.Error()}); key.IsTranslated() && problem.Chinese(err) == "" {
+		return &ErrorView{Text: key.Chinese()}
+	}
+	if call, ok := errors.AsType[*client.CallError](err); ok {
+		view.Hint = l.callHint(call)
+	}
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
+		view.Hint = client.RefusalInChinese(refused.Receipt.Result)
+	}
+	return view
+}
+
+// callHint explains a failed call on a Chinese page.
+func (l Locale) callHint(call *client.CallError) string {
+	if text := call.Chinese(); text != "" {
+		return problem.ForConsole(text, call)
+	}
+	switch call.Status.Code().String() {
+	case "Unavailable":
+		return l.Translate("The node cannot answer now; check that it is running, or ask your technical staff")
+	case "DeadlineExceeded":
+		return l.Translate("The node did not answer in time; try again, or ask your technical staff")
+	case "PermissionDenied", "Unauthenticated":
+		return l.Translate("Your institution or certificate may not do this; open the console with a profile that may")
+	}
+	return client.CallInChinese(call)
+}
+
+// ErrorText returns an error as one text, in the page's language if possible.
+func (l Locale) ErrorText(err error) string {
+	return l.forConsole(l.Localize(err.Error(), problem.Chinese(err)), err)
+}
+
+// RejectReason explains why a record was rejected, in the user's language if possible.
+func (l Locale) RejectReason(reject *client.Reject) string {
+	return l.Localize(reject.InConsole())
+}
+
+// forConsole words the remedies in a text of err for a user of the console.
+func (l Locale) forConsole(text string, err error) string {
+	return l.rewordOldRemedies(problem.ForConsole(text, err))
+}
+
+var ErrNoPartnerRecord = Errorf("id: record not found; records are deleted six months after they are closed")
+
+// RefusalText translates the reason why the network refused a command.
+func (l Locale) RefusalText(name string) string {
+	if l.Chinese {
+		return client.RefusalInChinese(name)
+	}
+	return l.TermLabel(name)
+}

@@ -1,0 +1,148 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/risknet/risknet/client"
+)
+
+// Field is a form input. If Terms is set, the input is a drop-down list of those values, with
+// nothing selected by default.
+type Field struct {
+	Name, Label, Value, Example string
+	Type                        string   // HTML input type; empty means text
+	Terms                       []string // protocol terms to choose from, such as "step_up"
+	Options                     []Option // like Terms, but with labels and no empty default
+	Institutions                []InstitutionChoice
+	// IsAboutPerson puts the risk types for individuals first in a drop-down list of risk types.
+	IsAboutPerson bool
+}
+
+// IsTextInput reports whether the field is a text input rather than a drop-down list.
+func (f Field) IsTextInput() bool { return len(f.Institutions) > maxDropdownSize }
+
+// InputText returns the text for the input: the name of the selected institution. If none is
+// selected, it returns the text that the user typed.
+func (f Field) InputText() string {
+	if index := slices.IndexFunc(f.Institutions, func(i InstitutionChoice) bool { return i.Value == f.Value }); index >= 0 {
+		return f.Institutions[index].Name
+	}
+	return f.Value
+}
+
+// Option is an entry in a drop-down list.
+type Option struct{ Value, Text string }
+
+var ErrUnreadableForm = Errorf("form: cannot be read; go back, shorten the text and submit it again")
+
+// InputTimeLayout is the layout of an HTML datetime-local input. Values are in the local time zone.
+const InputTimeLayout = "2006-01-02T15:04"
+
+func IsNumber(text string) bool {
+	_, err := strconv.ParseUint(text, 10, 64)
+	return err == nil
+}
+
+// EndOfDay parses a date from a form and returns the last millisecond of that day.
+func EndOfDay(text string) (time.Time, error) {
+	day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
+	if err != nil {
+		return day, Errorf("until: invalid date; use the format 2026-12-31")
+	}
+	return day.AddDate(0, 0, 1).Add(-time.Millisecond), nil
+}
+
+// NormalizeQuery makes a search query suitable for sharing. It drops empty values and adds the time
+// zone to times.
+func NormalizeQuery(query url.Values) url.Values {
+	out := url.Values{}
+	for name := range query {
+		value := strings.TrimSpace(query.Get(name))
+		if name == "from" || name == "to" {
+			if millis, day, err := client.ParseLocalTime(value); err == nil && day == "" && value != "" {
+				value = time.UnixMilli(millis).Format(time.RFC3339)
+			}
+		}
+		if value != "" {
+			out.Set(name, value)
+		}
+	}
+	return out
+}
+
+// ConfirmView is a page that explains an action and asks for confirmation.
+type ConfirmView struct {
+	Title         string
+	Texts         []string
+	Fields        []Field
+	PostURL       string
+	ButtonText    string
+	ReasonButtons []Option // if set, they replace the single button
+	BackURL       string
+	Error         *ErrorView
+}
+
+func (pc *Page) ShowConfirm(page *ConfirmView, err error) error {
+	status := http.StatusOK
+	if err != nil {
+		status = StatusOf(err)
+		for i := range page.Fields {
+			page.Fields[i].Value = cmp.Or(pc.PostForm.Get(page.Fields[i].Name), page.Fields[i].Value)
+		}
+	}
+	page.PostURL = URL(strings.TrimPrefix(pc.URL.Path, "/"), pc.URL.Query())
+	page.Error = pc.ExplainError(err)
+	return pc.Render(status, "confirm.html", page.Title, "", page)
+}
+
+// MaxFormParts limits the number of fields and files in a form.
+const MaxFormParts = 200
+
+// DiscardBody drains the request, because browsers do not show a response until they have finished
+// sending.
+func DiscardBody(r *http.Request) {
+	if b, ok := r.Body.(*limitedBody); ok {
+		_, _ = io.Copy(io.Discard, b.ReadCloser)
+	}
+}
+
+// ReadFormFile reads the file in the named form field into memory. The returned text is empty if
+// no file was selected.
+func (pc *Page) ReadFormFile(name string, limit int64) (text []byte, filename string, err error) {
+	tooLarge := func() error {
+		DiscardBody(pc.Request)
+		if limit < 1<<20 {
+			return Errorf("%s: the file exceeds this page's limit of %d KiB; choose a smaller file", name, limit>>10)
+		}
+		return Errorf("%s: the file exceeds this page's limit of %d MiB; split it or choose a smaller file", name, limit>>20)
+	}
+	if pc.ContentLength > limit+MaxFormBytes {
+		return nil, "", tooLarge()
+	}
+	if err := pc.ParseMultipartForm(limit + MaxFormBytes); err != nil { // never spills to disk
+		if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
+			return nil, "", tooLarge()
+		}
+		return nil, "", ErrUnreadableForm
+	}
+	file, header, err := pc.FormFile(name)
+	if errors.Is(err, http.ErrMissingFile) {
+		return nil, "", nil
+	}
+	if err != nil {
+		return nil, "", ErrUnreadableForm
+	}
+	defer file.Close()
+	if text, err = io.ReadAll(io.LimitReader(file, limit+1)); int64(len(text)) > limit {
+		return nil, "", tooLarge()
+	}
+	return text, header.Filename, err
+}

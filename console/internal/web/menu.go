@@ -1,0 +1,132 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// The roles that have their own menu. A user's role comes from the certificate.
+const RoleMember, RoleHub, RoleAuditor = "member", "hub", "auditor"
+
+// Section is a page in a menu, together with all pages below its path.
+type Section struct{ Path, Title string }
+
+// Sections lists the menu pages of all roles.
+var Sections = []Section{
+	{"inbox", "Inbox"},
+	{"today", "Today"},
+	{"drafts", "Second signatures"},
+	{"decisions", "Decisions"},
+	{"ask", "Ask"},
+	{"alerts", "Look-back alerts"},
+	{"holds", "Hold requests"},
+	{"holds/partners", "Partners"},
+	{"warnings", "Warnings"},
+	{"complaints", "Complaints"},
+	{"listings", "Our listings"},
+	{"report", "Report"},
+	{"inspections", "Inspections of merchants"},
+	{"exceptions", "Exceptions"},
+	{"rules", "Rules"},
+	{"rules/edit", "Edit rules"},
+	{"institutions", "Institutions"},
+	{"permits", "Products"},
+	{"month", "Month"},
+	{"network", "Network"},
+	{"verify", "Verify"},
+	{"ledger", "Ledger"},
+	{"then", "Past answers"}, // checks against a past state of the network
+}
+
+// sectionByFirstSegment assigns a section to pages whose URL is not below that section's path.
+// For example, the search results under "found" belong to the "listings" section.
+var sectionByFirstSegment = map[string]string{"found": "listings"}
+
+// MenuEntry is a top-level menu item. Its pages appear as tabs.
+type MenuEntry struct {
+	Title string
+	Icon  string
+	Tabs  []Section
+}
+
+// Path returns the page that the entry opens, which is its first tab.
+func (e MenuEntry) Path() string { return e.Tabs[0].Path }
+
+func newMenuEntry(title, icon, paths string) MenuEntry {
+	e := MenuEntry{Title: title, Icon: icon}
+	for path := range strings.FieldsSeq(paths) {
+		index := slices.IndexFunc(Sections, func(s Section) bool { return s.Path == path })
+		e.Tabs = append(e.Tabs, Sections[index])
+	}
+	return e
+}
+
+// HubListingsTab is the hub's version of the "Our listings" tab. It has a different title because
+// the hub's staff could take "our listings" to mean all listings in the network.
+var HubListingsTab = Section{Path: "listings", Title: "Listings of the hub"}
+
+// withTab returns e with tab in place of the existing tab for the same path.
+func (e MenuEntry) withTab(tab Section) MenuEntry {
+	index := slices.IndexFunc(e.Tabs, func(old Section) bool { return old.Path == tab.Path })
+	e.Tabs[index] = tab
+	return e
+}
+
+// menus holds the menu of each role. The first tab of the first entry is the start page.
+var menus = map[string][]MenuEntry{
+	RoleMember: {
+		newMenuEntry("Today", "home", "inbox"),
+		newMenuEntry("{entrykinds}Payments", "payments", "decisions ask alerts"),
+		newMenuEntry("Requests", "talk", "holds warnings complaints holds/partners"),
+		newMenuEntry("Lists", "list", "listings report inspections exceptions"),
+		newMenuEntry("{menu}Network", "network", "rules network month permits"),
+	},
+	RoleHub: {
+		newMenuEntry("Today", "home", "today inbox drafts"),
+		newMenuEntry("{entrykinds}Rules", "rules", "rules rules/edit"),
+		newMenuEntry("Institutions", "institutions", "institutions permits month"),
+		newMenuEntry("Cases", "scales", "complaints listings report inspections holds warnings").withTab(HubListingsTab),
+		newMenuEntry("{menu}Nodes", "network", "network ask decisions exceptions"),
+	},
+	RoleAuditor: {
+		newMenuEntry("Verify", "shield", "verify"),
+		newMenuEntry("Ledger", "book", "ledger"),
+		newMenuEntry("{menu}Past answers", "history", "then ask"),
+		newMenuEntry("Supervision", "list", "complaints rules permits month"),
+		newMenuEntry("{menu}Nodes", "network", "network"),
+	},
+}
+
+// FindMenuEntry returns the menu entry and the tab that contain a page, or zero values if the
+// role's menu has none.
+func (s *Session) FindMenuEntry(path string) (entry MenuEntry, tab string) {
+	path = cmp.Or(sectionByFirstSegment[FirstSegment(path)], path)
+	for _, e := range s.Menu {
+		for _, section := range e.Tabs {
+			if (path == section.Path || strings.HasPrefix(path, section.Path+"/")) && len(section.Path) > len(tab) {
+				entry, tab = e, section.Path
+			}
+		}
+	}
+	return entry, tab
+}
+
+func FirstSegment(path string) string {
+	name, _, _ := strings.Cut(path, "/")
+	return name
+}
+
+// SearchHints holds the placeholder text of the search field for each role.
+var SearchHints = map[string]string{
+	RoleMember:  "Order, merchant, phone, listing or decision",
+	RoleHub:     "Institution, merchant, listing, rule or complaint",
+	RoleAuditor: "Entry, institution, listing or complaint",
+}
+
+// roleOperator is the role of system administrators. They can read requests between institutions,
+// but cannot send or answer them.
+const roleOperator = "operator"
+
+// CanWrite reports whether the user may send and answer requests.
+func (s *Session) CanWrite() bool { return s.Node.Profile().Role() != roleOperator }

@@ -1,0 +1,126 @@
+// Package web is the kit of the console: the guard, the page and its layout, forms, faults, tables,
+// charts and tasks. It knows no page. Each area hands in its pages as an [Area].
+package web
+
+import (
+	"context"
+	"embed"
+	"html/template"
+	"io/fs"
+	"net/http"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/ownwrites"
+)
+
+// Session is the state of one user's console that all areas share. It is safe for concurrent use.
+type Session struct {
+	Node Node
+	Role string      // role in the user's certificate
+	Menu []MenuEntry // menu for this role
+
+	// InstitutionNamesPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
+	// names. The path is empty unless the user's role may see those names.
+	InstitutionNamesPath string
+	ProfilePath          string // path of the profile; empty if unknown
+	IsDemo               bool   // every page says that it shows sample data
+
+	// KeysMu guards the profile's encryption keys.
+	KeysMu sync.RWMutex
+
+	Tasks            TaskSet
+	Identifiers      KnownIdentifiers
+	OpenLedgerReader func() (LeafReader, error)
+
+	guard     *guard
+	areas     []Area
+	inbox     Inbox
+	pages     http.Handler
+	hasSearch bool                   // whether this role has a search page
+	writes    ownwrites.Tracker      // of all requests and tasks; the next page waits for their copies
+	language  atomic.Pointer[Locale] // nil means the browser's preference
+	theme     atomic.Pointer[string] // "light" or "dark"; nil means the browser's preference
+}
+
+// Area is what the package of an area contributes to the console.
+type Area struct {
+	Routes Routes
+	// Templates has the folder templates. Each file in it is a page, except for parts.html, which
+	// the pages of all areas can use.
+	Templates fs.FS
+	Funcs     func(Locale) template.FuncMap // further functions for templates; may be nil
+	// Forms has the fields of a page, by its path. An error about a field shows the field's label.
+	Forms  map[string][]Field
+	Labels Labels
+}
+
+// Routes maps ServeMux patterns to handlers.
+type Routes map[string]Handler
+
+// Handler responds to a request. If it returns an error, the user sees a page with that error.
+type Handler func(*Page) error
+
+// Inbox supplies the parts of the layout that come from the inbox.
+type Inbox interface {
+	// MenuBadges returns the number of pending tasks, by menu path.
+	MenuBadges(ctx context.Context) map[string]string
+	// ExpireCounts makes the next call of MenuBadges count again.
+	ExpireCounts()
+	// FindRelatedEntry returns the open inbox entry that links to a page, or nil.
+	FindRelatedEntry(pc *Page, page string) *RelatedEntry
+}
+
+// NewSession returns a session without pages; see [Session.Mount]. address is the host:port that
+// browsers must use. directory contains the profile and, for the hub and auditors, openings.txt.
+func NewSession(node Node, address, directory string) *Session {
+	role := node.Profile().Role()
+	if menus[role] == nil { // for example, a profile without a certificate
+		role = RoleMember
+	}
+	s := &Session{Node: node, guard: newGuard(address), Role: role, Menu: menus[role], Tasks: NewTaskSet()}
+	if role == RoleHub || role == RoleAuditor {
+		s.InstitutionNamesPath = filepath.Join(directory, "openings.txt")
+	}
+	s.Tasks.Context = s.writes.Track(s.Tasks.Context)
+	s.OpenLedgerReader = s.openLog
+	return s
+}
+
+//go:embed static
+var staticFiles embed.FS
+
+// Mount gives the session its pages. Call it once, before the first request.
+func (s *Session) Mount(areas []Area, inbox Inbox) {
+	own := Area{
+		Templates: ownTemplates,
+		Labels:    CommonLabels,
+		Routes: Routes{
+			"GET /{$}": func(pc *Page) error { return pc.Redirect(s.Menu[0].Path()) },
+			"/":        func(*Page) error { return ErrPageNotFound },
+		},
+	}
+	s.areas = append([]Area{own}, areas...)
+	s.inbox = inbox
+	mux := http.NewServeMux()
+	for _, area := range s.areas {
+		for pattern, handler := range area.Routes {
+			s.hasSearch = s.hasSearch || pattern == "POST /search"
+			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, handler) })
+		}
+	}
+	for _, name := range []string{"console.css", "old.css", "icon.svg", "live.js"} {
+		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) {
+			http.ServeFileFS(w, r, staticFiles, "static/"+name)
+		})
+	}
+	s.pages = http.StripPrefix("/"+s.guard.secret, mux)
+}
+
+// ServeHTTP serves the user's own browser and rejects all other clients.
+func (s *Session) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.guard.admit(w, r) {
+		s.pages.ServeHTTP(w, r)
+	}
+}

@@ -1,0 +1,141 @@
+package web
+
+import (
+	"encoding/hex"
+	"maps"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/risk"
+)
+
+type SubjectRow struct{ Role, Kind, Value string }
+
+// FieldName returns the name of the request field for the row, such as "payee.account".
+func (s *SubjectRow) FieldName() string {
+	if s.Role == "" {
+		return s.Kind
+	}
+	return s.Role + "." + s.Kind
+}
+
+// SubjectOptions lists the selectable roles and kinds of an identifier.
+type SubjectOptions struct{ Roles, Kinds []string }
+
+var AllSubjectOptions = func() SubjectOptions {
+	options := SubjectOptions{Roles: []string{"payer", "payee", "other"}}
+	for _, k := range risk.AllKinds() {
+		options.Kinds = append(options.Kinds, k.String())
+	}
+	return options
+}()
+
+// EncodeSubject encodes a subject for use in a URL, such as "payee.account~3.00ff…". The role and
+// kind come first. Each "~" is followed by the epoch (generation) of a hashing key, a dot, and the
+// token computed with that key.
+func EncodeSubject(s *apiv1.Subject) string {
+	text := (&SubjectRow{Role: s.Role, Kind: s.Kind}).FieldName()
+	for _, t := range s.Tokens {
+		text += "~" + strconv.FormatUint(uint64(t.Epoch), 10) + "." + hex.EncodeToString(t.Token)
+	}
+	return text
+}
+
+const tokenBytes = 16
+
+// ParseSubject parses the result of [EncodeSubject]. It returns nil for an empty text.
+func ParseSubject(text string) (*apiv1.Subject, error) {
+	if text == "" {
+		return nil, nil
+	}
+	name, tokens, _ := strings.Cut(text, "~")
+	s := &apiv1.Subject{Kind: name}
+	if role, kind, hasRole := strings.Cut(name, "."); hasRole {
+		s.Role, s.Kind = role, kind
+		if _, err := risk.ParseRole(role); err != nil {
+			return nil, ErrInvalidSubject
+		}
+	}
+	if _, err := risk.ParseKind(s.Kind); err != nil {
+		return nil, ErrInvalidSubject
+	}
+	for part := range strings.SplitSeq(tokens, "~") {
+		epoch, digits, _ := strings.Cut(part, ".")
+		number, err := strconv.ParseUint(epoch, 10, 32)
+		token, hexErr := hex.DecodeString(digits)
+		if err != nil || hexErr != nil || len(token) != tokenBytes || len(s.Tokens) == risk.MaxSubjects {
+			return nil, ErrInvalidSubject
+		}
+		s.Tokens = append(s.Tokens, &apiv1.AskedToken{Epoch: uint32(number), Token: token})
+	}
+	return s, nil
+}
+
+var ErrInvalidSubject = Errorf("subject: the URL contains an invalid subject; enter the identifier in the form again")
+
+// SubjectURL returns the URL of a subject's page.
+func SubjectURL(s *apiv1.Subject) string {
+	return URL("about", map[string][]string{"subject": {EncodeSubject(&apiv1.Subject{Kind: s.Kind, Tokens: s.Tokens})}})
+}
+
+// SubjectFromURL converts the "subject" query parameter into form values: the kind and, if known,
+// the raw identifier.
+func (s *Session) SubjectFromURL(query url.Values) url.Values {
+	subject, err := ParseSubject(query.Get("subject"))
+	if err != nil || subject == nil {
+		return nil
+	}
+	return url.Values{"kind": {subject.Kind}, "value": {s.Identifiers.Lookup(subject)}}
+}
+
+// KnownIdentifiers maps keyed hashes back to the raw identifiers that the user entered in this
+// session. It is held in memory only.
+type KnownIdentifiers struct {
+	mu      sync.Mutex
+	byToken client.IdentifiersByToken
+}
+
+func (k *KnownIdentifiers) LookupEntry(e *apiv1.InboxEntry) string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.byToken.Lookup(e)
+}
+
+func (k *KnownIdentifiers) Add(identifiers client.IdentifiersByToken) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.byToken == nil {
+		k.byToken = client.IdentifiersByToken{}
+	}
+	maps.Copy(k.byToken, identifiers)
+}
+
+// Lookup returns a subject's raw identifier if the user has entered it in this session, and ""
+// otherwise.
+func (k *KnownIdentifiers) Lookup(s *apiv1.Subject) string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range s.Tokens {
+		if name := k.byToken[hex.EncodeToString(t.Token)]; name != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+// RememberIdentifier caches a raw identifier in memory, indexed by its tokens (keyed hashes). Pages
+// can then show the identifier instead of a token.
+func (s *Session) RememberIdentifier(subject *apiv1.Subject, text string) {
+	byToken := client.IdentifiersByToken{}
+	for _, t := range subject.Tokens {
+		byToken[hex.EncodeToString(t.Token)] = text
+	}
+	s.Identifiers.Add(byToken)
+}
+
+// CurrentListingStates are the states of listings that have not expired or been lifted.
+var CurrentListingStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
