@@ -56,7 +56,7 @@ func (r *release) writeNotes(dir string) error {
 }
 
 const installNotes = `
-[Install a node](docs/installing.md), or [upgrade a network](docs/upgrading.md) node by node.
+[Install a node](docs/deploy/install.md), or [upgrade a network](docs/operate/upgrade.md) node by node.
 
 ` + "`sha256sum --check --ignore-missing %[1]s`" + ` verifies the files you downloaded. To reproduce them from source, run these commands and compare the published checksums with ` + "`dist/%[3]s/%[1]s`" + `:
 

@@ -6,10 +6,12 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -39,7 +41,7 @@ const (
 // versionHint is appended to errors about a missing version stamp.
 const versionHint = "build in a clone with git installed, or in the unpacked output of git archive"
 
-const readmeText = "The manual is in /usr/share/risknet/docs. Begin with installing.md, which explains how to create\na network and add a node. For the command reference, run: man risknet\n"
+const readmeText = "The manual is in /usr/share/risknet/docs. Begin with README.md, which lists its pages,\nor with deploy/install.md. For the command reference, run: man risknet\n"
 
 //go:embed files/risknet@.service
 var systemdUnit string
@@ -90,31 +92,13 @@ func (r *release) collectSupportFiles() error {
 	return r.addManPages(programPath)
 }
 
-// usrSharePatterns match the files to install under /usr/share/risknet. The files keep their
-// repository paths, so that the links between them keep working.
-var usrSharePatterns = []string{
-	"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.svg",
-	"monitoring/alerts.yml", "monitoring/dashboard.json", "monitoring/prometheus.yml",
-	"api/risknet/v1/*.proto", "api/v1/openapi.json",
-	"examples/curl/check.sh", "examples/go/main.go", "examples/java/Check.java", "examples/node/check.mjs", "examples/python/check.py",
-}
-
 func (r *release) addUsrShareFiles() error {
-	for _, pattern := range usrSharePatterns {
-		paths, err := filepath.Glob(filepath.Join(r.source, pattern))
-		if err == nil && len(paths) == 0 {
-			err = fmt.Errorf("no files to install match %s", pattern)
-		}
-		if err != nil {
-			return err
-		}
-		for _, path := range paths {
-			content, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			r.files = append(r.files, file{path: "/usr/share/risknet" + strings.TrimPrefix(path, r.source), content: content})
-		}
+	files, err := collectManual(os.DirFS(r.source))
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		r.files = append(r.files, file{path: "/usr/share/risknet/" + name, content: files[name]})
 	}
 	return nil
 }
