@@ -2,7 +2,6 @@ package repotest
 
 import (
 	"go/ast"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -138,7 +137,7 @@ func TestChangelogLinesAreShort(t *testing.T) {
 
 // headingAnchors returns the link anchors of a page's headings.
 func headingAnchors(text string) (anchors []string) {
-	for _, match := range headingPattern.FindAllStringSubmatch(text, -1) {
+	for _, match := range headingPattern.FindAllStringSubmatch(fencedBlock.ReplaceAllString(text, ""), -1) {
 		name := notInAnchor.ReplaceAllString(strings.ToLower(match[1]), "")
 		anchors = append(anchors, strings.ReplaceAll(name, " ", "-"))
 	}
@@ -146,39 +145,24 @@ func headingAnchors(text string) (anchors []string) {
 }
 
 func TestLinksInDocsAreValid(t *testing.T) {
-	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Name() == "node_modules" { // installed for the examples
-			return filepath.SkipDir
+	for _, page := range repositoryFiles(t) {
+		if filepath.Ext(page) != ".md" {
+			continue
 		}
-		if err != nil || entry.IsDir() || filepath.Ext(path) != ".md" {
-			return err
-		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		for _, match := range linkPattern.FindAllStringSubmatch(codeBlock.ReplaceAllString(string(text), ""), -1) {
-			file, anchor, _ := strings.Cut(match[1], "#")
+		for _, match := range linkPattern.FindAllStringSubmatch(codeBlock.ReplaceAllString(readText(t, page), ""), -1) {
 			if strings.Contains(match[1], "://") {
 				continue
 			}
-			target := path
+			file, anchor, _ := strings.Cut(match[1], "#")
+			target := page
 			if file != "" {
-				target = filepath.Join(filepath.Dir(path), file)
+				target = filepath.Join(filepath.Dir(page), file)
 			}
-			targetText, err := os.ReadFile(target)
-			if info, statErr := os.Stat(target); statErr == nil && info.IsDir() {
-				err = nil
-			}
-			if err != nil {
-				t.Errorf("%s links to %s, which does not exist", path, match[1])
-			} else if anchor != "" && !slices.Contains(headingAnchors(string(targetText)), anchor) {
-				t.Errorf("%s links to %s, which has no such heading", path, match[1])
+			if !exists(target) {
+				t.Errorf("%s links to %s, which does not exist", page, match[1])
+			} else if anchor != "" && !slices.Contains(headingAnchors(readText(t, target)), anchor) {
+				t.Errorf("%s links to %s, which has no such heading", page, match[1])
 			}
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
