@@ -56,7 +56,7 @@ var translatingCalls = map[string][]int{
 	"cmd/risknet:tr": {0}, "cmd/risknet:usagef": {0}, "cmd/risknet:printf": {1},
 	"cmd/risknet:note": {1}, "cmd/risknet:confirm": {2}, "cmd/risknet:requireProtocol": {3},
 	"console:.Translate": {0}, "console:Phrase": {0}, "console:web.Phrase": {0},
-	"console:Errorf": {0}, "console:web.Errorf": {0},
+	"console:Errorf": {0}, "console:web.Errorf": {0}, "console:.AddColumn": {0},
 	"console:newMenuEntry": {0}, "console:addSource": {0},
 	"explain:.addEffect": {0}, "explain:add": {0}, "explain:addChange": {1},
 	"rules:c.errorAt": {2}, "rules:reader.errorAt": {1}, "rules:.addProblem": {2}, "rules:.requiredField": {3},

@@ -57,11 +57,11 @@ func (h *Handlers) entryPage(pc *web.Page) error {
 	}
 	items := newItemRows(pc.Locale, line)
 	if extension == "csv" {
-		table := [][]string{{pc.Translate("Item"), pc.Translate("Result"), pc.Translate("Listing")}}
-		for _, i := range items {
-			table = append(table, []string{strconv.Itoa(i.Item), i.Result, web.IdCell(i.Listing)})
-		}
-		return pc.SendCSV("entry-"+digits, table)
+		table := web.NewTable(pc, "ledger/"+digits, items)
+		table.AddColumn("Item", func(i itemRow) string { return web.NumberCell(i.Item) })
+		table.AddColumn("Result", func(i itemRow) string { return i.Result })
+		table.AddColumn("Listing", func(i itemRow) string { return web.IDCell(i.Listing) })
+		return table.SendCSV("entry-" + digits)
 	}
 	reporterNames, err := h.LoadNames(pc)
 	if err != nil {

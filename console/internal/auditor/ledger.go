@@ -25,18 +25,16 @@ const maxScannedPerPage, maxScannedPerCSV = 1 << 14, 1 << 17
 
 // ledgerView is the page on which an auditor reads the ledger, newest entries first.
 type ledgerView struct {
+	web.Table[ledgerTableRow]
 	Form              []web.Field
 	InstitutionFilter web.Field
 	CommandFilter     []commandGroup
 	Error             *web.ErrorView
-	Rows              []ledgerTableRow
 	Size              uint64
 	UnverifiedCount   uint64
 	DailyChart        *web.Chart
 	IsChartComplete   bool
 	OldestSearched    uint64 // number of the oldest entry scanned, if older ones remain
-	NextPageURL       string // empty on the last page
-	ExportURL         string
 }
 
 // entryRow describes one ledger entry in plain words.
@@ -192,20 +190,19 @@ func (h *Handlers) ledgerPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	for _, line := range lines {
-		page.Rows = append(page.Rows, ledgerTableRow{entryRow: newEntryRow(pc.Locale, line, reporterNames), IsRefused: line.Refusal != ""})
-	}
+	page.Table = web.MapRows(web.NewTable(pc, "ledger", lines), func(line *audit.Line) ledgerTableRow {
+		return ledgerTableRow{entryRow: newEntryRow(pc.Locale, line, reporterNames), IsRefused: line.Refusal != ""}
+	})
 	page.UnverifiedCount = h.markVerified(page.Rows, checkpoint.Size)
 	page.DailyChart, page.IsChartComplete = h.entriesByDayChart(pc, since, checkpoint.Size)
-	sharedURL := web.URL("ledger", query)
-	query.Del("before")
-	page.Size, page.ExportURL = checkpoint.Size, web.URL("ledger.csv", query)
+	page.Size = checkpoint.Size
+	var cursor string
 	if remainingSpan.From < remainingSpan.Until {
 		page.OldestSearched = remainingSpan.Until
-		query.Set("before", strconv.FormatUint(remainingSpan.Until, 10))
-		page.NextPageURL = web.URL("ledger", query)
+		cursor = strconv.FormatUint(remainingSpan.Until, 10)
 	}
-	return pc.Render(http.StatusOK, "ledger.html", "Ledger", sharedURL, page)
+	page.ContinueAt("before", cursor)
+	return pc.Render(http.StatusOK, "ledger.html", "Ledger", web.URL("ledger", query), page)
 }
 
 // markVerified marks the newest row that was verified on this machine. It returns the number of
@@ -331,14 +328,26 @@ func (h *Handlers) ledgerCSV(pc *web.Page) error {
 	if err != nil {
 		return err // a partial file would look complete
 	}
-	table := [][]string{{pc.Translate("Entry"), pc.Translate("Time"), pc.Translate("Institution"), pc.Translate("Command"), pc.Translate("Result"), pc.Translate("Why"), pc.Translate("Command id")}}
-	for _, line := range lines {
-		r := newEntryRow(pc.Locale, line, reporterNames)
-		table = append(table, []string{strconv.FormatUint(r.Entry, 10), line.At.Format(time.RFC3339), r.Author, r.Description, r.Result, r.Reason, line.Command.String()})
+	type csvRow struct {
+		entryRow
+		at        time.Time
+		commandID string
 	}
+	var rows []csvRow
+	for _, line := range lines {
+		rows = append(rows, csvRow{newEntryRow(pc.Locale, line, reporterNames), line.At, line.Command.String()})
+	}
+	table := web.NewTable(pc, "ledger", rows)
+	table.AddColumn("Entry", func(r csvRow) string { return web.NumberCell(r.Entry) })
+	table.AddColumn("Time", func(r csvRow) string { return r.at.Format(time.RFC3339) })
+	table.AddColumn("Institution", func(r csvRow) string { return r.Author })
+	table.AddColumn("Command", func(r csvRow) string { return r.Description })
+	table.AddColumn("Result", func(r csvRow) string { return r.Result })
+	table.AddColumn("Why", func(r csvRow) string { return r.Reason })
+	table.AddColumn("Command id", func(r csvRow) string { return r.commandID })
 	name := "ledger"
 	if remainingSpan.From < remainingSpan.Until { // flag the truncation in the file name
 		name = fmt.Sprintf("ledger-from-entry-%d", remainingSpan.Until)
 	}
-	return pc.SendCSV(name, table)
+	return table.SendCSV(name)
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/risknet/risknet/audit"
@@ -234,21 +233,37 @@ func (h *Handlers) verifyCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	table := [][]string{{pc.Translate("Verified at"), pc.Translate("Ledger"), pc.Translate("Entries verified before"), pc.Translate("Ledger size"), pc.Translate("Root"), pc.Translate("Signed by"), pc.Translate("Node"), pc.Translate("Institution"),
-		pc.Translate("Ledger size of the node"), pc.Translate("Records"), pc.Translate("Result"), pc.Translate("Details")}}
-	add := func(node, institution, size, records, result, details string) {
-		table = append(table, []string{time.UnixMilli(report.EndedMS).Format(time.RFC3339), report.Origin, formatUint(report.Before), formatUint(report.Size), report.Root, FormatNode(pc.Locale, report.SignedBy), node, institution, size, records, result, details})
-	}
+	type finding struct{ node, institution, size, records, result, details string }
+	var rows []finding
 	for _, n := range report.Nodes {
-		add(n.Name, n.Institution, formatUint(n.Size), formatUint(n.Records), pc.TermLabel(n.Answer), n.Error)
+		rows = append(rows, finding{
+			node:        n.Name,
+			institution: n.Institution,
+			size:        web.NumberCell(n.Size),
+			records:     web.NumberCell(n.Records),
+			result:      pc.TermLabel(n.Answer),
+			details:     n.Error,
+		})
 	}
 	for _, p := range report.Problems {
 		if p.Kind != problemNodeRecords { // already listed in the nodes' rows
-			add(formatNodes(pc.Locale, p.Accused), "", "", "", problemText(pc.Locale, &p), p.Text)
+			rows = append(rows, finding{node: formatNodes(pc.Locale, p.Accused), result: problemText(pc.Locale, &p), details: p.Text})
 		}
 	}
-	return pc.SendCSV("verified-"+time.UnixMilli(report.EndedMS).Format(time.DateOnly), table)
+	table := web.NewTable(pc, "verify", rows)
+	table.AddColumn("Verified at", func(finding) string { return web.TimeCell(report.EndedMS) })
+	table.AddColumn("Ledger", func(finding) string { return report.Origin })
+	table.AddColumn("Entries verified before", func(finding) string { return web.NumberCell(report.Before) })
+	table.AddColumn("Ledger size", func(finding) string { return web.NumberCell(report.Size) })
+	table.AddColumn("Root", func(finding) string { return report.Root })
+	table.AddColumn("Signed by", func(finding) string { return FormatNode(pc.Locale, report.SignedBy) })
+	table.AddColumn("Node", func(f finding) string { return f.node })
+	table.AddColumn("Institution", func(f finding) string { return f.institution })
+	table.AddColumn("Ledger size of the node", func(f finding) string { return f.size })
+	table.AddColumn("Records", func(f finding) string { return f.records })
+	table.AddColumn("Result", func(f finding) string { return f.result })
+	table.AddColumn("Details", func(f finding) string { return f.details })
+	return table.SendCSV("verified-" + time.UnixMilli(report.EndedMS).Format(time.DateOnly))
 }
 
 // sendEvidence serves an evidence file. Anyone who knows the network's id can verify the evidence.

@@ -76,9 +76,8 @@ func daysLeftText(l web.Locale, timeLeft time.Duration) string {
 }
 
 type complaintsView struct {
-	Rows         []complaintRow
+	web.Table[complaintRow]
 	Views        []web.ViewLink
-	ExportURL    string
 	IsTruncated  bool
 	OurTurnCount int // complaints that this institution has to answer
 	OverdueCount int // the overdue complaints among those
@@ -89,7 +88,6 @@ type complaintsView struct {
 	CanObject    bool // this institution can open complaints
 	ShowsClosed  bool
 	Error        *web.ErrorView
-	web.Pager
 }
 
 func (h *Handlers) complaintsPage(pc *web.Page) error {
@@ -102,7 +100,7 @@ func (h *Handlers) showComplaints(pc *web.Page, receipt string, formErr error) e
 		return err
 	}
 	role := h.role()
-	page := &complaintsView{IsTruncated: isPartial, Receipt: receipt, CanCosign: role == web.RoleAuditor, CanObject: role != web.RoleAuditor, ExportURL: web.URL("complaints.csv", pc.URL.Query())}
+	page := &complaintsView{IsTruncated: isPartial, Receipt: receipt, CanCosign: role == web.RoleAuditor, CanObject: role != web.RoleAuditor}
 	for _, r := range rows {
 		if r.IsOurTurn {
 			page.OurTurnCount++
@@ -111,10 +109,11 @@ func (h *Handlers) showComplaints(pc *web.Page, receipt string, formErr error) e
 			}
 		}
 	}
-	if page.Pager, err = pc.NewPager("complaints", len(rows), web.RowsPerPage); err != nil {
+	page.Table = web.NewTable(pc, "complaints", rows)
+	if err := page.SelectPage(web.RowsPerPage); err != nil {
 		return err
 	}
-	page.Rows, page.Views, page.ShowsClosed = rows[page.From:page.To], h.complaintFilterLinks(pc), showsClosedComplaints(pc)
+	page.Views, page.ShowsClosed = h.complaintFilterLinks(pc), showsClosedComplaints(pc)
 	if page.CanObject {
 		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
@@ -248,15 +247,21 @@ func (h *Handlers) complaintsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Complaint"), pc.Translate("Listing"), pc.Translate("What is wrong"), pc.Translate("State"), pc.Translate("Next"), pc.Translate("Due"), pc.Translate("Late"), pc.Translate("Reported by")}}
-	for _, r := range rows {
-		lateText := pc.Translate("no")
+	table := web.NewTable(pc, "complaints", rows)
+	table.AddColumn("Complaint", func(r complaintRow) string { return r.ID })
+	table.AddColumn("Listing", func(r complaintRow) string { return web.IDCell(r.Listing) })
+	table.AddColumn("What is wrong", func(r complaintRow) string { return r.Ground })
+	table.AddColumn("State", func(r complaintRow) string { return r.State })
+	table.AddColumn("Next", func(r complaintRow) string { return r.WaitingFor })
+	table.AddColumn("Due", func(r complaintRow) string { return r.Due })
+	table.AddColumn("Late", func(r complaintRow) string {
 		if r.IsLate {
-			lateText = pc.Translate("yes")
+			return pc.Translate("yes")
 		}
-		table = append(table, []string{r.ID, web.IdCell(r.Listing), r.Ground, r.State, r.WaitingFor, r.Due, lateText, r.Reporter})
-	}
-	return pc.SendCSV(web.CsvName("complaints", isPartial), table)
+		return pc.Translate("no")
+	})
+	table.AddColumn("Reported by", func(r complaintRow) string { return r.Reporter })
+	return table.SendCSV(web.CSVName("complaints", isPartial))
 }
 
 // findByReceipt looks up a complaint by its receipt and redirects to the complaint's page. A receipt

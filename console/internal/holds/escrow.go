@@ -28,8 +28,8 @@ var _ escrowNode = (*client.Client)(nil)
 // escrowView is the escrow page. In an escrow, an acquirer withholds payment for a merchant's
 // orders until delivery. The API calls an order "kept" while its money is withheld.
 type escrowView struct {
+	web.Table[*apiv1.EscrowOrder]
 	*apiv1.Escrow
-	web.Pager
 	Facts              []web.Option // label and value pairs
 	SumRows, OrderRows [][]string   // the first row holds the column titles
 	HasExcess          bool         // an order's transfers overlap, so funds may have moved twice
@@ -81,7 +81,9 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 		return err
 	}
 	path := "escrows/" + record.Id
-	if page.Pager, err = pc.NewPager(path, len(orders), escrowOrdersPerPage); err != nil {
+	slices.SortFunc(orders, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
+	page.Table = web.NewTable(pc, path, orders)
+	if err := page.SelectPage(escrowOrdersPerPage); err != nil {
 		return err
 	}
 	// The column "words" holds the user's note.
@@ -91,9 +93,8 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 			page.Facts = append(page.Facts, web.Option{Value: value, Text: facts[0][i]})
 		}
 	}
-	slices.SortFunc(orders, func(a, b *apiv1.EscrowOrder) int { return strings.Compare(a.Order, b.Order) })
 	page.SumRows = fields.EscrowSum.Sheet(record.Sums, pc.Format, "currency", "taken_in", "open", "paid_out", "refunded", "returned")
-	page.OrderRows = fields.EscrowOrder.Sheet(orders[page.From:page.To], pc.Format, "order", "paid_by", "amount", "open", "currency", "state", "reason", "hold")
+	page.OrderRows = fields.EscrowOrder.Sheet(page.Rows, pc.Format, "order", "paid_by", "amount", "open", "currency", "state", "reason", "hold")
 	status := http.StatusOK
 	if formErr != nil {
 		status = web.StatusOf(formErr)

@@ -46,19 +46,17 @@ type selectableHoldRow struct {
 }
 
 type holdsView struct {
+	web.Table[selectableHoldRow]
 	Filter       []web.Field
 	QuickFilters []web.FilterLink
-	Rows         []selectableHoldRow
 	Selected     *holdView      // the hold shown beside the list
 	Group        *holdGroupView // nil unless the URL selects a group
 	PendingCount int            // number of holds awaiting our decision
 	IsTruncated  bool
 	CanRequest   bool // the user may request holds
-	ExportURL    string
 	Error        *web.ErrorView
 	// HasFilter is set if the URL contains a filter.
 	HasFilter bool
-	web.Pager
 }
 
 // partnerFilter returns the filter fields shared by the lists of holds and warnings.
@@ -185,7 +183,7 @@ func (h *Handlers) holdsPage(pc *web.Page) error { return h.showHolds(pc, url.Va
 // the user's input.
 func (h *Handlers) showHolds(pc *web.Page, values url.Values, groupErr error) error {
 	query := pc.URL.Query()
-	page := &holdsView{CanRequest: h.CanWrite(), HasFilter: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction"), ExportURL: web.URL("holds.csv", query)}
+	page := &holdsView{CanRequest: h.CanWrite(), HasFilter: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction")}
 	var err error
 	if page.Filter, err = h.partnerFilter(pc, fields.HoldStates); err != nil {
 		return err
@@ -200,28 +198,27 @@ func (h *Handlers) showHolds(pc *web.Page, values url.Values, groupErr error) er
 		page.IsTruncated = isPartial
 		page.QuickFilters, holds, err = filterHolds(pc, holds)
 	}
+	table := web.NewTable(pc, "holds", holds)
 	if err == nil {
-		page.Pager, err = pc.NewPager("holds", len(holds), web.RowsPerPage)
-	}
-	if err == nil {
-		holds = holds[page.From:page.To]
+		err = table.SelectPage(web.RowsPerPage)
 	}
 	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // a group's page preselects no hold
-		page.Selected, err = h.selectedHoldView(pc, query.Get("open"), holds)
+		page.Selected, err = h.selectedHoldView(pc, query.Get("open"), table.Rows)
 	}
 	if err == nil {
 		page.Group, err = h.newHoldGroupView(pc, query.Get("group"), values)
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Error, holds = web.StatusOf(err), pc.ExplainError(err), nil
+		status, page.Error, table.Rows = web.StatusOf(err), pc.ExplainError(err), nil
 	} else if groupErr != nil {
 		status, page.Error = web.StatusOf(groupErr), pc.ExplainError(groupErr)
 	}
-	for _, hold := range holds {
+	page.Table = web.MapRows(table, func(hold *apiv1.Hold) selectableHoldRow {
 		query.Set("open", hold.Id)
-		page.Rows = append(page.Rows, selectableHoldRow{NewHoldRow(pc.Locale, hold), web.URL("holds", query), page.Selected != nil && page.Selected.Id == hold.Id})
-	}
+		isSelected := page.Selected != nil && page.Selected.Id == hold.Id
+		return selectableHoldRow{NewHoldRow(pc.Locale, hold), web.URL("holds", query), isSelected}
+	})
 	return pc.Render(status, "holds.html", "Hold requests", web.URL("holds", pc.URL.Query()), page)
 }
 
@@ -249,6 +246,6 @@ func (h *Handlers) holdsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return pc.SendCSV(web.CsvName("holds", isPartial), fields.Hold.Sheet(holds, pc.Format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
+	return pc.SendSheet(web.CSVName("holds", isPartial), fields.Hold.Sheet(holds, pc.Format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
 		"reference", "answer_words", "ended_at", "waits", "returned_at"))
 }

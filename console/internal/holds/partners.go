@@ -123,18 +123,32 @@ func (h *Handlers) partnersCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	sheet := [][]string{{pc.Translate("Partner"), pc.Translate("Direction"), pc.Translate("Hold requests"), pc.Translate("Still open"), pc.Translate("Proved right"), pc.Translate("Proved wrong"), pc.Translate("Not their customer, or no such order"),
-		pc.Translate("Too late"), pc.Translate("Not answered"), pc.Translate("Taken back"), pc.Translate("Expired"), pc.Translate("Warnings"), pc.Translate("Confirmed"), pc.Translate("Not confirmed")}}
-	for _, table := range partnerTables(pc.Locale, list) {
-		for _, r := range table.Rows {
-			row := []string{r.Institution, table.Title}
-			for _, n := range []uint32{r.Holds, r.Open, r.Right, r.Wrong, r.NotTheirs, r.TooLate, r.Unanswered, r.Withdrawn, r.Expired, r.Warnings, r.Confirmed, r.NotConfirmed} {
-				row = append(row, strconv.FormatUint(uint64(n), 10))
-			}
-			sheet = append(sheet, row)
+	type record struct {
+		partnerRow
+		direction string
+	}
+	var rows []record
+	for _, direction := range partnerTables(pc.Locale, list) {
+		for _, row := range direction.Rows {
+			rows = append(rows, record{row, direction.Title})
 		}
 	}
-	return pc.SendCSV("partners", sheet)
+	table := web.NewTable(pc, "holds/partners", rows)
+	table.AddColumn("Partner", func(r record) string { return r.Institution })
+	table.AddColumn("Direction", func(r record) string { return r.direction })
+	table.AddColumn("Hold requests", func(r record) string { return web.NumberCell(r.Holds) })
+	table.AddColumn("Still open", func(r record) string { return web.NumberCell(r.Open) })
+	table.AddColumn("Proved right", func(r record) string { return web.NumberCell(r.Right) })
+	table.AddColumn("Proved wrong", func(r record) string { return web.NumberCell(r.Wrong) })
+	table.AddColumn("Not their customer, or no such order", func(r record) string { return web.NumberCell(r.NotTheirs) })
+	table.AddColumn("Too late", func(r record) string { return web.NumberCell(r.TooLate) })
+	table.AddColumn("Not answered", func(r record) string { return web.NumberCell(r.Unanswered) })
+	table.AddColumn("Taken back", func(r record) string { return web.NumberCell(r.Withdrawn) })
+	table.AddColumn("Expired", func(r record) string { return web.NumberCell(r.Expired) })
+	table.AddColumn("Warnings", func(r record) string { return web.NumberCell(r.Warnings) })
+	table.AddColumn("Confirmed", func(r record) string { return web.NumberCell(r.Confirmed) })
+	table.AddColumn("Not confirmed", func(r record) string { return web.NumberCell(r.NotConfirmed) })
+	return table.SendCSV("partners")
 }
 
 // suspectRiskTypes returns the risk types that can justify a hold request or a warning. Holds and

@@ -29,16 +29,14 @@ func NewWarningRow(l web.Locale, w *apiv1.OrderWarning) WarningRow {
 }
 
 type warningsView struct {
+	web.Table[WarningRow]
 	Filter          []web.Field
-	Rows            []WarningRow
 	PendingCount    int // number of warnings awaiting our answer
 	IsTruncated     bool
 	CanSendWarnings bool
-	ExportURL       string
 	Error           *web.ErrorView
 	// HasFilter is set if the URL contains a filter.
 	HasFilter bool
-	web.Pager
 }
 
 // findWarnings returns the warnings that match the filter. Warnings awaiting this institution's
@@ -81,25 +79,27 @@ func (h *Handlers) findWarnings(pc *web.Page) (warnings []*apiv1.OrderWarning, i
 }
 
 func (h *Handlers) warningsPage(pc *web.Page) error {
-	page := &warningsView{CanSendWarnings: h.CanWrite(), HasFilter: pc.URL.RawQuery != "", ExportURL: web.URL("warnings.csv", pc.URL.Query())}
+	page := &warningsView{CanSendWarnings: h.CanWrite(), HasFilter: pc.URL.RawQuery != ""}
 	var err error
 	if page.Filter, err = h.partnerFilter(pc, fields.WarningStates); err != nil {
 		return err
 	}
-	var warnings []*apiv1.OrderWarning
-	if warnings, page.IsTruncated, err = h.findWarnings(pc); err == nil {
-		page.Pager, err = pc.NewPager("warnings", len(warnings), web.RowsPerPage)
+	warnings, isPartial, err := h.findWarnings(pc)
+	page.IsTruncated = isPartial
+	table := web.NewTable(pc, "warnings", warnings)
+	if err != nil {
+		table.Rows = nil
+	} else {
+		err = table.SelectPage(web.RowsPerPage)
 	}
 	status := http.StatusOK
 	if err != nil {
 		status, page.Error = web.StatusOf(err), pc.ExplainError(err)
 	}
-	for i, warning := range warnings {
+	page.Table = web.MapRows(table, func(w *apiv1.OrderWarning) WarningRow { return NewWarningRow(pc.Locale, w) })
+	for _, warning := range warnings {
 		if fields.WaitsForAnswer(warning) {
 			page.PendingCount++
-		}
-		if i >= page.From && i < page.To {
-			page.Rows = append(page.Rows, NewWarningRow(pc.Locale, warning))
 		}
 	}
 	return pc.Render(status, "warnings.html", "Warnings", web.URL("warnings", pc.URL.Query()), page)
@@ -110,7 +110,7 @@ func (h *Handlers) warningsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return pc.SendCSV(web.CsvName("warnings", isPartial), fields.Warning.Sheet(warnings, pc.Format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
+	return pc.SendSheet(web.CSVName("warnings", isPartial), fields.Warning.Sheet(warnings, pc.Format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
 }
 
 // sendWarningView is the form for a new warning.

@@ -45,8 +45,8 @@ func (h *Handlers) hubTodosOutsideInbox(pc *web.Page) ([]web.Todo, int) {
 // AddPendingDrafts adds the drafts awaiting a signature to todos. It adds nothing if the user's
 // profile has no signing key.
 func (h *Handlers) AddPendingDrafts(pc *web.Page, todos *HubTodos) {
-	if drafts, page, err := h.signing.ReadDrafts(pc, maxDraftRows); err == nil {
-		todos.drafts, todos.draftCount = drafts, page.TotalRows
+	if drafts, err := h.signing.ReadDrafts(pc, maxDraftRows); err == nil {
+		todos.drafts, todos.draftCount = drafts.Rows, drafts.TotalRows
 	}
 }
 

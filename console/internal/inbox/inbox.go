@@ -25,25 +25,24 @@ import (
 const inboxPageSize = 100
 
 type View struct {
+	web.Table[inboxEntry]
 	HubTodos        []web.Todo // hub tasks that are not inbox entries
 	hubTodoCount    int
 	QuickFilters    []web.FilterLink
 	SelectedKind    string // description of the selected kind, if there is one
-	Entries         []inboxEntry
 	ShowsClosed     bool
 	ToggleClosedURL string
-	Query           string // the URL's query string, preserved when a form is submitted
-	web.Pager
-	Results      []web.Option // results to choose from when closing an entry
-	Actions      []string     // actions that the user can report having taken
-	Kinds        []string     // kinds of identifier, for the customer list
-	Confirmation string
-	Error        *web.ErrorView
-	OverrideForm url.Values // form to resubmit in order to override a colleague's change
-	EntryToClaim string     // entry to claim after the user enters their name
-	ClaimForm    url.Values // form to resubmit with that name
-	UserName     string
-	CustomerForm url.Values // the submitted customer list, if it had errors
+	Query           string       // the URL's query string, preserved when a form is submitted
+	Results         []web.Option // results to choose from when closing an entry
+	Actions         []string     // actions that the user can report having taken
+	Kinds           []string     // kinds of identifier, for the customer list
+	Confirmation    string
+	Error           *web.ErrorView
+	OverrideForm    url.Values // form to resubmit in order to override a colleague's change
+	EntryToClaim    string     // entry to claim after the user enters their name
+	ClaimForm       url.Values // form to resubmit with that name
+	UserName        string
+	CustomerForm    url.Values // the submitted customer list, if it had errors
 }
 
 // inboxEntry is an entry with its display texts.
@@ -96,34 +95,36 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	}
 	page.QuickFilters, entries = h.filterEntries(pc, page, entries, query)
 	sortByDeadline(entries, pc.Now())
-	if page.Pager, err = pc.NewPager("inbox", len(entries), inboxPageSize); err != nil {
-		if number, _ := strconv.Atoi(query.Get("page")); number <= page.PageCount {
+	table := web.NewTable(pc, "inbox", entries)
+	if err := table.SelectPage(inboxPageSize); err != nil {
+		if number, _ := strconv.Atoi(query.Get("page")); number <= table.PageCount {
 			return err
 		}
-		query.Set("page", strconv.Itoa(page.PageCount)) // the requested page no longer exists; go to the last one
+		query.Set("page", strconv.Itoa(table.PageCount)) // the requested page no longer exists; go to the last one
 		return pc.Redirect(web.URL("inbox", query))
 	}
 	if len(query) > 0 {
 		page.Query = "?" + query.Encode()
 	}
-	entries = entries[page.From:page.To]
-	for _, e := range entries {
-		row := inboxEntry{InboxEntry: e, Title: entryTitle(pc.Locale, e), Identifier: h.Identifiers.LookupEntry(e), RiskType: pc.RiskTypeName(e.Code), Link: entryURL(e), IsActionShared: client.IsSharedEntry(e), NeedsDecision: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
-		switch {
-		case e.Partner != "":
-			fillPartnerTexts(pc.Locale, &row)
-		case explain.IsAboutComplaintHolds(e): // row.Details will state the outcome
-		case e.Product != "":
-			row.OutcomeText = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + pc.TermLabel(e.Outcome))
-		case e.Outcome != "":
-			row.OutcomeText = pc.LookupLabel(complaints.StateLabels, e.Outcome)
-		}
-		row.LinkChoices, row.NeedsDecision = linkChoices(pc.Locale, e.MerchantLink), row.NeedsDecision || e.MerchantLink.WaitsForDecision()
-		row.CanTakeOver = e.State == "taken" && !isTakenBy(e, page.UserName)
-		row.Details, row.UndoCommand = pc.FormatAll(explain.Entry(e)), explain.UndoCommandOf(e)
-		page.Entries = append(page.Entries, row)
-	}
+	page.Table = web.MapRows(table, func(e *apiv1.InboxEntry) inboxEntry { return h.newEntry(pc, e, page.UserName) })
 	return pc.Render(status, "inbox.html", "Inbox", web.URL("inbox", pc.URL.Query()), page)
+}
+
+func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) inboxEntry {
+	row := inboxEntry{InboxEntry: e, Title: entryTitle(pc.Locale, e), Identifier: h.Identifiers.LookupEntry(e), RiskType: pc.RiskTypeName(e.Code), Link: entryURL(e), IsActionShared: client.IsSharedEntry(e), NeedsDecision: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+	switch {
+	case e.Partner != "":
+		fillPartnerTexts(pc.Locale, &row)
+	case explain.IsAboutComplaintHolds(e): // row.Details will state the outcome
+	case e.Product != "":
+		row.OutcomeText = strings.TrimSpace(e.Product + " " + e.Acquirer + " " + pc.TermLabel(e.Outcome))
+	case e.Outcome != "":
+		row.OutcomeText = pc.LookupLabel(complaints.StateLabels, e.Outcome)
+	}
+	row.LinkChoices, row.NeedsDecision = linkChoices(pc.Locale, e.MerchantLink), row.NeedsDecision || e.MerchantLink.WaitsForDecision()
+	row.CanTakeOver = e.State == "taken" && !isTakenBy(e, userName)
+	row.Details, row.UndoCommand = pc.FormatAll(explain.Entry(e)), explain.UndoCommandOf(e)
+	return row
 }
 
 func entryTitle(l web.Locale, e *apiv1.InboxEntry) string {
@@ -212,16 +213,32 @@ func (h *Handlers) inboxCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Time"), pc.Translate("What"), pc.Translate("State"), pc.Translate("Taken by"), pc.Translate("About"), pc.Translate("Listing"), pc.Translate("Advice"), pc.Translate("Complaint"), pc.Translate("Due"), pc.Translate("{inbox}Result"), pc.Translate("How the complaint ended"), pc.Translate("Partner"), pc.Translate("Order"), pc.Translate("Amount"), pc.Translate("Currency"), pc.Translate("Hold request"), pc.Translate("Warning")}}
-	for _, e := range entries {
-		amount := ""
-		if e.Amount != 0 {
-			amount = web.AmountCell(e.Amount, e.Currency)
+	table := web.NewTable(pc, "inbox", entries)
+	table.AddColumn("Time", func(e *apiv1.InboxEntry) string { return apiv1.FormatMillis(e.AtMs) })
+	table.AddColumn("What", func(e *apiv1.InboxEntry) string { return e.What })
+	table.AddColumn("State", func(e *apiv1.InboxEntry) string { return e.State })
+	table.AddColumn("Taken by", func(e *apiv1.InboxEntry) string { return e.By })
+	table.AddColumn("About", func(e *apiv1.InboxEntry) string {
+		return strings.TrimSpace(e.Kind + " " + h.Identifiers.LookupEntry(e))
+	})
+	table.AddColumn("Listing", func(e *apiv1.InboxEntry) string { return web.IDCell(e.Listing) })
+	table.AddColumn("Advice", func(e *apiv1.InboxEntry) string { return e.Advice })
+	table.AddColumn("Complaint", func(e *apiv1.InboxEntry) string { return e.Complaint })
+	table.AddColumn("Due", func(e *apiv1.InboxEntry) string { return apiv1.FormatMillis(e.DueMs) })
+	table.AddColumn("{inbox}Result", func(e *apiv1.InboxEntry) string { return e.Result })
+	table.AddColumn("How the complaint ended", func(e *apiv1.InboxEntry) string { return e.Outcome })
+	table.AddColumn("Partner", func(e *apiv1.InboxEntry) string { return e.Partner })
+	table.AddColumn("Order", func(e *apiv1.InboxEntry) string { return e.Order })
+	table.AddColumn("Amount", func(e *apiv1.InboxEntry) string {
+		if e.Amount == 0 {
+			return ""
 		}
-		table = append(table, []string{apiv1.FormatMillis(e.AtMs), e.What, e.State, e.By, strings.TrimSpace(e.Kind + " " + h.Identifiers.LookupEntry(e)), web.IdCell(e.Listing), e.Advice, e.Complaint, apiv1.FormatMillis(e.DueMs), e.Result, e.Outcome,
-			e.Partner, e.Order, amount, e.Currency, e.Hold, e.Warning})
-	}
-	return pc.SendCSV("inbox", table)
+		return web.AmountCell(e.Amount, e.Currency)
+	})
+	table.AddColumn("Currency", func(e *apiv1.InboxEntry) string { return e.Currency })
+	table.AddColumn("Hold request", func(e *apiv1.InboxEntry) string { return e.Hold })
+	table.AddColumn("Warning", func(e *apiv1.InboxEntry) string { return e.Warning })
+	return table.SendCSV("inbox")
 }
 
 // filterEntries returns the inbox's filter links and the entries that match the "what" parameter.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -20,10 +19,9 @@ const institutionsPerPage = 50
 
 // institutionsView lists the institutions, grouped by admission stage.
 type institutionsView struct {
+	web.Table[institutionRow]
 	Stages      []stageView
 	StageFilter string // empty shows all stages
-	ExportURL   string
-	web.Pager
 }
 
 // stageView is a stage with its institutions.
@@ -150,15 +148,13 @@ func (h *Handlers) institutionsPage(pc *web.Page) error {
 	for _, row := range rows {
 		counts[row.Stage]++
 	}
-	if page.StageFilter != "" {
-		rows = slices.DeleteFunc(rows, func(r institutionRow) bool { return r.Stage != page.StageFilter })
-	}
-	if page.Pager, err = pc.NewPager("institutions", len(rows), institutionsPerPage); err != nil {
+	page.Table = web.NewTable(pc, "institutions", inStage(rows, page.StageFilter))
+	if err := page.SelectPage(institutionsPerPage); err != nil {
 		return err
 	}
 	for _, stage := range stagesInOrder {
 		view := stageView{Stage: stage.String(), Title: pc.StageTitle(stage), Count: counts[stage.String()]}
-		for _, row := range rows[page.From:page.To] {
+		for _, row := range page.Rows {
 			if row.Stage == view.Stage {
 				view.Rows = append(view.Rows, row)
 			}
@@ -167,8 +163,6 @@ func (h *Handlers) institutionsPage(pc *web.Page) error {
 			page.Stages = append(page.Stages, view)
 		}
 	}
-	query.Del("page")
-	page.ExportURL = web.URL("institutions.csv", query)
 	return pc.Render(http.StatusOK, "institutions.html", "Institutions", web.URL("institutions", pc.URL.Query()), page)
 }
 
@@ -177,12 +171,19 @@ func (h *Handlers) institutionsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	stageFilter := pc.URL.Query().Get("stage")
-	table := [][]string{{pc.Translate("Institution"), pc.Translate("Reporting id"), pc.Translate("Institution's role"), pc.Translate("Stage"), pc.Translate("Missing for the next stage"), pc.Translate("Reports"), pc.Translate("Lifted as an error"), pc.Translate("Weight of its reports")}}
-	for _, r := range rows {
-		if stageFilter == "" || r.Stage == stageFilter {
-			table = append(table, []string{r.Name, r.Reporter, r.Role, r.Stage, r.Requirements, strconv.FormatUint(r.Reported, 10), strconv.FormatUint(r.Errors, 10), r.Accuracy})
-		}
-	}
-	return pc.SendCSV("institutions", table)
+	table := web.NewTable(pc, "institutions", inStage(rows, pc.URL.Query().Get("stage")))
+	table.AddColumn("Institution", func(r institutionRow) string { return r.Name })
+	table.AddColumn("Reporting id", func(r institutionRow) string { return r.Reporter })
+	table.AddColumn("Institution's role", func(r institutionRow) string { return r.Role })
+	table.AddColumn("Stage", func(r institutionRow) string { return r.Stage })
+	table.AddColumn("Missing for the next stage", func(r institutionRow) string { return r.Requirements })
+	table.AddColumn("Reports", func(r institutionRow) string { return web.NumberCell(r.Reported) })
+	table.AddColumn("Lifted as an error", func(r institutionRow) string { return web.NumberCell(r.Errors) })
+	table.AddColumn("Weight of its reports", func(r institutionRow) string { return r.Accuracy })
+	return table.SendCSV("institutions")
+}
+
+// inStage returns the rows of the given stage. An empty stage matches all rows.
+func inStage(rows []institutionRow, stage string) []institutionRow {
+	return slices.DeleteFunc(rows, func(r institutionRow) bool { return stage != "" && r.Stage != stage })
 }

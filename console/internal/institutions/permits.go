@@ -146,13 +146,17 @@ func (h *Handlers) permitsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Product"), pc.Translate("Acquirer"), pc.Translate("State"), pc.Translate("Last day"), pc.Translate("What the acquirer has to do")}}
+	var rows []permitRow
 	for _, p := range response.Products {
-		for _, row := range permitRows(pc, response.Permits, p.Id) {
-			table = append(table, []string{p.Id, row.AcquirerText, row.StateText, formatLastDay(row.UntilMs), row.NextStep})
-		}
+		rows = append(rows, permitRows(pc, response.Permits, p.Id)...)
 	}
-	return pc.SendCSV("permits", table)
+	table := web.NewTable(pc, "permits", rows)
+	table.AddColumn("Product", func(row permitRow) string { return row.Product })
+	table.AddColumn("Acquirer", func(row permitRow) string { return row.AcquirerText })
+	table.AddColumn("State", func(row permitRow) string { return row.StateText })
+	table.AddColumn("Last day", func(row permitRow) string { return formatLastDay(row.UntilMs) })
+	table.AddColumn("What the acquirer has to do", func(row permitRow) string { return row.NextStep })
+	return table.SendCSV("permits")
 }
 
 // requestPermit forwards a member's request for a product to the hub.

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -29,13 +28,12 @@ const (
 )
 
 type exceptionsView struct {
-	Rows             []exceptionRow
+	web.Table[exceptionRow]
 	StaleBlockCount  int // exceptions that block a subject no longer listed
 	StaleAllowCount  int // exceptions that allow a subject no longer listed
 	IneffectiveCount int
 	IsTruncated      bool
 	IsPartlyCompared bool // some exceptions were not compared with the listings
-	NextPageURL      string
 	AddForm          []web.Field
 	Error            *web.ErrorView
 }
@@ -155,12 +153,8 @@ func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
 			page.StaleBlockCount++
 		}
 	}
-	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
-	offset = max(0, min(offset, len(rows)))
-	page.Rows = rows[offset:min(offset+web.RowsPerPage, len(rows))]
-	if offset+web.RowsPerPage < len(rows) {
-		page.NextPageURL = "exceptions?from=" + strconv.Itoa(offset+web.RowsPerPage)
-	}
+	page.Table = web.NewTable(pc, "exceptions", rows)
+	page.SelectFromOffset(web.RowsPerPage)
 	status := http.StatusOK
 	if formErr != nil {
 		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
@@ -277,17 +271,21 @@ func (h *Handlers) exceptionsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Kind"), pc.Translate("Advice"), pc.Translate("Ends"), pc.Translate("Why"), pc.Translate("Listing taken back"), pc.Translate("Without effect")}}
-	for _, r := range rows {
-		withoutEffect := ""
+	table := web.NewTable(pc, "exceptions", rows)
+	table.AddColumn("Kind", func(r exceptionRow) string { return r.Kind })
+	table.AddColumn("Advice", func(r exceptionRow) string { return r.Advice })
+	table.AddColumn("Ends", func(r exceptionRow) string { return web.FormatTime(r.ExpiresMS) })
+	table.AddColumn("Why", func(r exceptionRow) string { return r.Comment })
+	table.AddColumn("Listing taken back", func(r exceptionRow) string { return web.FormatTime(r.ClearedMS) })
+	table.AddColumn("Without effect", func(r exceptionRow) string {
 		if r.IsIneffective {
-			withoutEffect = pc.Translate("yes")
+			return pc.Translate("yes")
 		}
-		table = append(table, []string{r.Kind, r.Advice, web.FormatTime(r.ExpiresMS), r.Comment, web.FormatTime(r.ClearedMS), withoutEffect})
-	}
+		return ""
+	})
 	name := "exceptions"
 	if hasMore {
 		name = "exceptions-of-the-first-10000"
 	}
-	return pc.SendCSV(name, table)
+	return table.SendCSV(name)
 }

@@ -44,11 +44,8 @@ func (h *Handlers) startListingSearch(pc *web.Page) error {
 }
 
 type listingSearchView struct {
-	Rows        []ListingRow
-	Count       int
-	HasMore     bool
-	NextPageURL string
-	ExportURL   string
+	web.Table[ListingRow]
+	HasMore bool
 }
 
 // searchResult returns the result and the task of the search identified by the request URL. The
@@ -80,16 +77,11 @@ func (h *Handlers) searchResultPage(pc *web.Page) error {
 	if result == nil {
 		return pc.ShowProgress("Our listings", t)
 	}
-	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
-	offset = max(0, min(offset, len(result.listings)))
 	searchURL := "found/" + pc.PathValue("number")
-	page := &listingSearchView{Count: len(result.listings), HasMore: result.hasMore, ExportURL: searchURL + "/listings.csv"}
-	for _, l := range result.listings[offset:min(offset+web.RowsPerPage, len(result.listings))] {
-		page.Rows = append(page.Rows, h.NewListingRow(pc, l, nil))
-	}
-	if offset+web.RowsPerPage < len(result.listings) {
-		page.NextPageURL = searchURL + "?from=" + strconv.Itoa(offset+web.RowsPerPage)
-	}
+	table := web.NewTable(pc, searchURL, result.listings)
+	table.SelectFromOffset(web.RowsPerPage)
+	table.ExportURL = searchURL + "/listings.csv"
+	page := &listingSearchView{Table: h.withListingRows(pc, table, nil), HasMore: result.hasMore}
 	return pc.Render(http.StatusOK, "found.html", "Our listings", "", page)
 }
 

@@ -25,6 +25,7 @@ const (
 
 // listingsView is the page that shows the listings reported by one institution.
 type listingsView struct {
+	web.Table[ListingRow]
 	Views          []web.ViewLink
 	Filter         []web.Field
 	View           string
@@ -32,13 +33,10 @@ type listingsView struct {
 	SubjectOptions web.SubjectOptions
 	SearchedKind   string // identifier kind, when searching by identifier
 	Error          *web.ErrorView
-	Rows           []ListingRow
-	ScannedCount   int // records scanned so far, if the scan is incomplete
-	NextPageURL    string
+	ScannedCount   int    // records scanned so far, if the scan is incomplete
 	CurrentCount   string // such as "All current listings: 12"; shown if no listing ends soon
 	AllURL         string // URL of the view of all current listings
 	FullSearchURL  string // URL of the full background search
-	ExportURL      string
 	IsHub          bool   // the listings are the hub's own
 	OtherName      string // name of the other institution whose listings are shown, if any
 	OtherID        string // that institution's reporter id
@@ -180,13 +178,9 @@ func (h *Handlers) listingsPage(pc *web.Page) error {
 		var listings []*apiv1.Listing
 		var next string
 		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout-time.Since(start))
-		for _, l := range listings {
-			page.Rows = append(page.Rows, h.NewListingRow(pc, l, nil))
-		}
-		if next != "" {
-			query.Set("after", next)
-			page.NextPageURL = web.URL("listings", query)
-		} else if err == nil && len(page.Rows) == 0 && page.View == "ending" {
+		page.Table = h.withListingRows(pc, web.NewTable(pc, "listings", listings), nil)
+		page.ContinueAt("after", next)
+		if next == "" && err == nil && len(page.Rows) == 0 && page.View == "ending" {
 			allQuery := maps.Clone(query)
 			allQuery.Set("view", "all")
 			page.CurrentCount, page.AllURL = h.currentCountLabel(pc, request), web.URL("listings", allQuery)
@@ -196,7 +190,7 @@ func (h *Handlers) listingsPage(pc *web.Page) error {
 		}
 	}
 	query.Del("after")
-	page.ExportURL, page.FullSearchURL = web.URL("listings.csv", query), web.URL("found", query)
+	page.FullSearchURL = web.URL("found", query)
 	return showListings(pc, page, err)
 }
 
@@ -327,12 +321,23 @@ func (h *Handlers) sendListingsCSV(pc *web.Page, name string, listings []*apiv1.
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Listing"), pc.Translate("Kind"), pc.Translate("Risk type"), pc.Translate("Risk level"), pc.Translate("List"), pc.Translate("Advice"), pc.Translate("State"), pc.Translate("Reported by"), pc.Translate("Reported"), pc.Translate("Ends")}}
-	for _, l := range listings {
-		r := h.NewListingRow(pc, l, reporterNames)
-		table = append(table, []string{web.IdCell(r.ID), r.Kind, r.RiskType, r.Level, r.List, r.Advice, r.State, r.Reporter, web.FormatTime(r.ReportedMS), web.FormatTime(r.ExpiresMS)})
-	}
-	return pc.SendCSV(name, table)
+	table := h.withListingRows(pc, web.NewTable(pc, "listings", listings), reporterNames)
+	table.AddColumn("Listing", func(r ListingRow) string { return web.IDCell(r.ID) })
+	table.AddColumn("Kind", func(r ListingRow) string { return r.Kind })
+	table.AddColumn("Risk type", func(r ListingRow) string { return r.RiskType })
+	table.AddColumn("Risk level", func(r ListingRow) string { return r.Level })
+	table.AddColumn("List", func(r ListingRow) string { return r.List })
+	table.AddColumn("Advice", func(r ListingRow) string { return r.Advice })
+	table.AddColumn("State", func(r ListingRow) string { return r.State })
+	table.AddColumn("Reported by", func(r ListingRow) string { return r.Reporter })
+	table.AddColumn("Reported", func(r ListingRow) string { return web.FormatTime(r.ReportedMS) })
+	table.AddColumn("Ends", func(r ListingRow) string { return web.FormatTime(r.ExpiresMS) })
+	return table.SendCSV(name)
+}
+
+// withListingRows converts the listings of a table for display. reporterNames may be nil.
+func (h *Handlers) withListingRows(pc *web.Page, table web.Table[*apiv1.Listing], reporterNames web.NamesByReporter) web.Table[ListingRow] {
+	return web.MapRows(table, func(l *apiv1.Listing) ListingRow { return h.NewListingRow(pc, l, reporterNames) })
 }
 
 // hasFewListings reports whether all of a reporter's current listings can be fetched in a fraction
@@ -355,31 +360,26 @@ func (h *Handlers) showNewestListings(pc *web.Page, request *apiv1.FindListingsR
 		request.Limit = maxFoundListings
 		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout)
 	}
+	table := web.NewTable(pc, "listings", listings)
 	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
 		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
 			return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs)
 		})
-		offset, _ := strconv.Atoi(query.Get("from")) // defaults to the first page
-		offset = max(0, min(offset, len(listings)))
-		if offset+web.RowsPerPage < len(listings) {
-			query.Set("from", strconv.Itoa(offset+web.RowsPerPage))
-			page.OlderURL = web.URL("listings", query)
-		}
-		listings = listings[offset:min(offset+web.RowsPerPage, len(listings))]
+		table = web.NewTable(pc, "listings", listings)
+		table.SelectFromOffset(web.RowsPerPage)
+		// On this page, NextPageURL means that the search can go on.
+		page.OlderURL = table.NextPageURL
+		table.NextPageURL = ""
 	} else if err == nil {
 		request.Limit = web.RowsPerPage
 		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout)
-		if next != "" {
-			query.Set("after", next)
-			page.NextPageURL = web.URL("listings", query)
-		}
+		table = web.NewTable(pc, "listings", listings)
+		table.ContinueAt("after", next)
 	}
-	for _, l := range listings {
-		page.Rows = append(page.Rows, h.NewListingRow(pc, l, nil))
-	}
+	page.Table = h.withListingRows(pc, table, nil)
 	query.Del("after")
 	query.Del("from")
-	page.ExportURL, page.FullSearchURL = web.URL("listings.csv", query), web.URL("found", query)
+	page.FullSearchURL = web.URL("found", query)
 	return showListings(pc, page, err)
 }
 

@@ -244,9 +244,9 @@ func (h *Handlers) rejectsCSV(pc *web.Page) error {
 	if result == nil {
 		return web.Errorf("path: the uploaded file is still being read; try the download again when reading has finished")
 	}
-	table := [][]string{{pc.Translate("Line"), pc.Translate("What is wrong"), pc.Translate("Text in the file")}}
-	for _, reject := range result.Rejects {
-		table = append(table, []string{strconv.Itoa(reject.Line), pc.RejectReason(&reject), reject.Input})
-	}
-	return pc.SendCSV("rejected-lines", table)
+	table := web.NewTable(pc, "report", result.Rejects)
+	table.AddColumn("Line", func(reject client.Reject) string { return web.NumberCell(reject.Line) })
+	table.AddColumn("What is wrong", func(reject client.Reject) string { return pc.RejectReason(&reject) })
+	table.AddColumn("Text in the file", func(reject client.Reject) string { return reject.Input })
+	return table.SendCSV("rejected-lines")
 }

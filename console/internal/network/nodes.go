@@ -137,16 +137,26 @@ func (h *Handlers) networkCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-	table := [][]string{{pc.Translate("Node"), pc.Translate("Institution"), pc.Translate("Role"), pc.Translate("Ledger size"), pc.Translate("Root"), pc.Translate("Lag"), pc.Translate("Age"), pc.Translate("Listings in force"), pc.Translate("Rule set"), pc.Translate("Certificate ends")}}
-	for _, n := range NewNodeViews(status.Rows, wallclock.Now()) {
-		row := []string{n.Name, n.Institution, n.Role}
-		if !n.IsDown {
-			row = append(row, formatUint(n.Size), n.Root, formatUint(n.Lag), n.Age, n.ListingsInForce, formatUint(uint64(n.RulesVersion)), apiv1.FormatMillis(n.CertificateExpiresAtMs))
+	ifUp := func(cell func(NodeView) string) func(NodeView) string {
+		return func(n NodeView) string {
+			if n.IsDown {
+				return ""
+			}
+			return cell(n)
 		}
-		table = append(table, append(row, make([]string, len(table[0])-len(row))...))
 	}
-	return pc.SendCSV("network", table)
+	table := web.NewTable(pc, "network", NewNodeViews(status.Rows, wallclock.Now()))
+	table.AddColumn("Node", func(n NodeView) string { return n.Name })
+	table.AddColumn("Institution", func(n NodeView) string { return n.Institution })
+	table.AddColumn("Role", func(n NodeView) string { return n.Role })
+	table.AddColumn("Ledger size", ifUp(func(n NodeView) string { return web.NumberCell(n.Size) }))
+	table.AddColumn("Root", ifUp(func(n NodeView) string { return n.Root }))
+	table.AddColumn("Lag", ifUp(func(n NodeView) string { return web.NumberCell(n.Lag) }))
+	table.AddColumn("Age", ifUp(func(n NodeView) string { return n.Age }))
+	table.AddColumn("Listings in force", ifUp(func(n NodeView) string { return n.ListingsInForce }))
+	table.AddColumn("Rule set", ifUp(func(n NodeView) string { return web.NumberCell(n.RulesVersion) }))
+	table.AddColumn("Certificate ends", ifUp(func(n NodeView) string { return apiv1.FormatMillis(n.CertificateExpiresAtMs) }))
+	return table.SendCSV("network")
 }
 
 // alarmText returns an alarm in the page's language.

@@ -32,9 +32,8 @@ const (
 )
 
 type alertsView struct {
-	Groups       []AlertView
+	web.Table[AlertView]
 	Notes        []string
-	NextPageURL  string
 	NodeEndpoint string
 }
 
@@ -119,17 +118,10 @@ func (h *Handlers) alertsPage(pc *web.Page) error {
 	if lostAlerts > 0 {
 		page.Notes = append(page.Notes, pc.Translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
 	}
-	groups := GroupAlerts(alerts)
-	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
-	offset = max(0, min(offset, len(groups)))
-	shownGroups := groups[offset:min(offset+groupsPerPage, len(groups))]
-	for _, g := range shownGroups {
-		page.Groups = append(page.Groups, NewAlertView(pc, g, previewPaymentCount))
-	}
-	if offset+groupsPerPage < len(groups) {
-		page.NextPageURL = "alerts?from=" + strconv.Itoa(offset+groupsPerPage)
-	}
-	h.addCurrentStates(pc, shownGroups, page.Groups)
+	groups := web.NewTable(pc, "alerts", GroupAlerts(alerts))
+	groups.SelectFromOffset(groupsPerPage)
+	page.Table = web.MapRows(groups, func(g *AlertGroup) AlertView { return NewAlertView(pc, g, previewPaymentCount) })
+	h.addCurrentStates(pc, groups.Rows, page.Rows)
 	return pc.Render(http.StatusOK, "alerts.html", "Look-back alerts", web.URL("alerts", pc.URL.Query()), page)
 }
 
@@ -298,19 +290,42 @@ func (h *Handlers) alertsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Time"), pc.Translate("Listing"), pc.Translate("Kind"), pc.Translate("Risk type"), pc.Translate("What happened"), pc.Translate("Transaction id"), pc.Translate("Checked"), pc.Translate("Amount"), pc.Translate("Currency"), pc.Translate("Advice then"), pc.Translate("Advice now"), pc.Translate("Rules that stopped the payment")}}
-	for _, a := range slices.Backward(alerts) {
-		amount, currency := "", a.Currency
-		if a.Amount != 0 {
-			amount, currency, _ = strings.Cut(client.AmountText(a.Amount, a.Currency), " ")
-		}
-		event := cmp.Or(a.Cause, a.What)
+	newestFirst := slices.Clone(alerts)
+	slices.Reverse(newestFirst)
+	table := web.NewTable(pc, "alerts", newestFirst)
+	table.AddColumn("Time", func(a *apiv1.Alert) string { return web.FormatTime(a.AtMs) })
+	table.AddColumn("Listing", func(a *apiv1.Alert) string { return web.IDCell(a.Listing) })
+	table.AddColumn("Kind", func(a *apiv1.Alert) string { return pc.SubjectLabel("", a.Kind) })
+	table.AddColumn("Risk type", func(a *apiv1.Alert) string { return pc.RiskTypeName(a.Code) })
+	table.AddColumn("What happened", func(a *apiv1.Alert) string {
 		if a.What == paymentReleased {
-			event = paymentReleased
+			return pc.TermLabel(paymentReleased)
 		}
-		table = append(table, []string{web.FormatTime(a.AtMs), web.IdCell(a.Listing), pc.SubjectLabel("", a.Kind), pc.RiskTypeName(a.Code), pc.TermLabel(event), a.TransactionId, web.FormatTime(a.CheckedAtMs), amount, currency, a.AdviceThen, a.AdviceNow, strings.Join(a.Rules, " ")})
+		return pc.TermLabel(cmp.Or(a.Cause, a.What))
+	})
+	table.AddColumn("Transaction id", func(a *apiv1.Alert) string { return a.TransactionId })
+	table.AddColumn("Checked", func(a *apiv1.Alert) string { return web.FormatTime(a.CheckedAtMs) })
+	table.AddColumn("Amount", func(a *apiv1.Alert) string {
+		amount, _ := alertAmount(a)
+		return amount
+	})
+	table.AddColumn("Currency", func(a *apiv1.Alert) string {
+		_, currency := alertAmount(a)
+		return currency
+	})
+	table.AddColumn("Advice then", func(a *apiv1.Alert) string { return a.AdviceThen })
+	table.AddColumn("Advice now", func(a *apiv1.Alert) string { return a.AdviceNow })
+	table.AddColumn("Rules that stopped the payment", func(a *apiv1.Alert) string { return strings.Join(a.Rules, " ") })
+	return table.SendCSV("alerts")
+}
+
+// alertAmount returns the amount of an alert's payment in major units, or "" if it is unknown.
+func alertAmount(a *apiv1.Alert) (amount, currency string) {
+	if a.Amount == 0 {
+		return "", a.Currency
 	}
-	return pc.SendCSV("alerts", table)
+	amount, currency, _ = strings.Cut(client.AmountText(a.Amount, a.Currency), " ")
+	return amount, currency
 }
 
 // maxAlerts limits the number of cached alerts. Nodes apply the same limit.

@@ -19,15 +19,13 @@ import (
 
 // decisionsView is the search page for decisions, the stored records of past checks.
 type decisionsView struct {
+	web.Table[DecisionRow]
 	Form           []web.Field
 	Subject        web.SubjectRow // the subject entered in the form
 	EncodedSubject string         // the subject filter, as returned by EncodeSubject
 	SubjectLabel   string         // label for that subject's role and kind
 	SubjectOptions web.SubjectOptions
 	Error          *web.ErrorView
-	Rows           []DecisionRow
-	NextPageURL    string
-	ExportURL      string
 	Caveats        []string   // reasons why the list may be incomplete
 	Totals         []web.Stat // overall totals; empty if the list is filtered
 }
@@ -99,14 +97,10 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 		request.Limit = web.RowsPerPage
 		var results decisionResults
 		results, err = h.findDecisions(pc, request)
-		page.Rows, page.Caveats = results.rows, explainMissingDecisions(pc, request, &results)
-		if results.next != "" {
-			query.Set("after", results.next)
-			page.NextPageURL = web.URL("decisions", query)
-		}
+		page.Table = web.NewTable(pc, "decisions", results.rows)
+		page.ContinueAt("after", results.next)
+		page.Caveats = explainMissingDecisions(pc, request, &results)
 	}
-	query.Del("after")
-	page.ExportURL = web.URL("decisions.csv", query)
 	return showDecisions(pc, page, err)
 }
 
@@ -184,15 +178,22 @@ func (h *Handlers) decisionsCSV(pc *web.Page) error {
 	if len(results.lastResponse.Unreachable) > 0 {
 		return errors.New(explainMissingDecisions(pc, request, &results)[0])
 	}
-	table := [][]string{{pc.Translate("Time"), pc.Translate("Advice"), pc.Translate("Transaction id"), pc.Translate("Amount"), pc.Translate("Currency"), pc.Translate("Phase"), pc.Translate("Reasons"), pc.Translate("Outcome"), pc.Translate("Decision"), pc.Translate("Authorization")}}
-	for _, r := range results.rows {
-		table = append(table, []string{time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Advice, r.Transaction, r.Amount, r.Currency, r.Phase, r.Reasons, cmp.Or(r.LatestOutcome, r.Authorization), r.ID, r.Authorization})
-	}
+	table := web.NewTable(pc, "decisions", results.rows)
+	table.AddColumn("Time", func(r DecisionRow) string { return web.TimeCell(r.AtMS) })
+	table.AddColumn("Advice", func(r DecisionRow) string { return r.Advice })
+	table.AddColumn("Transaction id", func(r DecisionRow) string { return r.Transaction })
+	table.AddColumn("Amount", func(r DecisionRow) string { return r.Amount })
+	table.AddColumn("Currency", func(r DecisionRow) string { return r.Currency })
+	table.AddColumn("Phase", func(r DecisionRow) string { return r.Phase })
+	table.AddColumn("Reasons", func(r DecisionRow) string { return r.Reasons })
+	table.AddColumn("Outcome", func(r DecisionRow) string { return cmp.Or(r.LatestOutcome, r.Authorization) })
+	table.AddColumn("Decision", func(r DecisionRow) string { return r.ID })
+	table.AddColumn("Authorization", func(r DecisionRow) string { return r.Authorization })
 	name := "decisions"
 	if results.next != "" {
 		name = "decisions-newest-10000"
 	}
-	return pc.SendCSV(name, table)
+	return table.SendCSV(name)
 }
 
 // DecisionFilterForm returns the fields of the decision search. The values end up in the URL, so

@@ -100,9 +100,10 @@ func (h *Handlers) compareCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Rule"), pc.Translate("What changes"), pc.Translate("Before"), pc.Translate("After")}}
-	for _, row := range view.Changes {
-		table = append(table, []string{row.Rule, row.Change, row.Before, row.After})
-	}
-	return pc.SendCSV("rules-"+view.From.Value+"-"+view.To.Value, table)
+	table := web.NewTable(pc, "rules/compare", view.Changes)
+	table.AddColumn("Rule", func(row signing.ChangeRow) string { return row.Rule })
+	table.AddColumn("What changes", func(row signing.ChangeRow) string { return row.Change })
+	table.AddColumn("Before", func(row signing.ChangeRow) string { return row.Before })
+	table.AddColumn("After", func(row signing.ChangeRow) string { return row.After })
+	return table.SendCSV("rules-" + view.From.Value + "-" + view.To.Value)
 }

@@ -91,7 +91,7 @@ func (h *Handlers) hitsCSV(pc *web.Page) error {
 	if result == nil || err != nil {
 		return err
 	}
-	return pc.SendCSV("hits", tallyTable(pc.Locale, newHitsView(pc, result).Rows))
+	return sendTallies(pc, "hits", newHitsView(pc, result).Rows)
 }
 
 // networkRefusals summarizes the outcomes of payments refused across all members.

@@ -35,13 +35,12 @@ type rulesView struct {
 	Rules          []ruleRow
 	HasHitCounts   bool
 	Notices        []string
-	History        []historyRow
+	History        web.Table[historyRow]
 	ExportURL      string
 	CanCountHits   bool // the page offers to count hits
 	CanAskMembers  bool // the hub may ask the members for their hits
 	CanChangeRules bool // the hub may change the active rules
 	ActiveVersion  uint32
-	web.Pager
 }
 
 // historyRow is a published rule set.
@@ -55,13 +54,12 @@ type historyRow struct {
 // historyPageSize is the page size of the history.
 const historyPageSize = 20
 
-func ruleSetHistory(pc *web.Page, sets *apiv1.RuleSetsResponse) (rows []historyRow, p web.Pager, err error) {
-	if p, err = pc.NewPager("rules", len(sets.RuleSets), historyPageSize); err != nil {
-		return nil, p, err
-	}
+func ruleSetHistory(pc *web.Page, sets *apiv1.RuleSetsResponse) (web.Table[historyRow], error) {
 	newestFirst := slices.Clone(sets.RuleSets)
 	slices.SortFunc(newestFirst, func(a, b *apiv1.RuleSet) int { return cmp.Compare(b.Version, a.Version) })
-	for _, set := range newestFirst[p.From:p.To] {
+	table := web.NewTable(pc, "rules", newestFirst)
+	err := table.SelectPage(historyPageSize)
+	return web.MapRows(table, func(set *apiv1.RuleSet) historyRow {
 		row := historyRow{RuleSet: set, WasEverActive: set.State != risk.RulesPublished.String()}
 		if sets.Staged != nil && set.Version == sets.Staged.Version {
 			row.Stage = pc.Format(explain.Stage(sets.Staged))
@@ -69,9 +67,8 @@ func ruleSetHistory(pc *web.Page, sets *apiv1.RuleSetsResponse) (rows []historyR
 		if set.Version == sets.Active {
 			row.ActiveSinceMS = sets.ActiveSinceMs
 		}
-		rows = append(rows, row)
-	}
-	return rows, p, nil
+		return row
+	}), err
 }
 
 type ruleRow struct {
@@ -97,7 +94,7 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 	}
 	role := h.Node.Profile().Role()
 	page := &rulesView{Version: sets.Active, ActiveVersion: sets.Active, CanChangeRules: role == web.RoleHub}
-	if page.History, page.Pager, err = ruleSetHistory(pc, sets); err != nil {
+	if page.History, err = ruleSetHistory(pc, sets); err != nil {
 		return nil, err
 	}
 	if text := pc.URL.Query().Get("version"); text != "" {
@@ -174,18 +171,25 @@ func (h *Handlers) rulesCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Rule"), pc.Translate("Advice"), pc.Translate("Phase"), pc.Translate("Explanation"), pc.Translate("Condition"), pc.Translate("State"), pc.Translate("Hits")}}
-	for _, r := range page.Rules {
-		state, hits := r.Mode.String(), ""
+	table := web.NewTable(pc, "rules", page.Rules)
+	table.AddColumn("Rule", func(r ruleRow) string { return r.ID })
+	table.AddColumn("Advice", func(r ruleRow) string { return r.Advice.String() })
+	table.AddColumn("Phase", func(r ruleRow) string { return strings.Join(r.PhaseNames(), " ") })
+	table.AddColumn("Explanation", func(r ruleRow) string { return pc.Localize(r.ReasonEN, r.ReasonZH) })
+	table.AddColumn("Condition", func(r ruleRow) string { return r.When })
+	table.AddColumn("State", func(r ruleRow) string {
 		if r.OffUntil != 0 {
-			state = "off"
+			return "off"
 		}
-		if page.HasHitCounts {
-			hits = strconv.FormatInt(r.Hits, 10)
+		return r.Mode.String()
+	})
+	table.AddColumn("Hits", func(r ruleRow) string {
+		if !page.HasHitCounts {
+			return ""
 		}
-		table = append(table, []string{r.ID, r.Advice.String(), strings.Join(r.PhaseNames(), " "), pc.Localize(r.ReasonEN, r.ReasonZH), r.When, state, hits})
-	}
-	return pc.SendCSV("rules-"+strconv.FormatUint(uint64(page.Version), 10), table)
+		return web.NumberCell(r.Hits)
+	})
+	return table.SendCSV("rules-" + strconv.FormatUint(uint64(page.Version), 10))
 }
 
 // addRefusalSummaries adds to each rule a summary of the outcomes of its refused payments.

@@ -176,15 +176,21 @@ func (h *Handlers) trialCSV(pc *web.Page) error {
 	if result == nil || err != nil {
 		return err
 	}
-	return pc.SendCSV("trial", tallyTable(pc.Locale, newTrialView(pc, result).Tallies))
+	return sendTallies(pc, "trial", newTrialView(pc, result).Tallies)
 }
 
-func tallyTable(l web.Locale, rows []tallyRow) [][]string {
-	table := [][]string{{l.Translate("What changes"), l.Translate("Which payments"), l.Translate("Payments"), l.Translate("Confirmed fraud"), l.Translate("Charged back"), l.Translate("Confirmed good"), l.Translate("Approved"), l.Translate("Declined"), l.Translate("Advised")}}
-	for _, r := range rows {
-		table = append(table, []string{r.Effect, r.Name, r.Payments, r.Fraud, r.ChargedBack, r.Good, r.Approved, r.Declined, r.AdviceCounts})
-	}
-	return table
+func sendTallies(pc *web.Page, name string, rows []tallyRow) error {
+	table := web.NewTable(pc, "rules", rows)
+	table.AddColumn("What changes", func(r tallyRow) string { return r.Effect })
+	table.AddColumn("Which payments", func(r tallyRow) string { return r.Name })
+	table.AddColumn("Payments", func(r tallyRow) string { return r.Payments })
+	table.AddColumn("Confirmed fraud", func(r tallyRow) string { return r.Fraud })
+	table.AddColumn("Charged back", func(r tallyRow) string { return r.ChargedBack })
+	table.AddColumn("Confirmed good", func(r tallyRow) string { return r.Good })
+	table.AddColumn("Approved", func(r tallyRow) string { return r.Approved })
+	table.AddColumn("Declined", func(r tallyRow) string { return r.Declined })
+	table.AddColumn("Advised", func(r tallyRow) string { return r.AdviceCounts })
+	return table.SendCSV(name)
 }
 
 // formatOneLine formats a text as a single line.

@@ -1,6 +1,7 @@
 package signing
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -41,20 +42,19 @@ type signerView struct {
 }
 
 type draftsView struct {
-	Rows           []DraftRow
+	web.Table[DraftRow]
 	SentLedgerSize string // size of the ledger, shown to confirm that a draft was sent
 	Error          *web.ErrorView
-	web.Pager
 }
 
 func (h *Handlers) draftsPage(pc *web.Page) error { return h.showDrafts(pc, nil) }
 
 func (h *Handlers) showDrafts(pc *web.Page, formErr error) error {
-	rows, page, err := h.ReadDrafts(pc, draftsPerPage)
+	table, err := h.ReadDrafts(pc, draftsPerPage)
 	if err != nil {
 		return err
 	}
-	view := &draftsView{Rows: rows, Pager: page, Error: pc.ExplainError(formErr)}
+	view := &draftsView{Table: table, Error: pc.ExplainError(formErr)}
 	if size := pc.URL.Query().Get("done"); web.IsNumber(size) {
 		view.SentLedgerSize = size
 	}
@@ -65,22 +65,23 @@ func (h *Handlers) showDrafts(pc *web.Page, formErr error) error {
 	return pc.Render(status, "drafts.html", "Second signatures", "drafts", view)
 }
 
-func (h *Handlers) ReadDrafts(pc *web.Page, pageSize int) (rows []DraftRow, page web.Pager, err error) {
+// ReadDrafts returns the page of drafts that the URL selects.
+func (h *Handlers) ReadDrafts(pc *web.Page, pageSize int) (none web.Table[DraftRow], err error) {
 	drafts, err := h.Node.Drafts(pc.Context())
 	if err != nil {
-		return nil, page, err
+		return none, err
 	}
-	if page, err = pc.NewPager("drafts", len(drafts), pageSize); err != nil || len(drafts) == 0 {
-		return nil, page, err
+	table := web.NewTable(pc, "drafts", drafts)
+	if err := table.SelectPage(pageSize); err != nil {
+		return none, err
 	}
-	ownKeys, err := h.ProfileKeyIDs()
-	if err != nil {
-		return nil, page, err
+	var ownKeys []risk.ID
+	if len(drafts) > 0 { // without drafts, a profile without keys is no error
+		if ownKeys, err = h.ProfileKeyIDs(); err != nil {
+			return none, err
+		}
 	}
-	for _, draft := range drafts[page.From:page.To] {
-		rows = append(rows, h.newDraftRow(pc, draft, ownKeys))
-	}
-	return rows, page, nil
+	return web.MapRows(table, func(d client.StoredDraft) DraftRow { return h.newDraftRow(pc, d, ownKeys) }), nil
 }
 
 // ProfileKeyIDs returns the ids of the profile's signing keys. The first is the user's own key.
@@ -142,19 +143,18 @@ func timeLeftText(l web.Locale, d time.Duration) string {
 }
 
 func (h *Handlers) draftsCSV(pc *web.Page) error {
-	rows, _, err := h.ReadDrafts(pc, web.MaxCSVRows)
+	table, err := h.ReadDrafts(pc, web.MaxCSVRows)
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.Translate("Draft"), pc.Translate("What it does"), pc.Translate("In the name of"), pc.Translate("Comment"), pc.Translate("Signed by"), pc.Translate("Still to sign"), pc.Translate("Valid until")}}
-	for _, r := range rows {
-		summary := r.Summary
-		if r.Error != "" {
-			summary = r.Error
-		}
-		table = append(table, []string{r.ID, summary, r.Author, r.Comment, joinKeys(r.SignedBy), joinKeys(r.MissingSigners), web.FormatTime(r.ExpiresMS)})
-	}
-	return pc.SendCSV("drafts", table)
+	table.AddColumn("Draft", func(r DraftRow) string { return r.ID })
+	table.AddColumn("What it does", func(r DraftRow) string { return cmp.Or(r.Error, r.Summary) })
+	table.AddColumn("In the name of", func(r DraftRow) string { return r.Author })
+	table.AddColumn("Comment", func(r DraftRow) string { return r.Comment })
+	table.AddColumn("Signed by", func(r DraftRow) string { return joinKeys(r.SignedBy) })
+	table.AddColumn("Still to sign", func(r DraftRow) string { return joinKeys(r.MissingSigners) })
+	table.AddColumn("Valid until", func(r DraftRow) string { return web.FormatTime(r.ExpiresMS) })
+	return table.SendCSV("drafts")
 }
 
 func joinKeys(signers []signerView) string {

@@ -16,10 +16,10 @@ import (
 type DiffView struct {
 	IsIdentical bool
 	Summary     []string
-	Changes     []changeRow
+	Changes     []ChangeRow
 }
 
-type changeRow struct{ Rule, Change, Before, After string }
+type ChangeRow struct{ Rule, Change, Before, After string }
 
 // ruleChanges compares the active rules with the rule set that a command activates. It returns nil
 // for other commands. If either set is unreadable, it returns nil rather than an error, so that a
@@ -71,10 +71,10 @@ func DiffRuleSets(l web.Locale, before, after *rules.Set) *DiffView {
 		return l.TermLabel(set.Rules[index].Advice.String()) + ": " + set.Rules[index].When
 	}
 	for _, id := range diff.Removed { // the page says that such a rule "ends"
-		view.Changes = append(view.Changes, changeRow{id, l.Translate("ends"), ruleText(before, id), ""})
+		view.Changes = append(view.Changes, ChangeRow{id, l.Translate("ends"), ruleText(before, id), ""})
 	}
 	for _, id := range diff.Added {
-		view.Changes = append(view.Changes, changeRow{id, l.Translate("is new"), "", ruleText(after, id)})
+		view.Changes = append(view.Changes, ChangeRow{id, l.Translate("is new"), "", ruleText(after, id)})
 	}
 	for _, c := range diff.Changed {
 		valueBefore, valueAfter := c.Before, c.After
@@ -86,7 +86,7 @@ func DiffRuleSets(l web.Locale, before, after *rules.Set) *DiffView {
 		case "phases":
 			valueBefore, valueAfter = formatPhases(l, before, c.Rule), formatPhases(l, after, c.Rule)
 		}
-		view.Changes = append(view.Changes, changeRow{c.Rule, ruleFieldLabel(l, c.Field), valueBefore, valueAfter})
+		view.Changes = append(view.Changes, ChangeRow{c.Rule, ruleFieldLabel(l, c.Field), valueBefore, valueAfter})
 	}
 	view.IsIdentical = len(view.Summary) == 0
 	return view

@@ -292,20 +292,39 @@ func (h *Handlers) todayCSV(pc *web.Page) error {
 	if page.isPartial() {
 		return web.Errorf("today: the ledger is still being read, so the file would be incomplete; try again in a moment")
 	}
-	table := [][]string{{pc.Translate("What"), pc.Translate("Time"), pc.Translate("Institution"), pc.Translate("What has happened"), pc.Translate("Risk type"), pc.Translate("New listings"), pc.Translate("Lifted"), pc.Translate("Refused")}}
+	type csvRow struct{ what, time, institution, event, riskType, created, lifted, refused string }
+	var rows []csvRow
 	for _, r := range page.Listings {
-		formatUint := func(n uint64) string { return strconv.FormatUint(n, 10) }
-		table = append(table, []string{pc.Translate("Listings"), "", r.Name, "", r.Code + " " + r.RiskType, formatUint(r.Created), formatUint(r.Lifted), formatUint(r.Refused)})
+		rows = append(rows, csvRow{
+			what:        pc.Translate("Listings"),
+			institution: r.Name,
+			riskType:    r.Code + " " + r.RiskType,
+			created:     web.NumberCell(r.Created),
+			lifted:      web.NumberCell(r.Lifted),
+			refused:     web.NumberCell(r.Refused),
+		})
 	}
-	for _, part := range []struct {
-		title string
-		rows  []eventRow
-	}{{pc.Translate("Institutions"), page.StageChanges}, {pc.Translate("Rules"), page.Rules}, {pc.Translate("Products"), page.Products}, {pc.Translate("Complaints"), page.ComplaintDecisions}, {pc.Translate("Refused commands"), page.Refused}, {pc.Translate("Imports undone"), page.Undone}} {
-		for _, r := range part.rows {
-			table = append(table, []string{part.title, time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Actor, r.Text, "", "", "", r.RefusalReason})
+	addEvents := func(what string, events []eventRow) {
+		for _, e := range events {
+			rows = append(rows, csvRow{what: what, time: web.TimeCell(e.AtMS), institution: e.Actor, event: e.Text, refused: e.RefusalReason})
 		}
 	}
-	return pc.SendCSV("today", table)
+	addEvents(pc.Translate("Institutions"), page.StageChanges)
+	addEvents(pc.Translate("Rules"), page.Rules)
+	addEvents(pc.Translate("Products"), page.Products)
+	addEvents(pc.Translate("Complaints"), page.ComplaintDecisions)
+	addEvents(pc.Translate("Refused commands"), page.Refused)
+	addEvents(pc.Translate("Imports undone"), page.Undone)
+	table := web.NewTable(pc, "today", rows)
+	table.AddColumn("What", func(r csvRow) string { return r.what })
+	table.AddColumn("Time", func(r csvRow) string { return r.time })
+	table.AddColumn("Institution", func(r csvRow) string { return r.institution })
+	table.AddColumn("What has happened", func(r csvRow) string { return r.event })
+	table.AddColumn("Risk type", func(r csvRow) string { return r.riskType })
+	table.AddColumn("New listings", func(r csvRow) string { return r.created })
+	table.AddColumn("Lifted", func(r csvRow) string { return r.lifted })
+	table.AddColumn("Refused", func(r csvRow) string { return r.refused })
+	return table.SendCSV("today")
 }
 
 const (
