@@ -54,8 +54,12 @@ func auditErrorView(l web.Locale, err error) *web.ErrorView {
 func explainErrors(handler web.Handler) web.Handler {
 	return func(pc *web.Page) error {
 		if err := handler(pc); err != nil {
-			return pc.Render(web.StatusOf(err), "error.html", "Error", "", explainAuditError(pc, err))
+			return showError(pc, err)
 		}
 		return nil
 	}
+}
+
+func showError(pc *web.Page, err error) error {
+	return pc.Render(web.StatusOf(err), "error.html", "Error", "", explainAuditError(pc, err))
 }

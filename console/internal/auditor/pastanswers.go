@@ -152,9 +152,6 @@ func (h *Handlers) pastCheckPage(pc *web.Page) error {
 
 // startPastCheck starts rebuilding a past state and redirects to the answer's page.
 func (h *Handlers) startPastCheck(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	form, momentFields := payments.ParseCheckForm(pc.PostForm), momentForm(pc.PostForm)
 	if pc.PostForm.Has("more") {
 		for range min(payments.ExtraSubjectRows, risk.MaxSubjects-len(form.Subjects)) {
@@ -165,7 +162,7 @@ func (h *Handlers) startPastCheck(pc *web.Page) error {
 	m, err := parseMoment(momentFields)
 	question, questionErr := form.ToCheckRequest()
 	if err = errors.Join(err, questionErr); err != nil {
-		return showPastCheck(pc, http.StatusBadRequest, form, momentFields, pastAnswerTexts{}, nil, err)
+		return err
 	}
 	lang, taskNumberCh := pc.Locale, make(chan int, 1)
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
@@ -179,6 +176,11 @@ func (h *Handlers) startPastCheck(pc *web.Page) error {
 	})
 	taskNumberCh <- number
 	return pc.Redirect("then/" + strconv.Itoa(number))
+}
+
+func (h *Handlers) showPastCheckFault(pc *web.Page, formErr error) error {
+	form := payments.ParseCheckForm(pc.PostForm)
+	return showPastCheck(pc, web.StatusOf(formErr), form, momentForm(pc.PostForm), pastAnswerTexts{}, nil, formErr)
 }
 
 // answerPastCheck answers a check as of a past moment, rebuilding that state unless it is cached.

@@ -53,7 +53,6 @@ func (h *Handlers) Area() web.Area {
 		Templates: templates,
 		Routes: web.Routes{
 			"GET /verify":                 explainErrors(h.verifyPage),
-			"POST /verify":                explainErrors(h.startVerification),
 			"GET /verify.csv":             explainErrors(h.verifyCSV),
 			"GET /verify/evidence/{file}": explainErrors(h.sendEvidence),
 
@@ -62,8 +61,11 @@ func (h *Handlers) Area() web.Area {
 			"GET /ledger/{entry}": explainErrors(h.entryPage),
 
 			"GET /then":          explainErrors(h.pastCheckPage),
-			"POST /then":         explainErrors(h.startPastCheck),
 			"GET /then/{number}": explainErrors(h.pastAnswerPage),
+		},
+		Changes: web.Changes{
+			"POST /verify": {Apply: h.startVerification, Show: showError},
+			"POST /then":   {Apply: h.startPastCheck, Show: h.showPastCheckFault},
 		},
 		Funcs: func(l web.Locale) template.FuncMap {
 			return template.FuncMap{"entryRange": func(size uint64) string { return formatEntryRange(l, size) }}

@@ -164,9 +164,6 @@ func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
 
 // startVerification starts a verification, unless one is already running.
 func (h *Handlers) startVerification(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	if h.resultsDir == "" {
 		return errNotAuditor
 	}

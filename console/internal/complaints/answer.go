@@ -22,10 +22,23 @@ func (h *Handlers) handleComplaintForm(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
+	pc.PostForm = form
 	if form.Get("do") == "object" {
 		return h.prepareObjection(pc, form)
 	}
 	return h.confirmAnswer(pc, form, nil)
+}
+
+// showComplaintForm shows the form for an objection or an answer again. If neither was submitted, it
+// returns formErr.
+func (h *Handlers) showComplaintForm(pc *web.Page, formErr error) error {
+	switch pc.PostForm.Get("do") {
+	case "object":
+		return h.showObjectionForm(pc, pc.PostForm, formErr)
+	case "answer":
+		return h.showComplaint(pc, viewFromAnswerForm(pc.PostForm), formErr)
+	}
+	return formErr
 }
 
 // confirmAnswerView is the confirmation page for an answer to a complaint.
@@ -95,11 +108,7 @@ func (h *Handlers) confirmAnswer(pc *web.Page, form url.Values, formErr error) e
 			}
 		}
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "complaintact.html", "Confirm your answer", "", page)
+	return pc.Render(web.StatusOf(formErr), "complaintact.html", "Confirm your answer", "", page)
 }
 
 // readerDisplayNames converts the reporter ids of a text's readers to display names, such as "the
@@ -136,9 +145,6 @@ func submitComplaintAnswer(pc *web.Page, author *client.Author, answer client.Pr
 // sendAnswer sends the answer that the user confirmed. If an auditor must sign too, it stores the
 // command as a draft instead.
 func (h *Handlers) sendAnswer(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	form := pc.PostForm
 	form.Set("id", pc.PathValue("id"))
 	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
@@ -165,10 +171,7 @@ func (h *Handlers) sendAnswer(pc *web.Page) error {
 		return err
 	}
 	if needsReceipt(form.Get("act")) {
-		if err := h.forwardAnswer(pc, complaint, sealer, author, answer.Act, message); err != nil {
-			return h.confirmAnswer(pc, form, explainMissingReaderKey(err))
-		}
-		return nil
+		return explainMissingReaderKey(h.forwardAnswer(pc, complaint, sealer, author, answer.Act, message))
 	}
 	if err := client.ValidateComplaintParty(complaint, answer.Act, sealer.Own, sealer.Hub); err != nil {
 		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, err)
@@ -176,21 +179,25 @@ func (h *Handlers) sendAnswer(pc *web.Page) error {
 	needsAuditor := client.NeedsAuditor(complaint, answer.Act, sealer.Hub)
 	if needsAuditor {
 		if author, err = h.withAuditor(pc, author); err != nil {
-			return h.confirmAnswer(pc, form, err)
+			return err
 		}
 	}
 	encryptedAnswer, _, err := sealer.PrepareAct(author, complaint, answer, message)
 	if err != nil {
-		return h.confirmAnswer(pc, form, explainMissingReaderKey(err))
+		return explainMissingReaderKey(err)
 	}
 	if needsAuditor {
 		return h.draftDecision(pc, author, encryptedAnswer)
 	}
 	size, err := submitComplaintAnswer(pc, author, encryptedAnswer)
 	if err != nil {
-		return h.confirmAnswer(pc, form, err)
+		return err
 	}
 	return pc.Redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, size))
+}
+
+func (h *Handlers) showAnswerFault(pc *web.Page, formErr error) error {
+	return h.confirmAnswer(pc, pc.PostForm, formErr)
 }
 
 // explainMissingReaderKey rewrites the error that occurs when none of the intended readers has an

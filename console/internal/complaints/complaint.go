@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -53,6 +52,10 @@ var stepLabels = []web.Field{{Name: "open", Label: "Somebody objects"}, {Name: "
 
 func (h *Handlers) complaintPage(pc *web.Page) error {
 	return h.showComplaint(pc, &complaintView{}, nil)
+}
+
+func (h *Handlers) showComplaintFault(pc *web.Page, formErr error) error {
+	return h.showComplaint(pc, &complaintView{}, formErr)
 }
 
 // viewFromAnswerForm returns a page prefilled from a submitted form, so that the user need not
@@ -129,11 +132,8 @@ func (h *Handlers) showComplaint(pc *web.Page, page *complaintView, formErr erro
 	if id, err := risk.ParseHash(query.Get("draft")); err == nil {
 		page.DraftID = id.String()
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
-	}
-	return pc.Render(status, "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
+	page.Error = pc.ExplainError(formErr)
+	return pc.Render(web.StatusOf(formErr), "complaint.html", "Complaint", "complaints/"+complaint.Id, page)
 }
 
 // decryptSteps returns the steps of a complaint, decrypting every text for which the profile has a

@@ -3,7 +3,6 @@ package complaints
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -91,16 +90,16 @@ type complaintsView struct {
 }
 
 func (h *Handlers) complaintsPage(pc *web.Page) error {
-	return h.showComplaints(pc, "", nil)
+	return h.showComplaints(pc, nil)
 }
 
-func (h *Handlers) showComplaints(pc *web.Page, receipt string, formErr error) error {
+func (h *Handlers) showComplaints(pc *web.Page, formErr error) error {
 	rows, isPartial, err := h.readComplaints(pc)
 	if err != nil {
 		return err
 	}
 	role := h.role()
-	page := &complaintsView{IsTruncated: isPartial, Receipt: receipt, CanCosign: role == web.RoleAuditor, CanObject: role != web.RoleAuditor}
+	page := &complaintsView{IsTruncated: isPartial, Receipt: strings.TrimSpace(pc.PostForm.Get("receipt")), CanCosign: role == web.RoleAuditor, CanObject: role != web.RoleAuditor}
 	for _, r := range rows {
 		if r.IsOurTurn {
 			page.OurTurnCount++
@@ -122,11 +121,8 @@ func (h *Handlers) showComplaints(pc *web.Page, receipt string, formErr error) e
 	if role == web.RoleHub {
 		page.Forwarded = h.readForwardedRequests(pc)
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
-	}
-	return pc.Render(status, "complaints.html", "Complaints", web.URL("complaints", pc.URL.Query()), page)
+	page.Error = pc.ExplainError(formErr)
+	return pc.Render(web.StatusOf(formErr), "complaints.html", "Complaints", web.URL("complaints", pc.URL.Query()), page)
 }
 
 func (h *Handlers) role() string {
@@ -267,9 +263,6 @@ func (h *Handlers) complaintsCSV(pc *web.Page) error {
 // findByReceipt looks up a complaint by its receipt and redirects to the complaint's page. A receipt
 // is the complainant's secret code, so it never appears in a URL.
 func (h *Handlers) findByReceipt(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	text := strings.TrimSpace(pc.PostForm.Get("receipt"))
 	id, err := client.ParseReceipt(text)
 	if err == nil {
@@ -278,7 +271,7 @@ func (h *Handlers) findByReceipt(pc *web.Page) error {
 		}
 	}
 	if err != nil {
-		return h.showComplaints(pc, text, receiptError(pc.Locale, err))
+		return receiptError(pc.Locale, err)
 	}
 	return pc.Redirect("complaints/" + id.String() + "?shown=1")
 }

@@ -1,6 +1,7 @@
 package complaints
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -102,42 +103,43 @@ func (h *Handlers) countersignPage(pc *web.Page) error {
 	return pc.Render(http.StatusOK, "countersign.html", "Sign a decision of the hub", "complaints/sign", &countersignView{})
 }
 
-// countersign shows what an uploaded draft would do. Once the auditor confirms, it serves the
-// signed draft as a download.
+// showCountersign shows what the submitted draft would do, as far as it can be read.
+func (h *Handlers) showCountersign(pc *web.Page, formErr error) error {
+	page := &countersignView{}
+	_, err := h.parseDecisionDraft(pc, page)
+	if err = cmp.Or(formErr, err); err != nil {
+		page.Error = pc.ExplainError(signing.DraftError(err))
+	}
+	return pc.Render(web.StatusOf(err), "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
+}
+
+func (h *Handlers) previewDecision(pc *web.Page) error { return h.showCountersign(pc, nil) }
+
+// countersign serves the draft with the auditor's signature as a download.
 func (h *Handlers) countersign(pc *web.Page) error {
-	fileContent, _, err := pc.ReadFormFile("file", web.MaxFormBytes)
+	draft, err := h.parseDecisionDraft(pc, &countersignView{})
 	if err != nil {
 		return err
 	}
-	isConfirmed := pc.PostForm.Get("do") == "sign"
-	text := fileContent
-	if isConfirmed {
-		text = nil
-		err = json.Unmarshal([]byte(pc.PostForm.Get("text")), &text)
-	}
-	page := &countersignView{}
-	draft, err := h.parseDecisionDraft(pc, page, text, err)
-	if err == nil && isConfirmed {
-		var signer *client.Author
-		if signer, err = h.Node.Cosigner(); err == nil {
-			err = signer.Cosign(draft)
-		}
-		if err == nil {
-			return sendDraftFile(pc, draft, "signed")
-		}
-	}
-	status := http.StatusOK
+	signer, err := h.Node.Cosigner()
 	if err != nil {
-		status, page.Error = web.StatusOf(err), pc.ExplainError(signing.DraftError(err))
+		return err
 	}
-	return pc.Render(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
+	if err := signer.Cosign(draft); err != nil {
+		return err
+	}
+	return sendDraftFile(pc, draft, "signed")
 }
 
-// parseDecisionDraft parses a draft and describes its effects in page. It fails if none of the
+// parseDecisionDraft parses the submitted draft and describes its effects in page. It fails if none of the
 // profile's keys is among the draft's signers.
-func (h *Handlers) parseDecisionDraft(pc *web.Page, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
-	if formErr != nil {
-		return nil, web.ErrUnreadableForm
+func (h *Handlers) parseDecisionDraft(pc *web.Page, page *countersignView) (*client.CommandDraft, error) {
+	text := pc.File.Content
+	if pc.PostForm.Get("do") == "sign" { // the preview has put the file into a hidden field
+		text = nil
+		if json.Unmarshal([]byte(pc.PostForm.Get("text")), &text) != nil {
+			return nil, web.ErrUnreadableForm
+		}
 	}
 	if len(text) == 0 {
 		return nil, web.Errorf("file: is missing; choose the draft that you were given")

@@ -3,7 +3,6 @@ package complaints
 import (
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -66,21 +65,18 @@ func (h *Handlers) checkHubKey(pc *web.Page) (keyErr, err error) {
 // createKey creates a sealing key and shows the previous page again, with the user's input
 // preserved.
 func (h *Handlers) createKey(pc *web.Page) error {
-	form := url.Values{}
 	if strings.HasPrefix(pc.Header.Get("Content-Type"), "multipart/") {
-		var err error
-		if form, err = readFormWithAttachments(pc, h.Node.Profile().Institution); err != nil {
+		form, err := readFormWithAttachments(pc, h.Node.Profile().Institution)
+		if err != nil {
 			return err
 		}
+		pc.PostForm = form
 	}
-	err := h.addKey(pc)
-	switch {
-	case form.Get("do") == "object":
-		return h.showObjectionForm(pc, form, err)
-	case form.Get("do") == "answer":
-		return h.showComplaint(pc, viewFromAnswerForm(form), err)
-	case err != nil:
+	if err := h.addKey(pc); err != nil {
 		return err
+	}
+	if action := pc.PostForm.Get("do"); action == "object" || action == "answer" {
+		return h.showComplaintForm(pc, nil)
 	}
 	return pc.Redirect("complaints")
 }
@@ -152,16 +148,13 @@ func (h *Handlers) institutionsWithKeys(pc *web.Page, hub string) (auditors, oth
 
 // shareTexts re-encrypts a complaint's texts for one more institution.
 func (h *Handlers) shareTexts(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	complaint, err := h.findComplaint(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
 	}
 	ledgerSize, err := h.shareTextsWith(pc, complaint, pc.PostForm.Get("reader"))
 	if err != nil {
-		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}}, err)
+		return err
 	}
 	return pc.Redirect(fmt.Sprintf("complaints/%s?size=%d", complaint.Id, ledgerSize))
 }

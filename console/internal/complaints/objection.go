@@ -135,11 +135,7 @@ func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr erro
 	if len(page.Listings) > 0 {
 		query["listing"] = page.Listings
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "object.html", "The person objects", web.URL("complaints/new", query), page)
+	return pc.Render(web.StatusOf(formErr), "object.html", "The person objects", web.URL("complaints/new", query), page)
 }
 
 func isEmpty(text string) bool { return text == "" }
@@ -185,14 +181,14 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 	}
 	message, err := readNoteAndAttachments(form)
 	if err != nil {
-		return h.showObjectionForm(pc, form, err)
+		return err
 	}
 	if form.Get("ground") == "" {
-		return h.showObjectionForm(pc, form, web.Errorf("ground: is missing; choose what is wrong"))
+		return web.Errorf("ground: is missing; choose what is wrong")
 	}
 	ground, err := risk.ParseGround(form.Get("ground"))
 	if err != nil {
-		return h.showObjectionForm(pc, form, err)
+		return err
 	}
 	sealer, err := client.NewSealer(pc.Context(), h.Node, ids...)
 	if err != nil {
@@ -202,17 +198,20 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 	var keylessReporters []string
 	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
 	if err != nil {
-		return h.showObjectionForm(pc, form, explainMissingReaderKey(err))
+		return explainMissingReaderKey(err)
 	}
 	if len(client.AcceptableComplaints(obj.complaints)) == 0 {
-		return h.showObjectionForm(pc, form, errors.New(complaintRefusalText(pc.Locale, obj.complaints[0].Refusal)))
+		return errors.New(complaintRefusalText(pc.Locale, obj.complaints[0].Refusal))
 	}
 	obj.keylessReaders = readerDisplayNames(pc.Locale, sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
 	// Skip the preview if the user asked to send immediately and there is nothing to warn about.
 	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
 		pc.SetPathValue("number", number)
-		return h.sendObjection(pc)
+		if err := h.sendObjection(pc); err != nil {
+			return h.showObjection(pc, err) // a retry has to use the same receipts
+		}
+		return nil
 	}
 	return pc.Redirect("complaints/objected/" + number)
 }
@@ -272,7 +271,7 @@ func (h *Handlers) sendObjection(pc *web.Page) error {
 		return err
 	}
 	if err := h.sendObjectionOnce(pc, obj); err != nil {
-		return h.showObjection(pc, err)
+		return err
 	}
 	return pc.Redirect("complaints/objected/" + pc.PathValue("number"))
 }

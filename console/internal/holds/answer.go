@@ -120,9 +120,6 @@ func prefixFields(l web.Locale, act string, values url.Values, fields ...web.Fie
 
 // actOnHold handles a submitted holdForm.
 func (h *Handlers) actOnHold(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	hold, err := h.holdByID(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
@@ -135,7 +132,7 @@ func (h *Handlers) actOnHold(pc *web.Page) error {
 		err = h.answerHold(pc, hold, act, formValue)
 	}
 	if err != nil {
-		return h.showHold(pc, pc.PostForm, err)
+		return err
 	}
 	return pc.Redirect("holds/" + hold.Id)
 }

@@ -2,7 +2,6 @@ package holds
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"strconv"
 
@@ -37,37 +36,42 @@ func (h *Handlers) showAskHold(pc *web.Page, values url.Values, summary []string
 	if page.PartnerWarning, err = pc.UnavailablePartnerText(values.Get("partner")); err != nil {
 		return err
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "holdask.html", "Ask for a hold", "holds/ask", page)
+	return pc.Render(web.StatusOf(formErr), "holdask.html", "Ask for a hold", "holds/ask", page)
 }
 
-// submitHoldRequest shows a summary of the request, and sends the request once the user confirms.
-func (h *Handlers) submitHoldRequest(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
+func (h *Handlers) showAskHoldFault(pc *web.Page, formErr error) error {
+	return h.showAskHold(pc, pc.PostForm, nil, formErr)
+}
+
+// previewHoldRequest shows a summary of the request, or the form again if the user wants to change it.
+func (h *Handlers) previewHoldRequest(pc *web.Page) error {
+	if pc.PostForm.Get("do") == "change" {
+		return h.showAskHold(pc, pc.PostForm, nil, nil)
 	}
-	form := pc.PostForm
-	if form.Get("do") == "change" {
-		return h.showAskHold(pc, form, nil, nil)
-	}
-	if err := pc.ResolvePartner(form); err != nil {
-		return h.showAskHold(pc, form, nil, err)
-	}
-	request, err := readHoldRequest(form)
+	request, err := submittedHoldRequest(pc)
 	if err != nil {
-		return h.showAskHold(pc, form, nil, err)
+		return err
 	}
-	if form.Get("do") != "send" {
-		return h.showAskHold(pc, form, requestSummary(pc.Locale, request), nil)
+	return h.showAskHold(pc, pc.PostForm, requestSummary(pc.Locale, request), nil)
+}
+
+func (h *Handlers) submitHoldRequest(pc *web.Page) error {
+	request, err := submittedHoldRequest(pc)
+	if err != nil {
+		return err
 	}
 	hold, err := h.Node.AskHold(pc.Context(), request)
 	if err != nil {
-		return h.showAskHold(pc, form, nil, err)
+		return err
 	}
 	return pc.Redirect("holds/" + hold.Id)
+}
+
+func submittedHoldRequest(pc *web.Page) (*apiv1.AskHoldRequest, error) {
+	if err := pc.ResolvePartner(pc.PostForm); err != nil {
+		return nil, err
+	}
+	return readHoldRequest(pc.PostForm)
 }
 
 // readHoldRequest parses the form. The requested number of hours is ignored if a police or court

@@ -2,7 +2,6 @@ package holds
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -95,20 +94,13 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 	}
 	page.SumRows = fields.EscrowSum.Sheet(record.Sums, pc.Format, "currency", "taken_in", "open", "paid_out", "refunded", "returned")
 	page.OrderRows = fields.EscrowOrder.Sheet(page.Rows, pc.Format, "order", "paid_by", "amount", "open", "currency", "state", "reason", "hold")
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "escrow.html", "Escrow", path, page)
+	return pc.Render(web.StatusOf(formErr), "escrow.html", "Escrow", path, page)
 }
 
 // decideEscrow records the user's decision for all orders in escrow: pay the money out, return it,
 // or withhold it longer. The first two choices cannot be undone, so they are rejected if the number
 // of withheld orders has changed since the page was shown.
 func (h *Handlers) decideEscrow(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	node, record, err := h.escrowFromURL(pc)
 	if err != nil {
 		return err
@@ -117,15 +109,15 @@ func (h *Handlers) decideEscrow(pc *web.Page) error {
 	switch {
 	case request.Change == escrow.Postpone:
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {
-			return h.showEscrow(pc, errEscrowDate)
+			return errEscrowDate
 		}
 	case request.Change != escrow.Pay && request.Change != escrow.Return:
-		return h.showEscrow(pc, errNoEscrowDecision)
+		return errNoEscrowDecision
 	case pc.PostForm.Get("kept") != strconv.Itoa(int(record.KeptOrders)):
-		return h.showEscrow(pc, errEscrowChanged)
+		return errEscrowChanged
 	}
 	if _, err := node.ChangeEscrow(pc.Context(), request); err != nil {
-		return h.showEscrow(pc, err)
+		return err
 	}
 	return pc.Redirect("escrows/" + url.PathEscape(record.Id))
 }

@@ -89,9 +89,6 @@ func holdGroupForms(l web.Locale, group []*apiv1.Hold, values url.Values) (forms
 
 // answerHoldGroup allows or refuses the pending holds in a group.
 func (h *Handlers) answerHoldGroup(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	form := pc.PostForm
 	count, countErr := strconv.ParseUint(form.Get("count"), 10, 32)
 	amount, amountErr := strconv.ParseInt(form.Get("amount"), 10, 64)
@@ -106,8 +103,12 @@ func (h *Handlers) answerHoldGroup(pc *web.Page) error {
 		_, err = node.AnswerHoldGroup(pc.Context(), request)
 	}
 	if err != nil {
-		pc.URL.RawQuery = url.Values{"group": {request.Group}, "state": {"all"}}.Encode()
-		return h.showHolds(pc, form, err)
+		return err
 	}
 	return pc.Redirect(HoldGroupURL(request.Group))
+}
+
+func (h *Handlers) showGroupFault(pc *web.Page, formErr error) error {
+	pc.URL.RawQuery = url.Values{"group": {pc.PostForm.Get("group")}, "state": {"all"}}.Encode()
+	return h.showHolds(pc, pc.PostForm, formErr)
 }

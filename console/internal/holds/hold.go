@@ -2,7 +2,6 @@ package holds
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -89,10 +88,11 @@ func (h *Handlers) holdByID(pc *web.Page, id string) (hold *apiv1.Hold, err erro
 	return hold, err
 }
 
-func (h *Handlers) holdPage(pc *web.Page) error { return h.showHold(pc, url.Values{}, nil) }
+func (h *Handlers) holdPage(pc *web.Page) error { return h.showHold(pc, nil) }
 
-// showHold renders a hold, with its forms prefilled from values.
-func (h *Handlers) showHold(pc *web.Page, values url.Values, formErr error) error {
+// showHold renders a hold, with its forms filled with the user's input.
+func (h *Handlers) showHold(pc *web.Page, formErr error) error {
+	values := pc.PostForm
 	hold, err := h.holdByID(pc, pc.PathValue("id"))
 	if err != nil {
 		return err
@@ -101,11 +101,8 @@ func (h *Handlers) showHold(pc *web.Page, values url.Values, formErr error) erro
 	if err != nil {
 		return err
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
-	}
-	return pc.Render(status, "hold.html", "Hold request", "holds/"+hold.Id, page)
+	page.Error = pc.ExplainError(formErr)
+	return pc.Render(web.StatusOf(formErr), "hold.html", "Hold request", "holds/"+hold.Id, page)
 }
 
 func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
@@ -190,9 +187,5 @@ func (h *Handlers) holdNotice(pc *web.Page) error {
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
 	noticeURL := "holds/" + url.PathEscape(request.Id) + "/notice"
 	page.OtherLanguageURL = web.URL(noticeURL, url.Values{"in": {noticeLocale.OtherLanguage().LanguageTag()}, "contact": {request.Contact}})
-	status := http.StatusOK
-	if err != nil {
-		status = web.StatusOf(err)
-	}
-	return pc.Render(status, "holdnotice.html", "Notice for the merchant", web.URL(noticeURL, query), page)
+	return pc.Render(web.StatusOf(err), "holdnotice.html", "Notice for the merchant", web.URL(noticeURL, query), page)
 }

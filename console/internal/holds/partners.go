@@ -2,7 +2,6 @@ package holds
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -41,9 +40,10 @@ type autoApprovalRow struct {
 	*apiv1.Acceptance
 }
 
-func (h *Handlers) partnersPage(pc *web.Page) error { return h.showPartners(pc, pc.URL.Query(), nil) }
+func (h *Handlers) partnersPage(pc *web.Page) error { return h.showPartners(pc, nil) }
 
-func (h *Handlers) showPartners(pc *web.Page, values url.Values, formErr error) error {
+func (h *Handlers) showPartners(pc *web.Page, formErr error) error {
+	values := pc.Input()
 	list, err := pc.Partners()
 	if err != nil {
 		return err
@@ -61,11 +61,7 @@ func (h *Handlers) showPartners(pc *web.Page, values url.Values, formErr error) 
 	if h.CanWrite() {
 		page.Form = partnerFormFields(pc.Locale, fields.AcceptanceForm, values, partners)
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "partners.html", "Partners", "holds/partners", page)
+	return pc.Render(web.StatusOf(formErr), "partners.html", "Partners", "holds/partners", page)
 }
 
 func partnerTables(l web.Locale, list []*apiv1.Partner) []partnerTable {
@@ -101,9 +97,6 @@ func partnerFormFields[M any](l web.Locale, form fields.Form[M], values url.Valu
 // setAutoApproval sets the largest amount for which a partner's hold requests are approved
 // automatically. An amount of 0 disables automatic approval.
 func (h *Handlers) setAutoApproval(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	request := &apiv1.SetAcceptanceRequest{}
 	err := pc.ResolvePartner(pc.PostForm)
 	if err == nil {
@@ -113,7 +106,7 @@ func (h *Handlers) setAutoApproval(pc *web.Page) error {
 		_, err = h.Node.SetAcceptance(pc.Context(), request)
 	}
 	if err != nil {
-		return h.showPartners(pc, pc.PostForm, err)
+		return err
 	}
 	return pc.Redirect("holds/partners")
 }

@@ -3,7 +3,6 @@ package holds
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -92,17 +91,14 @@ func (h *Handlers) warningsPage(pc *web.Page) error {
 	} else {
 		err = table.SelectPage(web.RowsPerPage)
 	}
-	status := http.StatusOK
-	if err != nil {
-		status, page.Error = web.StatusOf(err), pc.ExplainError(err)
-	}
+	page.Error = pc.ExplainError(err)
 	page.Table = web.MapRows(table, func(w *apiv1.OrderWarning) WarningRow { return NewWarningRow(pc.Locale, w) })
 	for _, warning := range warnings {
 		if fields.WaitsForAnswer(warning) {
 			page.PendingCount++
 		}
 	}
-	return pc.Render(status, "warnings.html", "Warnings", web.URL("warnings", pc.URL.Query()), page)
+	return pc.Render(web.StatusOf(err), "warnings.html", "Warnings", web.URL("warnings", pc.URL.Query()), page)
 }
 
 func (h *Handlers) warningsCSV(pc *web.Page) error {
@@ -121,26 +117,20 @@ type sendWarningView struct {
 }
 
 func (h *Handlers) sendWarningPage(pc *web.Page) error {
-	return h.showSendWarning(pc, pc.URL.Query(), nil)
+	return h.showSendWarning(pc, nil)
 }
 
-func (h *Handlers) showSendWarning(pc *web.Page, values url.Values, formErr error) error {
+func (h *Handlers) showSendWarning(pc *web.Page, formErr error) error {
+	values := pc.Input()
 	partners, err := pc.PartnerChoices(values.Get("partner"))
 	if err != nil {
 		return err
 	}
 	page := &sendWarningView{Orders: values.Get("orders"), Error: pc.ExplainError(formErr), Fields: partnerFormFields(pc.Locale, fields.WarningRequestForm, values, partners)}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "warningsend.html", "Warn a partner", "warnings/send", page)
+	return pc.Render(web.StatusOf(formErr), "warningsend.html", "Warn a partner", "warnings/send", page)
 }
 
 func (h *Handlers) sendWarning(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	request := &apiv1.SendWarningRequest{}
 	for line := range strings.Lines(pc.PostForm.Get("orders")) {
 		if order := strings.TrimSpace(line); order != "" {
@@ -155,11 +145,11 @@ func (h *Handlers) sendWarning(pc *web.Page) error {
 		err = errNoOrder
 	}
 	if err != nil {
-		return h.showSendWarning(pc, pc.PostForm, err)
+		return err
 	}
 	warning, err := h.Node.SendWarning(pc.Context(), request)
 	if err != nil {
-		return h.showSendWarning(pc, pc.PostForm, err)
+		return err
 	}
 	return pc.Redirect("warnings/" + warning.Id)
 }
@@ -189,9 +179,10 @@ func (h *Handlers) warningFromURL(pc *web.Page) (warning *apiv1.OrderWarning, er
 	return warning, err
 }
 
-func (h *Handlers) warningPage(pc *web.Page) error { return h.showWarning(pc, url.Values{}, nil) }
+func (h *Handlers) warningPage(pc *web.Page) error { return h.showWarning(pc, nil) }
 
-func (h *Handlers) showWarning(pc *web.Page, values url.Values, formErr error) error {
+func (h *Handlers) showWarning(pc *web.Page, formErr error) error {
+	values := pc.PostForm
 	warning, err := h.warningFromURL(pc)
 	if err != nil {
 		return err
@@ -206,11 +197,7 @@ func (h *Handlers) showWarning(pc *web.Page, values url.Values, formErr error) e
 			Options: append(append([]web.Option{{Value: "", Text: pc.Translate("Choose one")}}, pc.HandlingOptions()[1:]...), web.Option{Value: partner.NotConfirmed, Text: pc.Translate("Nothing, because nothing is wrong")})},
 			{Name: "words", Label: "Words for the partner", Value: values.Get("words")}}
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "warning.html", "Warning", "warnings/"+warning.Id, page)
+	return pc.Render(web.StatusOf(formErr), "warning.html", "Warning", "warnings/"+warning.Id, page)
 }
 
 var errNoResult = web.Errorf("result: no result was selected; choose what was done")
@@ -218,9 +205,6 @@ var errNoResult = web.Errorf("result: no result was selected; choose what was do
 // answerWarning sends the partner either a final answer or an acknowledgement. The user must
 // acknowledge explicitly, because opening the page does not mean that anyone is handling the warning.
 func (h *Handlers) answerWarning(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	request := &apiv1.AnswerWarningRequest{Id: pc.PathValue("id"), Answer: partner.Seen}
 	if pc.PostForm.Get("act") != partner.Seen {
 		request.Answer, request.Words = partner.Confirmed, strings.TrimSpace(pc.PostForm.Get("words"))
@@ -229,13 +213,13 @@ func (h *Handlers) answerWarning(pc *web.Page) error {
 		} else {
 			result, err := strconv.ParseUint(selected, 10, 16)
 			if err != nil {
-				return h.showWarning(pc, pc.PostForm, errNoResult)
+				return errNoResult
 			}
 			request.Result = uint32(result)
 		}
 	}
 	if _, err := h.Node.AnswerWarning(pc.Context(), request); err != nil {
-		return h.showWarning(pc, pc.PostForm, err)
+		return err
 	}
 	return pc.Redirect("warnings/" + url.PathEscape(request.Id))
 }

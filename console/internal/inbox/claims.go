@@ -2,7 +2,6 @@ package inbox
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -41,12 +40,9 @@ func (h *Handlers) isStillTakenBy(ctx context.Context, id, colleague string) boo
 
 // changeUserName handles the form that changes the user's name.
 func (h *Handlers) changeUserName(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	if name == "" {
-		return h.showInboxError(pc, http.StatusBadRequest, web.Errorf("name: the field is empty; enter your name"))
+		return web.Errorf("name: the field is empty; enter your name")
 	}
 	h.SetUserName(name)
 	return pc.Redirect("inbox?all=no")

@@ -19,12 +19,9 @@ var errInvalidCustomerLines = web.Errorf("values: have lines that cannot be read
 // watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
 // gets an entry whenever a listing of a watched customer begins or ends.
 func (h *Handlers) watchCustomers(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	kind, err := risk.ParseKind(pc.PostForm.Get("kind"))
 	if err != nil {
-		return h.showInboxError(pc, http.StatusBadRequest, err)
+		return err
 	}
 	var identifiers client.IdentifiersByToken
 	var tokens []*apiv1.AskedToken
@@ -35,7 +32,7 @@ func (h *Handlers) watchCustomers(pc *web.Page) error {
 	}
 	n, err := h.Node.WatchSubjects(pc.Context(), kind, tokens)
 	if err != nil {
-		return h.showInboxError(pc, web.StatusOf(err), err)
+		return err
 	}
 	h.Identifiers.Add(identifiers)
 	page := &View{Confirmation: pc.Translate("Customers of this kind that the inbox watches now: %d.", n)}
@@ -102,10 +99,7 @@ func (h *Handlers) decideMerchantLink(pc *web.Page) error {
 	if !hasLinks {
 		return web.ErrPageNotFound
 	}
-	err := pc.ParseForm()
-	if err != nil {
-		return web.ErrUnreadableForm
-	}
+	var err error
 	switch id, choice := pc.PathValue("id"), pc.PostForm.Get("choice"); choice {
 	case "yes", "no":
 		_, err = node.AnswerLink(pc.Context(), id, choice)
@@ -115,7 +109,7 @@ func (h *Handlers) decideMerchantLink(pc *web.Page) error {
 		_, err = node.RefuseLink(pc.Context(), id, choice)
 	}
 	if err != nil {
-		return h.showInboxError(pc, web.StatusOf(err), err)
+		return err
 	}
 	return pc.Redirect(web.URL("inbox", url.Values{"all": {"yes"}, "what": {linkTopic.name}}))
 }

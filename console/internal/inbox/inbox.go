@@ -69,8 +69,8 @@ func resultOptions(l web.Locale) []web.Option {
 	return options
 }
 
-func (h *Handlers) showInboxError(pc *web.Page, status int, err error) error {
-	return h.Show(pc, status, &View{Error: pc.ExplainError(err)})
+func (h *Handlers) showInboxError(pc *web.Page, err error) error {
+	return h.Show(pc, web.StatusOf(err), &View{Error: pc.ExplainError(err)})
 }
 
 // Show fills in the rest of page and renders it.
@@ -170,9 +170,6 @@ func entryURL(e *apiv1.InboxEntry) string {
 // handleEntry records that the user claimed or closed an entry. If a colleague changed the entry in
 // the meantime, it asks whether to override that change.
 func (h *Handlers) handleEntry(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	request := &apiv1.HandleEntryRequest{Id: pc.PathValue("id"), State: pc.PostForm.Get("state"), By: strings.TrimSpace(pc.PostForm.Get("by")),
 		Result: pc.PostForm.Get("result"), Anyway: pc.PostForm.Get("anyway") != ""}
 	if request.State == "taken" {
@@ -187,7 +184,7 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 	if action := pc.PostForm.Get("action"); action != "" && request.State == "done" {
 		var err error
 		if actionTaken, err = risk.ParseAdvice(action); err != nil {
-			return h.showInboxError(pc, http.StatusBadRequest, err)
+			return err
 		}
 	}
 	entry, err := client.CloseEntry(pc.Context(), h.Node, request, actionTaken)
@@ -196,7 +193,7 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 		return h.Show(pc, http.StatusConflict, &View{Error: pc.ExplainError(err), OverrideForm: resubmitForm})
 	}
 	if err != nil {
-		return h.showInboxError(pc, web.StatusOf(err), err)
+		return err
 	}
 	if pc.PostForm.Get("stay") != "" { // the form was on the entry's own page
 		return pc.Redirect(entryURL(entry))

@@ -35,11 +35,13 @@ func (h *Handlers) Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Routes: web.Routes{
-			"GET /inbox.csv":        h.inboxCSV,
-			"POST /inbox/{id}":      h.handleEntry,
-			"POST /inbox-watch":     h.watchCustomers,
-			"POST /inbox-name":      h.changeUserName,
-			"POST /inbox-link/{id}": h.decideMerchantLink,
+			"GET /inbox.csv": h.inboxCSV,
+		},
+		Changes: web.Changes{
+			"POST /inbox/{id}":      {Apply: h.handleEntry, Show: h.showInboxError},
+			"POST /inbox-watch":     {Apply: h.watchCustomers, Show: h.showInboxError},
+			"POST /inbox-name":      {Apply: h.changeUserName, Show: h.showInboxError},
+			"POST /inbox-link/{id}": {Apply: h.decideMerchantLink, Show: h.showInboxError},
 		},
 		Labels: labels,
 	}

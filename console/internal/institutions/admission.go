@@ -3,7 +3,6 @@ package institutions
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/risknet/risknet/client"
@@ -31,33 +30,20 @@ func (h *Handlers) showAdmission(pc *web.Page, formErr error) error {
 	cosignerKeys, _ := h.signing.FindCosignerSet(pc, author) // the error is reported later, by SubmitCommand
 	page := &admissionView{Name: pc.PostForm.Get("name"), MissingSignatures: max(0, cosignerKeys.MissingCount), Cosigners: cosignerKeys.Choices(), Error: pc.ExplainError(formErr),
 		Role: web.Field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "newcomer.html", "Take in an institution", "institutions/new", page)
+	return pc.Render(web.StatusOf(formErr), "newcomer.html", "Take in an institution", "institutions/new", page)
 }
 
 func (h *Handlers) admitInstitution(pc *web.Page) error {
-	text, fileName, err := pc.ReadFormFile("file", web.MaxFormBytes)
-	if err != nil {
-		return err
-	}
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	switch {
 	case name == "":
-		err = web.Errorf("name: is missing; give the name under which the institution applies. The auditor sees this name too")
-	case len(text) == 0:
-		err = web.Errorf("file: is missing; choose the file that the institution has sent")
+		return web.Errorf("name: is missing; give the name under which the institution applies. The auditor sees this name too")
+	case len(pc.File.Content) == 0:
+		return web.Errorf("file: is missing; choose the file that the institution has sent")
 	case pc.PostForm.Get("do") == "send":
-		err = h.sendApplication(pc, name, text)
-	default:
-		err = h.writeApplicationOrAdmit(pc, name, fileName, text)
+		return h.sendApplication(pc, name, pc.File.Content)
 	}
-	if err != nil {
-		return h.showAdmission(pc, err)
-	}
-	return nil
+	return h.writeApplicationOrAdmit(pc, name, pc.File.Name, pc.File.Content)
 }
 
 // writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose

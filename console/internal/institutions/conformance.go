@@ -46,18 +46,15 @@ func (h *Handlers) conformanceProof(pc *web.Page, reporter string) (proof risk.H
 // handleConformance either saves an uploaded conformance report or runs the test against the
 // institution's node.
 func (h *Handlers) handleConformance(pc *web.Page) error {
-	text, _, err := pc.ReadFormFile("file", web.MaxFormBytes)
-	if err != nil {
-		return err
-	}
+	text := pc.File.Content
 	reporter := pc.PathValue("reporter")
 	node, err := h.findInstitutionNode(pc, reporter)
 	if err != nil {
-		return h.showInstitution(pc, err)
+		return err
 	}
 	if pc.PostForm.Get("do") != "run" {
 		if _, err = h.Node.ProveNode(pc.Context(), node, text); err != nil {
-			return h.showInstitution(pc, fmt.Errorf("file: %w", err))
+			return fmt.Errorf("file: %w", err)
 		}
 		if err := os.WriteFile(h.conformanceReportPath(reporter), text, 0o600); err != nil {
 			return err

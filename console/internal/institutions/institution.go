@@ -2,7 +2,6 @@ package institutions
 
 import (
 	"fmt"
-	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -94,11 +93,7 @@ func (h *Handlers) showInstitution(pc *web.Page, formErr error) error {
 	if id, err := risk.ParseID(reporter); err == nil {
 		page.WeeklyChart, page.IsChartComplete = h.reportsByWeek(pc, id)
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "institution.html", "Institution", "institutions/"+reporter, page)
+	return pc.Render(web.StatusOf(formErr), "institution.html", "Institution", "institutions/"+reporter, page)
 }
 
 // precisionText explains how an institution's reporting accuracy was computed; see
@@ -165,25 +160,6 @@ func (h *Handlers) commonLedgerHead(pc *web.Page, reporter string) (risk.Head, e
 	}
 	defer log.Close()
 	return audit.SameRoot(pc.Context(), log, audit.Network{TLS: config}, record)
-}
-
-func (h *Handlers) stageChangePage(pc *web.Page) error {
-	cmd, err := h.buildStageCommand(pc, pc.URL.Query())
-	if err != nil {
-		return h.showInstitution(pc, err)
-	}
-	return h.signing.ShowCommand(pc, cmd)
-}
-
-func (h *Handlers) changeStage(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
-	cmd, err := h.buildStageCommand(pc, pc.PostForm)
-	if err != nil {
-		return h.showInstitution(pc, err)
-	}
-	return h.signing.SignCommand(pc, cmd)
 }
 
 // buildStageCommand builds the command that moves an institution to the requested stage, including

@@ -48,9 +48,10 @@ type permitRow struct {
 	IsGranted    bool
 }
 
-func (h *Handlers) permitsPage(pc *web.Page) error { return h.showPermits(pc, pc.URL.Query(), nil) }
+func (h *Handlers) permitsPage(pc *web.Page) error { return h.showPermits(pc, nil) }
 
-func (h *Handlers) showPermits(pc *web.Page, values url.Values, formErr error) error {
+func (h *Handlers) showPermits(pc *web.Page, formErr error) error {
+	values := pc.Input()
 	role := h.Node.Profile().Role()
 	page := &permitsView{IsHub: role == web.RoleHub, CanRequest: role != web.RoleHub && role != web.RoleAuditor, ReceivingNode: values.Get("asked"), Error: pc.ExplainError(formErr)}
 	if ownCode := h.ownInstitutionCode(pc); ownCode != "" {
@@ -84,11 +85,7 @@ func (h *Handlers) showPermits(pc *web.Page, values url.Values, formErr error) e
 			page.Pending = append(page.Pending, waitingPermit{request, titles[request.Product], pc.ExplainError(request.Err)})
 		}
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "permits.html", "Products", "permits", page)
+	return pc.Render(web.StatusOf(formErr), "permits.html", "Products", "permits", page)
 }
 
 // ownInstitutionCode returns a member's institution code, or "" if the member is not in the code
@@ -161,16 +158,13 @@ func (h *Handlers) permitsCSV(pc *web.Page) error {
 
 // requestPermit forwards a member's request for a product to the hub.
 func (h *Handlers) requestPermit(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	nodeName := ""
 	code, err := h.parseAcquirer(pc, pc.PostForm)
 	if err == nil {
 		nodeName, err = h.Node.AskPermit(pc.Context(), pc.PostForm.Get("product"), code)
 	}
 	if err != nil {
-		return h.showPermits(pc, pc.PostForm, err)
+		return err
 	}
 	return pc.Redirect(web.URL("permits", url.Values{"asked": {nodeName}}))
 }
@@ -187,25 +181,6 @@ func (h *Handlers) warnAboutRemainingPermits(pc *web.Page, reporter string) ([]s
 		return []string{pc.Translate("The directory of institution codes has no code for this institution, so its products cannot be shown here. If any are open to it, take them away on the Products page.")}, nil
 	}
 	return []string{pc.Translate("The institution (code %s) can still use these products until you take them away on the Products page: %s", code, strings.Join(products, ", "))}, nil
-}
-
-func (h *Handlers) changePermitPage(pc *web.Page) error {
-	cmd, err := h.buildPermitCommand(pc, pc.URL.Query())
-	if err != nil {
-		return h.showPermits(pc, url.Values{}, err)
-	}
-	return h.signing.ShowCommand(pc, cmd)
-}
-
-func (h *Handlers) changePermit(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
-	cmd, err := h.buildPermitCommand(pc, pc.PostForm)
-	if err != nil {
-		return h.showPermits(pc, url.Values{}, err)
-	}
-	return h.signing.SignCommand(pc, cmd)
 }
 
 // buildPermitCommand builds the hub's decision on one acquirer and product. The command's params

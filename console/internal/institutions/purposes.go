@@ -24,25 +24,6 @@ func addPurposeFields(cmd *signing.Command, chosen []string) {
 	}
 }
 
-func (h *Handlers) purposesPage(pc *web.Page) error {
-	cmd, err := h.buildPurposesCommand(pc, pc.URL.Query())
-	if err != nil {
-		return h.showInstitution(pc, err)
-	}
-	return h.signing.ShowCommand(pc, cmd)
-}
-
-func (h *Handlers) changePurposes(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
-	cmd, err := h.buildPurposesCommand(pc, pc.PostForm)
-	if err != nil {
-		return h.showInstitution(pc, err)
-	}
-	return h.signing.SignCommand(pc, cmd)
-}
-
 // buildPurposesCommand builds the command that changes the purposes for which an institution may
 // use the shared data. The command's params stay nil until the selection differs from the current
 // purposes.

@@ -30,23 +30,42 @@ func (h *Handlers) Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Routes: web.Routes{
-			"GET /permits":         h.permitsPage,
-			"GET /permits.csv":     h.permitsCSV,
-			"POST /permits/ask":    h.requestPermit,
-			"GET /permits/change":  h.changePermitPage,
-			"POST /permits/change": h.changePermit,
+			"GET /permits":        h.permitsPage,
+			"GET /permits.csv":    h.permitsCSV,
+			"GET /permits/change": h.signing.Preview(h.buildPermitCommand, h.showPermits),
 
 			"GET /institutions":                       h.institutionsPage,
 			"GET /institutions.csv":                   h.institutionsCSV,
 			"GET /institutions/new":                   h.admissionPage,
-			"POST /institutions/new":                  h.admitInstitution,
 			"GET /institutions/{reporter}":            h.institutionPage,
-			"GET /institutions/{reporter}/move":       h.stageChangePage,
-			"POST /institutions/{reporter}/move":      h.changeStage,
-			"GET /institutions/{reporter}/purposes":   h.purposesPage,
-			"POST /institutions/{reporter}/purposes":  h.changePurposes,
-			"POST /institutions/{reporter}/report":    h.handleConformance,
+			"GET /institutions/{reporter}/move":       h.signing.Preview(h.buildStageCommand, h.showInstitution),
+			"GET /institutions/{reporter}/purposes":   h.signing.Preview(h.buildPurposesCommand, h.showInstitution),
 			"GET /institutions/{reporter}/run/{task}": h.conformancePage,
+		},
+		Changes: web.Changes{
+			"POST /permits/ask": {Apply: h.requestPermit, Show: h.showPermits},
+			"POST /permits/change": {
+				Apply: h.signing.Sign(h.buildPermitCommand),
+				Show:  h.showPermits,
+			},
+			"POST /institutions/new": {
+				MaxFileBytes: web.MaxFormBytes,
+				Apply:        h.admitInstitution,
+				Show:         h.showAdmission,
+			},
+			"POST /institutions/{reporter}/move": {
+				Apply: h.signing.Sign(h.buildStageCommand),
+				Show:  h.showInstitution,
+			},
+			"POST /institutions/{reporter}/purposes": {
+				Apply: h.signing.Sign(h.buildPurposesCommand),
+				Show:  h.showInstitution,
+			},
+			"POST /institutions/{reporter}/report": {
+				MaxFileBytes: web.MaxFormBytes,
+				Apply:        h.handleConformance,
+				Show:         h.showInstitution,
+			},
 		},
 		Labels: labels,
 	}

@@ -172,9 +172,6 @@ func exceptionForm(l web.Locale) []web.Field {
 }
 
 func (h *Handlers) addException(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	exception := client.Exception{Value: strings.TrimSpace(pc.PostForm.Get("value")), Comment: strings.TrimSpace(pc.PostForm.Get("comment"))}
 	var errs [3]error
 	exception.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
@@ -188,7 +185,7 @@ func (h *Handlers) addException(pc *web.Page) error {
 		_, err = h.Node.PutOverride(pc.Context(), exception)
 	}
 	if err != nil {
-		return h.showExceptions(pc, err)
+		return err
 	}
 	return pc.Redirect("exceptions")
 }
@@ -224,9 +221,6 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 }
 
 func (h *Handlers) extendException(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	exception, err := h.exceptionFromURL(pc)
 	if err != nil {
 		return err
@@ -240,7 +234,7 @@ func (h *Handlers) extendException(pc *web.Page) error {
 		_, err = h.Node.PutOverrides(pc.Context(), []*apiv1.Override{exception})
 	}
 	if err != nil {
-		return h.showExtendException(pc, err)
+		return err
 	}
 	return pc.Redirect("exceptions")
 }

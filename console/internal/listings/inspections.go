@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"net/http"
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -32,10 +31,7 @@ func (h *Handlers) inspectionsPage(pc *web.Page) error {
 }
 
 func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
-	status := http.StatusOK
-	if formErr != nil {
-		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
-	}
+	page.Error = pc.ExplainError(formErr)
 	page.TableOptions = []web.Field{columnsField, sheetField}
 	for i := range page.TableOptions {
 		page.TableOptions[i].Value = pc.PostForm.Get(page.TableOptions[i].Name)
@@ -53,17 +49,24 @@ func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 			sent.Rejects[i].Reason = pc.RejectReason(&sent.Rejects[i])
 		}
 	}
-	return pc.Render(status, "inspections.html", "Inspections of merchants", "inspections", page)
+	return pc.Render(web.StatusOf(formErr), "inspections.html", "Inspections of merchants", "inspections", page)
 }
 
 // addInspections is the equivalent of `risknet attest add --inspection`.
 func (h *Handlers) addInspections(pc *web.Page) error {
-	text, _, err := pc.ReadFormFile("file", web.MaxInspectionsBytes)
-	if err != nil {
+	page := submittedInspection(pc)
+	if err := h.sendInspections(pc, page, pc.File.Content); err != nil {
 		return err
 	}
-	page := &inspectionsView{Inspection: client.Inspection{Merchant: pc.PostForm.Get("merchant"), Result: pc.PostForm.Get("result"), Next: pc.PostForm.Get("next"), Note: pc.PostForm.Get("note")}}
-	return showInspections(pc, page, h.sendInspections(pc, page, text))
+	return showInspections(pc, page, nil)
+}
+
+func (h *Handlers) showInspectionsFault(pc *web.Page, formErr error) error {
+	return showInspections(pc, submittedInspection(pc), formErr)
+}
+
+func submittedInspection(pc *web.Page) *inspectionsView {
+	return &inspectionsView{Inspection: client.Inspection{Merchant: pc.PostForm.Get("merchant"), Result: pc.PostForm.Get("result"), Next: pc.PostForm.Get("next"), Note: pc.PostForm.Get("note")}}
 }
 
 // inspectionRows returns a reader for file or, if file is empty, for the single inspection typed

@@ -180,9 +180,6 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 }
 
 func (h *Handlers) extendListing(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	err := h.actOnListing(pc, func(ctx context.Context, sender client.Sender, listing *apiv1.Listing, _ risk.ListingID) error {
 		until, err := web.EndOfDay(pc.PostForm.Get("until"))
 		if err == nil {
@@ -191,7 +188,7 @@ func (h *Handlers) extendListing(pc *web.Page) error {
 		return err
 	})
 	if err != nil {
-		return h.showExtend(pc, err)
+		return err
 	}
 	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pc.URL.Query()))
 }
@@ -234,9 +231,6 @@ func (h *Handlers) canUndo(pc *web.Page) bool {
 }
 
 func (h *Handlers) withdrawListing(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	pageQuery := pc.URL.Query()
 	err := h.actOnListing(pc, func(ctx context.Context, sender client.Sender, _ *apiv1.Listing, id risk.ListingID) error {
 		reason, err := risk.ParseLiftReason(pc.PostForm.Get("reason"))
@@ -248,7 +242,7 @@ func (h *Handlers) withdrawListing(pc *web.Page) error {
 		return err
 	})
 	if err != nil {
-		return h.showWithdraw(pc, err)
+		return err
 	}
 	return pc.Redirect(web.URL("listings/"+pc.PathValue("id"), pageQuery))
 }

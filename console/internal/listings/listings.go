@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -267,10 +266,7 @@ func (h *Handlers) subjectListingRows(pc *web.Page, s *apiv1.Subject) (rows []Li
 // searchListings redirects to the listings of an identifier. The URL contains only keyed hashes of
 // the identifier.
 func (h *Handlers) searchListings(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
-	row := web.SubjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
+	row := pc.SubmittedSubject()
 	kind, err := risk.ParseKind(row.Kind)
 	if err == nil && row.Value == "" {
 		err = web.Errorf("value: is missing; enter the identifier to search for")
@@ -280,10 +276,14 @@ func (h *Handlers) searchListings(pc *web.Page) error {
 		s, err = h.Node.ListedSubject(pc.Context(), kind, row.Value)
 	}
 	if err != nil {
-		_, form, _ := h.listingFilter(pc)
-		return showListings(pc, &listingsView{Filter: form, Subject: row}, err)
+		return err
 	}
 	return pc.Redirect(web.URL("listings", url.Values{"subject": {web.EncodeSubject(s)}}))
+}
+
+func (h *Handlers) showSearchFault(pc *web.Page, formErr error) error {
+	_, form, _ := h.listingFilter(pc)
+	return showListings(pc, &listingsView{Filter: form, Subject: pc.SubmittedSubject()}, formErr)
 }
 
 // listingsCSV exports the listings of one identifier, or those matching the filter. A search by

@@ -98,11 +98,7 @@ func showReportForm(pc *web.Page, values url.Values, file *upload, previousNumbe
 	for i := range page.MainFields {
 		page.MainFields[i].IsAboutPerson = isAboutPerson
 	}
-	status := http.StatusOK
-	if err != nil {
-		status = web.StatusOf(err)
-	}
-	return pc.Render(status, "report.html", "Report", "report", page)
+	return pc.Render(web.StatusOf(err), "report.html", "Report", "report", page)
 }
 
 // reportPage shows the report form. URL parameters can prefill it with an earlier report or with the
@@ -125,13 +121,14 @@ var errNoFile = web.Errorf("file: no file was selected; choose a file or enter a
 // startReportDryRun starts a dry run of the submitted report.
 func (h *Handlers) startReportDryRun(pc *web.Page) error {
 	values, file, err := readUpload(pc.Request)
+	pc.PostForm = values
 	if err != nil {
-		return showReportForm(pc, values, nil, "", err)
+		return err
 	}
 	previousNumber := values.Get("again")
 	if previous := h.reports.get(previousNumber); previous != nil && file == nil && previous.file != nil && values.Get("value") == "" {
 		if file, err = newUpload(previous.file.Name, previous.file.open()); err != nil {
-			return showReportForm(pc, values, nil, "", web.Errorf("file: the earlier upload is no longer available; choose the file again"))
+			return web.Errorf("file: the earlier upload is no longer available; choose the file again")
 		}
 	}
 	r := &report{submittedReport: submittedReport{values, file}}
@@ -144,11 +141,15 @@ func (h *Handlers) startReportDryRun(pc *web.Page) error {
 	}
 	if err != nil {
 		file.close()
-		return showReportForm(pc, values, nil, "", err)
+		return err
 	}
 	r.dryRunTaskID = h.Tasks.Start(h.importTask(r, pc.Locale, true))
 	h.Tasks.Get(r.dryRunTaskID).Wait(web.SlowDataTimeout)
 	return pc.Redirect("report/" + strconv.Itoa(h.reports.add(r)))
+}
+
+func (h *Handlers) showReportFault(pc *web.Page, formErr error) error {
+	return showReportForm(pc, pc.PostForm, nil, "", formErr)
 }
 
 // sendReport starts the import, unless it has already started.

@@ -180,20 +180,13 @@ func (h *Handlers) showAlert(pc *web.Page, confirmation string, formErr error) e
 	page.ActionField = web.Field{Name: "action", Terms: web.AdviceNames()}
 	page.ResultField = web.Field{Name: "result", Terms: client.PaymentResults}
 	page.Error, page.Confirmation = pc.ExplainError(formErr), confirmation
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "alert.html", "Look-back alert", "alerts/"+page.ID, page)
+	return pc.Render(web.StatusOf(formErr), "alert.html", "Look-back alert", "alerts/"+page.ID, page)
 }
 
 // handleAlert handles both forms on an alert's page. The action form tells the network how the
 // institution acted on the listing. The result form records the outcome of payments on the
 // institution's own nodes.
 func (h *Handlers) handleAlert(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	group, err := h.findAlertGroup(pc)
 	if err != nil {
 		return err
@@ -204,7 +197,14 @@ func (h *Handlers) handleAlert(pc *web.Page) error {
 	} else {
 		confirmation, err = h.reportAction(pc, group.Newest.Listing)
 	}
-	return h.showAlert(pc, confirmation, err)
+	if err != nil {
+		return err
+	}
+	return h.showAlert(pc, confirmation, nil)
+}
+
+func (h *Handlers) showAlertFault(pc *web.Page, formErr error) error {
+	return h.showAlert(pc, "", formErr)
 }
 
 func (h *Handlers) reportAction(pc *web.Page, listing string) (confirmation string, err error) {

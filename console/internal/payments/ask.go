@@ -127,9 +127,6 @@ func (h *Handlers) checkFormPage(pc *web.Page) error {
 
 // checkPayment runs the check and redirects to the answer's page.
 func (h *Handlers) checkPayment(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	check := &recentCheck{Form: ParseCheckForm(pc.PostForm)}
 	if pc.PostForm.Has("more") {
 		for range min(ExtraSubjectRows, risk.MaxSubjects-len(check.Form.Subjects)) {

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -78,7 +77,7 @@ type reasonRow struct {
 	SourceID    string // id of the listing or rules
 }
 
-func (h *Handlers) showDecision(pc *web.Page, note string, formErr error) error {
+func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	decision, err := h.DecisionFromURL(pc)
 	if err != nil {
 		return err
@@ -87,7 +86,7 @@ func (h *Handlers) showDecision(pc *web.Page, note string, formErr error) error 
 	if answer == nil {
 		answer = &apiv1.CheckResponse{}
 	}
-	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: note, Error: pc.ExplainError(formErr),
+	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: strings.TrimSpace(pc.PostForm.Get("note")), Error: pc.ExplainError(formErr),
 		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, IdentityRecorded: pc.URL.Query().Has("identified")}
 	if p.GetAmount() != 0 {
 		page.Amount = pc.FormatMoney(p.Amount, p.Currency)
@@ -126,11 +125,7 @@ func (h *Handlers) showDecision(pc *web.Page, note string, formErr error) error 
 	}
 	page.Events = paymentTimeline(pc.Locale, decision, sameOrderDecisions)
 	page.SimilarRefusals = similarRefusals(pc, decision.Id)
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
+	return pc.Render(web.StatusOf(formErr), "decision.html", "Why a payment got its answer", "decisions/"+decision.Id, page)
 }
 
 // paymentParties returns the payment's subjects, each with its number of listings.
@@ -376,7 +371,7 @@ func checkOrigin(decision *apiv1.Decision) string {
 // factsView lists the facts about a subject that were used as input to the rules.
 type factsView struct{ SubjectName, Facts string }
 
-func (h *Handlers) decisionPage(pc *web.Page) error { return h.showDecision(pc, "", nil) }
+func (h *Handlers) decisionPage(pc *web.Page) error { return h.showDecision(pc, nil) }
 
 // DecisionFromURL fetches the decision whose id is in the request path. A decision is the stored
 // result of a payment's risk check.
@@ -418,9 +413,6 @@ func factsText(facts *apiv1.Facts) string {
 // recordOutcome handles the form that records how a payment ended. If the payment was checked
 // several times, the outcome applies to all of its decisions.
 func (h *Handlers) recordOutcome(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	decision, err := h.Node.Decision(pc.Context(), pc.PathValue("id"))
 	if err != nil {
 		return err
@@ -435,7 +427,7 @@ func (h *Handlers) recordOutcome(pc *web.Page) error {
 		err = h.saveOutcome(pc.Context(), decision, outcome)
 	}
 	if err != nil {
-		return h.showDecision(pc, note, err)
+		return err
 	}
 	return pc.Redirect("decisions/" + decision.Id)
 }
@@ -475,7 +467,7 @@ func (h *Handlers) recordIdentityCheck(pc *web.Page) error {
 		return err
 	}
 	if _, err := h.Node.AddIdentityCheckOf(pc.Context(), decision, client.IdentityCheck{Passed: true}); err != nil {
-		return h.showDecision(pc, "", err)
+		return err
 	}
 	return pc.Redirect("decisions/" + decision.Id + "?identified=yes")
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -105,12 +104,8 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 }
 
 func showDecisions(pc *web.Page, page *decisionsView, err error) error {
-	status := http.StatusOK
-	if err != nil {
-		status = web.StatusOf(err)
-	}
 	page.Error, page.SubjectOptions = pc.ExplainError(err), web.AllSubjectOptions
-	return pc.Render(status, "decisions.html", "Decisions", web.URL("decisions", pc.URL.Query()), page)
+	return pc.Render(web.StatusOf(err), "decisions.html", "Decisions", web.URL("decisions", pc.URL.Query()), page)
 }
 
 // explainMissingDecisions returns the reasons why a list of decisions may be incomplete.
@@ -137,9 +132,18 @@ func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, 
 // searchDecisions redirects to a URL that encodes the search and can be reloaded or shared. The
 // subject's identifier appears only as keyed hashes, so it stays out of the browser history.
 func (h *Handlers) searchDecisions(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
+	query, subject := readSearchForm(pc)
+	if subject.Value != "" {
+		tokens, err := h.Node.DecisionSubject(pc.Context(), subject.FieldName(), subject.Value)
+		if err != nil {
+			return err
+		}
+		query.Set("subject", web.EncodeSubject(tokens))
 	}
+	return pc.Redirect(web.URL("decisions", query))
+}
+
+func readSearchForm(pc *web.Page) (url.Values, web.SubjectRow) {
 	query := url.Values{}
 	for _, f := range DecisionFilterForm() {
 		value := strings.TrimSpace(pc.PostForm.Get(f.Name))
@@ -154,15 +158,13 @@ func (h *Handlers) searchDecisions(pc *web.Page) error {
 	if subjectTokens := pc.PostForm.Get("subject"); subjectTokens != "" {
 		query.Set("subject", subjectTokens)
 	}
-	if subject.Value != "" {
-		tokens, err := h.Node.DecisionSubject(pc.Context(), subject.FieldName(), subject.Value)
-		if err != nil {
-			_, form, _ := parseDecisionFilter(query)
-			return showDecisions(pc, &decisionsView{Form: form, Subject: subject}, err)
-		}
-		query.Set("subject", web.EncodeSubject(tokens))
-	}
-	return pc.Redirect(web.URL("decisions", query))
+	return query, subject
+}
+
+func (h *Handlers) showSearchFault(pc *web.Page, formErr error) error {
+	query, subject := readSearchForm(pc)
+	_, form, _ := parseDecisionFilter(query)
+	return showDecisions(pc, &decisionsView{Form: form, Subject: subject}, formErr)
 }
 
 func (h *Handlers) decisionsCSV(pc *web.Page) error {

@@ -32,20 +32,22 @@ func (h *Handlers) Area() web.Area {
 		Templates: templates,
 		Routes: web.Routes{
 			"GET /ask":          h.checkFormPage,
-			"POST /ask":         h.checkPayment,
 			"GET /ask/{number}": h.answerPage,
 
-			"GET /decisions":                  h.decisionsPage,
-			"POST /decisions":                 h.searchDecisions,
-			"GET /decisions.csv":              h.decisionsCSV,
-			"GET /decisions/{id}":             h.decisionPage,
-			"POST /decisions/{id}":            h.recordOutcome,
-			"POST /decisions/{id}/identified": h.recordIdentityCheck,
+			"GET /decisions":      h.decisionsPage,
+			"GET /decisions.csv":  h.decisionsCSV,
+			"GET /decisions/{id}": h.decisionPage,
 
-			"GET /alerts":            h.alertsPage,
-			"GET /alerts.csv":        h.alertsCSV,
-			"GET /alerts/{listing}":  h.alertPage,
-			"POST /alerts/{listing}": h.handleAlert,
+			"GET /alerts":           h.alertsPage,
+			"GET /alerts.csv":       h.alertsCSV,
+			"GET /alerts/{listing}": h.alertPage,
+		},
+		Changes: web.Changes{
+			"POST /ask":                       {Apply: h.checkPayment},
+			"POST /decisions":                 {Apply: h.searchDecisions, Show: h.showSearchFault},
+			"POST /decisions/{id}":            {Apply: h.recordOutcome, Show: h.showDecision},
+			"POST /decisions/{id}/identified": {Apply: h.recordIdentityCheck, Show: h.showDecision},
+			"POST /alerts/{listing}":          {Apply: h.handleAlert, Show: h.showAlertFault},
 		},
 		Forms: map[string][]web.Field{
 			"ask":       PaymentForm(),

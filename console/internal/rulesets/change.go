@@ -21,25 +21,6 @@ const minProtocolForApproval = 5
 // maxHoursDisabled limits how long a rule can be turned off.
 const maxHoursDisabled = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
-func (h *Handlers) changeRulesPage(pc *web.Page) error {
-	cmd, err := h.buildRuleCommand(pc, pc.URL.Query())
-	if err != nil {
-		return err
-	}
-	return h.signing.ShowCommand(pc, cmd)
-}
-
-func (h *Handlers) changeRules(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
-	cmd, err := h.buildRuleCommand(pc, pc.PostForm)
-	if err != nil {
-		return err
-	}
-	return h.signing.SignCommand(pc, cmd)
-}
-
 // buildRuleCommand builds a change to the active rules from form values, for the user to confirm
 // and sign. It fails if the active rule set has changed since the user opened the page.
 func (h *Handlers) buildRuleCommand(pc *web.Page, values url.Values) (*signing.Command, error) {
@@ -55,7 +36,7 @@ func (h *Handlers) buildRuleCommand(pc *web.Page, values url.Values) (*signing.C
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
 		return nil, web.Errorf("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active)
 	}
-	// The form field "quorate" means that a second signature is required. SignCommand sets it
+	// The form field "quorate" means that a second signature is required. signCommand sets it
 	// after the network refuses a command with only one signature.
 	cmd := &signing.Command{Title: "Change the rules in force", FormURL: "rules/change", ResultURL: "rules", NeedsQuorum: values.Get("quorate") != ""}
 	action := values.Get("do")

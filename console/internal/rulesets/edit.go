@@ -12,7 +12,6 @@ import (
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 	"github.com/risknet/risknet/textform"
 )
@@ -69,10 +68,7 @@ func (h *Handlers) editPage(pc *web.Page) error {
 // editRules compiles a rule set, then runs a trial or publishes it. If the text has errors, it
 // shows the editor again.
 func (h *Handlers) editRules(pc *web.Page) error {
-	source, _, err := pc.ReadFormFile("file", risk.MaxRuleSetBytes)
-	if err != nil {
-		return err
-	}
+	source := pc.File.Content
 	if len(source) == 0 {
 		source = []byte(pc.PostForm.Get("source"))
 	}

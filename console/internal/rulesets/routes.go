@@ -6,6 +6,7 @@ import (
 
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/risk"
 )
 
 //go:embed templates
@@ -32,16 +33,20 @@ func (h *Handlers) Area() web.Area {
 			"GET /rules/compare":                   h.comparePage,
 			"GET /rules/compare.csv":               h.compareCSV,
 			"GET /rules/edit":                      h.editPage,
-			"POST /rules/edit":                     h.editRules,
 			"GET /rules/edit/{number}":             h.editResultPage,
-			"POST /rules/trials":                   h.startPublishedTrial,
 			"GET /rules/trials/{number}":           h.trialPage,
 			"GET /rules/trials/{number}/sheet.csv": h.trialCSV,
-			"POST /rules/hits":                     h.startHitCount,
 			"GET /rules/hits/{number}":             h.hitsPage,
 			"GET /rules/hits/{number}/sheet.csv":   h.hitsCSV,
-			"GET /rules/change":                    h.changeRulesPage,
-			"POST /rules/change":                   h.changeRules,
+			"GET /rules/change":                    h.signing.Preview(h.buildRuleCommand, nil),
+		},
+		Changes: web.Changes{
+			"POST /rules/edit":   {MaxFileBytes: risk.MaxRuleSetBytes, Apply: h.editRules},
+			"POST /rules/trials": {Apply: h.startPublishedTrial},
+			"POST /rules/hits":   {Apply: h.startHitCount},
+			"POST /rules/change": {
+				Apply: h.signing.Sign(h.buildRuleCommand),
+			},
 		},
 		Labels: labels,
 	}

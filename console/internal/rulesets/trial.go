@@ -61,9 +61,6 @@ type trialResult struct {
 
 // startPublishedTrial starts a trial of a published rule set.
 func (h *Handlers) startPublishedTrial(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	sets, err := h.Node.RuleSets(pc.Context())
 	if err != nil {
 		return err

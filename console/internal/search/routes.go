@@ -37,10 +37,12 @@ func (h *Handlers) Area() web.Area {
 		Templates: templates,
 		Routes: web.Routes{
 			"GET /search":          h.searchPage,
-			"POST /search":         h.search,
 			"GET /search/{number}": h.resultsPage,
 
 			"GET /about": h.subjectPage,
+		},
+		Changes: web.Changes{
+			"POST /search": {Apply: h.search},
 		},
 	}
 }

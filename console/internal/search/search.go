@@ -57,9 +57,6 @@ func (h *Handlers) searchPage(pc *web.Page) error {
 // search stores the query and redirects to the results. The URL contains only a sequence number,
 // because the query may be a raw identifier.
 func (h *Handlers) search(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
 	return pc.Redirect("search/" + strconv.Itoa(h.queries.Add(&searchQuery{text: pc.PostForm.Get("q"), isOrderNumber: pc.PostForm.Get("as") == "order"})))
 }
 

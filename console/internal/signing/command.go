@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -115,7 +114,7 @@ type commandView struct {
 	Error             *web.ErrorView
 }
 
-func (h *Handlers) ShowCommand(pc *web.Page, cmd *Command) error {
+func (h *Handlers) showCommand(pc *web.Page, cmd *Command) error {
 	page := commandView{FormURL: cmd.FormURL, ValuesHash: cmd.valuesHash(), Fields: cmd.EditableFields, Error: pc.ExplainError(cmd.Err)}
 	if cmd.Params != nil {
 		explainer, err := h.newExplainer(pc)
@@ -149,11 +148,7 @@ func (h *Handlers) ShowCommand(pc *web.Page, cmd *Command) error {
 		}
 		page.MissingSignatures, page.Cosigners = max(0, cosignerKeys.MissingCount), cosignerKeys.Choices()
 	}
-	status := http.StatusOK
-	if cmd.Err != nil {
-		status = web.StatusOf(cmd.Err)
-	}
-	return pc.Render(status, "order.html", cmd.Title, cmd.url(), page)
+	return pc.Render(web.StatusOf(cmd.Err), "order.html", cmd.Title, cmd.url(), page)
 }
 
 // CosignerSet describes the hub's signing keys that are not in the user's profile.
@@ -237,15 +232,15 @@ func (h *Handlers) selectedCosigners(pc *web.Page, author *client.Author) ([]ris
 	return selected, nil
 }
 
-// SignCommand signs a command and sends it. If others must sign too, the node stores the command
+// signCommand signs a command and sends it. If others must sign too, the node stores the command
 // as a draft instead.
-func (h *Handlers) SignCommand(pc *web.Page, cmd *Command) error {
+func (h *Handlers) signCommand(pc *web.Page, cmd *Command) error {
 	if postedHash := pc.PostForm.Get("read"); cmd.Params == nil || len(cmd.EditableFields) > 0 && postedHash != cmd.valuesHash() {
 		if postedHash == "" && cmd.Err == nil { // the user asked for a fresh preview
 			return pc.Redirect(cmd.url())
 		}
 		cmd.Err = cmp.Or(cmd.Err, errFieldsChanged)
-		return h.ShowCommand(pc, cmd)
+		return h.showCommand(pc, cmd)
 	}
 	send := func(author *client.Author) error {
 		_, err := author.Do(pc.Context(), cmd.Params, nil, nil)
@@ -260,9 +255,38 @@ func (h *Handlers) SignCommand(pc *web.Page, cmd *Command) error {
 	}
 	if err != nil {
 		cmd.Err = err
-		return h.ShowCommand(pc, cmd)
+		return h.showCommand(pc, cmd)
 	}
 	return nil
+}
+
+// Builder builds a command from the values of its form.
+type Builder func(pc *web.Page, values url.Values) (*Command, error)
+
+// Preview returns the page that shows what the command in the URL would do. If the command cannot
+// be built, show gets the error. show may be nil, as in [web.Change].
+func (h *Handlers) Preview(build Builder, show func(*web.Page, error) error) web.Handler {
+	return func(pc *web.Page) error {
+		cmd, err := build(pc, pc.URL.Query())
+		if err == nil {
+			return h.showCommand(pc, cmd)
+		}
+		if show == nil {
+			return err
+		}
+		return show(pc, err)
+	}
+}
+
+// Sign returns the handler for the form of [Handlers.Preview].
+func (h *Handlers) Sign(build Builder) web.Handler {
+	return func(pc *web.Page) error {
+		cmd, err := build(pc, pc.PostForm)
+		if err != nil {
+			return err
+		}
+		return h.signCommand(pc, cmd)
+	}
 }
 
 // draftComment returns the user's comment for a draft. For a draft about an institution, it appends

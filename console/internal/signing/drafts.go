@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -58,11 +57,7 @@ func (h *Handlers) showDrafts(pc *web.Page, formErr error) error {
 	if size := pc.URL.Query().Get("done"); web.IsNumber(size) {
 		view.SentLedgerSize = size
 	}
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "drafts.html", "Second signatures", "drafts", view)
+	return pc.Render(web.StatusOf(formErr), "drafts.html", "Second signatures", "drafts", view)
 }
 
 // ReadDrafts returns the page of drafts that the URL selects.
@@ -203,9 +198,10 @@ func (h *Handlers) describeDraftEffect(pc *web.Page, effect *explain.Effect, par
 	return view
 }
 
-func (h *Handlers) draftPage(pc *web.Page) error { return h.showDraft(pc, nil, web.SubjectRow{}) }
+func (h *Handlers) draftPage(pc *web.Page) error { return h.showDraft(pc, nil) }
 
-func (h *Handlers) showDraft(pc *web.Page, formErr error, subject web.SubjectRow) error {
+func (h *Handlers) showDraft(pc *web.Page, formErr error) error {
+	subject := pc.SubmittedSubject()
 	draft, err := h.FindDraft(pc)
 	if err != nil {
 		return err
@@ -230,11 +226,7 @@ func (h *Handlers) showDraft(pc *web.Page, formErr error, subject web.SubjectRow
 		page.Effects = append(page.Effects, h.describeDraftEffect(pc, &effects[i], commands[i].Params))
 	}
 	page.HasOnlyTokens = slices.ContainsFunc(commands, func(command *risk.Command) bool { return len(command.Items) > 0 })
-	status := http.StatusOK
-	if formErr != nil {
-		status = web.StatusOf(formErr)
-	}
-	return pc.Render(status, "draft.html", "A command for a second signature", "drafts/"+page.ID, page)
+	return pc.Render(web.StatusOf(formErr), "draft.html", "A command for a second signature", "drafts/"+page.ID, page)
 }
 
 // ExplainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
@@ -305,20 +297,16 @@ func hashCommands(d *client.CommandDraft) string {
 }
 
 func (h *Handlers) handleDraft(pc *web.Page) error {
-	if err := pc.ParseForm(); err != nil {
-		return web.ErrUnreadableForm
-	}
-	subject := web.SubjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
 	action := pc.PostForm.Get("do")
 	if action == "compare" {
-		return h.showDraft(pc, nil, subject)
+		return h.showDraft(pc, nil)
 	}
 	draft, err := h.FindDraft(pc)
 	if err != nil {
 		return err
 	}
 	if pc.PostForm.Get("read") != hashCommands(draft) { // "read" is the hash of the commands that the user saw
-		return h.showDraft(pc, web.Errorf("draft: it has changed since you read it; read it again before you sign it"), subject)
+		return web.Errorf("draft: it has changed since you read it; read it again before you sign it")
 	}
 	if action == "remove" {
 		if err := h.Node.RemoveDraft(pc.Context(), draft.ID().String()); err != nil {
@@ -326,12 +314,12 @@ func (h *Handlers) handleDraft(pc *web.Page) error {
 		}
 		return pc.Redirect("drafts")
 	}
-	size, err := h.signOrSendDraft(pc, draft, subject, action)
+	size, err := h.signOrSendDraft(pc, draft, pc.SubmittedSubject(), action)
 	switch {
 	case err != nil && size > 0: // the draft was sent, so its page may be gone
 		return h.showDrafts(pc, err)
 	case err != nil:
-		return h.showDraft(pc, err, subject)
+		return err
 	case size > 0:
 		return pc.Redirect(fmt.Sprintf("drafts?done=%d", size))
 	}
@@ -387,24 +375,18 @@ func (h *Handlers) signOrSendDraft(pc *web.Page, draft *client.CommandDraft, sub
 
 // uploadDraft stores an uploaded draft on the node, where others can read and sign it.
 func (h *Handlers) uploadDraft(pc *web.Page) error {
-	text, _, err := pc.ReadFormFile("file", web.MaxFormBytes)
-	if err == nil && len(text) == 0 {
-		err = web.Errorf("file: is missing; choose the draft that you were given")
+	if len(pc.File.Content) == 0 {
+		return web.Errorf("file: is missing; choose the draft that you were given")
 	}
-	var draft *client.CommandDraft
-	if err == nil {
-		if draft, err = client.ParseCommandDraft(text); err != nil {
-			err = fmt.Errorf("file: it %w", err)
-		}
-	}
-	if err == nil {
-		_, _, err = h.ExplainDraft(pc, draft, web.SubjectRow{}, nil)
-	}
-	if err == nil {
-		err = h.Node.PutDraft(pc.Context(), draft)
-	}
+	draft, err := client.ParseCommandDraft(pc.File.Content)
 	if err != nil {
-		return h.showDrafts(pc, err)
+		return fmt.Errorf("file: it %w", err)
+	}
+	if _, _, err := h.ExplainDraft(pc, draft, web.SubjectRow{}, nil); err != nil {
+		return err
+	}
+	if err := h.Node.PutDraft(pc.Context(), draft); err != nil {
+		return err
 	}
 	return pc.Redirect("drafts/" + draft.ID().String())
 }

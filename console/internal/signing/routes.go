@@ -29,11 +29,17 @@ func (h *Handlers) Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Routes: web.Routes{
-			"GET /drafts":       h.draftsPage,
-			"POST /drafts":      h.uploadDraft,
-			"GET /drafts.csv":   h.draftsCSV,
-			"GET /drafts/{id}":  h.draftPage,
-			"POST /drafts/{id}": h.handleDraft,
+			"GET /drafts":      h.draftsPage,
+			"GET /drafts.csv":  h.draftsCSV,
+			"GET /drafts/{id}": h.draftPage,
+		},
+		Changes: web.Changes{
+			"POST /drafts": {
+				MaxFileBytes: web.MaxFormBytes,
+				Apply:        h.uploadDraft,
+				Show:         h.showDrafts,
+			},
+			"POST /drafts/{id}": {Apply: h.handleDraft, Show: h.showDraft},
 		},
 		Labels: labels,
 	}

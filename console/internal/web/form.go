@@ -114,9 +114,9 @@ func DiscardBody(r *http.Request) {
 	}
 }
 
-// ReadFormFile reads the file in the named form field into memory. The returned text is empty if
+// readFormFile reads the file in the named form field into memory. The returned text is empty if
 // no file was selected.
-func (pc *Page) ReadFormFile(name string, limit int64) (text []byte, filename string, err error) {
+func (pc *Page) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
 	tooLarge := func() error {
 		DiscardBody(pc.Request)
 		if limit < 1<<20 {

@@ -30,6 +30,7 @@ type Page struct {
 	Session *Session
 	Out     http.ResponseWriter
 	Locale
+	File           File             // see [Change.MaxFileBytes]
 	cachedPartners []*apiv1.Partner // see [Page.Partners]
 	Headline       *Headline        // copied to layoutData.Headline
 }
@@ -161,9 +162,12 @@ func nodeLabel(n Node) string {
 	return strings.TrimPrefix(profile.Institution+" "+endpoint, " ")
 }
 
+// StatusOf returns the HTTP status of a page that shows err, which may be nil.
 func StatusOf(err error) int {
 	call, isCallError := errors.AsType[*client.CallError](err)
 	switch {
+	case err == nil:
+		return http.StatusOK
 	case errors.Is(err, ErrPageNotFound), errors.Is(err, ErrNoPartnerRecord):
 		return http.StatusNotFound
 	case isCallError && call.Temporary():

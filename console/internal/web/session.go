@@ -46,7 +46,8 @@ type Session struct {
 
 // Area is what the package of an area contributes to the console.
 type Area struct {
-	Routes Routes
+	Routes  Routes  // pages and downloads
+	Changes Changes // forms
 	// Templates has the folder templates. Each file in it is a page, except for parts.html, which
 	// the pages of all areas can use.
 	Templates fs.FS
@@ -106,8 +107,11 @@ func (s *Session) Mount(areas []Area, inbox Inbox) {
 	mux := http.NewServeMux()
 	for _, area := range s.areas {
 		for pattern, handler := range area.Routes {
-			s.hasSearch = s.hasSearch || pattern == "POST /search"
 			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, handler) })
+		}
+		for pattern, change := range area.Changes {
+			s.hasSearch = s.hasSearch || pattern == "POST /search"
+			mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, change.serve) })
 		}
 	}
 	for _, name := range []string{"console.css", "old.css", "icon.svg", "live.js"} {

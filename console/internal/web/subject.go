@@ -23,6 +23,11 @@ func (s *SubjectRow) FieldName() string {
 	return s.Role + "." + s.Kind
 }
 
+// SubmittedSubject returns the identifier in the fields "kind" and "value" of the submitted form.
+func (pc *Page) SubmittedSubject() SubjectRow {
+	return SubjectRow{Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
+}
+
 // SubjectOptions lists the selectable roles and kinds of an identifier.
 type SubjectOptions struct{ Roles, Kinds []string }
 

@@ -1,0 +1,71 @@
+package web
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+)
+
+// Change is a route that takes a form. All routes that change something are Changes, and so are
+// searches whose identifier must stay out of the URL.
+type Change struct {
+	// MaxFileBytes is set if the form has the file field "file", which is read into [Page.File].
+	// Larger uploads are not read for Apply; it streams them, and sets PostForm.
+	MaxFileBytes int64
+
+	// Preview, if set, responds in place of Apply until the form's field "do" is ConfirmedBy.
+	Preview     Handler
+	ConfirmedBy string
+
+	// Apply makes the change and responds, usually with [Page.Redirect]. If it returns an error, it
+	// must not have responded.
+	Apply Handler
+
+	// Show responds to an error of Preview or Apply. It shows the form again, with the user's input
+	// and the fault, which [Page.ExplainError] words with the label of its field. If Show is nil,
+	// the user sees the fault on a page of its own.
+	Show func(pc *Page, fault error) error
+}
+
+// Changes maps ServeMux patterns to changes.
+type Changes map[string]Change
+
+// File is a file that the user has chosen in a form. It is empty if the user has chosen none.
+type File struct {
+	Name    string
+	Content []byte
+}
+
+func (c Change) serve(pc *Page) error {
+	err := c.readForm(pc)
+	switch {
+	case err != nil:
+	case c.Preview != nil && pc.PostForm.Get("do") != c.ConfirmedBy:
+		err = c.Preview(pc)
+	default:
+		err = c.Apply(pc)
+	}
+	if err == nil || c.Show == nil || errors.Is(err, ErrUnreadableForm) { // then there is no input to show again
+		return err
+	}
+	return c.Show(pc, err)
+}
+
+func (c Change) readForm(pc *Page) (err error) {
+	if c.MaxFileBytes > 0 {
+		pc.File.Content, pc.File.Name, err = pc.readFormFile("file", c.MaxFileBytes)
+		return err
+	}
+	if pc.ParseForm() != nil {
+		return ErrUnreadableForm
+	}
+	return nil
+}
+
+// Input returns the values for a form: what the user has submitted, or else what the URL suggests.
+func (pc *Page) Input() url.Values {
+	if pc.Method == http.MethodPost {
+		return pc.PostForm
+	}
+	return pc.URL.Query()
+}
