@@ -33,6 +33,15 @@ type auditor struct {
 }
 
 func openAudit(cmd *cobra.Command) (*auditor, error) {
+	session, err := openAuditSession(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return &auditor{session, session.Log, session.TLS}, nil
+}
+
+// openAuditSession connects to the ledger of the profile's node.
+func openAuditSession(cmd *cobra.Command) (*audit.Session, error) {
 	profile, err := loadProfile(cmd)
 	if err != nil {
 		return nil, err
@@ -41,10 +50,7 @@ func openAudit(cmd *cobra.Command) (*auditor, error) {
 	if profile.Network == "" {
 		note(cmd, "profile: \"network\" is not set, so the audit cannot verify that this ledger belongs to your network")
 	}
-	if err != nil {
-		return nil, err
-	}
-	return &auditor{session, session.Log, session.TLS}, nil
+	return session, err
 }
 
 // options returns the options for an audit, and a function that ends the progress display. The

@@ -204,7 +204,7 @@ func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *clien
 		rejectErrs = append(rejectErrs, rejectedRecordError(r))
 		return nil
 	}}
-	c, err := prepareImport(cmd, importOptions{yes: true, format: client.FormatNDJSON}, fraudSource, importer)
+	c, err := prepareImport(cmd, importMode{yes: true, format: client.FormatNDJSON}, fraudSource, importer)
 	if err != nil {
 		return err
 	}

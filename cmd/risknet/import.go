@@ -46,15 +46,25 @@ var reportFlags = []struct{ name, value, usage string }{
 	{"exit-whom", "", "whom the listed party should contact to appeal"}, {"exit-days", "7", "number of days within which an appeal is answered"},
 }
 
+// importMode says how reports are sent to the network.
+type importMode struct {
+	source    string
+	ownAdvice string
+	format    client.Format // format used to read the file
+	dryRun    bool
+	yes       bool
+	sync      bool
+}
+
 type importOptions struct {
-	kind, rejects                                                     string
-	source                                                            string
-	ownAdvice                                                         string
-	table                                                             *tableFlags
-	format                                                            client.Format // format used to read the file
-	dryRun, yes, sync                                                 bool
-	acceptsBroadValues, acceptsRoundedNumbers, rejectsPersonalNumbers bool
-	acceptsRecentPayees                                               bool // set by --paid-too
+	importMode
+	kind                   string
+	rejects                string
+	table                  *tableFlags
+	acceptsBroadValues     bool
+	acceptsRoundedNumbers  bool
+	rejectsPersonalNumbers bool
+	acceptsRecentPayees    bool // set by --paid-too
 }
 
 func newListImportCommand() *cobra.Command {
@@ -195,7 +205,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 		comparison, err := o.compareWithPaymentsInDryRun(cmd, path, im, lines, in)
 		return &client.Client{}, comparison, err
 	}
-	c, err := prepareImport(cmd, *o, path, im)
+	c, err := prepareImport(cmd, o.importMode, path, im)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -270,7 +280,7 @@ func unknownKindError(lines *client.RowReader) error {
 }
 
 // prepareImport connects to the node. At a terminal it first asks for confirmation.
-func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.Importer) (*client.Client, error) {
+func prepareImport(cmd *cobra.Command, o importMode, path string, im *client.Importer) (*client.Client, error) {
 	if writesDraft(cmd) && (o.sync || o.ownAdvice != "") {
 		return nil, usagef("draft: --draft cannot be used with --sync or --here, which depend on the results of the reports; omit --sync and --here")
 	}
@@ -306,7 +316,7 @@ func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.
 }
 
 // sourceOf returns the name of the list, or "" if it has none.
-func (o *importOptions) sourceOf(path string) string {
+func (o *importMode) sourceOf(path string) string {
 	if o.source == "" && path != "-" {
 		return client.SourceOf(path)
 	}

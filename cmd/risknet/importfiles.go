@@ -119,7 +119,7 @@ const firstProtocolWithSources = 3
 // other lists. If the protocol is too old and the user has named the list, it returns an error,
 // because the network would refuse every line. For a public list, it only warns that a later import
 // may replace the listings.
-func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
+func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o importMode, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {
 		return usagef("source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")

@@ -158,12 +158,12 @@ func (o *advanceOptions) verifySameLedger(cmd *cobra.Command, n *apiv1.Node) (ri
 	if err != nil {
 		return risk.Head{}, err
 	}
-	a, err := openAudit(cmd)
+	session, err := openAuditSession(cmd)
 	if err != nil {
 		return risk.Head{}, err
 	}
-	defer a.log.Close()
-	return audit.SameRoot(cmd.Context(), a.log, audit.Network{TLS: a.tls}, record)
+	defer session.Log.Close()
+	return audit.SameRoot(cmd.Context(), session.Log, audit.Network{TLS: session.TLS}, record)
 }
 
 type applyOptions struct {

@@ -116,14 +116,18 @@ func TestNumbersHaveSeparators(t *testing.T) {
 	}
 }
 
+// newCommandWithFormat returns a command whose --output is format, and the buffer that it prints to.
+func newCommandWithFormat(format string) (*cobra.Command, *bytes.Buffer) {
+	cmd, out := &cobra.Command{}, &bytes.Buffer{}
+	cmd.Flags().String("output", format, "")
+	cmd.SetOut(out)
+	return cmd, out
+}
+
 func TestEmptyListIsNotNull(t *testing.T) {
 	for format, want := range map[string]string{"json": "[]\n", "ndjson": ""} {
-		cmd, out := newRootCommand(), &bytes.Buffer{}
-		cmd.SetOut(out)
-		if err := cmd.ParseFlags([]string{"-o", format}); err != nil {
-			t.Fatal(err)
-		}
-		if err := emit(cmd, []historyJSON{}, nil); err != nil || out.String() != want {
+		cmd, out := newCommandWithFormat(format)
+		if err := emit(cmd, []struct{}{}, nil); err != nil || out.String() != want {
 			t.Errorf("%s: %q (%v)", format, out, err)
 		}
 	}
@@ -156,10 +160,10 @@ func TestRowWriterWritesOneArrayOrOneObjectPerLine(t *testing.T) {
 		"json":   "[{\"line\":1,\"error\":\"a<b\"}\n,{\"line\":2,\"error\":\"\"}\n]\n",
 		"ndjson": "{\"line\":1,\"error\":\"a<b\"}\n{\"line\":2,\"error\":\"\"}\n",
 	} {
-		cmd, out := newRootCommand(), &bytes.Buffer{}
-		cmd.SetOut(out)
-		if err := cmd.ParseFlags([]string{"-o", format}); err != nil {
-			t.Fatal(err)
+		cmd, out := newCommandWithFormat(format)
+		type failedCheckJSON struct {
+			Line  int    `json:"line"`
+			Error string `json:"error"`
 		}
 		w := newRowWriter(cmd)
 		err := errors.Join(w.write(failedCheckJSON{1, "a<b"}), w.write(failedCheckJSON{2, ""}))

@@ -56,7 +56,7 @@ func TestChangedFlagIsDetected(t *testing.T) {
 		want   string
 	}{
 		"a removed flag":           {func(*pflag.Flag) *pflag.Flag { return nil }, path + " --kind is gone"},
-		"a flag of another type":   {func(f *pflag.Flag) *pflag.Flag { f.Value = new(durationValue); return f }, path + " --kind now takes duration, but took string in the release"},
+		"a flag of another type":   {func(f *pflag.Flag) *pflag.Flag { f.Value = durationFlagValue(); return f }, path + " --kind now takes duration, but took string in the release"},
 		"a newly required flag":    {func(f *pflag.Flag) *pflag.Flag { f.Annotations = requiredAnnotation; return f }, path + " --kind is required and was not"},
 		"no change, so no problem": {func(f *pflag.Flag) *pflag.Flag { return f }, ""},
 	} {
@@ -100,6 +100,12 @@ func TestRemovedCommandIsDetected(t *testing.T) {
 	if got := findIncompatibilities(root, released); len(got) > 0 {
 		t.Errorf("with the old name as an alias: %q", got)
 	}
+}
+
+func durationFlagValue() pflag.Value {
+	var flags pflag.FlagSet
+	flags.Duration("duration", 0, "")
+	return flags.Lookup("duration").Value
 }
 
 var requiredAnnotation = map[string][]string{cobra.BashCompOneRequiredFlag: {"true"}}
