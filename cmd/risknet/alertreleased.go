@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 )
 
@@ -11,6 +12,6 @@ import (
 // rules allow.
 func printReleasedPayment(cmd *cobra.Command, alert *apiv1.Alert) {
 	reason := explain.ReleasedPayment(alert)
-	printf(cmd.OutOrStdout(), "%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n", alert.Cursor, timeText(alert.AtMs),
-		oneLine(alert.TransactionId), timeText(alert.CheckedAtMs), adviceText(alert.AdviceThen), adviceText(alert.AdviceNow), oneLine(tr("%s", reason)))
+	cli.Printf(cmd.OutOrStdout(), "%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n", alert.Cursor, cli.TimeText(alert.AtMs),
+		cli.OneLine(alert.TransactionId), cli.TimeText(alert.CheckedAtMs), cli.AdviceText(alert.AdviceThen), cli.AdviceText(alert.AdviceNow), cli.OneLine(cli.Tr("%s", reason)))
 }

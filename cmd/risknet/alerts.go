@@ -8,11 +8,13 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
 func newAlertsCommand() *cobra.Command {
-	return newCommandGroup("alerts", "See payments whose advice has changed since they were checked", newAlertsTailCommand())
+	return cli.NewCommandGroup("alerts", "See payments whose advice has changed since they were checked", newAlertsTailCommand())
 }
 
 type alertJSON struct {
@@ -42,8 +44,8 @@ type alertJSON struct {
 }
 
 func alertOf(a *apiv1.Alert) alertJSON {
-	return alertJSON{Cursor: a.Cursor, At: timeText(a.AtMs), Event: a.What, Cause: a.Cause, Kind: a.Kind, Listing: a.Listing, Code: a.Code,
-		Level: a.Level, List: a.List, Transaction: a.TransactionId, CheckedAt: timeText(a.CheckedAtMs), Amount: a.Amount,
+	return alertJSON{Cursor: a.Cursor, At: cli.TimeText(a.AtMs), Event: a.What, Cause: a.Cause, Kind: a.Kind, Listing: a.Listing, Code: a.Code,
+		Level: a.Level, List: a.List, Transaction: a.TransactionId, CheckedAt: cli.TimeText(a.CheckedAtMs), Amount: a.Amount,
 		Currency: a.Currency, AdviceThen: a.AdviceThen, AdviceNow: a.AdviceNow, LedgerSize: a.Size, LostAlerts: a.Lost,
 		Decision: a.DecisionId, Rules: a.Rules, RulesVersion: a.RulesVersion, RulesChange: a.RulesChange}
 }
@@ -73,7 +75,7 @@ payment any more.`,
 	follow := cmd.Flags().Bool("follow", false, "keep waiting for new alerts, and reconnect if the node becomes unreachable")
 	count := cmd.Flags().Uint64("count", 0, "exit after printing this number of alerts")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			return tailAlerts(cmd, c, *after, *follow, *count)
 		})
 	}
@@ -81,18 +83,18 @@ payment any more.`,
 }
 
 func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool, count uint64) error {
-	format, err := formatOf(cmd)
+	format, err := cli.FormatOf(cmd)
 	if err != nil {
 		return err
 	}
-	out, printed := newRowWriter(cmd), uint64(0)
+	out, printed := cli.NewRowWriter(cmd), uint64(0)
 	if format == "human" {
 		out = nil
 	}
 	err = c.WatchAlerts(cmd.Context(), after, follow, func(a *apiv1.Alert) error {
 		if printed++; out == nil {
 			printAlert(cmd, a)
-		} else if err := errors.Join(out.write(alertOf(a)), out.flush(follow)); err != nil {
+		} else if err := errors.Join(out.Write(alertOf(a)), out.Flush(follow)); err != nil {
 			return err
 		}
 		if printed == count {
@@ -105,9 +107,9 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 	}
 	switch {
 	case out != nil:
-		return out.finish(err)
+		return out.Finish(err)
 	case err == nil && printed == 0:
-		fmt.Fprintln(cmd.OutOrStdout(), tr("no alerts"))
+		fmt.Fprintln(cmd.OutOrStdout(), cli.Tr("no alerts"))
 	}
 	return err
 }
@@ -115,19 +117,19 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 // printAlert prints an alert as text: the event, the payment, and the old and new advice.
 func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	if a.Lost > 0 {
-		note(cmd, "the node deleted %s before this one", i18n.Count(int(a.Lost), "unread alert"))
+		cli.Note(cmd, "the node deleted %s before this one", i18n.Count(int(a.Lost), "unread alert"))
 	}
 	if a.What == "can_go_on" {
 		printReleasedPayment(cmd, a)
 		return
 	}
-	payment := oneLine(a.TransactionId)
+	payment := cli.OneLine(a.TransactionId)
 	if payment == "" {
-		payment = tr("a payment")
+		payment = cli.Tr("a payment")
 	}
-	what, kind := termFromTable(alertsInChinese, a.What), kindText(a.Kind)
-	printf(cmd.OutOrStdout(), "%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n", a.Cursor, timeText(a.AtMs), what,
-		payment, timeText(a.CheckedAtMs), adviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, adviceText(a.AdviceNow), tr("%s", alertCauseTexts[a.Cause]))
+	what, kind := cli.TermFromTable(alertsInChinese, a.What), shared.KindText(a.Kind)
+	cli.Printf(cmd.OutOrStdout(), "%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n", a.Cursor, cli.TimeText(a.AtMs), what,
+		payment, cli.TimeText(a.CheckedAtMs), cli.AdviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, cli.AdviceText(a.AdviceNow), cli.Tr("%s", alertCauseTexts[a.Cause]))
 }
 
 // alertCauseTexts explains why a listing no longer affects a payment. Users must not

@@ -10,6 +10,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
@@ -17,29 +19,29 @@ import (
 
 // printCheckAnswer prints the answer to a check as text.
 func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
-	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(answer.Advice), reportersText(answer),
-		tr("rules"), answer.RulesVersion, tr("size"), answer.Size, tr("root"), answer.Root,
-		tr("age"), ageText(answer.AgeMS))
+	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", cli.AdviceText(answer.Advice), reportersText(answer),
+		cli.Tr("rules"), answer.RulesVersion, cli.Tr("size"), answer.Size, cli.Tr("root"), answer.Root,
+		cli.Tr("age"), cli.AgeText(answer.AgeMS))
 	printSettlement(w, answer.AnswerSettlement)
 	if answer.Enforced != nil { // the field is either absent or false
-		fmt.Fprintln(w, tr("for information only: your institution is not live"))
+		fmt.Fprintln(w, cli.Tr("for information only: your institution is not live"))
 	}
 	if answer.Stale {
-		fmt.Fprintln(w, tr("this node has lost contact with the other nodes; its data may be out of date"))
+		fmt.Fprintln(w, cli.Tr("this node has lost contact with the other nodes; its data may be out of date"))
 	}
 	if answer.OtherInstitution != "" {
-		printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n", answer.OtherInstitution)
+		cli.Printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n", answer.OtherInstitution)
 	}
 	if len(answer.BrakedRules) > 0 { // rules reverted for stopping too many payments
-		printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
+		cli.Printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
 	}
 	printReasons(w, answer.Reasons)
 	for _, weight := range answer.Weights {
-		fmt.Fprintf(w, "%s %d: %s\n", tr("subject"), weight.Subject+1, inLocale(weight.Text, weightInChinese(&weight)))
+		fmt.Fprintf(w, "%s %d: %s\n", cli.Tr("subject"), weight.Subject+1, cli.InLocale(weight.Text, weightInChinese(&weight)))
 	}
 	printAppealInstructions(w, answer.Reasons)
 	for _, t := range answer.Trace {
-		printf(w, "rule %s: %t (cost %d) %s\n", t.Rule, t.Value, t.Cost, t.Error)
+		cli.Printf(w, "rule %s: %t (cost %d) %s\n", t.Rule, t.Value, t.Cost, t.Error)
 	}
 }
 
@@ -48,21 +50,21 @@ func printSettlement(w io.Writer, s apiv1.AnswerSettlement) {
 	if s.Settlement != "" {
 		until := s.SettlementUntil
 		if end, err := time.Parse(time.RFC3339, until); err == nil {
-			until = localTime(end.UnixMilli())
+			until = cli.LocalTime(end.UnixMilli())
 		}
 		text := explain.Settlement(s.Settlement, until)
-		printf(w, "settlement: %s (%s)\n", adviceText(s.Settlement), text)
+		cli.Printf(w, "settlement: %s (%s)\n", cli.AdviceText(s.Settlement), text)
 	}
 	if s.PayerWarning != "" {
-		printf(w, "warning for the payer: %s\n", inLocale(s.PayerWarning, s.PayerWarningZH))
+		cli.Printf(w, "warning for the payer: %s\n", cli.InLocale(s.PayerWarning, s.PayerWarningZH))
 	}
 }
 
 func reportersText(answer apiv1.Answer) string {
 	if !answer.Listed {
-		return tr("not listed")
+		return cli.Tr("not listed")
 	}
-	return tr("reported by %s", i18n.Count(int(answer.Reporters), "institution"))
+	return cli.Tr("reported by %s", i18n.Count(int(answer.Reporters), "institution"))
 }
 
 func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
@@ -76,11 +78,11 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 		if name == "" {
 			name = r.Listing
 		}
-		rows = append(rows, table.Row{name, r.Code, r.Level, adviceText(r.Advice), inLocale(r.Text, r.TextZH) + matchedText(r.Matched)})
+		rows = append(rows, table.Row{name, r.Code, r.Level, cli.AdviceText(r.Advice), cli.InLocale(r.Text, r.TextZH) + shared.MatchedText(r.Matched)})
 		codes = append(codes, r.Code)
 	}
-	printTable(w, columns("reason", "code", "level", "advice", "text"), rows)
-	explainCodes(w, codes...)
+	cli.PrintTable(w, cli.Columns("reason", "code", "level", "advice", "text"), rows)
+	shared.ExplainCodes(w, codes...)
 }
 
 // weightInChinese describes in Chinese how credible the reports about a subject are. Older nodes do
@@ -113,15 +115,15 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 	}
 	for _, appeal := range appeals {
 		listings := listingsByAppeal[appeal]
-		if isChineseLocale() {
+		if cli.IsChineseLocale() {
 			appeal = client.ExitInChinese(appeal)
 		}
 		if len(listings) == 1 {
-			printf(w, "how to appeal listing %s: %s\n", listings[0], appeal.How)
+			cli.Printf(w, "how to appeal listing %s: %s\n", listings[0], appeal.How)
 		} else {
-			printf(w, "how to appeal listings %s: %s\n", strings.Join(listings, ", "), appeal.How)
+			cli.Printf(w, "how to appeal listings %s: %s\n", strings.Join(listings, ", "), appeal.How)
 		}
-		printf(w, "  documents: %s\n  contact: %s\n  answered within %s\n",
+		cli.Printf(w, "  documents: %s\n  contact: %s\n  answered within %s\n",
 			appeal.Papers, appeal.Whom, i18n.Count(int(appeal.Days), "day"))
 	}
 }

@@ -12,11 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 )
 
 func newAttestCommand() *cobra.Command {
-	return newCommandGroup("attest", "Record an identity check of a payer, or an inspection of a merchant", newAttestAddCommand())
+	return cli.NewCommandGroup("attest", "Record an identity check of a payer, or an inspection of a merchant", newAttestAddCommand())
 }
 
 // attestOptions holds the flags of `risknet attest add`. The identity and inspection fields hold a
@@ -31,7 +33,7 @@ type attestOptions struct {
 	currency             string
 	nextInspection, note string
 	file, rejects        string
-	table                *tableFlags
+	table                *cli.TableFlags
 	strict               bool
 }
 
@@ -77,7 +79,7 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 	flags.StringVar(&o.nextInspection, "next", "", "`day` of the next inspection, such as 2027-01-15; required with --inspection failed")
 	flags.StringVar(&o.note, "note", "", "findings of the inspection, which all institutions can read")
 	flags.StringVar(&o.file, "file", "", "read inspections from a csv, xlsx or ndjson `file`; - is standard input")
-	o.table = addTableFlags(cmd, tableFormatsHelp)
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.BoolVar(&o.strict, "strict", false, "reject an inspection if its note contains a personal number, such as a phone number (default: mask the number)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -101,14 +103,14 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 		}
 	}
 	if modeCount != 1 {
-		return usagef("identity: specify exactly one of --identity passed|failed, --inspection passed|failed or --file")
+		return cli.Usagef("identity: specify exactly one of --identity passed|failed, --inspection passed|failed or --file")
 	}
 	for _, mode := range []struct{ kind, value, flags string }{
 		{"identity", o.identity, "subject hours size transaction-id amount currency"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
 	} {
 		for _, flag := range strings.Fields("subject hours size transaction-id amount currency next note column format sheet zone rejects strict") {
 			if mode.value != "" && cmd.Flags().Changed(flag) && !slices.Contains(strings.Fields(mode.flags), flag) {
-				return usagef("%s: cannot be used with --%s; remove this flag", flag, mode.kind)
+				return cli.Usagef("%s: cannot be used with --%s; remove this flag", flag, mode.kind)
 			}
 		}
 	}
@@ -121,7 +123,7 @@ func parsePassedOrFailed(flag, result string) (passed bool, err error) {
 	case "passed", "failed":
 		return result == "passed", nil
 	}
-	return false, usagef("%s: %q is not a valid result; use passed or failed", flag, result)
+	return false, cli.Usagef("%s: %q is not a valid result; use passed or failed", flag, result)
 }
 
 type identityCheckJSON struct {
@@ -135,28 +137,28 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		return err
 	}
 	if o.hours < 1 || o.hours > 24 {
-		return usagef("hours: must be 1 to 24, not %d; an identity check is valid for a day at most", o.hours)
+		return cli.Usagef("hours: must be 1 to 24, not %d; an identity check is valid for a day at most", o.hours)
 	}
 	query, err := o.buildQuery()
 	if err != nil {
 		return err
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		answer, err := c.AddIdentityCheck(cmd.Context(), query, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.ledgerSize})
 		if err != nil {
 			return err
 		}
-		out := identityCheckJSON{Changed: answer.Changed, ExpiresAt: timeText(answer.ExpiresAtMs)}
-		return emit(cmd, out, func(w io.Writer) {
+		out := identityCheckJSON{Changed: answer.Changed, ExpiresAt: cli.TimeText(answer.ExpiresAtMs)}
+		return cli.Emit(cmd, out, func(w io.Writer) {
 			switch {
 			case passed && o.transaction != "":
-				printf(w, "this payer needs no further identity check for this payment until %s\n", localTime(answer.ExpiresAtMs))
+				cli.Printf(w, "this payer needs no further identity check for this payment until %s\n", cli.LocalTime(answer.ExpiresAtMs))
 			case passed:
-				printf(w, "this payer needs no further identity check on this device until %s\n", localTime(answer.ExpiresAtMs))
+				cli.Printf(w, "this payer needs no further identity check on this device until %s\n", cli.LocalTime(answer.ExpiresAtMs))
 			case answer.Changed:
-				fmt.Fprintln(w, tr("the earlier identity check is no longer valid: this payer needs a new one"))
+				fmt.Fprintln(w, cli.Tr("the earlier identity check is no longer valid: this payer needs a new one"))
 			default:
-				fmt.Fprintln(w, tr("nothing has changed: this payer had no valid identity check for this device or payment"))
+				fmt.Fprintln(w, cli.Tr("nothing has changed: this payer had no valid identity check for this device or payment"))
 			}
 		})
 	})
@@ -165,16 +167,16 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 // buildQuery returns the subjects and the payment that an identity check applies to.
 func (o *attestOptions) buildQuery() (*client.Question, error) {
 	if len(o.subjects) == 0 {
-		return nil, usagef("subject: no subject was given; specify the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
+		return nil, cli.Usagef("subject: no subject was given; specify the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
 	}
 	query := &client.Question{}
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
 		if !ok || value == "" || !isSubjectField(field) {
-			return nil, usagef("subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
+			return nil, cli.Usagef("subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
 		}
 		if (field == "device" || field == "payer.device") && (o.transaction+o.currency != "" || o.amount != 0) {
-			return nil, usagef("transaction-id: an identity check on a device is valid for all payments on that device; remove --transaction-id, --amount and --currency")
+			return nil, cli.Usagef("transaction-id: an identity check on a device is valid for all payments on that device; remove --transaction-id, --amount and --currency")
 		}
 		if err := query.Set(field, value); err != nil {
 			return nil, problem.Usage.Wrap(err)
@@ -191,7 +193,7 @@ func (o *attestOptions) buildQuery() (*client.Question, error) {
 func isSubjectField(field string) bool {
 	role, kind, hasRole := strings.Cut(field, ".")
 	if !hasRole {
-		return isKind(field)
+		return shared.IsKind(field)
 	}
-	return isRole(role) && isKind(kind)
+	return shared.IsRole(role) && shared.IsKind(kind)
 }

@@ -14,12 +14,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
 func newAuditCommand() *cobra.Command {
-	return newCommandGroup("audit", "Verify the ledger without trusting a node",
+	return cli.NewCommandGroup("audit", "Verify the ledger without trusting a node",
 		newAuditVerifyCommand(), newAuditProveCommand(), newAuditReplayCommand(), newAuditMonitorCommand(),
 		newAuditEvidenceCommand(), newAuditTailCommand(), newAuditMessagesCommand())
 }
@@ -33,24 +35,11 @@ type auditor struct {
 }
 
 func openAudit(cmd *cobra.Command) (*auditor, error) {
-	session, err := openAuditSession(cmd)
+	session, err := shared.OpenAuditSession(cmd)
 	if err != nil {
 		return nil, err
 	}
 	return &auditor{session, session.Log, session.TLS}, nil
-}
-
-// openAuditSession connects to the ledger of the profile's node.
-func openAuditSession(cmd *cobra.Command) (*audit.Session, error) {
-	profile, err := loadProfile(cmd)
-	if err != nil {
-		return nil, err
-	}
-	session, err := audit.Open(profile)
-	if profile.Network == "" {
-		note(cmd, "profile: \"network\" is not set, so the audit cannot verify that this ledger belongs to your network")
-	}
-	return session, err
 }
 
 // options returns the options for an audit, and a function that ends the progress display. The
@@ -58,8 +47,8 @@ func openAuditSession(cmd *cobra.Command) (*audit.Session, error) {
 // also fetches the contents of listings, which it needs to answer payment checks.
 func (a *auditor) options(cmd *cobra.Command, withBodies bool) (audit.Options, func()) {
 	audit.LimitMemory()
-	progress := newMeter(cmd, "leaves", 0)
-	return audit.Options{Network: a.Network, Bodies: withBodies, Progress: func(done, total uint64) { progress.update(int(done)) }}, progress.finish
+	progress := cli.NewMeter(cmd, "leaves", 0)
+	return audit.Options{Network: a.Network, Bodies: withBodies, Progress: func(done, total uint64) { progress.Update(int(done)) }}, progress.Finish
 }
 
 // nodeStateJSON is the result of comparing one node's stored records with the ledger.
@@ -223,27 +212,27 @@ func (v *verifiedJSON) addNodes(nodes []audit.NodeReport) (err error) {
 }
 
 func printVerified(cmd *cobra.Command, out verifiedJSON) error {
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		if out.Entries+out.EarlierEntries > 0 {
 			if out.EarlierEntries > 0 {
-				printf(w, "the %s previously verified entries are unchanged\n", formatCount(int(out.EarlierEntries)))
+				cli.Printf(w, "the %s previously verified entries are unchanged\n", cli.FormatCount(int(out.EarlierEntries)))
 			}
-			printf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", formatCount(int(out.Entries)), out.Root, out.SignedBy)
+			cli.Printf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", cli.FormatCount(int(out.Entries)), out.Root, out.SignedBy)
 			if len(out.Cosigned) > 0 {
-				printf(w, ", cosigned by %s", strings.Join(out.Cosigned, ", "))
+				cli.Printf(w, ", cosigned by %s", strings.Join(out.Cosigned, ", "))
 			}
 			fmt.Fprintln(w)
 		}
 		lines := []table.Row{}
 		for _, n := range out.Nodes {
-			verdict := tr("matches the ledger")
+			verdict := cli.Tr("matches the ledger")
 			if !n.OK {
-				verdict = tr("%v", n.cause)
+				verdict = cli.Tr("%v", n.cause)
 			}
 			lines = append(lines, table.Row{n.Name, n.Size, n.Records, verdict})
 		}
 		if len(lines) > 0 {
-			printTable(w, columns("node", "size", "records", "state"), lines)
+			cli.PrintTable(w, cli.Columns("node", "size", "records", "state"), lines)
 		}
 	})
 }
@@ -283,7 +272,7 @@ func newAuditTailCommand() *cobra.Command {
 		if author != "" {
 			id, err := risk.ParseID(author)
 			if err != nil {
-				return usagef("author: %v; copy a reporting id from the output of `risknet audit tail`", err)
+				return cli.Usagef("author: %v; copy a reporting id from the output of `risknet audit tail`", err)
 			}
 			filter.Author = id
 		}
@@ -291,7 +280,7 @@ func newAuditTailCommand() *cobra.Command {
 			warnOfUnknownCommandKind(cmd, filter.Kind)
 		}
 		if from > 0 && last > 0 {
-			note(cmd, "warning: from: is ignored because of --last; use only one of the two flags")
+			cli.Note(cmd, "warning: from: is ignored because of --last; use only one of the two flags")
 		}
 		a, err := openAudit(cmd)
 		if err != nil {
@@ -306,7 +295,7 @@ func newAuditTailCommand() *cobra.Command {
 			if last > 0 {
 				from = signed.Size - min(last, signed.Size)
 			} else if from > signed.Size { // a script that polls for new entries passes the size itself
-				note(cmd, "warning: from: %d is beyond the end of the ledger, which has %d entries", from, signed.Size)
+				cli.Note(cmd, "warning: from: %d is beyond the end of the ledger, which has %d entries", from, signed.Size)
 			}
 		}
 		return tailLedger(cmd, a, from, follow, filter)
@@ -315,8 +304,8 @@ func newAuditTailCommand() *cobra.Command {
 }
 
 func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter audit.Filter) error {
-	format, _ := formatOf(cmd)
-	out := newRowWriter(cmd)
+	format, _ := cli.FormatOf(cmd)
+	out := cli.NewRowWriter(cmd)
 	err := audit.Tail(cmd.Context(), a.log, from, follow, filter, func(entry *audit.Line) error {
 		result := "accepted"
 		if entry.Refusal != "" {
@@ -324,7 +313,7 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 		}
 		row := leafJSON{entry.Leaf, entry.At.UTC().Format(time.RFC3339Nano), entry.Kind, entry.Author.String(), entry.Command.String(), result, entry.Items, entry.Outcomes, entry.Proposer.String(), entry.About, entry.Why, entry.Sealed}
 		if format != "human" {
-			return errors.Join(out.write(row), out.flush(follow))
+			return errors.Join(out.Write(row), out.Flush(follow))
 		}
 		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf, entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind, entry.Author, leafResultText(entry.Refusal), leafDetails(entry))
 		return err
@@ -332,7 +321,7 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 	if format == "human" {
 		return err
 	}
-	return errors.Join(err, out.finish(err))
+	return errors.Join(err, out.Finish(err))
 }
 
 // leafDetails returns the end of an entry's line in the text output. It shows the subject of the
@@ -340,7 +329,7 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 func leafDetails(entry *audit.Line) string {
 	var parts []string
 	if entry.About != "" {
-		parts = append(parts, oneLine(entry.About))
+		parts = append(parts, cli.OneLine(entry.About))
 	}
 	for _, c := range entry.Counts() {
 		parts = append(parts, fmt.Sprintf("%d %s", c.Items, strings.ReplaceAll(c.Status, "_", " ")))
@@ -349,9 +338,9 @@ func leafDetails(entry *audit.Line) string {
 	if len(parts) > 0 {
 		text = ": " + strings.Join(parts, ", ")
 	}
-	reason := oneLine(entry.Why)
+	reason := cli.OneLine(entry.Why)
 	if entry.Sealed {
-		reason = strings.TrimPrefix(reason+"; "+tr("sealed"), "; ")
+		reason = strings.TrimPrefix(reason+"; "+cli.Tr("sealed"), "; ")
 	}
 	if reason != "" {
 		text += " (" + reason + ")"
@@ -362,7 +351,7 @@ func leafDetails(entry *audit.Line) string {
 // leafResultText says whether the network accepted the command of a ledger entry.
 func leafResultText(refusal string) string {
 	if refusal == "" {
-		return tr("{leaf}accepted")
+		return cli.Tr("{leaf}accepted")
 	}
-	return tr("{refused leaf}%s", refusal)
+	return cli.Tr("{refused leaf}%s", refusal)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -65,9 +66,9 @@ func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
 		}
 	}
 	if hint := rules.Suggest(name, names); hint != "" {
-		note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
+		cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
 		return
 	}
-	note(cmd, "warning: kind: %q is not a kind of command, so no entry matches; use one of %s",
+	cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches; use one of %s",
 		name, strings.Join(names, ", "))
 }

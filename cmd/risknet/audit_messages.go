@@ -14,6 +14,8 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -42,14 +44,14 @@ shows only the other institution's copies.
 Use --out to save the messages in a file, for example for a court, and --verify to verify that file
 later. To verify offline, pass the same --keep directory both times.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
-			"  risknet --profile auditor.yaml audit messages " + exampleHoldID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
+			"  risknet --profile auditor.yaml audit messages " + shared.ExampleHoldID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}
 	flags := cmd.Flags()
 	flags.StringVar(&o.stateDir, "keep", "", "save ledger verification progress in this `directory`, and resume from there next time, as in \"risknet audit verify --keep\"")
 	flags.StringVar(&o.outFile, "out", "", "save the messages and receipts in this `file`, which must not exist yet")
 	flags.StringVar(&o.fileToVerify, "verify", "", "verify a `file` that was saved with --out, instead of reading the messages from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if o.id = strings.Join(args, ""); o.id != "" && !isPartnerMessageID(o.id) {
+		if o.id = strings.Join(args, ""); o.id != "" && !shared.IsPartnerMessageID(o.id) {
 			var err error
 			if o.order, err = client.OrderNumber(o.id); err != nil {
 				return err
@@ -159,7 +161,7 @@ func writeMessages(file string, exchange *audit.Exchange) error {
 // from a node's ledger.
 func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if o.outFile != "" {
-		return usagef("out: --verify does not write a file; remove --out")
+		return cli.Usagef("out: --verify does not write a file; remove --out")
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
@@ -205,24 +207,24 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 			unreachable[institution] = true
 		}
 	}
-	err := emit(cmd, items, func(w io.Writer) {
+	err := cli.Emit(cmd, items, func(w io.Writer) {
 		for _, c := range items {
 			c.print(w)
 		}
 		if len(items) == 0 {
-			printf(w, "this node has no holds or warnings; use --endpoint to select a node of either institution involved\n")
+			cli.Printf(w, "this node has no holds or warnings; use --endpoint to select a node of either institution involved\n")
 		} else if invalidCount == 0 && len(unreachable) == 0 {
-			printf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(items))
+			cli.Printf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(items))
 		}
 	})
 	for _, institution := range slices.Sorted(maps.Keys(unreachable)) {
-		note(cmd, "%s was NOT ASKED, and may have other messages: %s", institution, exchange.DescribeReadErrors(institution))
+		cli.Note(cmd, "%s was NOT ASKED, and may have other messages: %s", institution, exchange.DescribeReadErrors(institution))
 	}
 	reportedNodes := map[string]bool{}
 	for _, r := range exchange.Readings {
 		if r.Error != "" && parties[r.Institution] && !unreachable[r.Institution] && !reportedNodes[r.Node] {
 			reportedNodes[r.Node] = true
-			note(cmd, "node %s did not respond, but another node of %s did: %s", r.Node, r.Institution, r.Error)
+			cli.Note(cmd, "node %s did not respond, but another node of %s did: %s", r.Node, r.Institution, r.Error)
 		}
 	}
 	if invalidCount > 0 {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/partner"
 	"github.com/risknet/risknet/risk"
 )
@@ -79,10 +81,10 @@ func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
 }
 
 func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
-	message := partnerMessageJSON{At: timeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: timeText(m.UntilMs), Ref: m.Reference,
+	message := partnerMessageJSON{At: cli.TimeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: cli.TimeText(m.UntilMs), Ref: m.Reference,
 		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Note: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
 	if !m.Received.IsZero() {
-		message.Received = timeText(m.Received.UnixMilli())
+		message.Received = cli.TimeText(m.Received.UnixMilli())
 	}
 	if m.Err != nil {
 		message.Error, message.cause = m.Err.Error(), m.Err
@@ -93,32 +95,32 @@ func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
 func (c correspondenceJSON) print(w io.Writer) {
 	switch {
 	case c.ID == "":
-		printf(w, "WRONG: messages that cannot be read\n")
+		cli.Printf(w, "WRONG: messages that cannot be read\n")
 	case c.RequestMissing && c.What == "hold":
-		printf(w, "%s  hold from %s to %s: WRONG: the request itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
+		cli.Printf(w, "%s  hold from %s to %s: WRONG: the request itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
 	case c.RequestMissing:
-		printf(w, "%s  warning from %s to %s: WRONG: the warning itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
+		cli.Printf(w, "%s  warning from %s to %s: WRONG: the warning itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
 	case c.What == "hold":
-		printf(w, "%s  hold from %s to %s about %s: %s\n", c.ID, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), c.stateText())
+		cli.Printf(w, "%s  hold from %s to %s about %s: %s\n", c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	default:
-		printf(w, "%s  warning from %s to %s about %s: %s\n", c.ID, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), c.stateText())
+		cli.Printf(w, "%s  warning from %s to %s about %s: %s\n", c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	}
 	for _, institution := range c.NotAsked {
-		printf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
+		cli.Printf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
 	}
 	for _, m := range c.Messages {
 		fmt.Fprintf(w, "  %s  %s: %s; %s\n", m.At, m.From, m.description(c.currency), m.proofText())
 		if m.What == partner.Ask || m.What == partner.Warn {
-			printf(w, "    why: %s\n", reasonText(m.Code, m.Note))
+			cli.Printf(w, "    why: %s\n", shared.ReasonText(m.Code, m.Note))
 		} else if m.Note != "" {
-			printf(w, "    note: %s\n", oneLine(m.Note))
+			cli.Printf(w, "    note: %s\n", cli.OneLine(m.Note))
 		}
 	}
 }
 
 func (c correspondenceJSON) stateText() string {
 	if c.State == "" {
-		return tr("state not verified")
+		return cli.Tr("state not verified")
 	}
 	return auditedMessageTerm(c.State)
 }
@@ -135,25 +137,25 @@ func (c correspondenceJSON) messageNames() string {
 func (m *partnerMessageJSON) description(currency string) string {
 	text := auditedMessageTerm(m.What)
 	if m.Late {
-		text = tr("%s after the end of the hold", text)
+		text = cli.Tr("%s after the end of the hold", text)
 	}
 	if m.Amount != 0 {
 		text += " " + partner.Amount(m.Amount, currency)
 	}
 	if m.Reason != "" {
-		text += " " + oneLine(m.Reason)
+		text += " " + cli.OneLine(m.Reason)
 	}
 	if m.Until != "" {
-		text = tr("{audited message}%s until %s", text, m.Until)
+		text = cli.Tr("{audited message}%s until %s", text, m.Until)
 	}
 	if m.Ref != "" {
-		text = tr("{audited message}%s, reference %s", text, oneLine(m.Ref))
+		text = cli.Tr("{audited message}%s, reference %s", text, cli.OneLine(m.Ref))
 	}
 	if m.What == partner.Confirmed {
 		text += fmt.Sprintf(" %d %s", m.Code, handlingResultName(m.Code))
 	}
 	if m.PaidBy != "" {
-		text += tr("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), oneLine(m.PaidBy))
+		text += cli.Tr("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), cli.OneLine(m.PaidBy))
 	}
 	return text
 }
@@ -161,7 +163,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 func handlingResultName(code uint32) string {
 	for _, r := range risk.HandlingResults() {
 		if uint32(r.Code) == code {
-			return inLocale(r.English, r.Chinese)
+			return cli.InLocale(r.English, r.Chinese)
 		}
 	}
 	return ""
@@ -173,16 +175,16 @@ func (m *partnerMessageJSON) proofText() string {
 	var text string
 	switch {
 	case m.Error != "":
-		text = tr("WRONG: %v", m.cause)
+		text = cli.Tr("WRONG: %v", m.cause)
 	case m.Received != "":
-		text = tr("signed by %s, received at %s by %s", m.SignedBy, m.Received, m.ReceivedBy)
+		text = cli.Tr("signed by %s, received at %s by %s", m.SignedBy, m.Received, m.ReceivedBy)
 	default:
-		text = tr("signed by %s, not delivered yet", m.SignedBy)
+		text = cli.Tr("signed by %s, not delivered yet", m.SignedBy)
 	}
 	if m.MissingAt == m.From && m.MissingAt != "" {
-		text += tr("; WRONG: %s signed this message but no longer has it", m.From)
+		text += cli.Tr("; WRONG: %s signed this message but no longer has it", m.From)
 	} else if m.MissingAt != "" {
-		text += tr("; WRONG: %s acknowledged this message but no longer has it", m.MissingAt)
+		text += cli.Tr("; WRONG: %s acknowledged this message but no longer has it", m.MissingAt)
 	}
 	return text
 }
@@ -197,5 +199,5 @@ var auditedMessagesInChinese = map[string]string{
 // auditedMessageTerm returns the name of a message or a state, beside the Chinese one in a Chinese locale.
 func auditedMessageTerm(name string) string {
 	chinese := cmp.Or(auditedMessagesInChinese[name], partner.StateLabel(name).Chinese())
-	return termBeside(strings.ReplaceAll(name, "_", " "), chinese)
+	return cli.TermBeside(strings.ReplaceAll(name, "_", " "), chinese)
 }

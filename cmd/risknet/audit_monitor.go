@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -30,13 +31,13 @@ type alarmJSON struct {
 
 type monitorOptions struct {
 	once                bool
-	every, duration     durationValue
+	every, duration     cli.DurationValue
 	evidenceDir, outbox string
 	stateDir            string
 }
 
 func newAuditMonitorCommand() *cobra.Command {
-	o := monitorOptions{every: durationValue(time.Second)}
+	o := monitorOptions{every: cli.DurationValue(time.Second)}
 	cmd := &cobra.Command{Use: "monitor [--once] [--keep DIR] [--evidence DIR]", Short: "Watch for changes to past ledger entries, and for misuse of your signing keys",
 		Long: `Keep a copy of the ledger, and check every second that:
   - past entries have not changed, and the result of every command is correct
@@ -69,17 +70,17 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` for evidence files")
 	flags.StringVar(&o.outbox, "outbox", "", "`file` that records the commands you have sent (default: \"outbox\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if o.every < durationValue(10*time.Millisecond) {
-			return usagef("every: %s is too short; use 10ms or more", &o.every)
+		if o.every < cli.DurationValue(10*time.Millisecond) {
+			return cli.Usagef("every: %s is too short; use 10ms or more", &o.every)
 		}
 		if o.duration < 0 {
-			note(cmd, "warning: for: a negative time is ignored; use a time such as 1h")
+			cli.Note(cmd, "warning: for: a negative time is ignored; use a time such as 1h")
 		}
 		if err := validateDirectory("keep", o.stateDir); err != nil {
 			return err
 		}
 		if err := validateDirectory("evidence", o.evidenceDir); err != nil {
-			note(cmd, "warning: %v", err) // the directory is needed only after an alarm
+			cli.Note(cmd, "warning: %v", err) // the directory is needed only after an alarm
 		}
 		a, err := openAudit(cmd)
 		if err != nil {
@@ -92,7 +93,7 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 		}
 		audit.LimitMemory()
 		if m.Keep = o.stateDir; m.Outbox == nil {
-			note(cmd, "profile: \"outbox\" or \"reporter\" is not set, so the monitor cannot detect lost commands or commands that others sign in your name")
+			cli.Note(cmd, "profile: \"outbox\" or \"reporter\" is not set, so the monitor cannot detect lost commands or commands that others sign in your name")
 		}
 		return errors.Join(a.watch(cmd, m, o), m.Close())
 	}
@@ -145,8 +146,8 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	if o.duration > 0 {
 		end = time.After(time.Duration(o.duration))
 	}
-	out, format := newRowWriter(cmd), ""
-	format, _ = formatOf(cmd)
+	out, format := cli.NewRowWriter(cmd), ""
+	format, _ = cli.FormatOf(cmd)
 	alarmCount, lastErr, hasSucceeded := 0, error(nil), false
 	var unchecked []audit.UncheckedNode
 	tick := time.NewTicker(time.Duration(o.every))
@@ -164,7 +165,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		unchecked = m.Unchecked()
 		isReportedAsAlarm := err != nil && slices.ContainsFunc(alarms, func(a audit.Alarm) bool { return strings.Contains(err.Error(), a.Text) })
 		if err != nil && !isReportedAsAlarm && !o.once && ctx.Err() == nil && (lastErr == nil || err.Error() != lastErr.Error()) {
-			note(cmd, "could not complete the check, and will try again: %v", err)
+			cli.Note(cmd, "could not complete the check, and will try again: %v", err)
 		}
 		if lastErr, hasSucceeded = err, hasSucceeded || err == nil; o.once {
 			break
@@ -178,7 +179,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		}
 	}
 	if format != "human" {
-		if err := out.finish(nil); err != nil {
+		if err := out.Finish(nil); err != nil {
 			return err
 		}
 	}
@@ -190,7 +191,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 func summarizeWatch(cmd *cobra.Command, m *audit.Monitor, alarmCount int, hasSucceeded bool, lastErr error) error {
 	isIncomplete := lastErr != nil && cmd.Context().Err() == nil
 	hasUnchecked, unchecked := len(m.Unchecked()) > 0, uncheckedText(m.Unchecked())
-	entryCount := formatCount(int(m.Size()))
+	entryCount := cli.FormatCount(int(m.Size()))
 	switch {
 	case alarmCount > 0 && hasUnchecked:
 		return problem.Errorf("audit: %s, and %s", i18n.Count(alarmCount, "alarm"), unchecked)
@@ -202,18 +203,18 @@ func summarizeWatch(cmd *cobra.Command, m *audit.Monitor, alarmCount int, hasSuc
 		}
 		return problem.Errorf("audit: no check could be completed: %w", lastErr)
 	case isIncomplete && hasUnchecked:
-		note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed, and %s",
+		cli.Note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed, and %s",
 			entryCount, unchecked)
 		return nil
 	case isIncomplete:
-		note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed",
+		cli.Note(cmd, "read %s ledger entries and found no problems in them, but the last check could not be completed",
 			entryCount)
 		return nil
 	case hasUnchecked:
-		note(cmd, "read %s ledger entries and found no problems in them, but %s", entryCount, unchecked)
+		cli.Note(cmd, "read %s ledger entries and found no problems in them, but %s", entryCount, unchecked)
 		return nil
 	}
-	note(cmd, "read %s ledger entries; no problems found", entryCount)
+	cli.Note(cmd, "read %s ledger entries; no problems found", entryCount)
 	return nil
 }
 
@@ -237,18 +238,18 @@ func noteUncheckedChanges(cmd *cobra.Command, before, now []audit.UncheckedNode)
 	}
 	for _, n := range now {
 		if !contains(before, n.Name) {
-			note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, oneLine(tr("%v", n.Err)))
+			cli.Note(cmd, "could not check node %s of %s: %s", n.Name, n.Institution, cli.OneLine(cli.Tr("%v", n.Err)))
 		}
 	}
 	for _, n := range before {
 		if !contains(now, n.Name) {
-			note(cmd, "node %s of %s is no longer left out of the checks", n.Name, n.Institution)
+			cli.Note(cmd, "node %s of %s is no longer left out of the checks", n.Name, n.Institution)
 		}
 	}
 }
 
 // reportAlarm writes the evidence to files before it prints the alarm.
-func reportAlarm(cmd *cobra.Command, out *rowWriter, format string, alarm audit.Alarm, dir string) error {
+func reportAlarm(cmd *cobra.Command, out *cli.RowWriter, format string, alarm audit.Alarm, dir string) error {
 	now := wallclock.Now().UTC()
 	row := alarmJSON{Alarm: alarm.Text, Accused: alarm.Accused, Time: now.Format(time.RFC3339)}
 	if len(alarm.Evidence) > 0 {
@@ -268,11 +269,11 @@ func reportAlarm(cmd *cobra.Command, out *rowWriter, format string, alarm audit.
 		}
 	}
 	if format != "human" {
-		return errors.Join(out.write(row), out.flush(true))
+		return errors.Join(out.Write(row), out.Flush(true))
 	}
-	text := tr("ALARM: %s", row.Alarm)
+	text := cli.Tr("ALARM: %s", row.Alarm)
 	if row.Evidence != "" {
-		text += tr("\n  evidence: %s", row.Evidence)
+		text += cli.Tr("\n  evidence: %s", row.Evidence)
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
 	return err
@@ -318,8 +319,8 @@ accused nodes.`,
 			return err
 		}
 		out := findingJSON{string(finding.Kind), finding.Accused, finding.Text, true}
-		return emit(cmd, out, func(w io.Writer) {
-			printf(w, "the evidence is valid: %s\naccused: %s\n", out.Text, strings.Join(out.Accused, ", "))
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "the evidence is valid: %s\naccused: %s\n", out.Text, strings.Join(out.Accused, ", "))
 		})
 	}
 	return cmd
@@ -329,19 +330,19 @@ func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, err
 	if text == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
-			return risk.Hash{}, usagef("network: is missing; use --network, or a profile that sets network")
+			return risk.Hash{}, cli.Usagef("network: is missing; use --network, or a profile that sets network")
 		}
 		profile, err := client.LoadProfile(path)
 		if err != nil {
 			return risk.Hash{}, err
 		}
 		if text = profile.Network; text == "" {
-			return risk.Hash{}, usagef("network: is missing; use --network, or set network in the profile")
+			return risk.Hash{}, cli.Usagef("network: is missing; use --network, or set network in the profile")
 		}
 	}
 	id, err := risk.ParseHash(text)
 	if err != nil {
-		return risk.Hash{}, usagef("network: %v; use the network's whole id, as in \"network\" in a profile", err)
+		return risk.Hash{}, cli.Usagef("network: %v; use the network's whole id, as in \"network\" in a profile", err)
 	}
 	return id, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 )
@@ -62,10 +63,10 @@ about the entry or checkpoint that you expect.`,
 			return o.verify(cmd, leaf)
 		}
 		if leaf == nil && o.since == "" {
-			return usagef("leaf: is missing; use --leaf or --since to specify what to prove")
+			return cli.Usagef("leaf: is missing; use --leaf or --since to specify what to prove")
 		}
 		if o.out == "" {
-			return usagef("out: is missing; specify an output file for the proof")
+			return cli.Usagef("out: is missing; specify an output file for the proof")
 		}
 		return o.prove(cmd, leaf)
 	}
@@ -111,7 +112,7 @@ func (o *proveOptions) readSince() ([]byte, error) {
 
 func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	if o.out != "" {
-		return usagef("out: --verify does not write a file; remove --out")
+		return cli.Usagef("out: --verify does not write a file; remove --out")
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
@@ -121,7 +122,7 @@ func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	if o.key == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
-			return usagef("log-key: is missing; use --log-key, or a profile that sets log_key")
+			return cli.Usagef("log-key: is missing; use --log-key, or a profile that sets log_key")
 		}
 		profile, err := client.LoadProfile(path)
 		if err != nil {
@@ -180,12 +181,12 @@ func printProofSummary(cmd *cobra.Command, data []byte, key ledger.Verifier, fil
 	if p.Since != nil {
 		out.Since = &p.Since.Size
 	}
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		if out.Leaf != nil {
-			printf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n", *out.Leaf, out.Kind, out.Size, out.Root)
+			cli.Printf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n", *out.Leaf, out.Kind, out.Size, out.Root)
 		}
 		if out.Since != nil {
-			printf(w, "the ledger has %d leaves, and the first %d are unchanged since the earlier checkpoint\n", out.Size, *out.Since)
+			cli.Printf(w, "the ledger has %d leaves, and the first %d are unchanged since the earlier checkpoint\n", out.Size, *out.Since)
 		}
 	})
 }

@@ -14,6 +14,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
@@ -36,7 +38,7 @@ type replayOptions struct {
 	keys        string    // file with the keys that hash identifiers
 	braked      []string  // rules to run in an earlier version
 	institution string
-	check       checkOptions
+	check       shared.CheckOptions
 }
 
 func newAuditReplayCommand() *cobra.Command {
@@ -67,27 +69,27 @@ shows the answer without that listing.`,
 	flags := cmd.Flags()
 	flags.Uint64Var(&o.until, "until", 0, "stop after this number of ledger entries (default: replay all entries)")
 	at := flags.String("at", "", "stop at this `time`, such as \"10:00\", \"2026-12-31 10:00\" or \"2h\" (two hours ago)")
-	flags.StringVar(&o.check.file, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
-	o.check.table = addTableFlags(cmd, listFormatsHelp)
-	addAmountUnitFlag(cmd, &o.check.question)
+	flags.StringVar(&o.check.File, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
+	o.check.Table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
+	shared.AddAmountUnitFlag(cmd, &o.check.Question)
 	flags.StringSliceVar(&o.braked, "braked", nil, "run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
 	flags.StringVar(&o.institution, "institution", "", "`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
 	flags.StringVar(&o.keys, "token-keys", "", "`file` with the keys that were used to hash identifiers; needed if those keys are no longer in use (default: get the current keys from the node)")
-	addNoSubjectsFlag(cmd, &o.check.question)
-	kind := kindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
+	shared.AddNoSubjectsFlag(cmd, &o.check.Question)
+	kind := cli.KindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if len(o.braked) > 0 && o.check.file == "" {
-			return usagef("braked: this flag requires --check FILE")
+		if len(o.braked) > 0 && o.check.File == "" {
+			return cli.Usagef("braked: this flag requires --check FILE")
 		}
-		if o.institution != "" && o.check.file == "" {
-			return usagef("institution: this flag requires --check FILE")
+		if o.institution != "" && o.check.File == "" {
+			return cli.Usagef("institution: this flag requires --check FILE")
 		}
 		for _, name := range []string{"kind", "token-keys"} {
-			if flags.Changed(name) && o.check.file == "" {
-				note(cmd, "warning: %s: is ignored without --check FILE", name)
+			if flags.Changed(name) && o.check.File == "" {
+				cli.Note(cmd, "warning: %s: is ignored without --check FILE", name)
 			}
 		}
-		o.check.setKind(*kind)
+		o.check.SetKind(*kind)
 		if err := o.setTime(*at, wallclock.Now()); err != nil {
 			return err
 		}
@@ -108,16 +110,16 @@ func (o *replayOptions) setTime(text string, now time.Time) error {
 		return nil
 	}
 	if o.until != 0 {
-		return usagef("at: cannot be combined with --until; use only one of the two flags")
+		return cli.Usagef("at: cannot be combined with --until; use only one of the two flags")
 	}
-	millis, isDay, err := parsePastTime(text, now)
+	millis, isDay, err := cli.ParsePastTime(text, now)
 	switch {
 	case err != nil:
-		return timeError("at", err)
+		return cli.TimeError("at", err)
 	case isDay:
-		return usagef("at: %s has no time of day; add one, as in %[1]s 10:00", text)
+		return cli.Usagef("at: %s has no time of day; add one, as in %[1]s 10:00", text)
 	case millis > now.UnixMilli():
-		return usagef("at: %s is in the future; specify a time in the past", text)
+		return cli.Usagef("at: %s is in the future; specify a time in the past", text)
 	}
 	o.at = time.UnixMilli(millis)
 	return nil
@@ -131,8 +133,8 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	}
 	var checks io.ReadCloser
 	var keys []node.TokenKey
-	if o.check.file != "" { // fail early, because the replay may take an hour
-		if checks, _, _, err = openInput(cmd, o.check.file); err != nil {
+	if o.check.File != "" { // fail early, because the replay may take an hour
+		if checks, _, _, err = cli.OpenInput(cmd, o.check.File); err != nil {
 			return err
 		}
 		defer checks.Close()
@@ -146,7 +148,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 			return err
 		}
 		if o.until == 0 {
-			return usagef("at: the network did not exist yet; specify a later time")
+			return cli.Usagef("at: the network did not exist yet; specify a later time")
 		}
 	case o.until == 0:
 		o.until = checkpoint.Size
@@ -167,12 +169,12 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 		return fmt.Errorf("audit: %w", err)
 	}
 	defer replica.Close()
-	if o.check.file != "" {
+	if o.check.File != "" {
 		return o.replayChecks(cmd, replica, checks, keys)
 	}
-	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, timeText(report.Time.UnixMilli()), report.Missing, true}
-	return emit(cmd, out, func(w io.Writer) {
-		printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n", formatCount(int(out.Entries)), out.Root, out.Time)
+	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, cli.TimeText(report.Time.UnixMilli()), report.Missing, true}
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n", cli.FormatCount(int(out.Entries)), out.Root, out.Time)
 	})
 }
 
@@ -191,24 +193,24 @@ func (o *replayOptions) replayChecks(cmd *cobra.Command, replica *audit.Replica,
 	if err := past.BrakeRules(o.braked); err != nil {
 		return err
 	}
-	if err := o.check.refuseUnclearAmounts(file); err != nil {
+	if err := o.check.RefuseUnclearAmounts(file); err != nil {
 		return err
 	}
-	lines, err := o.check.table.open(cmd, file, o.check.openRows)
+	lines, err := o.check.Table.Open(cmd, file, o.check.OpenRows)
 	if err != nil {
 		return err
 	}
-	out := &replayedAnswerWriter{answerWriter: answerWriter{rows: newRowWriter(cmd)}, past: past}
-	checker := &client.Checker{Template: o.check.question, Answer: out.writeAnswer}
+	out := &replayedAnswerWriter{AnswerWriter: shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}, past: past}
+	checker := &client.Checker{Template: o.check.Question, Answer: out.writeAnswer}
 	answered, err := checker.RunOffline(cmd.Context(), lines, past.Keyring, out.check)
-	return errors.Join(out.rows.finish(err), out.failedChecksError(answered))
+	return errors.Join(out.Rows.Finish(err), out.failedChecksError(answered))
 }
 
 // replayedAnswerWriter prints the answers to replayed checks. An answer is unknown if it may depend on a
 // listing whose contents were erased or replaced later. replayedAnswerWriter prints a
 // notKnownJSON in place of such an answer.
 type replayedAnswerWriter struct {
-	answerWriter
+	shared.AnswerWriter
 	past *audit.PastState
 
 	notKnown      *audit.UnknownAnswerError // why the latest answer is unknown, or nil
@@ -252,7 +254,7 @@ func (w *replayedAnswerWriter) check(ctx context.Context, req *apiv1.CheckReques
 func (w *replayedAnswerWriter) writeAnswer(a client.Answer) error {
 	cause := w.notKnown
 	if w.notKnown = nil; cause == nil {
-		return w.answerWriter.writeAnswer(a)
+		return w.AnswerWriter.WriteAnswer(a)
 	}
 	w.notKnownCount++
 	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostListingJSON{}, UnidentifiedCount: cause.Unidentified,
@@ -260,20 +262,20 @@ func (w *replayedAnswerWriter) writeAnswer(a client.Answer) error {
 	for _, l := range cause.Listings {
 		lost := lostListingJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
 		if !l.At.IsZero() {
-			lost.At = timeText(l.At.UnixMilli())
+			lost.At = cli.TimeText(l.At.UnixMilli())
 		}
 		row.Lost = append(row.Lost, lost)
 	}
-	return w.rows.write(row)
+	return w.Rows.Write(row)
 }
 
 // failedChecksError returns an error if any check failed or has an unknown answer.
 func (w *replayedAnswerWriter) failedChecksError(answered int) error {
-	err := w.answerWriter.failedChecksError(answered)
+	err := w.AnswerWriter.FailedChecksError(answered)
 	if w.notKnownCount == 0 {
 		return err
 	}
-	return errors.Join(err, problem.Errorf("file: %s of %s answers can no longer be determined; see the \"error\" field of each answer", formatCount(w.notKnownCount), formatCount(answered)))
+	return errors.Join(err, problem.Errorf("file: %s of %s answers can no longer be determined; see the \"error\" field of each answer", cli.FormatCount(w.notKnownCount), cli.FormatCount(answered)))
 }
 
 // tokenKeys returns the secret keys that hash identifiers into tokens. It reads them from file, or
@@ -286,7 +288,7 @@ func (a *auditor) tokenKeys(cmd *cobra.Command, file string) ([]node.TokenKey, e
 		}
 		return keys, err
 	}
-	c, err := dial(cmd)
+	c, err := cli.Dial(cmd)
 	if err != nil {
 		return nil, err
 	}

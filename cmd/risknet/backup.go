@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
@@ -42,13 +43,13 @@ only a backup that was made with --shared-only.`,
 		isFolder := statErr == nil && info.IsDir() || path != "" && os.IsPathSeparator(path[len(path)-1])
 		switch {
 		case path == "-" || path == "":
-			return usagef("FILE: a backup cannot go to standard output, because it must be read back for verification; specify a file")
+			return cli.Usagef("FILE: a backup cannot go to standard output, because it must be read back for verification; specify a file")
 		case isFolder && *sharedOnly:
-			return usagef("shared-only: such a backup is one file, but %s is a folder; specify a file", path)
+			return cli.Usagef("shared-only: such a backup is one file, but %s is a folder; specify a file", path)
 		case !isFolder && statErr == nil:
 			return problem.Errorf("FILE: %s already exists; choose another file name", path)
 		}
-		c, err := dial(cmd)
+		c, err := cli.Dial(cmd)
 		if err != nil {
 			return err
 		}
@@ -63,7 +64,7 @@ only a backup that was made with --shared-only.`,
 			return err
 		}
 		if err := c.ConfirmBackup(cmd.Context(), out.Size, out.root[:]); err != nil {
-			note(cmd, "the backup is valid, but the node failed to record the backup time for monitoring: %v", err)
+			cli.Note(cmd, "the backup is valid, but the node failed to record the backup time for monitoring: %v", err)
 		}
 		out.LockAway = filesToLockAway
 		return out.emit(cmd, "saved")
@@ -127,7 +128,7 @@ func backUpToFile(cmd *cobra.Command, c *client.Client, file string, sharedOnly 
 		err = backup.WriteFile(f, source)
 	}
 	if errors.Is(err, errOlderNode) { // nothing is written yet
-		note(cmd, "the node runs v0.3.0 or before, and cannot send its own data; back it up again after its upgrade")
+		cli.Note(cmd, "the node runs v0.3.0 or before, and cannot send its own data; back it up again after its upgrade")
 		sharedOnly = true
 	}
 	if sharedOnly {

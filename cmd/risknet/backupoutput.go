@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
@@ -101,64 +102,46 @@ func (b *backupJSON) setOwnData(m *backup.Manifest) {
 
 // emit prints the summary of a backup. verb is the start of the first line, such as "saved".
 func (b backupJSON) emit(cmd *cobra.Command, verb string) error {
-	return emit(cmd, b, func(w io.Writer) {
+	return cli.Emit(cmd, b, func(w io.Writer) {
 		if b.Root == "" {
-			printf(w, "%s: only the own data\n", b.heading(verb))
+			cli.Printf(w, "%s: only the own data\n", b.heading(verb))
 		} else {
-			printf(w, "%s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
-				b.heading(verb), formatCount(b.Listings), b.Size, b.Root[:16], b.LedgerFrom, formatCount(b.Bytes))
+			cli.Printf(w, "%s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
+				b.heading(verb), cli.FormatCount(b.Listings), b.Size, b.Root[:16], b.LedgerFrom, cli.FormatCount(b.Bytes))
 		}
 		if b.OwnData != nil {
 			b.OwnData.print(w)
 		}
 		if b.Lacks != "" {
-			printf(w, "it lacks %s\n", b.lacks)
+			cli.Printf(w, "it lacks %s\n", b.lacks)
 		}
 		if len(b.LockAway) > 0 {
-			printf(w, "keys are not in it; lock away %s\n", b.lockAwayList())
+			cli.Printf(w, "keys are not in it; lock away %s\n", b.lockAwayList())
 		}
 	})
 }
 
 func (own *ownDataJSON) print(w io.Writer) {
-	printf(w, "own data of %s at node %s, as of %s: %s bytes", own.Institution, own.Node, own.MadeAt,
-		formatCount(own.Bytes))
+	cli.Printf(w, "own data of %s at node %s, as of %s: %s bytes", own.Institution, own.Node, own.MadeAt,
+		cli.FormatCount(own.Bytes))
 	if own.Added != nil {
-		printf(w, ", of which %s are new (%.2f s)", formatCount(own.Added.Bytes), own.Added.Seconds)
+		cli.Printf(w, ", of which %s are new (%.2f s)", cli.FormatCount(own.Added.Bytes), own.Added.Seconds)
 	}
 	fmt.Fprintln(w)
 	var empty []string
 	for _, kind := range own.Kinds {
 		count := "–"
 		if kind.Count != nil {
-			count = formatCount(*kind.Count)
+			count = cli.FormatCount(*kind.Count)
 		}
 		if kind.Bytes == 0 {
 			empty = append(empty, kind.Kind)
 		} else {
-			printf(w, "  %-18s %11s %15s bytes\n", kind.Kind, count, formatCount(kind.Bytes))
+			cli.Printf(w, "  %-18s %11s %15s bytes\n", kind.Kind, count, cli.FormatCount(kind.Bytes))
 		}
 	}
 	if len(empty) > 0 {
-		printf(w, "  empty: %s\n", strings.Join(empty, ", "))
-	}
-}
-
-// lossJSON is the part of an inbox entry that says which own data a node lacks.
-type lossJSON struct {
-	Node          string   `json:"node"`
-	Kinds         []string `json:"kinds"`
-	CopiedUntil   string   `json:"copied_until,omitempty"`
-	PausesEscrows bool     `json:"pauses_escrows"`
-}
-
-func newLossJSON(loss *apiv1.DataLoss) *lossJSON {
-	if loss == nil {
-		return nil
-	}
-	return &lossJSON{
-		Node: loss.Node, Kinds: append([]string{}, loss.Kinds...),
-		CopiedUntil: apiv1.FormatMillis(loss.CopiedUntilMs), PausesEscrows: loss.PausesEscrows,
+		cli.Printf(w, "  empty: %s\n", strings.Join(empty, ", "))
 	}
 }
 
@@ -169,19 +152,19 @@ func (b *backupJSON) setLacks(text i18n.Text) { b.Lacks, b.lacks = text.String()
 func (b *backupJSON) heading(verb string) string {
 	switch verb {
 	case "saved":
-		return tr("{backup}saved %s", b.File)
+		return cli.Tr("{backup}saved %s", b.File)
 	case "verified":
-		return tr("{backup}verified %s", b.File)
+		return cli.Tr("{backup}verified %s", b.File)
 	case "restored":
-		return tr("{backup}restored %s", b.File)
+		return cli.Tr("{backup}restored %s", b.File)
 	}
-	return tr("{backup}rewrote %s", b.File)
+	return cli.Tr("{backup}rewrote %s", b.File)
 }
 
 func (b *backupJSON) lockAwayList() (list i18n.List) {
 	for _, file := range b.LockAway {
 		if isDescription := strings.Contains(file, " "); isDescription {
-			file = tr(file)
+			file = cli.Tr(file)
 		}
 		list = append(list, file)
 	}

@@ -10,12 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
 func newBenchCommand() *cobra.Command {
-	return newCommandGroup("bench", "Measure the speed of a running network",
+	return cli.NewCommandGroup("bench", "Measure the speed of a running network",
 		newBenchCheckCommand(), newBenchPublishCommand(), newBenchImportCommand())
 }
 
@@ -69,7 +70,7 @@ func restoreRules(cmd *cobra.Command, c *client.Client, signer *client.Author, v
 		_, err = client.ActivateRules(ctx, signer, version)
 	}
 	if err != nil {
-		note(cmd, "the benchmark's rules may still be active: %v; run risknet rules activate %d", err, version)
+		cli.Note(cmd, "the benchmark's rules may still be active: %v; run risknet rules activate %d", err, version)
 	}
 }
 
@@ -117,21 +118,21 @@ with the new data. These checks are sent in advance and wait at the nodes, so th
 is not included.`,
 		Example: "  risknet bench publish --count 100 --every 100ms -o json", Args: cobra.NoArgs}
 	count := cmd.Flags().Int("count", 100, "number of devices to report")
-	interval := durationFlag(cmd, "every", 0, "time between two reports; each listing is lifted after half of this time; 0s means no pauses")
+	interval := cli.DurationFlag(cmd, "every", 0, "time between two reports; each listing is lifted after half of this time; 0s means no pauses")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
-			return usagef("count: must be at least 1")
+			return cli.Usagef("count: must be at least 1")
 		}
 		pace := client.Pace{Count: *count, Every: time.Duration(*interval)}
 		if pace.Every < 0 {
-			return usagef("every: must not be negative")
+			return cli.Usagef("every: must not be negative")
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			m := newMeter(cmd, "publish", int64(*count))
-			defer m.finish()
-			pace.Done = m.update
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			m := cli.NewMeter(cmd, "publish", int64(*count))
+			defer m.Finish()
+			pace.Done = m.Update
 			latencies, err := c.MeasurePublish(cmd.Context(), signer, pace)
-			m.finish()
+			m.Finish()
 			if err != nil {
 				return err
 			}
@@ -139,8 +140,8 @@ is not included.`,
 				millisAt(latencies.Own, 50), millisAt(latencies.Own, 99),
 				millisAt(latencies.AllLift, 50), millisAt(latencies.AllLift, 99), *count, latencies.Nodes, latencies.Failures,
 				float64(pace.Every.Microseconds()) / 1000}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
 					out.Nodes, out.P50, out.P99, out.OwnNodeP50, out.LiftP50, out.LiftP99, out.Failures, 2*out.Count)
 			})
 		})
@@ -167,21 +168,21 @@ func newBenchImportCommand() *cobra.Command {
 	count := cmd.Flags().Int("count", 100_000, "number of devices to report")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
-			return usagef("count: must be at least 1")
+			return cli.Usagef("count: must be at least 1")
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			m := newMeter(cmd, "import", int64(*count))
-			defer m.finish()
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			m := cli.NewMeter(cmd, "import", int64(*count))
+			defer m.Finish()
 			start := time.Now()
-			result, err := reportDevices(cmd, c, signer, client.BenchValues(*count, start), m.update)
-			m.finish()
+			result, err := reportDevices(cmd, c, signer, client.BenchValues(*count, start), m.Update)
+			m.Finish()
 			if err != nil {
 				return err
 			}
 			seconds := time.Since(start).Seconds()
 			out := benchImportJSON{float64(result.Accepted) / seconds, seconds, result.Accepted, result.Rejected, result.Size}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "%s listings per second (%s in %.1f s)\n", formatCount(int64(out.PerSecond)), formatCount(out.Accepted), out.Seconds)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "%s listings per second (%s in %.1f s)\n", cli.FormatCount(int64(out.PerSecond)), cli.FormatCount(out.Accepted), out.Seconds)
 			})
 		})
 	}

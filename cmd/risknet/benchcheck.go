@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -81,7 +82,7 @@ If another rule set was active before, the benchmark activates that set again at
 	o := &benchCheckOptions{}
 	flags := cmd.Flags()
 	flags.StringVar(&o.Mode, "mode", "unary", "how to send the checks: "+strings.Join(client.LoadModes, ", "))
-	duration := durationFlag(cmd, "duration", 10*time.Second, "how long to send checks")
+	duration := cli.DurationFlag(cmd, "duration", 10*time.Second, "how long to send checks")
 	flags.IntVar(&o.Subjects, "subjects", 6, "number of identifiers in each check")
 	flags.Float64Var(&o.Hits, "hits", 0.01, "fraction of the checked identifiers that are listed, from 0 to 1")
 	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary mode, 256 in client mode, 512 with --rate), or number of in-flight messages per stream (default: 32 in stream mode, 4 in batch mode)")
@@ -101,11 +102,11 @@ If another rule set was active before, the benchmark activates that set again at
 func (o *benchCheckOptions) validate() error {
 	switch {
 	case !slices.Contains(client.LoadModes, o.Mode):
-		return usagef("mode: %q is not known; use %s", o.Mode, strings.Join(client.LoadModes, ", "))
+		return cli.Usagef("mode: %q is not known; use %s", o.Mode, strings.Join(client.LoadModes, ", "))
 	case o.Duration <= 0 || o.Subjects < 1 || o.Subjects > risk.MaxSubjects || o.Hits < 0 || o.Hits > 1 || o.rules < 0 || o.rules > risk.MaxRules || o.Callers < 0:
-		return usagef("bench: a flag is out of range; --duration must be positive, --subjects 1 to %d, --hits 0 to 1, --rules 0 to %d, and --callers 0 or more", risk.MaxSubjects, risk.MaxRules)
+		return cli.Usagef("bench: a flag is out of range; --duration must be positive, --subjects 1 to %d, --hits 0 to 1, --rules 0 to %d, and --callers 0 or more", risk.MaxSubjects, risk.MaxRules)
 	case !(o.Rate >= 0 && o.Rate <= maxRate):
-		return usagef("rate: %g is out of range; specify 0 to %s checks per second", o.Rate, formatCount(maxRate))
+		return cli.Usagef("rate: %g is out of range; specify 0 to %s checks per second", o.Rate, cli.FormatCount(maxRate))
 	}
 	return validatePlotFile(o.plot)
 }
@@ -114,7 +115,7 @@ func (o *benchCheckOptions) validate() error {
 const maxRate = 10_000_000
 
 func (o *benchCheckOptions) run(cmd *cobra.Command) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		undo, err := prepareNetwork(cmd, c, o.Load, o.rules)
 		if err != nil {
 			return err
@@ -137,7 +138,7 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 			if err := plotLatency(o.plot, o.title(&result), latency); err != nil {
 				return fmt.Errorf("plot: %w", err)
 			}
-			note(cmd, "saved the plot to %s", o.plot)
+			cli.Note(cmd, "saved the plot to %s", o.plot)
 		}
 		out := o.summarizeResult(&result, latency[0].latency)
 		out.ServerChecks = after.Checks - before.Checks
@@ -145,7 +146,7 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 		if out.ServerChecks > 0 {
 			out.ServerCPU = (after.CPU - before.CPU) * 1e6 / float64(out.ServerChecks)
 		}
-		return emit(cmd, out, func(w io.Writer) { out.print(w) })
+		return cli.Emit(cmd, out, func(w io.Writer) { out.print(w) })
 	})
 }
 
@@ -159,9 +160,9 @@ func (o *benchCheckOptions) latencies(r *client.LoadResult) []namedLatency {
 }
 
 func (o *benchCheckOptions) title(r *client.LoadResult) string {
-	title := fmt.Sprintf("%s: %s checks per second", o.Mode, formatCount(int64(float64(r.Checks)/r.Seconds)))
+	title := fmt.Sprintf("%s: %s checks per second", o.Mode, cli.FormatCount(int64(float64(r.Checks)/r.Seconds)))
 	if o.Rate > 0 {
-		title += fmt.Sprintf(" (target %s)", formatCount(int64(o.Rate)))
+		title += fmt.Sprintf(" (target %s)", cli.FormatCount(int64(o.Rate)))
 	}
 	return title
 }
@@ -178,13 +179,13 @@ func (o *benchCheckOptions) summarizeResult(r *client.LoadResult, latency *hdrhi
 }
 
 func (out *benchCheckJSON) print(w io.Writer) {
-	printf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
-		formatCount(int64(out.ChecksPerSecond)), formatCount(out.Checks), out.Seconds, formatCount(out.ServerChecks), formatCount(out.Errors), formatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
+	cli.Printf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
+		cli.FormatCount(int64(out.ChecksPerSecond)), cli.FormatCount(out.Checks), out.Seconds, cli.FormatCount(out.ServerChecks), cli.FormatCount(out.Errors), cli.FormatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
 	if out.Rate > 0 {
-		printf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
+		cli.Printf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", cli.FormatCount(int64(out.Rate)), cli.FormatCount(out.Unsent))
 	}
 	if out.NotStored > 0 {
-		printf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",
-			formatCount(out.NotStored), formatCount(out.ServerChecks))
+		cli.Printf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",
+			cli.FormatCount(out.NotStored), cli.FormatCount(out.ServerChecks))
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/vg"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 )
 
 // namedLatency is a line of a plot of latencies, in microseconds.
@@ -25,7 +27,7 @@ func validatePlotFile(path string) error {
 			return nil
 		}
 	}
-	return usagef("plot: %q; name a file that ends in .svg or .png", path)
+	return cli.Usagef("plot: %q; name a file that ends in .svg or .png", path)
 }
 
 // plotLatency draws latencies over their percentiles, as HdrHistogram does: each decade

@@ -12,13 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/durable"
-	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
 )
 
 func newCACommand() *cobra.Command {
-	return newCommandGroup("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
+	return cli.NewCommandGroup("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
 		newCAIssueCommand(), newCARequestCommand(), newCARevokeCommand(), newCreateCACommand())
 }
 
@@ -67,12 +68,12 @@ certificates.`,
 			if err != nil {
 				return err
 			}
-			return emit(cmd, out, func(w io.Writer) {
+			return cli.Emit(cmd, out, func(w io.Writer) {
 				files := out.Certificate
 				if out.Key != "" {
-					files += tr(" and ") + out.Key
+					files += cli.Tr(" and ") + out.Key
 				}
-				printf(w, "issued %s to %s, valid until %s\n", files, out.Identity, out.Until)
+				cli.Printf(w, "issued %s to %s, valid until %s\n", files, out.Identity, out.Until)
 			})
 		},
 	}
@@ -96,37 +97,20 @@ var certificateRoles = []string{node.RoleNode, node.RoleHub, node.RoleMember, no
 func (o *issueOptions) validate() error {
 	switch {
 	case !slices.Contains(certificateRoles, o.identity.Role):
-		return usagef("role: %q is not known; use %s", o.identity.Role, strings.Join(certificateRoles, ", "))
+		return cli.Usagef("role: %q is not known; use %s", o.identity.Role, strings.Join(certificateRoles, ", "))
 	case !node.IsName(o.identity.Institution):
-		return usagef("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.identity.Institution)
+		return cli.Usagef("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.identity.Institution)
 	case !node.IsName(o.identity.Name):
-		return usagef("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.identity.Name)
+		return cli.Usagef("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.identity.Name)
 	case o.identity.Role == node.RoleNode && len(o.hosts) == 0:
-		return usagef("host: is missing; a node's certificate must contain the node's host name or IP address, so use --host")
+		return cli.Usagef("host: is missing; a node's certificate must contain the node's host name or IP address, so use --host")
 	}
 	for _, host := range o.hosts {
 		if _, _, err := net.SplitHostPort(host); err == nil || host == "" {
-			return usagef("host: %q is invalid; use a host name or IP address without a port", host)
+			return cli.Usagef("host: %q is invalid; use a host name or IP address without a port", host)
 		}
 	}
 	return nil
-}
-
-// readAuthority reads a CA from its two files.
-func readAuthority(ca, caKey string) (*node.Authority, error) {
-	cert, err := os.ReadFile(ca)
-	if err != nil {
-		return nil, problem.Errorf("ca: %w; specify the network's CA certificate", err)
-	}
-	key, err := os.ReadFile(caKey)
-	if err != nil {
-		return nil, problem.Errorf("ca-key: %w; specify the CA's private key, which the network's founder holds", err)
-	}
-	authority, err := node.LoadAuthority(cert, key)
-	if err != nil {
-		return nil, problem.Errorf("%w (--ca %s, --ca-key %s); specify the network's CA certificate and its matching private key", err, ca, caKey)
-	}
-	return authority, nil
 }
 
 // run issues a certificate for the key of a request, or for a new key.
@@ -137,7 +121,7 @@ func (o *issueOptions) run(cmd *cobra.Command, now time.Time) (issuedCertificate
 	for _, name := range []string{"role", "institution", "name"} {
 		_ = cmd.MarkFlagRequired(name)
 	}
-	if err := missingFlagsError(cmd); err != nil {
+	if err := cli.MissingFlagsError(cmd); err != nil {
 		return issuedCertificateJSON{}, err
 	}
 	if err := o.validate(); err != nil {
@@ -148,7 +132,7 @@ func (o *issueOptions) run(cmd *cobra.Command, now time.Time) (issuedCertificate
 
 // issue generates a key and issues a certificate for it.
 func (o *issueOptions) issue(cmd *cobra.Command, now time.Time) (issuedCertificateJSON, error) {
-	authority, err := readAuthority(o.ca, o.caKey)
+	authority, err := shared.ReadAuthority(o.ca, o.caKey)
 	if err != nil {
 		return issuedCertificateJSON{}, err
 	}
@@ -166,7 +150,7 @@ func (o *issueOptions) write(cmd *cobra.Command, cert, key []byte, now time.Time
 	if err := os.MkdirAll(o.out, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
 	}
-	saveCertificateCopy(cmd, o.ca, cert)
+	shared.SaveCertificateCopy(cmd, o.ca, cert)
 	// If the program crashes between the two writes, the key and the certificate do not match. The node
 	// reports the mismatch at startup, and the user can rerun the command.
 	if key != nil {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -46,8 +48,8 @@ For the exact commands, see "Renew the CA" in docs/operations.md.`,
 		if err != nil {
 			return err
 		}
-		return emit(cmd, out, func(w io.Writer) {
-			printf(w, "created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n", out.Certificate, out.Key, out.Network, out.Until)
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n", out.Certificate, out.Key, out.Network, out.Until)
 		})
 	}
 	return cmd
@@ -56,7 +58,7 @@ For the exact commands, see "Renew the CA" in docs/operations.md.`,
 // createCA creates a CA for the same network as the CA in oldFile. It never overwrites an existing
 // key, because certificates signed with it may still be in use.
 func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
-	cert, err := readCertificate(oldFile)
+	cert, err := shared.ReadCertificate(oldFile)
 	if err != nil {
 		return createdCAJSON{}, fmt.Errorf("ca: %w", err)
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -62,8 +64,8 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 			if err != nil {
 				return err
 			}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n", out.Request, out.Key, out.Fingerprint)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n", out.Request, out.Key, out.Fingerprint)
 			})
 		},
 	}
@@ -153,7 +155,7 @@ func validateIdentity(id node.Identity) error {
 // copied from the request.
 func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issuedCertificateJSON, error) {
 	if len(o.hosts) > 0 {
-		return issuedCertificateJSON{}, usagef("host: applies only to node certificates, which are not issued by request")
+		return issuedCertificateJSON{}, cli.Usagef("host: applies only to node certificates, which are not issued by request")
 	}
 	text, err := settings.ReadFile(o.request, settings.MaxBytes) // an editor may have saved it in another encoding
 	if err != nil {
@@ -166,12 +168,12 @@ func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 	if err := o.completeIdentity(request); err != nil {
 		return issuedCertificateJSON{}, err
 	}
-	authority, err := readAuthority(o.ca, o.caKey)
+	authority, err := shared.ReadAuthority(o.ca, o.caKey)
 	if err != nil {
 		return issuedCertificateJSON{}, err
 	}
 	o.identity.Network = authority.Network()
-	if err := confirm(cmd, o.yes, "The holder of the key with fingerprint %s will act as %s. Check that %s gave you the same fingerprint. Issue the certificate?",
+	if err := cli.Confirm(cmd, o.yes, "The holder of the key with fingerprint %s will act as %s. Check that %s gave you the same fingerprint. Issue the certificate?",
 		risk.Hash(request.Fingerprint), o.identity, o.identity.Institution); err != nil {
 		return issuedCertificateJSON{}, err
 	}
@@ -201,7 +203,7 @@ func (o *issueOptions) completeIdentity(request *node.CertificateRequest) error 
 			return problem.Errorf("request: %s asks for the %s %q, but --%s is %q; correct the flag, or ask for a new request", o.request, field.flag, field.requested, field.flag, *field.value)
 		}
 		if *field.value == "" {
-			return usagef("%s: is missing in the request; specify it with --%s", field.flag, field.flag)
+			return cli.Usagef("%s: is missing in the request; specify it with --%s", field.flag, field.flag)
 		}
 	}
 	if err := validateIdentity(o.identity); err != nil {
@@ -220,12 +222,12 @@ func (o *issueOptions) verifyNotRevoked(cmd *cobra.Command, key node.Fingerprint
 	if path, _ := cmd.Flags().GetString("profile"); path == "" {
 		return nil
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), 5*time.Second)
 		defer cancel()
 		revoked, err := c.Revocations(ctx)
 		if err != nil {
-			note(cmd, "could not check whether this key was revoked: %v", err)
+			cli.Note(cmd, "could not check whether this key was revoked: %v", err)
 			return nil
 		}
 		for _, r := range revoked {

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -56,11 +57,11 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 		if err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			if err := refuseOwnCertificate(c.Profile(), fingerprint); err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "No node will ever accept %s again. Revoke it?", certificateText(out)); err != nil {
+			if err := cli.Confirm(cmd, *yes, "No node will ever accept %s again. Revoke it?", certificateText(out)); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RevokeCertificate{Fingerprint: risk.Hash(fingerprint), Reason: *reason}, nil, nil)
@@ -68,33 +69,33 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 				return err
 			}
 			out.Size = receipt.Leaf + 1
-			return emit(cmd, out, func(w io.Writer) { printf(w, "%s is revoked\n", certificateText(out)) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "%s is revoked\n", certificateText(out)) })
 		})
 	}
 	return cmd
 }
 
-// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in issuedDir.
+// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in shared.IssuedDir.
 func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason string, yes bool) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
 			return problem.Errorf("institution: revoking all of your own institution's certificates would cut off your nodes; use --certificate to revoke a single certificate")
 		}
-		issued, err := readCertificateCopies(c.Profile().CA)
+		issued, err := shared.ReadCertificateCopies(c.Profile().CA)
 		if err != nil {
 			return fmt.Errorf("ca: %w", err)
 		}
-		issued = slices.DeleteFunc(issued, func(i issuedCertificate) bool { return i.Institution != institution })
+		issued = slices.DeleteFunc(issued, func(i shared.IssuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
-			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate", issuedDir(c.Profile().CA), institution)
+			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate", shared.IssuedDir(c.Profile().CA), institution)
 		}
-		valid, err := filterValidCertificates(cmd, c, issued)
+		valid, err := shared.FilterValidCertificates(cmd, c, issued)
 		if err != nil {
 			return err
 		}
 		out := []revokedJSON{}
 		if len(valid) > 0 {
-			if err := confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", certificateHolderNames(valid), i18n.Count(len(valid), "certificate")); err != nil {
+			if err := cli.Confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", shared.CertificateHolderNames(valid), i18n.Count(len(valid), "certificate")); err != nil {
 				return err
 			}
 		}
@@ -105,30 +106,20 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 			}
 			out = append(out, revokedJSON{risk.Hash(one.Fingerprint).String(), one.Identity.String(), receipt.Leaf + 1})
 		}
-		return emit(cmd, out, func(w io.Writer) {
+		return cli.Emit(cmd, out, func(w io.Writer) {
 			for _, one := range out {
-				printf(w, "%s is revoked\n", certificateText(one))
+				cli.Printf(w, "%s is revoked\n", certificateText(one))
 			}
 			if len(out) == 0 {
-				printf(w, "%s has no valid certificates left\n", institution)
+				cli.Printf(w, "%s has no valid certificates left\n", institution)
 			}
 		})
 	})
 }
 
-// certificateHolderNames returns the roles and names in the certificates, without the institution.
-func certificateHolderNames(list []issuedCertificate) string {
-	var names []string
-	for _, one := range list {
-		names = append(names, one.Role+" "+one.Name)
-	}
-	slices.Sort(names)
-	return strings.Join(slices.Compact(names), ", ")
-}
-
 func certificateText(r revokedJSON) string {
 	if r.Identity == "" {
-		return tr("the certificate with key fingerprint %s", r.Fingerprint)
+		return cli.Tr("the certificate with key fingerprint %s", r.Fingerprint)
 	}
 	return r.Identity
 }
@@ -137,11 +128,11 @@ func identifyCertificateToRevoke(file, fingerprintHex string) (revokedJSON, node
 	if file == "" {
 		hash, err := risk.ParseHash(fingerprintHex)
 		if err != nil {
-			return revokedJSON{}, node.Fingerprint{}, usagef("fingerprint: %v; use the SHA-256 hash of the certificate's public key", err)
+			return revokedJSON{}, node.Fingerprint{}, cli.Usagef("fingerprint: %v; use the SHA-256 hash of the certificate's public key", err)
 		}
 		return revokedJSON{Fingerprint: hash.String()}, node.Fingerprint(hash), nil
 	}
-	cert, err := readCertificate(file)
+	cert, err := shared.ReadCertificate(file)
 	if err != nil {
 		return revokedJSON{}, node.Fingerprint{}, fmt.Errorf("certificate: %w", err)
 	}

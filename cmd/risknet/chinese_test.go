@@ -9,6 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -38,7 +39,7 @@ func alsoRenderInChinese() {
 			record("the catalogue lacks %q", key)
 		}
 	}
-	onText = func(text i18n.Text) {
+	cli.OnText = func(text i18n.Text) {
 		if chinese := text.Chinese(); strings.Contains(chinese, "%!") {
 			record("the arguments do not fit: %q", chinese)
 		}

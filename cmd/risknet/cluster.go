@@ -12,12 +12,14 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/ledger"
 )
 
 func newClusterCommand() *cobra.Command {
-	return newCommandGroup("cluster", "See the state of the network's nodes, and remove or recover nodes", newClusterStatusCommand(), newClusterWaitCommand(), newClusterRemoveCommand(), newClusterRecoverCommand(), withDraftFlag(newClusterProtocolCommand()))
+	return cli.NewCommandGroup("cluster", "See the state of the network's nodes, and remove or recover nodes", newClusterStatusCommand(), newClusterWaitCommand(), newClusterRemoveCommand(), newClusterRecoverCommand(), cli.WithDraftFlag(newClusterProtocolCommand()))
 }
 
 // statusJSON is one node in the output of "cluster status". The help text of that command explains
@@ -70,12 +72,12 @@ write a profile for a node, copy "api" to the profile's setting endpoint, and co
 "log_key" to the settings of the same names.`,
 		Example: "  risknet cluster status -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				status, err := c.NetworkStatus(cmd.Context())
 				if err != nil {
 					return err
 				}
-				noteWarningsAndCleanup(cmd, c, status.Warnings)
+				shared.NoteWarningsAndCleanup(cmd, c, status.Warnings)
 				return emitStatus(cmd, c, status.Rows)
 			})
 		}}
@@ -89,7 +91,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	out, lines := []statusJSON{}, []table.Row{}
 	for _, r := range rows {
 		s := statusJSON{r.Name, r.Role, r.Size, fmt.Sprintf("%x", r.Root), r.Lag, r.AgeMs, r.Listings, r.InForce, r.RulesVersion,
-			r.Institution, fmt.Sprintf("%x", r.Digest), r.LedgerFrom, timeText(r.CertificateExpiresAtMs), append([]string{}, r.Alarms...), "", "", ""}
+			r.Institution, fmt.Sprintf("%x", r.Digest), r.LedgerFrom, cli.TimeText(r.CertificateExpiresAtMs), append([]string{}, r.Alarms...), "", "", ""}
 		if i := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == r.Name }); i >= 0 {
 			n := network.Nodes[i]
 			s.API, s.HTTP, s.LogKey = n.Api, n.Http, formatLogKey(network.Origin, n.LogKey)
@@ -100,28 +102,28 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 			continue
 		}
 		lines = append(lines, table.Row{s.Name, nodeRoleInStatus(s.Role), s.Institution, s.Size, s.Root[:min(16, len(s.Root))], s.Lag,
-			ageText(s.AgeMS), inForceText(&s), s.RulesVersion, s.LedgerFrom})
+			cli.AgeText(s.AgeMS), inForceText(&s), s.RulesVersion, s.LedgerFrom})
 	}
-	for _, warning := range append(certificateWarnings(rows, time.Now()), missingReporterWarnings(rows)...) {
-		note(cmd, "%s", warning)
+	for _, warning := range append(certificateWarnings(rows, time.Now()), shared.MissingReporterWarnings(rows)...) {
+		cli.Note(cmd, "%s", warning)
 	}
 	printAlarms(cmd, rows)
 	for _, r := range rows {
 		if r.ExceptionsAlone { // the node has not synced exceptions with its institution's other nodes
-			note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
+			cli.Note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
 		}
 	}
-	return emit(cmd, out, func(w io.Writer) {
-		printTable(w, columns("node", "role", "institution", "size", "root", "lag", "age", "in force", "rules", "ledger from"), lines)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.PrintTable(w, cli.Columns("node", "role", "institution", "size", "root", "lag", "age", "in force", "rules", "ledger from"), lines)
 	})
 }
 
 // inForceText returns the number of listings in force, or an upper bound while they are being counted.
 func inForceText(s *statusJSON) string {
 	if s.InForce == nil {
-		return "≤ " + formatCount(s.Listings)
+		return "≤ " + cli.FormatCount(s.Listings)
 	}
-	return formatCount(*s.InForce)
+	return cli.FormatCount(*s.InForce)
 }
 
 // formatLogKey formats the public key that verifies a node's signatures on the ledger, for the
@@ -146,31 +148,16 @@ func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []str
 		if r.CertificateExpiresAtMs == 0 || remaining >= certificateWarningPeriod {
 			continue
 		}
-		expiry := timeText(r.CertificateExpiresAtMs)
-		warning := tr("warning: the certificate of %s (%s) expires at %s, in %s",
+		expiry := cli.TimeText(r.CertificateExpiresAtMs)
+		warning := cli.Tr("warning: the certificate of %s (%s) expires at %s, in %s",
 			r.Name, r.Institution, expiry, i18n.Count(int(remaining/(24*time.Hour)), "day"))
 		if remaining <= 0 {
-			warning = tr("warning: the certificate of %s (%s) expired at %s", r.Name, r.Institution, expiry)
+			warning = cli.Tr("warning: the certificate of %s (%s) expired at %s", r.Name, r.Institution, expiry)
 		}
-		warning = tr("%s; issue a new one with risknet ca issue and replace the old one; you do not need to restart the node", warning)
+		warning = cli.Tr("%s; issue a new one with risknet ca issue and replace the old one; you do not need to restart the node", warning)
 		warnings = append(warnings, warning)
 	}
 	return warnings
-}
-
-// unknownAgeThresholdMs is 100 years in milliseconds. A node reports an age above this value if it has never
-// confirmed that its data is up to date.
-const unknownAgeThresholdMs = 100 * 365 * 24 * 3600 * 1000
-
-// ageText formats the time since a node last confirmed that its data was up to date.
-func ageText(ms int64) string {
-	if ms > unknownAgeThresholdMs {
-		return tr("{age}unknown")
-	}
-	if ms >= 10_000 {
-		return (time.Duration(ms) * time.Millisecond).Round(time.Second).String()
-	}
-	return fmt.Sprintf("%d ms", ms)
 }
 
 var statusRolesInChinese = map[string]string{
@@ -178,5 +165,5 @@ var statusRolesInChinese = map[string]string{
 }
 
 func nodeRoleInStatus(role string) string {
-	return termBeside(colourize(role), statusRolesInChinese[role])
+	return cli.TermBeside(cli.Colourize(role), statusRolesInChinese[role])
 }

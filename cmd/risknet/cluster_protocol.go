@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/risk"
 )
@@ -38,10 +39,10 @@ to --raise. See docs/upgrading.md.`,
 		if *raise == 0 {
 			return showProtocol(cmd)
 		}
-		if err := confirm(cmd, *yes, "Raise the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise); err != nil {
+		if err := cli.Confirm(cmd, *yes, "Raise the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise); err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			network, err := c.Network(cmd.Context())
 			if err == nil && !*anyway && network.Protocol < *raise {
 				err = explain.VerifyNodesSupportProtocol(cmd.Context(), c, *raise)
@@ -54,21 +55,21 @@ to --raise. See docs/upgrading.md.`,
 				return err
 			}
 			out := protocolJSON{*raise, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "protocol %d is in force\n", out.Protocol) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "protocol %d is in force\n", out.Protocol) })
 		})
 	}
 	return cmd
 }
 
 func showProtocol(cmd *cobra.Command) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		network, err := c.Network(cmd.Context())
 		if err != nil {
 			return err
 		}
 		out := protocolJSON{network.Protocol, network.Head.GetSize()}
-		return emit(cmd, out, func(w io.Writer) {
-			printf(w, "protocol %d is in force; this program supports versions up to %d\n", out.Protocol, risk.ProtocolVersion)
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "protocol %d is in force; this program supports versions up to %d\n", out.Protocol, risk.ProtocolVersion)
 		})
 	})
 }

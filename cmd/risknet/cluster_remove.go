@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -30,12 +31,12 @@ JSON: {"name","size"}.`,
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("node")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			id, err := findNodeID(cmd, c, *name)
 			if err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "Node %s will no longer receive data, and its vote will no longer count. Remove it?", *name); err != nil {
+			if err := cli.Confirm(cmd, *yes, "Node %s will no longer receive data, and its vote will no longer count. Remove it?", *name); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RemoveNode{Node: id}, nil, nil)
@@ -43,7 +44,7 @@ JSON: {"name","size"}.`,
 				return err
 			}
 			out := removedJSON{*name, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "%s was removed\n", out.Name) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "%s was removed\n", out.Name) })
 		})
 	}
 	return cmd

@@ -7,13 +7,14 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/alarmtext"
 )
 
 // printAlarms prints each distinct alarm once, along with the nodes that raised it.
 func printAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
 	if leaders := claimedLeaders(nodes); len(leaders) > 1 && !hasTwoNetworksAlarm(nodes) {
-		note(cmd, "warning: %s", severalLeadersText(leaders))
+		cli.Note(cmd, "warning: %s", severalLeadersText(leaders))
 	}
 	var alarms []string // in order of first appearance
 	nodesByAlarm := map[string][]string{}
@@ -26,6 +27,6 @@ func printAlarms(cmd *cobra.Command, nodes []*apiv1.StatusRow) {
 		}
 	}
 	for _, alarm := range alarms {
-		note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), alarmtext.Of(oneLine(alarm)))
+		cli.Note(cmd, "warning: %s: %s", strings.Join(nodesByAlarm[alarm], ", "), alarmtext.Of(cli.OneLine(alarm)))
 	}
 }

@@ -3,12 +3,11 @@ package main
 import (
 	"fmt"
 	"io"
-	"math"
-	"slices"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -56,7 +55,7 @@ also write "--code-table person --code 04".`,
 			for _, c := range risk.SourceChannels() {
 				out.SourceChannels = append(out.SourceChannels, channelJSON{c.Code, c.English, c.Chinese})
 			}
-			return emit(cmd, out, func(w io.Writer) { printCodes(w, out) })
+			return cli.Emit(cmd, out, func(w io.Writer) { printCodes(w, out) })
 		}}
 }
 
@@ -68,7 +67,7 @@ func newCodesJSON(codes []risk.CodeName) (list []codeJSON) {
 }
 
 func printCodes(w io.Writer, out codesJSON) {
-	header := table.Row{tr("{codes}code"), tr("{codes}name"), "中文"}
+	header := table.Row{cli.Tr("{codes}code"), cli.Tr("{codes}name"), "中文"}
 	var personTypes []codeJSON
 	for _, c := range out.PersonRiskTypes {
 		personTypes = append(personTypes, c.codeJSON)
@@ -77,41 +76,22 @@ func printCodes(w io.Writer, out codesJSON) {
 		title string
 		codes []codeJSON
 	}{
-		{tr("Risk types (--code)"), out.RiskTypes},
-		{tr("Risk types for persons (--code)"), personTypes},
-		{tr("Handling results (--handling)"), out.HandlingResults},
+		{cli.Tr("Risk types (--code)"), out.RiskTypes},
+		{cli.Tr("Risk types for persons (--code)"), personTypes},
+		{cli.Tr("Handling results (--handling)"), out.HandlingResults},
 	} {
 		var rows []table.Row
 		for _, c := range section.codes {
 			rows = append(rows, table.Row{fmt.Sprintf("%02d", c.Code), c.EN, c.ZH})
 		}
 		fmt.Fprintln(w, section.title)
-		printTable(w, header, rows)
+		cli.PrintTable(w, header, rows)
 		fmt.Fprintln(w)
 	}
 	var rows []table.Row
 	for _, c := range out.SourceChannels {
 		rows = append(rows, table.Row{c.Code, c.EN, c.ZH})
 	}
-	printf(w, "Source channels (--channel)\n")
-	printTable(w, header, rows)
-}
-
-// explainCodes prints a legend for the risk codes in a table.
-func explainCodes(w io.Writer, codes ...uint32) {
-	slices.Sort(codes)
-	for _, code := range slices.Compact(codes) {
-		if name, ok := risk.RiskTypeOf(uint16(min(code, math.MaxUint16))); ok {
-			printf(w, "code %d: %s (%s)\n", code, name.English, name.Chinese)
-		}
-	}
-}
-
-// termBeside returns the English name of a state or kind. In a Chinese locale, it appends the Chinese
-// name from a code table, if there is one.
-func termBeside(english, chinese string) string { return tr("%s", glossed(english, chinese)) }
-
-// termFromTable is like termBeside, and looks up the Chinese name.
-func termFromTable(chineseNames map[string]string, name string) string {
-	return termBeside(name, chineseNames[name])
+	cli.Printf(w, "Source channels (--channel)\n")
+	cli.PrintTable(w, header, rows)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -30,7 +31,7 @@ func TestFraudReportWarnsOfAmbiguousRiskType(t *testing.T) {
 		if err := cmd.ParseFlags(strings.Fields(test.args)); err != nil {
 			t.Fatal(err)
 		}
-		template, err := reportTemplate(cmd, "")
+		template, err := shared.ReportTemplate(cmd, "")
 		if err != nil || template.Item.Code != test.code || test.want == "" != (output.Len() == 0) || !strings.Contains(output.String(), test.want) {
 			t.Errorf("%s: got code %d, %q, %v; want code %d, %q", test.args, template.Item.Code, output.String(), err, test.code, test.want)
 		}

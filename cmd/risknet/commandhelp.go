@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 )
 
 func init() { cobra.EnableCommandSorting = false } // keep the order of commandMap in the help
@@ -33,7 +34,7 @@ func addCommands(root *cobra.Command) {
 			root.AddCommand(cmd)
 		}
 	}
-	root.ValidArgsFunction = completeInHelpOrder
+	root.ValidArgsFunction = cli.CompleteInHelpOrder
 	root.InitDefaultHelpFlag() // otherwise `--help --profile FILE` would treat FILE as a command
 	defaultHelp := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
@@ -42,16 +43,11 @@ func addCommands(root *cobra.Command) {
 		} else if role != "" {
 			groupVerbs(cmd, role)
 		}
-		if isChineseLocale() {
+		if cli.IsChineseLocale() {
 			translateHelp(cmd, helpInChinese)
 		}
 		defaultHelp(cmd, args)
 	})
-}
-
-// completeInHelpOrder makes shells list completions in the order of the help, and not by name.
-func completeInHelpOrder(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-	return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 }
 
 // profileRole returns the role in the profile's certificate. It returns "" if the profile is

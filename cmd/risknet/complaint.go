@@ -11,13 +11,15 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/risk"
 )
 
 func newComplaintCommand() *cobra.Command {
-	return newCommandGroup("complaint", "Open, answer and decide complaints about listings",
+	return cli.NewCommandGroup("complaint", "Open, answer and decide complaints about listings",
 		newComplaintOpenCommand(), newComplaintNoticeCommand(), newComplaintTakeCommand(), newComplaintListCommand(), newComplaintShowCommand(),
-		newComplaintAnswerCommand(), newComplaintShareCommand(), withDraftFlag(newComplaintDecideCommand()), withDraftFlag(newComplaintClosedCommand()), withDraftFlag(newComplaintEraseCommand()))
+		newComplaintAnswerCommand(), newComplaintShareCommand(), cli.WithDraftFlag(newComplaintDecideCommand()), cli.WithDraftFlag(newComplaintClosedCommand()), cli.WithDraftFlag(newComplaintEraseCommand()))
 }
 
 type complaintJSON struct {
@@ -46,7 +48,7 @@ type complaintStepJSON struct {
 	decryptCause error
 }
 
-func newComplaintJSON(c *apiv1.Complaint, names namesByReporterID) complaintJSON {
+func newComplaintJSON(c *apiv1.Complaint, names shared.NamesByReporterID) complaintJSON {
 	out := complaintJSON{ID: c.Id, Listing: c.Listing, Reporter: c.Reporter, Name: names[c.Reporter], Ground: c.Ground, State: c.State, Basis: c.Basis,
 		WaitsFor: c.WaitsFor, Due: apiv1.FormatMillis(c.DueMs), Ends: apiv1.FormatMillis(c.EndsMs), IsLate: c.Late, Filer: c.Filer}
 	return out
@@ -56,9 +58,9 @@ func newComplaintJSON(c *apiv1.Complaint, names namesByReporterID) complaintJSON
 // reason.
 func (j *complaintJSON) stateText() string {
 	if j.State == risk.Confirmed.String() {
-		return termFromTable(complaintStateTerms, j.State) + " " + termFromTable(complaintBasisTerms, j.Basis)
+		return cli.TermFromTable(complaintStateTerms, j.State) + " " + cli.TermFromTable(complaintBasisTerms, j.Basis)
 	}
-	return termFromTable(complaintStateTerms, j.State)
+	return cli.TermFromTable(complaintStateTerms, j.State)
 }
 
 // addSteps adds each step with its decrypted text.
@@ -87,7 +89,7 @@ The hub and the auditor see all complaints.`,
 	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; specify its name or reporting `id`, or \"all\" for every institution")
 	limit := cmd.Flags().Uint32("limit", 100, "maximum number of complaints to show")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var err error
 			req := &apiv1.ListComplaintsRequest{States: *states, Listing: *listing, Limit: *limit}
 			switch {
@@ -95,11 +97,11 @@ The hub and the auditor see all complaints.`,
 			case *reporter == "":
 				req.Reporter, req.Passed = c.Profile().Reporter, true // also list the complaints that this member passed to the hub
 			default:
-				if req.Reporter, err = resolveReporterID(cmd, c, *reporter); err != nil {
+				if req.Reporter, err = shared.ResolveReporterID(cmd, c, *reporter); err != nil {
 					return err
 				}
 			}
-			names, err := reporterNames(cmd, c)
+			names, err := shared.ReporterNames(cmd, c)
 			if err != nil {
 				return err
 			}
@@ -113,7 +115,7 @@ The hub and the auditor see all complaints.`,
 			}); err != nil {
 				return err
 			}
-			return emit(cmd, out, func(w io.Writer) { printComplaints(w, out, total) })
+			return cli.Emit(cmd, out, func(w io.Writer) { printComplaints(w, out, total) })
 		})
 	}
 	return cmd
@@ -121,23 +123,23 @@ The hub and the auditor see all complaints.`,
 
 func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 	if len(complaints) == 0 {
-		printf(w, "no matching complaints\n")
+		cli.Printf(w, "no matching complaints\n")
 		return
 	}
 	var rows []table.Row
 	for _, c := range complaints {
 		due := c.Due
 		if c.IsLate {
-			due = tr("{complaint}%s (late)", due)
+			due = cli.Tr("{complaint}%s (late)", due)
 		}
 		rows = append(rows, table.Row{
-			c.ID, c.Listing, termFromTable(complaintGroundTerms, c.Ground), termFromTable(complaintStateTerms, c.State),
-			termFromTable(complaintPartyTerms, c.WaitsFor), due, cmp.Or(c.Name, c.Reporter),
+			c.ID, c.Listing, cli.TermFromTable(complaintGroundTerms, c.Ground), cli.TermFromTable(complaintStateTerms, c.State),
+			cli.TermFromTable(complaintPartyTerms, c.WaitsFor), due, cmp.Or(c.Name, c.Reporter),
 		})
 	}
-	printTable(w, columns("complaint", "listing", "ground", "state", "waits for", "due", "reporter"), rows)
+	cli.PrintTable(w, cli.Columns("complaint", "listing", "ground", "state", "waits for", "due", "reporter"), rows)
 	if int(total) > len(complaints) {
-		printf(w, "showing %d of %d; raise --limit to see more\n", len(complaints), total)
+		cli.Printf(w, "showing %d of %d; raise --limit to see more\n", len(complaints), total)
 	}
 }
 
@@ -155,10 +157,10 @@ The person or merchant who complained has a receipt number. Any institution can 
 	receipt := cmd.Flags().String("receipt", "", "look up the complaint by its receipt number (32 hex `digits`) instead of its ID")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*receipt == "") {
-			return usagef("ID: specify either a complaint ID or --receipt")
+			return cli.Usagef("ID: specify either a complaint ID or --receipt")
 		}
-		return withNode(cmd, func(c *client.Client) error {
-			names, err := reporterNames(cmd, c)
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			names, err := shared.ReporterNames(cmd, c)
 			if err != nil {
 				return err
 			}
@@ -168,7 +170,7 @@ The person or merchant who complained has a receipt number. Any institution can 
 					return err
 				}
 				out := receiptJSON{complaint.Ground, complaint.State, complaint.WaitsFor, apiv1.FormatMillis(complaint.DueMs), complaint.Late}
-				return emit(cmd, out, out.print)
+				return cli.Emit(cmd, out, out.print)
 			} else {
 				complaint, err = c.Complaint(cmd.Context(), args[0], 0)
 			}
@@ -177,7 +179,7 @@ The person or merchant who complained has a receipt number. Any institution can 
 			}
 			out := newComplaintJSON(complaint, names)
 			out.addSteps(complaint, c.Profile())
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		})
 	}
 	return cmd
@@ -194,17 +196,17 @@ type receiptJSON struct {
 }
 
 func (j receiptJSON) print(w io.Writer) {
-	printf(w, "ground:  %s\nstate:   %s\n",
-		termFromTable(complaintGroundTerms, j.Ground), termFromTable(complaintStateTerms, j.State))
+	cli.Printf(w, "ground:  %s\nstate:   %s\n",
+		cli.TermFromTable(complaintGroundTerms, j.Ground), cli.TermFromTable(complaintStateTerms, j.State))
 	printComplaintDeadline(w, j.WaitsFor, j.Due, j.IsLate)
 }
 
 func (j *complaintJSON) print(w io.Writer) {
-	printf(w, "complaint %s about listing %s of %s\n", j.ID, j.Listing, cmp.Or(j.Name, j.Reporter))
-	printf(w, "ground:  %s\nstate:   %s\n", termFromTable(complaintGroundTerms, j.Ground), j.stateText())
+	cli.Printf(w, "complaint %s about listing %s of %s\n", j.ID, j.Listing, cmp.Or(j.Name, j.Reporter))
+	cli.Printf(w, "ground:  %s\nstate:   %s\n", cli.TermFromTable(complaintGroundTerms, j.Ground), j.stateText())
 	printComplaintDeadline(w, j.WaitsFor, j.Due, j.IsLate)
 	if j.Ends != "" {
-		printf(w, "listing: ends at %s if its reporter does not answer\n", j.Ends)
+		cli.Printf(w, "listing: ends at %s if its reporter does not answer\n", j.Ends)
 	}
 	for _, s := range j.Steps {
 		fmt.Fprintf(w, "%s  %s", s.At, complaintStepText(s.Act))
@@ -212,11 +214,11 @@ func (j *complaintJSON) print(w io.Writer) {
 			fmt.Fprintf(w, ": %s", strings.ReplaceAll(s.Text, "\n", "\n    ")) // indent, so that no line looks like a new step
 		}
 		if s.DecryptError != "" {
-			printf(w, " (%v)", s.decryptCause)
+			cli.Printf(w, " (%v)", s.decryptCause)
 		}
 		fmt.Fprintln(w)
 		for _, p := range s.Papers {
-			printf(w, "    paper: %s %s %s\n", p.Name, p.SHA256, p.Holder)
+			cli.Printf(w, "    paper: %s %s %s\n", p.Name, p.SHA256, p.Holder)
 		}
 	}
 }
@@ -246,16 +248,16 @@ var (
 
 // complaintStepText names a step by its act, or by the state that it led to.
 func complaintStepText(name string) string {
-	return termBeside(name, cmp.Or(complaintActTerms[name], complaintStateTerms[name]))
+	return cli.TermBeside(name, cmp.Or(complaintActTerms[name], complaintStateTerms[name]))
 }
 
 // printComplaintDeadline prints the party that must act next, if there is one.
 func printComplaintDeadline(w io.Writer, waitsFor, due string, isLate bool) {
-	switch party := termFromTable(complaintPartyTerms, waitsFor); {
+	switch party := cli.TermFromTable(complaintPartyTerms, waitsFor); {
 	case waitsFor == "":
 	case isLate:
-		printf(w, "next:    %s, by %s, late\n", party, due)
+		cli.Printf(w, "next:    %s, by %s, late\n", party, due)
 	default:
-		printf(w, "next:    %s, by %s\n", party, due)
+		cli.Printf(w, "next:    %s, by %s\n", party, due)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -45,7 +46,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		papers, err := hashDocuments(cmd, c, o.papers)
 		if err != nil {
 			return err
@@ -65,8 +66,8 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 			if err != nil {
 				return problem.Errorf("complaint %s: %w", id, err)
 			}
-			if file, _ := cmd.Flags().GetString("draft"); isNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
-				return usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
+			if file, _ := cmd.Flags().GetString("draft"); cli.IsNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
+				return cli.Usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
 			}
 			step := newComplaintStep(complaint, o.answer.Act, id, signer, sealer.Hub)
 			if step.wrongParty == nil {
@@ -85,10 +86,10 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 func (j answeredComplaintsJSON) print(w io.Writer) {
 	for _, answer := range j.Complaints {
 		if answer.Refusal != "" {
-			printf(w, "%s: refused: %s\n", answer.ID, explainAnswerRefusal(answer.Refusal))
+			cli.Printf(w, "%s: refused: %s\n", answer.ID, explainAnswerRefusal(answer.Refusal))
 			continue
 		}
-		fmt.Fprintf(w, "%s: %s\n", answer.ID, termBeside(answer.State, cmp.Or(complaintStateTerms[answer.State], complaintActTerms[answer.State])))
+		fmt.Fprintf(w, "%s: %s\n", answer.ID, cli.TermBeside(answer.State, cmp.Or(complaintStateTerms[answer.State], complaintActTerms[answer.State])))
 		answer.Holds.print(w, answer.ID)
 	}
 }
@@ -143,12 +144,12 @@ answer, so that no other institution learns that the answer came from you.`,
 	cmd.MarkFlagsOneRequired(append(flagNames, "confirm")...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (o.receipt == "") {
-			return usagef("ID: specify either complaint IDs or a single --receipt")
+			return cli.Usagef("ID: specify either complaint IDs or a single --receipt")
 		}
 		if *basis != "" {
 			parsed, err := risk.ParseBasis(*basis)
 			if err != nil {
-				return usagef("confirm: %v", err)
+				return cli.Usagef("confirm: %v", err)
 			}
 			o.answer.Act, o.answer.Basis = risk.ConfirmListing, parsed
 		}
@@ -199,7 +200,7 @@ save the decision in a file. The auditor signs the file with "risknet sign FILE"
 		if *strictestAdvice != "" {
 			var err error
 			if o.answer.AtMost, err = risk.ParseAdvice(*strictestAdvice); err != nil || o.answer.AtMost == risk.Deny {
-				return usagef("at-most: must be allow, observe, step_up, limit, delay_settlement or hold_funds")
+				return cli.Usagef("at-most: must be allow, observe, step_up, limit, delay_settlement or hold_funds")
 			}
 		}
 		return o.run(cmd, args)

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -46,16 +47,16 @@ long. There must be at least %d days between two periods.`, risk.MaxClosedMillis
 			params.Periods = append(params.Periods, period)
 		}
 		if last := len(params.Periods) - 1; last >= 0 && params.Periods[last].To <= wallclock.Now().UnixMilli() {
-			return usagef("period: %s is over; specify future days", args[last])
+			return cli.Usagef("period: %s is over; specify future days", args[last])
 		}
-		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			receipt, err := signer.Do(cmd.Context(), params, nil, nil)
 			if err != nil {
 				return err
 			}
 			out := holidaysJSON{Periods: append([]string{}, args...), Size: receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "saved %s to exclude from deadlines (ledger size %d)\n", i18n.Count(len(args), "period"), out.Size)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "saved %s to exclude from deadlines (ledger size %d)\n", i18n.Count(len(args), "period"), out.Size)
 			})
 		})
 	}
@@ -63,15 +64,15 @@ long. There must be at least %d days between two periods.`, risk.MaxClosedMillis
 }
 
 func showHolidays(cmd *cobra.Command) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		periods, err := fetchHolidays(cmd, c)
 		if err != nil {
 			return err
 		}
 		out := holidaysJSON{Periods: periods}
-		return emit(cmd, out, func(w io.Writer) {
+		return cli.Emit(cmd, out, func(w io.Writer) {
 			if len(periods) == 0 {
-				printf(w, "no holidays are set; all days count toward deadlines\n")
+				cli.Printf(w, "no holidays are set; all days count toward deadlines\n")
 			}
 			for _, period := range periods {
 				fmt.Fprintln(w, period)
@@ -94,17 +95,17 @@ func fetchHolidays(cmd *cobra.Command, c *client.Client) ([]string, error) {
 func parsePeriod(text string) (risk.Holiday, error) {
 	from, to, ok := strings.Cut(text, "..")
 	if !ok {
-		return risk.Holiday{}, usagef("period: %q is not FROM..TO; use a form such as 2027-02-05..2027-02-12", text)
+		return risk.Holiday{}, cli.Usagef("period: %q is not FROM..TO; use a form such as 2027-02-05..2027-02-12", text)
 	}
 	var days [2]time.Time
 	for i, day := range []string{from, to} {
 		var err error
 		if days[i], err = time.ParseInLocation(time.DateOnly, day, time.Local); err != nil {
-			return risk.Holiday{}, usagef("period: %q is not a valid date; use a form such as 2027-02-05", day)
+			return risk.Holiday{}, cli.Usagef("period: %q is not a valid date; use a form such as 2027-02-05", day)
 		}
 	}
 	if days[1].Before(days[0]) {
-		return risk.Holiday{}, usagef("period: %s ends before it begins", text)
+		return risk.Holiday{}, cli.Usagef("period: %s ends before it begins", text)
 	}
 	return risk.Holiday{From: days[0].UnixMilli(), To: days[1].AddDate(0, 0, 1).UnixMilli()}, nil
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -22,7 +24,7 @@ type eraseResultJSON struct {
 
 // complaintEraseOptions holds the flags of `risknet complaint erase`.
 type complaintEraseOptions struct {
-	ids                  *listingIDFlags
+	ids                  *shared.ListingIDFlags
 	listings, complaints []string
 	yes                  bool
 }
@@ -34,9 +36,9 @@ can do this, and it cannot be undone. A listing must have ended before you can e
 
 For each erased listing, the network keeps a hash of the identifier, so that it can refuse the same
 false report if it is sent again. Erasing does not prevent auditors from verifying the ledger.
-` + fmt.Sprintf(listingIDsHelp, "risknet complaint erase --yes"),
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet complaint erase --yes"),
 		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65"}
-	o := &complaintEraseOptions{ids: addListingFlags(cmd)}
+	o := &complaintEraseOptions{ids: shared.AddListingFlags(cmd)}
 	cmd.Flags().StringSliceVar(&o.listings, "listing", nil, "`id` of an ended listing to erase; may be repeated")
 	cmd.Flags().StringSliceVar(&o.complaints, "complaint", nil, "`id` of a complaint to erase; may be repeated")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
@@ -52,12 +54,12 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(cmd, o.yes,
+	if err := cli.Confirm(cmd, o.yes,
 		"This permanently erases the contents of %s and %s on every node, even if a complaint is still unanswered. Continue?",
 		i18n.Count(len(records.Listings), "listing"), i18n.Count(len(records.Complaints), "complaint")); err != nil {
 		return err
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		// LookupReporters fails on an unknown listing, so that a typo erases nothing.
 		if len(records.Listings) > 1 {
 			if _, err := c.LookupReporters(cmd.Context(), records.Listings...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
@@ -69,10 +71,10 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		erasedCount := len(out.Listings) + len(out.Complaints)
-		if err := emit(cmd, out, func(w io.Writer) {
-			printf(w, "erased: %d of %d (ledger size %d)\n", erasedCount, erasedCount+len(out.Refused), out.Size)
+		if err := cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "erased: %d of %d (ledger size %d)\n", erasedCount, erasedCount+len(out.Refused), out.Size)
 			for _, text := range out.Refused {
-				printf(w, "refused: %s\n", text)
+				cli.Printf(w, "refused: %s\n", text)
 			}
 		}); err != nil {
 			return err
@@ -87,32 +89,32 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 // collectIDs gathers complaint and listing ids from the flags, the arguments and the file. If a
 // record in the file contains both kinds of id, only the complaint is erased.
 func (o *complaintEraseOptions) collectIDs(cmd *cobra.Command) (records risk.Erase, err error) {
-	var inputIDs []inputID
-	if len(o.complaints) == 0 || len(o.listings) > 0 || o.ids.file != "" {
-		if inputIDs, err = readIDs(cmd, o.listings, o.ids.file, "id", "complaint", "complaints", "listing", "listings"); err != nil {
+	var inputIDs []cli.InputID
+	if len(o.complaints) == 0 || len(o.listings) > 0 || o.ids.File != "" {
+		if inputIDs, err = cli.ReadIDs(cmd, o.listings, o.ids.File, "id", "complaint", "complaints", "listing", "listings"); err != nil {
 			return records, err
 		}
 	}
 	for _, text := range o.complaints {
 		id, err := risk.ParseID(text)
 		if err != nil {
-			return records, usagef("complaint: %v", err)
+			return records, cli.Usagef("complaint: %v", err)
 		}
 		records.Complaints = append(records.Complaints, id)
 	}
 	seen := map[string]bool{}
 	for _, rawID := range inputIDs {
-		if seen[rawID.text] {
+		if seen[rawID.Text] {
 			continue
 		}
-		seen[rawID.text] = true
-		if id, err := risk.ParseID(rawID.text); err == nil {
+		seen[rawID.Text] = true
+		if id, err := risk.ParseID(rawID.Text); err == nil {
 			records.Complaints = append(records.Complaints, id)
 			continue
 		}
-		id, err := risk.ParseItemID(rawID.text)
+		id, err := risk.ParseItemID(rawID.Text)
 		if err != nil {
-			return records, rawID.lineError(err)
+			return records, rawID.LineError(err)
 		}
 		records.Listings = append(records.Listings, id)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -29,10 +30,10 @@ command does not print one.`,
 	contact := cmd.Flags().String("contact", "", "address or phone number that the person can use to object")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {
-			return usagef("lang: must be zh or en")
+			return cli.Usagef("lang: must be zh or en")
 		}
-		chinese := *language == "zh" || *language == "" && isChineseLocale()
-		return withNode(cmd, func(c *client.Client) error {
+		chinese := *language == "zh" || *language == "" && cli.IsChineseLocale()
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			d, err := c.Decision(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -50,7 +51,7 @@ command does not print one.`,
 			if err != nil {
 				return err
 			}
-			return emit(cmd, notice, func(w io.Writer) { fmt.Fprint(w, notice) })
+			return cli.Emit(cmd, notice, func(w io.Writer) { fmt.Fprint(w, notice) })
 		})
 	}
 	return cmd

@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -37,7 +39,7 @@ type complaintOpenOptions struct {
 	decision, ground, note, request string
 	listings, papers                []string
 	isOwn                           bool
-	ids                             *listingIDFlags
+	ids                             *shared.ListingIDFlags
 	warnedInstitutions              []string // institutions already reported as having no key
 	printedAuditorNote              bool
 }
@@ -57,7 +59,7 @@ the hub, under your institution's reporting id. You can have up to ` + fmt.Sprin
 The command prints a receipt number for each complaint. Give the number to the listed person or
 merchant. Any institution can use it to look up the complaint's state and deadline, but not
 its notes.
-` + fmt.Sprintf(listingIDsHelp, "risknet complaint open --ground wrong_facts") + `
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet complaint open --ground wrong_facts") + `
 
 Values for --ground:
   not_me           the listed identifier, such as a phone number, belongs to somebody else
@@ -68,7 +70,7 @@ Values for --ground:
 		Example: "  risknet complaint open --decision 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --ground not_me --note \"The number changed hands in March.\" --request for-the-hub.json\n" +
 			"  risknet complaint open --listing 41.7 --ground wrong_facts --own"}
 	flags := cmd.Flags()
-	o.ids = addListingFlags(cmd)
+	o.ids = shared.AddListingFlags(cmd)
 	flags.StringVar(&o.decision, "decision", "", "`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
 	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
 	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
@@ -81,7 +83,7 @@ Values for --ground:
 	cmd.MarkFlagsMutuallyExclusive("own", "request")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.decision != "" && len(args) > 0 {
-			return usagef("decision: cannot be combined with listing ids; use either --decision or listing ids")
+			return cli.Usagef("decision: cannot be combined with listing ids; use either --decision or listing ids")
 		}
 		o.listings = append(o.listings, args...)
 		return o.run(cmd)
@@ -94,14 +96,14 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return problem.Usage.Wrap(err)
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		ids, err := o.listingIDs(cmd, c)
 		if err != nil {
 			return err
 		}
 		if o.request != "" {
 			if len(ids) > maxComplaintsPerBatch {
-				return usagef("request: a file can contain at most %d complaints; specify fewer listings, or omit --request", maxComplaintsPerBatch)
+				return cli.Usagef("request: a file can contain at most %d complaints; specify fewer listings, or omit --request", maxComplaintsPerBatch)
 			}
 			complaints, err := o.newComplaints(cmd, c, ground, ids)
 			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
@@ -145,10 +147,10 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 	if sendErr == nil && result.Passed == "" && result.Size == 0 {
 		return result.refusalError()
 	}
-	printErr := emit(cmd, result, func(w io.Writer) {
+	printErr := cli.Emit(cmd, result, func(w io.Writer) {
 		result.print(w)
 		if result.Passed != "" {
-			printf(w, "hub node %s received the complaints; the hub will open them\n", result.Passed)
+			cli.Printf(w, "hub node %s received the complaints; the hub will open them\n", result.Passed)
 		}
 	})
 	if err := errors.Join(sendErr, printErr); err != nil {
@@ -160,7 +162,7 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 // listingIDs returns the listings that the complaints are about.
 func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) ([]risk.ListingID, error) {
 	if o.decision == "" {
-		return o.ids.read(cmd, o.listings)
+		return o.ids.Read(cmd, o.listings)
 	}
 	d, err := c.Decision(cmd.Context(), o.decision)
 	if err != nil {
@@ -217,7 +219,7 @@ func hashDocuments(cmd *cobra.Command, c *client.Client, files []string) (papers
 			return nil, fmt.Errorf("paper: %w", err)
 		}
 		if info, err := f.Stat(); err == nil && info.Size() == 0 {
-			note(cmd, "document %s is empty; check that it is the right file", filepath.Base(file))
+			cli.Note(cmd, "document %s is empty; check that it is the right file", filepath.Base(file))
 		}
 		paper, err := client.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {
@@ -231,7 +233,7 @@ func hashDocuments(cmd *cobra.Command, c *client.Client, files []string) (papers
 // warnAuditorsCanRead warns the user that auditors can read the text.
 func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
 	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
-		note(cmd, "the auditor (%s) can also read the text", strings.Join(sealer.Auditors, ", "))
+		cli.Note(cmd, "the auditor (%s) can also read the text", strings.Join(sealer.Auditors, ", "))
 	}
 }
 
@@ -241,13 +243,13 @@ func warnAboutMissingKeys(cmd *cobra.Command, sealer *client.Sealer, keyless []s
 	for _, institution := range keyless {
 		switch {
 		case institution == sealer.Own:
-			note(cmd, "you have no sealing key, so you will not be able to read this text later; see risknet key seal")
+			cli.Note(cmd, "you have no sealing key, so you will not be able to read this text later; see risknet key seal")
 		case institution == sealer.Hub:
-			note(cmd, "the hub has no sealing key, so it cannot read the text")
+			cli.Note(cmd, "the hub has no sealing key, so it cannot read the text")
 		case sealer.HasKey(sealer.Hub):
-			note(cmd, "institution %s has no sealing key, so it has to ask the hub for the text", institution)
+			cli.Note(cmd, "institution %s has no sealing key, so it has to ask the hub for the text", institution)
 		default:
-			note(cmd, "institution %s has no sealing key, so it cannot read the text", institution)
+			cli.Note(cmd, "institution %s has no sealing key, so it cannot read the text", institution)
 		}
 	}
 }
@@ -268,9 +270,9 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 		return fmt.Errorf("request: %w", err)
 	}
 	out.Request = o.request
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		out.print(w)
-		printf(w, "give %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
+		cli.Printf(w, "give %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
 	})
 }
 
@@ -291,18 +293,18 @@ func (j *openedComplaintsJSON) refusalError() error {
 	case len(j.Complaints):
 		return problem.Errorf("no complaint was opened: listing %s: %s", firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 	}
-	return problem.Errorf("failed to open %s of %s; first failure: listing %s: %s", formatCount(refusedCount), i18n.Count(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+	return problem.Errorf("failed to open %s of %s; first failure: listing %s: %s", cli.FormatCount(refusedCount), i18n.Count(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 }
 
 func (j openedComplaintsJSON) print(w io.Writer) {
 	for _, complaint := range j.Complaints {
 		if complaint.Refusal != "" {
-			printf(w, "listing %s: not opened: %s\n", complaint.Listing, explainComplaintRefusal(complaint.Refusal))
+			cli.Printf(w, "listing %s: not opened: %s\n", complaint.Listing, explainComplaintRefusal(complaint.Refusal))
 			continue
 		}
-		printf(w, "listing %s: complaint %s\n", complaint.Listing, complaint.ID)
+		cli.Printf(w, "listing %s: complaint %s\n", complaint.Listing, complaint.ID)
 		if complaint.Receipt != "" {
-			printf(w, "  receipt for the subject: %s\n", client.ReceiptText(complaint.Receipt))
+			cli.Printf(w, "  receipt for the subject: %s\n", client.ReceiptText(complaint.Receipt))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -15,7 +16,7 @@ func parseComplaintIDs(args []string) (ids []risk.ID, err error) {
 	for _, arg := range args {
 		id, err := risk.ParseID(arg)
 		if err != nil {
-			return nil, usagef("ID: %v; see complaint list", err)
+			return nil, cli.Usagef("ID: %v; see complaint list", err)
 		}
 		if !slices.Contains(ids, id) {
 			ids = append(ids, id)
@@ -33,7 +34,7 @@ type answerSentToHubJSON struct {
 // complaint for this institution, so the network accepts them only from the hub.
 func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
-		return usagef("receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
+		return cli.Usagef("receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
 	}
 	complaint, err := c.ComplaintByReceipt(cmd.Context(), o.receipt)
 	if err != nil {
@@ -43,8 +44,8 @@ func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client,
 	if err != nil {
 		return err
 	}
-	return emit(cmd, answerSentToHubJSON{complaint.Id, node}, func(w io.Writer) {
-		printf(w, "hub node %s received the answer; the hub will forward it\n", node)
+	return cli.Emit(cmd, answerSentToHubJSON{complaint.Id, node}, func(w io.Writer) {
+		cli.Printf(w, "hub node %s received the answer; the hub will forward it\n", node)
 	})
 }
 

@@ -5,6 +5,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -35,9 +37,9 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 	institutions := cmd.Flags().StringSlice("with", nil, "name or reporting id of an `institution` that may read the notes (hub only)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(*institutions) > 0 && len(args) == 0 {
-			return usagef("ID: --with requires the ids of the complaints to share")
+			return cli.Usagef("ID: --with requires the ids of the complaints to share")
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sharer, err := newTextSharer(cmd, c, *institutions)
 			if err != nil {
 				return err
@@ -48,9 +50,9 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 			}
 			switch count := i18n.Count(sharer.undecryptableCount, "open complaint"); {
 			case sharer.undecryptableCount == 1:
-				note(cmd, "%s has texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", count)
+				cli.Note(cmd, "%s has texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", count)
 			case sharer.undecryptableCount > 1:
-				note(cmd, "%s have texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", count)
+				cli.Note(cmd, "%s have texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", count)
 			}
 			if len(shares) == 0 && sharer.undecryptableCount > 0 {
 				return problem.Errorf("nothing was shared")
@@ -68,13 +70,13 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	}
 	sharer := &textSharer{Sealer: sealer, client: c}
 	if len(institutions) > 0 && sharer.Own != sharer.Hub {
-		return nil, usagef("with: only the hub can share complaint texts with other institutions")
+		return nil, cli.Usagef("with: only the hub can share complaint texts with other institutions")
 	}
 	if len(institutions) > client.MaxReaders-2 { // PrepareShare adds up to two readers of its own
-		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
+		return nil, cli.Usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
 	}
 	for _, name := range institutions {
-		reporter, err := resolveReporterID(cmd, c, name)
+		reporter, err := shared.ResolveReporterID(cmd, c, name)
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -60,9 +61,9 @@ func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Send
 		}
 		out.Complaints = append(out.Complaints, answer)
 	}
-	if err := emit(cmd, out, func(w io.Writer) {
+	if err := cli.Emit(cmd, out, func(w io.Writer) {
 		if out.print(w); len(steps) == 0 {
-			printf(w, "your newest key can already decrypt the texts of all open complaints\n")
+			cli.Printf(w, "your newest key can already decrypt the texts of all open complaints\n")
 		}
 	}); err != nil {
 		return err

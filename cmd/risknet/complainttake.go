@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -21,9 +22,9 @@ the complaints in a file that an institution wrote with "risknet complaint open 
 The ledger records the complaints in the hub's name, so it does not reveal which institution complained.`,
 		Example: "  risknet --profile hub.yaml complaint take\n  risknet --profile hub.yaml complaint take for-the-hub.json", Args: cobra.MaximumNArgs(1)}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			if c.Profile().Role() != "hub" {
-				return usagef("profile: only the hub can open other institutions' complaints; to open your own, use risknet complaint open --own")
+				return cli.Usagef("profile: only the hub can open other institutions' complaints; to open your own, use risknet complaint open --own")
 			}
 			if len(args) == 0 {
 				return submitForwardedComplaints(cmd, c, signer)
@@ -62,13 +63,13 @@ func submitForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *cli
 		if err := out.submitRequestContents(cmd, signer, request.Text); err != nil {
 			return err
 		}
-		note(cmd, "passed on by %s: %s", oneLine(request.Institution), i18n.Count(len(out.Complaints)-countBefore, "complaint"))
+		cli.Note(cmd, "passed on by %s: %s", cli.OneLine(request.Institution), i18n.Count(len(out.Complaints)-countBefore, "complaint"))
 		return nil
 	})
 	if err == nil && waitingCount == 0 {
-		note(cmd, "no complaints are waiting")
+		cli.Note(cmd, "no complaints are waiting")
 	}
-	if printErr := emit(cmd, out, out.print); err == nil {
+	if printErr := cli.Emit(cmd, out, out.print); err == nil {
 		err = printErr
 	}
 	if err == nil {
@@ -82,7 +83,7 @@ func submitComplaintsFromFile(cmd *cobra.Command, signer *client.Author, text []
 	if err := out.submitRequestContents(cmd, signer, text); err != nil {
 		return err
 	}
-	if err := emit(cmd, out, out.print); err != nil {
+	if err := cli.Emit(cmd, out, out.print); err != nil {
 		return err
 	}
 	return out.refusalError()

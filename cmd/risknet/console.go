@@ -1,17 +1,15 @@
 package main
 
 import (
-	"context"
 	"io"
-	"net"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/console"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -46,40 +44,28 @@ JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each pag
 				return problem.Usage.Wrap(err)
 			}
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			profile, _ := cmd.Flags().GetString("profile")
-			server, listener, err := newConsole(cmd.Context(), c, profile)
+			server, listener, err := shared.NewConsole(cmd.Context(), c, profile)
 			if err != nil {
 				return err
 			}
 			defer listener.Close()
 			link := server.Link(page)
-			if err := emit(cmd, consoleJSON{link, server.Pages()}, func(w io.Writer) {
-				printf(w, "The console is open until you press Ctrl-C. This link works once:\n%s\n", link)
+			if err := cli.Emit(cmd, consoleJSON{link, server.Pages()}, func(w io.Writer) {
+				cli.Printf(w, "The console is open until you press Ctrl-C. This link works once:\n%s\n", link)
 			}); err != nil {
 				return err
 			}
 			if !noBrowser {
 				if err := openBrowser(link); err != nil {
-					note(cmd, "failed to start a browser (%v); open the link yourself", err)
+					cli.Note(cmd, "failed to start a browser (%v); open the link yourself", err)
 				}
 			}
 			return server.Serve(cmd.Context(), listener)
 		})
 	}
 	return cmd
-}
-
-// newConsole returns a console and the loopback listener on which the caller must serve it.
-func newConsole(ctx context.Context, c *client.Client, profile string) (*console.Console, net.Listener, error) {
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, nil, problem.Errorf("console: failed to listen on 127.0.0.1: %w", err)
-	}
-	server := console.New(c, listener.Addr().String(), filepath.Dir(profile))
-	server.SetProfilePath(profile)
-	server.SetUserName(os.Getenv("USER"))
-	return server, listener, nil
 }
 
 // openBrowser opens a link in the default browser without waiting for it.

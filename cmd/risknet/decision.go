@@ -6,35 +6,35 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 )
 
 func newDecisionCommand() *cobra.Command {
-	return newCommandGroup("decision", "Review past payment checks, and record how the payments turned out",
+	return cli.NewCommandGroup("decision", "Review past payment checks, and record how the payments turned out",
 		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newReportCleanPlacesCommand())
 }
 
 type decisionJSON struct {
-	ID              string             `json:"id"`
-	At              string             `json:"at"`
-	Institution     string             `json:"institution"`
-	Program         string             `json:"program"`
-	Node            string             `json:"node"`
-	Payment         checkedPaymentJSON `json:"payment"`
-	Subjects        []subjectRoleJSON  `json:"subjects"`
-	Answer          apiv1.Answer       `json:"answer"`
-	Facts           []factsJSON        `json:"facts"`
-	Outcomes        []outcomeJSON      `json:"outcomes"`
-	SimilarRefusals *refusalsJSON      `json:"refusals_like_this,omitempty"` // set only by `decision show`
+	ID              string               `json:"id"`
+	At              string               `json:"at"`
+	Institution     string               `json:"institution"`
+	Program         string               `json:"program"`
+	Node            string               `json:"node"`
+	Payment         checkedPaymentJSON   `json:"payment"`
+	Subjects        []subjectRoleJSON    `json:"subjects"`
+	Answer          apiv1.Answer         `json:"answer"`
+	Facts           []factsJSON          `json:"facts"`
+	Outcomes        []outcomeJSON        `json:"outcomes"`
+	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
 
 type checkedPaymentJSON struct {
@@ -71,8 +71,8 @@ type outcomeJSON struct {
 
 func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 	p := d.Payment
-	out := decisionJSON{ID: d.Id, At: timeText(d.AtMs), Institution: d.Institution, Program: d.Program, Node: d.Node,
-		Payment: checkedPaymentJSON{TransactionID: p.GetTransactionId(), Time: timeText(p.GetTimeMs()), Amount: p.GetAmount(), Currency: p.GetCurrency(), MCC: p.GetMcc(),
+	out := decisionJSON{ID: d.Id, At: cli.TimeText(d.AtMs), Institution: d.Institution, Program: d.Program, Node: d.Node,
+		Payment: checkedPaymentJSON{TransactionID: p.GetTransactionId(), Time: cli.TimeText(p.GetTimeMs()), Amount: p.GetAmount(), Currency: p.GetCurrency(), MCC: p.GetMcc(),
 			Channel: p.GetChannel(), Scene: p.GetScene(), Country: p.GetCountry(), PayerCountry: p.GetPayerCountry(), Phase: p.GetPhase(), Purpose: p.GetPurpose()},
 		Subjects: []subjectRoleJSON{}, Answer: apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})), Facts: []factsJSON{}, Outcomes: []outcomeJSON{}}
 	for _, s := range d.Subjects {
@@ -82,7 +82,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 		out.Facts = append(out.Facts, factsJSON{f.About, factsByName(f)})
 	}
 	for _, o := range d.Outcomes {
-		out.Outcomes = append(out.Outcomes, outcomeJSON{o.Result, timeText(o.AtMs), o.Note})
+		out.Outcomes = append(out.Outcomes, outcomeJSON{o.Result, cli.TimeText(o.AtMs), o.Note})
 	}
 	return out
 }
@@ -111,21 +111,16 @@ func factsByName(f *apiv1.Facts) map[string]any {
 	return facts
 }
 
-// localTime formats Unix milliseconds in the local time zone.
-func localTime(millis int64) string {
-	return time.UnixMilli(millis).Format("2006-01-02 15:04:05 -07:00")
-}
-
 // printDecision prints a stored payment check: the request, the answer and its reasons.
 func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
-	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), tr("(no transaction id)")))
-	printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
-	fmt.Fprintf(w, "%s: %s\n", tr("asked"), strings.Join(queryText(d), ", "))
+	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs), cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
+	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
+	fmt.Fprintf(w, "%s: %s\n", cli.Tr("asked"), strings.Join(queryText(d), ", "))
 	printCheckAnswer(w, out.Answer)
 	printRules(w, out.Answer, conditions)
 	if len(out.Facts) > 0 {
-		fmt.Fprintln(w, tr("facts used by the rules, in addition to the payment's fields:"))
+		fmt.Fprintln(w, cli.Tr("facts used by the rules, in addition to the payment's fields:"))
 	}
 	for i, f := range out.Facts {
 		text, subjects := factsText(f.Facts), f.About // one line for all subjects with the same facts
@@ -139,7 +134,7 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 		}
 	}
 	for _, o := range d.Outcomes {
-		fmt.Fprintf(w, "%s: %s  %s  %s\n", tr("outcome"), termFromTable(paymentOutcomeTerms, o.Result), localTime(o.AtMs), oneLine(o.Note))
+		fmt.Fprintf(w, "%s: %s  %s  %s\n", cli.Tr("outcome"), cli.TermFromTable(paymentOutcomeTerms, o.Result), cli.LocalTime(o.AtMs), cli.OneLine(o.Note))
 	}
 }
 
@@ -150,19 +145,19 @@ func queryText(d *apiv1.Decision) (parts []string) {
 		parts = append(parts, client.AmountText(p.Amount, p.Currency))
 	}
 	for _, field := range []struct{ label, value string }{
-		{tr("{payment}mcc"), p.GetMcc()},
-		{tr("{payment}channel"), p.GetChannel()},
-		{tr("{payment}scene"), p.GetScene()},
-		{tr("{payment}country"), p.GetCountry()},
-		{tr("{payment}payer country"), p.GetPayerCountry()},
-		{tr("{payment}phase"), p.GetPhase()},
+		{cli.Tr("{payment}mcc"), p.GetMcc()},
+		{cli.Tr("{payment}channel"), p.GetChannel()},
+		{cli.Tr("{payment}scene"), p.GetScene()},
+		{cli.Tr("{payment}country"), p.GetCountry()},
+		{cli.Tr("{payment}payer country"), p.GetPayerCountry()},
+		{cli.Tr("{payment}phase"), p.GetPhase()},
 	} {
 		if field.value != "" {
-			parts = append(parts, field.label+" "+oneLine(field.value))
+			parts = append(parts, field.label+" "+cli.OneLine(field.value))
 		}
 	}
 	for _, s := range d.Subjects {
-		parts = append(parts, subjectText(s.Role, s.Kind))
+		parts = append(parts, shared.SubjectText(s.Role, s.Kind))
 	}
 	return parts
 }
@@ -174,7 +169,7 @@ func queryText(d *apiv1.Decision) (parts []string) {
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
 		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) {
-			printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, oneLine(text))
+			cli.Printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, cli.OneLine(text))
 		}
 	}
 }
@@ -225,12 +220,12 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*transaction == "") {
-			return usagef("id: specify either a decision_id or --transaction")
+			return cli.Usagef("id: specify either a decision_id or --transaction")
 		}
 		if len(args) == 1 && len(args[0]) != decisionIDDigits {
-			return usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
+			return cli.Usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var d *apiv1.Decision
 			var olderDecisions []*apiv1.Decision
 			var err error
@@ -243,13 +238,13 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 				return err
 			}
 			out := newDecisionJSON(d)
-			out.SimilarRefusals = countSimilarRefusals(cmd, c, d)
-			return emit(cmd, out, func(w io.Writer) {
-				addReporterNames(cmd, c, d.Answer.GetReasons())
+			out.SimilarRefusals = shared.CountSimilarRefusals(cmd, c, d)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				shared.AddReporterNames(cmd, c, d.Answer.GetReasons())
 				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
-				out.SimilarRefusals.print(w)
+				out.SimilarRefusals.Print(w)
 				if len(olderDecisions) > 0 {
-					fmt.Fprintln(w, tr("other checks of the same payment:"))
+					fmt.Fprintln(w, cli.Tr("other checks of the same payment:"))
 					printDecisions(w, olderDecisions)
 				}
 			})
@@ -269,42 +264,11 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	if err != nil {
 		return nil, nil, err
 	}
-	noteMissingDecisions(cmd, lastPage, len(decisions) == 0)
+	shared.NoteMissingDecisions(cmd, lastPage, len(decisions) == 0)
 	if len(decisions) == 0 {
 		return nil, nil, problem.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
 	}
 	return decisions[0], decisions[1:], nil
-}
-
-// noteMissingDecisions explains why a list of decisions may be incomplete.
-func noteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
-	if len(page.Unreachable) > 0 {
-		note(cmd, "%s cannot be reached, so its answers are not included", strings.Join(page.Unreachable, ", "))
-	}
-	if page.LeftOut > 0 {
-		note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
-			i18n.Count(int(page.LeftOut), "answer"))
-	}
-	if retentionText := decisionRetentionText(page); showRetention && retentionText != "" {
-		note(cmd, "%s", retentionText)
-	}
-}
-
-// decisionRetentionText is page.KeptSince in the user's language. Stored "allow" answers go back to
-// AllowedFromMs, and stricter answers to AdvisedFromMs.
-func decisionRetentionText(page *apiv1.ListDecisionsResponse) string {
-	allowedFrom, advisedFrom := localTime(page.AllowedFromMs), localTime(page.AdvisedFromMs)
-	switch {
-	case page.AllowedFromMs > 0 && page.AdvisedFromMs > 0:
-		return tr("stored allow answers go back to %s, and all other answers to %s", allowedFrom, advisedFrom)
-	case page.AllowedFromMs > 0:
-		return tr("stored allow answers go back to %s; no other answers have been removed", allowedFrom)
-	case page.AdvisedFromMs > 0:
-		return tr("stored answers other than allow go back to %s", advisedFrom)
-	case page.KeptFromMs > 0:
-		return tr("stored answers go back to %s", localTime(page.KeptFromMs))
-	}
-	return ""
 }
 
 // printDecisions prints one line for each decision.
@@ -315,16 +279,16 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		for _, r := range d.Answer.GetReasons() {
 			reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 		}
-		authorization := termFromTable(paymentOutcomeTerms, d.Authorization().GetResult())
-		finding := termFromTable(paymentOutcomeTerms, d.LastFinding().GetResult())
+		authorization := cli.TermFromTable(paymentOutcomeTerms, d.Authorization().GetResult())
+		finding := cli.TermFromTable(paymentOutcomeTerms, d.LastFinding().GetResult())
 		outcome := strings.TrimSpace(authorization + " " + finding)
 		amount := ""
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
 		}
-		rows = append(rows, table.Row{localTime(d.AtMs), adviceText(d.Answer.GetAdvice()), oneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
+		rows = append(rows, table.Row{cli.LocalTime(d.AtMs), cli.AdviceText(d.Answer.GetAdvice()), cli.OneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
 	}
-	printTable(w, columns("time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"), rows)
+	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"), rows)
 }
 
 var paymentOutcomeTerms = map[string]string{

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 )
@@ -40,11 +41,11 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json", Args: cobra.NoArgs}
 	since := cmd.Flags().String("since", "24h", "count payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		from, _, err := parsePastPeriod(*since, "", wallclock.Now())
+		from, _, err := cli.ParsePastPeriod(*since, "", wallclock.Now())
 		if err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			counts, err := c.CountPayments(cmd.Context(), time.UnixMilli(from).Truncate(time.Hour))
 			if err != nil {
 				return err
@@ -56,22 +57,22 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 }
 
 func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
-	out, total := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: timeText(counts.SinceMs)}, uint64(0)
+	out, total := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: cli.TimeText(counts.SinceMs)}, uint64(0)
 	for _, h := range counts.Hours {
 		total += h.Payments()
-		out.Hours = append(out.Hours, hourlyPaymentCountJSON{timeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
+		out.Hours = append(out.Hours, hourlyPaymentCountJSON{cli.TimeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
 	}
-	if format, _ := formatOf(cmd); format == "ndjson" {
-		return emit(cmd, out.Hours, nil)
+	if format, _ := cli.FormatOf(cmd); format == "ndjson" {
+		return cli.Emit(cmd, out.Hours, nil)
 	}
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for i, h := range out.Hours {
-			rows = append(rows, table.Row{localTime(counts.Hours[i].AtMs), formatCount(h.Payments), formatCount(h.Allow), formatCount(h.Observe), formatCount(h.StepUp), formatCount(h.Limit), formatCount(h.DelaySettlement), formatCount(h.HoldFunds), formatCount(h.Deny)})
+			rows = append(rows, table.Row{cli.LocalTime(counts.Hours[i].AtMs), cli.FormatCount(h.Payments), cli.FormatCount(h.Allow), cli.FormatCount(h.Observe), cli.FormatCount(h.StepUp), cli.FormatCount(h.Limit), cli.FormatCount(h.DelaySettlement), cli.FormatCount(h.HoldFunds), cli.FormatCount(h.Deny)})
 		}
 		if len(rows) > 0 {
-			printColumns(w, 1, columns("hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
+			cli.PrintColumns(w, 1, cli.Columns("hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
 		}
-		printf(w, "%s\n", i18n.Count(int(total), "payment"))
+		cli.Printf(w, "%s\n", i18n.Count(int(total), "payment"))
 	})
 }

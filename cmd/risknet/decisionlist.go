@@ -9,6 +9,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -42,16 +44,16 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 
 func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
 	if o.since != "" && o.from != "" {
-		return nil, usagef("since: --since and --from mean the same; use only one of them")
+		return nil, cli.Usagef("since: --since and --from mean the same; use only one of them")
 	}
 	var err error
-	if o.request.FromMs, o.request.ToMs, err = parsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {
+	if o.request.FromMs, o.request.ToMs, err = cli.ParsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {
 		return nil, err
 	}
 	if o.subject != "" {
 		field, value, ok := strings.Cut(o.subject, "=")
 		if !ok || value == "" {
-			return nil, usagef("subject: expected KIND=VALUE, such as payee.merchant=0102/M-100")
+			return nil, cli.Usagef("subject: expected KIND=VALUE, such as payee.merchant=0102/M-100")
 		}
 		if o.request.Subject, err = c.DecisionSubject(cmd.Context(), field, value); err != nil {
 			return nil, err
@@ -90,10 +92,10 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 	o.addFlags(cmd)
 	limit := cmd.Flags().Uint32("limit", 50, "maximum number of answers per page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if *limit < 1 || *limit > maxPageSize {
-			return usagef("limit: must be between 1 and %s; use --after to get more results", formatCount(maxPageSize))
+		if *limit < 1 || *limit > cli.MaxPageSize {
+			return cli.Usagef("limit: must be between 1 and %s; use --after to get more results", cli.FormatCount(cli.MaxPageSize))
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			req, err := o.buildRequest(cmd, c)
 			if err != nil {
 				return err
@@ -111,7 +113,7 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 			if err != nil && len(decisions) == 0 {
 				return err
 			}
-			noteMissingDecisions(cmd, lastPage, req.FromMs < lastPage.KeptFromMs)
+			shared.NoteMissingDecisions(cmd, lastPage, req.FromMs < lastPage.KeptFromMs)
 			return errors.Join(emitDecisions(cmd, decisions, next, lastPage), err) // after an error, print the decisions found so far
 		})
 	}
@@ -119,22 +121,22 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 }
 
 func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string, lastPage *apiv1.ListDecisionsResponse) error {
-	out := decisionsJSON{Decisions: []decisionJSON{}, Next: next, LeftOut: lastPage.LeftOut, Unreachable: append([]string{}, lastPage.Unreachable...), KeptFrom: timeText(lastPage.KeptFromMs),
-		AllowedFrom: timeText(lastPage.AllowedFromMs), AdvisedFrom: timeText(lastPage.AdvisedFromMs)}
+	out := decisionsJSON{Decisions: []decisionJSON{}, Next: next, LeftOut: lastPage.LeftOut, Unreachable: append([]string{}, lastPage.Unreachable...), KeptFrom: cli.TimeText(lastPage.KeptFromMs),
+		AllowedFrom: cli.TimeText(lastPage.AllowedFromMs), AdvisedFrom: cli.TimeText(lastPage.AdvisedFromMs)}
 	for _, d := range decisions {
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))
 	}
-	if format, _ := formatOf(cmd); format == "ndjson" {
-		noteNextCursor(cmd, next)
-		return emit(cmd, out.Decisions, nil)
+	if format, _ := cli.FormatOf(cmd); format == "ndjson" {
+		cli.NoteNextCursor(cmd, next)
+		return cli.Emit(cmd, out.Decisions, nil)
 	}
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		if len(decisions) > 0 {
 			printDecisions(w, decisions)
 		}
-		printf(w, "%s\n", i18n.Count(len(decisions), "answer"))
+		cli.Printf(w, "%s\n", i18n.Count(len(decisions), "answer"))
 		if next != "" {
-			printf(w, "for the next page, add: --after %s\n", next)
+			cli.Printf(w, "for the next page, add: --after %s\n", next)
 		}
 	})
 }

@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -20,13 +22,13 @@ import (
 type outcomeOptions struct {
 	outcome apiv1.PaymentOutcome
 	file    string
-	table   *tableFlags
+	table   *cli.TableFlags
 }
 
 type outcomesJSON struct {
-	Read       int               `json:"read"`
-	Recorded   int               `json:"noted"`
-	LineErrors []failedCheckJSON `json:"faults"`
+	Read       int                      `json:"read"`
+	Recorded   int                      `json:"noted"`
+	LineErrors []shared.FailedCheckJSON `json:"faults"`
 
 	causesByLine map[int]error // the errors of the lines that were not sent
 }
@@ -65,7 +67,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")
 	f.StringVar(&o.outcome.Note, "note", "", "a note for your own records; personal numbers in it, such as card numbers, are masked")
 	f.StringVar(&o.file, "file", "", "read outcomes from a csv, xlsx or ndjson `file`; - is standard input")
-	o.table = addTableFlags(cmd, tableFormatsHelp)
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			if err := client.SetOutcome(&o.outcome, "result", args[0]); err != nil {
@@ -73,13 +75,13 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			}
 		}
 		var err error
-		if o.outcome.AtMs, _, err = parsePastTime(outcomeTime, wallclock.Now()); err != nil {
-			return timeError("time", err)
+		if o.outcome.AtMs, _, err = cli.ParsePastTime(outcomeTime, wallclock.Now()); err != nil {
+			return cli.TimeError("time", err)
 		}
-		if err := cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.refuseUnusedZone(o.file)); err != nil {
+		if err := cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.RefuseUnusedZone(o.file)); err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			if o.file != "" {
 				return reportOutcomeFile(cmd, c, &o)
 			}
@@ -90,10 +92,10 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			if results[0].Error != "" {
 				return errors.New(results[0].Error)
 			}
-			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []failedCheckJSON{}}
-			return emit(cmd, out, func(w io.Writer) {
+			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []shared.FailedCheckJSON{}}
+			return cli.Emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
-				printf(w, "%s recorded for %s\n", termFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
+				cli.Printf(w, "%s recorded for %s\n", cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
 			})
 		})
 	}
@@ -103,20 +105,20 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 // readPaymentDetails parses a payment's date and subjects from the flags. They distinguish payments
 // that share a transaction id.
 func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) error {
-	if err := client.SetOutcome(&o.outcome, "transaction_date", resolvePastTime(paidAt, wallclock.Now())); err != nil {
+	if err := client.SetOutcome(&o.outcome, "transaction_date", cli.ResolvePastTime(paidAt, wallclock.Now())); err != nil {
 		return problem.Usage.Wrap(err)
 	}
 	for _, text := range subjects {
 		field, value, hasValue := strings.Cut(text, "=")
-		if _, kind, hasRole := strings.Cut(field, "."); !hasValue || value == "" || !isKind(field) && (!hasRole || !isKind(kind)) {
-			return usagef("subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
+		if _, kind, hasRole := strings.Cut(field, "."); !hasValue || value == "" || !shared.IsKind(field) && (!hasRole || !shared.IsKind(kind)) {
+			return cli.Usagef("subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
 		}
 		if err := client.SetOutcome(&o.outcome, field, value); err != nil {
 			return problem.Usage.Wrap(err)
 		}
 		// Unread holds the parse error if the value is not a valid identifier.
 		if subject := o.outcome.Subjects[len(o.outcome.Subjects)-1]; subject.Unread != "" {
-			return usagef("subject: %s: %s", field, subject.Unread)
+			return cli.Usagef("subject: %s: %s", field, subject.Unread)
 		}
 	}
 	return nil
@@ -131,9 +133,9 @@ func (o *outcomeOptions) validate() error {
 	}
 	switch {
 	case selectorCount != 1:
-		return usagef("transaction: specify exactly one of --transaction, --decision or --file")
+		return cli.Usagef("transaction: specify exactly one of --transaction, --decision or --file")
 	case o.file == "" && o.outcome.Result == "":
-		return usagef("result: no outcome was specified; use one of: %s", strings.Join(client.PaymentResults, ", "))
+		return cli.Usagef("result: no outcome was specified; use one of: %s", strings.Join(client.PaymentResults, ", "))
 	}
 	return nil
 }
@@ -145,7 +147,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		return err
 	}
 	defer closeFile()
-	out := outcomesJSON{LineErrors: []failedCheckJSON{}, causesByLine: map[int]error{}}
+	out := outcomesJSON{LineErrors: []shared.FailedCheckJSON{}, causesByLine: map[int]error{}}
 	var batch []*apiv1.PaymentOutcome
 	var lineNumbers []int // line numbers of the outcomes in batch
 	undatedCount := 0
@@ -153,7 +155,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		results, err := c.ReportOutcomes(cmd.Context(), batch)
 		for i, r := range results {
 			if r.Error != "" {
-				out.LineErrors = append(out.LineErrors, failedCheckJSON{lineNumbers[i], r.Error})
+				out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: lineNumbers[i], Error: r.Error})
 			} else {
 				out.Recorded++
 			}
@@ -172,7 +174,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 			rowErr = outcomeIndex.findConflict(outcome, row.Line)
 		}
 		if rowErr != nil {
-			out.LineErrors = append(out.LineErrors, failedCheckJSON{row.Line, rowErr.Error()})
+			out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: row.Line, Error: rowErr.Error()})
 			out.causesByLine[row.Line] = rowErr
 			continue
 		}
@@ -187,27 +189,27 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, formatCount(out.Recorded), formatCount(out.Read))
+		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, cli.FormatCount(out.Recorded), cli.FormatCount(out.Read))
 	}
-	noteSkippedRows(cmd, rows)
-	noteZone(cmd, c, rows.AssumedZone())
-	noteUndated(cmd, undatedCount, "time")
-	slices.SortFunc(out.LineErrors, func(a, b failedCheckJSON) int { return a.Line - b.Line })
-	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
+	cli.NoteSkippedRows(cmd, rows)
+	cli.NoteZone(cmd, c, rows.AssumedZone())
+	cli.NoteUndated(cmd, undatedCount, "time")
+	slices.SortFunc(out.LineErrors, func(a, b shared.FailedCheckJSON) int { return a.Line - b.Line })
+	if err := cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
 	}
-	return problem.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
+	return problem.Errorf("file: failed to record %s of %s; see the errors in the output", cli.FormatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
 }
 
 func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, outcomeConflictIndex, func(), error) {
-	file, err := openSeekable(cmd, o.file)
+	file, err := cli.OpenSeekable(cmd, o.file)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	var rows *client.RowReader
 	outcomeIndex, err := o.indexOutcomes(file)
 	if err == nil {
-		rows, err = o.table.open(cmd, file, o.openRows)
+		rows, err = o.table.Open(cmd, file, o.openRows)
 	}
 	if err != nil {
 		_ = file.Close()
@@ -234,10 +236,10 @@ func (o *outcomeOptions) requireColumns(rows *client.RowReader) error {
 		hasColumn[c.Field] = true
 	}
 	if !hasColumn["transaction_id"] && !hasColumn["decision_id"] {
-		return usagef("column: no column contains the transaction id; select the column with --column NAME=transaction_id")
+		return cli.Usagef("column: no column contains the transaction id; select the column with --column NAME=transaction_id")
 	}
 	if !hasColumn["result"] && o.outcome.Result == "" {
-		return usagef("column: no column contains the result; select the column with --column NAME=result, or pass one RESULT argument for all payments")
+		return cli.Usagef("column: no column contains the result; select the column with --column NAME=result, or pass one RESULT argument for all payments")
 	}
 	return nil
 }
@@ -264,15 +266,12 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 	return outcome, nil
 }
 
-// maxShownErrors limits the errors in human-readable output. JSON output includes all of them.
-const maxShownErrors = 10
-
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	printf(w, "%s read: %s recorded, %s failed\n", formatCount(out.Read), formatCount(out.Recorded), formatCount(len(out.LineErrors)))
-	for _, f := range out.LineErrors[:min(maxShownErrors, len(out.LineErrors))] {
-		printf(w, "  line %d: %s\n", f.Line, cmp.Or(out.causesByLine[f.Line], errors.New(f.Error)))
+	cli.Printf(w, "%s read: %s recorded, %s failed\n", cli.FormatCount(out.Read), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors)))
+	for _, f := range out.LineErrors[:min(cli.MaxShownErrors, len(out.LineErrors))] {
+		cli.Printf(w, "  line %d: %s\n", f.Line, cmp.Or(out.causesByLine[f.Line], errors.New(f.Error)))
 	}
-	if omitted := len(out.LineErrors) - maxShownErrors; omitted > 0 {
-		printf(w, "  and %s more; use -o json to see all errors\n", formatCount(omitted))
+	if omitted := len(out.LineErrors) - cli.MaxShownErrors; omitted > 0 {
+		cli.Printf(w, "  and %s more; use -o json to see all errors\n", cli.FormatCount(omitted))
 	}
 }

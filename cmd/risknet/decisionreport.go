@@ -11,6 +11,8 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -19,7 +21,7 @@ import (
 type fraudReportOptions struct {
 	file, since string
 	subjects    []string
-	table       *tableFlags
+	table       *cli.TableFlags
 	dryRun, yes bool
 }
 
@@ -38,7 +40,7 @@ type fraudReportJSON struct {
 	Frauds    int                `json:"frauds"`
 	Subjects  []fraudSubjectJSON `json:"subjects"`
 	NotInFile []string           `json:"not_in_file"` // transaction ids of frauds missing from the file
-	Import    *importJSON        `json:"import,omitempty"`
+	Import    *shared.ImportJSON `json:"import,omitempty"`
 }
 
 func newDecisionReportCommand() *cobra.Command {
@@ -68,12 +70,12 @@ the listing, such as --level and --expires, work as in "risknet list import".`,
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "csv, xlsx or ndjson `file` with your payments; - is standard input")
 	f.StringArrayVar(&o.subjects, "subject", nil, "`field` that contains the subject to report, such as payee.merchant; may be repeated")
-	o.table = addTableFlags(cmd, tableFormatsHelp)
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	f.StringVar(&o.since, "since", "180d", "include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
-	for _, flag := range reportFlags {
-		f.String(flag.name, flag.value, flag.usage)
+	for _, flag := range shared.ReportFlags {
+		f.String(flag.Name, flag.Value, flag.Usage)
 	}
 	_ = cmd.MarkFlagRequired("file")
 	_ = cmd.MarkFlagRequired("subject")
@@ -82,30 +84,30 @@ the listing, such as --level and --expires, work as in "risknet list import".`,
 }
 
 func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
-	template, err := reportTemplate(cmd, "")
+	template, err := shared.ReportTemplate(cmd, "")
 	if err != nil {
 		return err
 	}
 	if _, _, err := listfile.ParsePeriod(o.since, wallclock.Now()); err != nil { // reject "1m": it could be a month or a minute
-		return timeError("since", err)
+		return cli.TimeError("since", err)
 	}
-	from, _, err := parsePastTime(o.since, wallclock.Now())
+	from, _, err := cli.ParsePastTime(o.since, wallclock.Now())
 	if err != nil {
-		return timeError("since", err)
+		return cli.TimeError("since", err)
 	}
 	for _, field := range o.subjects {
-		if role, kind, hasRole := strings.Cut(field, "."); !isKind(field) && (!hasRole || !isRole(role) || !isKind(kind)) {
-			return usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
+		if role, kind, hasRole := strings.Cut(field, "."); !shared.IsKind(field) && (!hasRole || !shared.IsRole(role) || !shared.IsKind(kind)) {
+			return cli.Usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
 		}
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		reporter, err := risk.ParseID(c.Profile().Reporter)
 		if err != nil {
-			return usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 		}
 		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, UserFields: map[string]bool{}}
-		for _, f := range reportFlags {
-			finder.UserFields[strings.ReplaceAll(f.name, "-", "_")] = cmd.Flags().Changed(f.name)
+		for _, f := range shared.ReportFlags {
+			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
 		}
 		out, err := findFraudSubjects(cmd, o, finder, time.UnixMilli(from))
 		if err != nil {
@@ -118,14 +120,14 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 			}
 		}
 		output := cmd.OutOrStdout()
-		if format, _ := formatOf(cmd); format != "human" {
+		if format, _ := cli.FormatOf(cmd); format != "human" {
 			output = io.Discard
 		}
 		printFrauds(output, out, chosenCount)
 		if o.dryRun || chosenCount == 0 {
-			return emit(cmd, out, func(io.Writer) {})
+			return cli.Emit(cmd, out, func(io.Writer) {})
 		}
-		if err := confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", i18n.Count(chosenCount, "subject"), glossedLists.text(template.Item.List.String())); err != nil {
+		if err := cli.Confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", i18n.Count(chosenCount, "subject"), cli.GlossedLists.Text(template.Item.List.String())); err != nil {
 			return err
 		}
 		return sendFraudSubjects(cmd, template, finder, out)
@@ -135,14 +137,14 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 // findFraudSubjects returns the subjects of the confirmed frauds in the file. For each subject that
 // will not be reported, the result says why.
 func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
-	file, size, _, err := openInput(cmd, o.file)
+	file, size, _, err := cli.OpenInput(cmd, o.file)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	progress := newMeter(cmd, tr("{progress}payments"), size)
-	defer progress.finish()
-	rows, err := o.table.open(cmd, progress.countBytes(file), (&checkOptions{}).openRows)
+	progress := cli.NewMeter(cmd, cli.Tr("{progress}payments"), size)
+	defer progress.Finish()
+	rows, err := o.table.Open(cmd, progress.CountBytes(file), (&shared.CheckOptions{}).OpenRows)
 	if err != nil {
 		return nil, err
 	}
@@ -152,14 +154,14 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 		return nil, err
 	}
 	if len(unreachableNodes) > 0 {
-		note(cmd, "%s cannot be reached; frauds recorded only on that node are missing", strings.Join(unreachableNodes, ", "))
+		cli.Note(cmd, "%s cannot be reached; frauds recorded only on that node are missing", strings.Join(unreachableNodes, ", "))
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.
-		out.Subjects = append(out.Subjects, fraudSubjectJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
+		out.Subjects = append(out.Subjects, fraudSubjectJSON{f.Line, f.Transaction, cli.TimeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
 	})
 	if finder.Unread > 0 {
-		note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
+		cli.Note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
 	}
 	out.NotInFile = append([]string{}, finder.Missing()...)
 	return out, err
@@ -168,24 +170,24 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	var rows []table.Row
 	for _, subject := range out.Subjects {
-		plan := tr("to be reported")
+		plan := cli.Tr("to be reported")
 		if subject.WhyNotReported != "" {
 			plan = subject.WhyNotReported
 			if i18n.KeyOf(plan).IsTranslated() { // a reason that names a listing comes as finished English
-				plan = tr(plan)
+				plan = cli.Tr(plan)
 			}
 		}
 		if subject.Cause != "" {
-			plan = tr("{fraud cause}%s: %s", plan, i18n.Pair(subject.Cause, subject.causeInChinese))
+			plan = cli.Tr("{fraud cause}%s: %s", plan, i18n.Pair(subject.Cause, subject.causeInChinese))
 		}
 		rows = append(rows, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, subject.Subject, plan})
 	}
 	if len(rows) > 0 {
-		printTable(w, columns("line", "transaction", "confirmed", "subject", ""), rows)
+		cli.PrintTable(w, cli.Columns("line", "transaction", "confirmed", "subject", ""), rows)
 	}
-	printf(w, "%s, %s to be reported\n", i18n.Count(out.Frauds, "confirmed fraud"), i18n.Count(chosenCount, "subject"))
+	cli.Printf(w, "%s, %s to be reported\n", i18n.Count(out.Frauds, "confirmed fraud"), i18n.Count(chosenCount, "subject"))
 	if n := len(out.NotInFile); n > 0 {
-		printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, maxShownErrors)], ", "))
+		cli.Printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, cli.MaxShownErrors)], ", "))
 	}
 }
 
@@ -201,17 +203,17 @@ func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *clien
 	}
 	var rejectErrs []error
 	importer := &client.Importer{Template: template, Reject: func(r client.Reject) error {
-		rejectErrs = append(rejectErrs, rejectedRecordError(r))
+		rejectErrs = append(rejectErrs, shared.RejectedRecordError(r))
 		return nil
 	}}
-	c, err := prepareImport(cmd, importMode{yes: true, format: client.FormatNDJSON}, fraudSource, importer)
+	c, err := shared.PrepareImport(cmd, shared.ImportMode{Yes: true, Format: client.FormatNDJSON}, fraudSource, importer)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	importer.Template.Item.SourceDate = template.Item.SourceDate
 	result, err := importer.Run(cmd.Context(), rows)
-	importSummary := newImportJSON(result, &rejectsFile{}, time.Since(started))
+	importSummary := shared.NewImportJSON(result, &shared.RejectsFile{}, time.Since(started))
 	out.Import = &importSummary
-	return errors.Join(emit(cmd, out, func(w io.Writer) { printImport(w, result, &rejectsFile{}, false) }), err, errors.Join(rejectErrs...))
+	return errors.Join(cli.Emit(cmd, out, func(w io.Writer) { shared.PrintImport(w, result, &shared.RejectsFile{}, false) }), err, errors.Join(rejectErrs...))
 }

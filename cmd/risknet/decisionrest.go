@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -52,9 +53,9 @@ Run the command every night. Reporting the same place again changes nothing.`,
 	dryRun := cmd.Flags().Bool("dry-run", false, "show which listings would be reported as clean, and send nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *dryRun {
-			return withNode(cmd, func(c *client.Client) error { return reportCleanPlaces(cmd, c, nil) })
+			return cli.WithNode(cmd, func(c *client.Client) error { return reportCleanPlaces(cmd, c, nil) })
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error { return reportCleanPlaces(cmd, c, signer) })
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error { return reportCleanPlaces(cmd, c, signer) })
 	}
 	return cmd
 }
@@ -71,7 +72,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	}
 	reporter, err := risk.ParseID(c.Profile().Reporter)
 	if err != nil {
-		return usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+		return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 	}
 	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
 	if err != nil {
@@ -92,16 +93,16 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 			out.Statuses = append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
 		}
 	}
-	return emit(cmd, out, out.print)
+	return cli.Emit(cmd, out, out.print)
 }
 
 func (j *cleanPlacesJSON) print(w io.Writer) {
 	for i, id := range j.Listings {
-		status := tr("would be reported")
+		status := cli.Tr("would be reported")
 		if len(j.Statuses) > 0 {
-			status = glossedFeedback.inLocale(j.Statuses[i])
+			status = cli.GlossedFeedback.InLocale(j.Statuses[i])
 		}
 		fmt.Fprintf(w, "%s: %s\n", id, status)
 	}
-	printf(w, "terminals and shops that appear free of fraud again: %s\n", i18n.Count(len(j.Listings), "listing"))
+	cli.Printf(w, "terminals and shops that appear free of fraud again: %s\n", i18n.Count(len(j.Listings), "listing"))
 }

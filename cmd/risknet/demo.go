@@ -16,6 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -44,7 +46,7 @@ The demo's files are temporary, and are removed when it exits. With 3 nodes, the
 				level = slog.LevelInfo
 			}
 			log := slog.New(tint.NewHandler(os.Stderr, &tint.Options{Level: level, NoColor: os.Getenv("NO_COLOR") != ""}))
-			demo := &testnet.Demo{Nodes: nodes, Out: cmd.OutOrStdout(), Log: log, Chinese: isChineseLocale(), Stay: !exit,
+			demo := &testnet.Demo{Nodes: nodes, Out: cmd.OutOrStdout(), Log: log, Chinese: cli.IsChineseLocale(), Stay: !exit,
 				Open: func(ctx context.Context, profiles map[string]string) error {
 					return openConsoles(ctx, cmd.OutOrStdout(), profiles)
 				}}
@@ -68,7 +70,7 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 	var links strings.Builder
 	var serve []func() error
 	for _, console := range []struct{ profile, name string }{
-		{"member-1", tr("{demo console}acquirer")}, {"hub", tr("{demo console}hub")}, {"auditor", tr("{demo console}auditor")},
+		{"member-1", cli.Tr("{demo console}acquirer")}, {"hub", cli.Tr("{demo console}hub")}, {"auditor", cli.Tr("{demo console}auditor")},
 	} {
 		path := profiles[console.profile]
 		profile, err := client.LoadProfile(path)
@@ -80,7 +82,7 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 			return err
 		}
 		defer c.Close()
-		server, listener, err := newConsole(ctx, c, path)
+		server, listener, err := shared.NewConsole(ctx, c, path)
 		if err != nil {
 			return err
 		}
@@ -89,7 +91,7 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 		fmt.Fprintf(&links, "   %s: %s\n", console.name, server.Link(""))
 		serve = append(serve, func() error { return server.Serve(groupCtx, listener) })
 	}
-	fmt.Fprintf(out, "   %s\n%s", tr("payments keep arriving: open a console in your browser to see its pending tasks; each link works once"), links.String())
+	fmt.Fprintf(out, "   %s\n%s", cli.Tr("payments keep arriving: open a console in your browser to see its pending tasks; each link works once"), links.String())
 	for _, serveConsole := range serve {
 		group.Go(serveConsole)
 	}

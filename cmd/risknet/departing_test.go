@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 )
 
 // Older protocols cannot undo a suspension. So at a terminal, the command quarantines a live
@@ -21,7 +22,7 @@ func TestSuspendChoosesTheNextStage(t *testing.T) {
 		{"quarantined", false, true, false, ""}, {"quarantined", false, false, false, "suspended"}, {"sandbox", false, true, false, "suspended"},
 		{"live", false, true, true, "suspended"}, {"quarantined", false, true, true, "suspended"}, {"live", false, false, true, "suspended"},
 	} {
-		institution := &member{Institution: &apiv1.Institution{Stage: test.stage, Reporter: "1cf7"}}
+		institution := &shared.Member{Institution: &apiv1.Institution{Stage: test.stage, Reporter: "1cf7"}}
 		if got, err := confirmSuspensionStage(&cobra.Command{}, institution, test.allowPermanent, true, test.terminal, test.canBeUndone); got != test.want || (err == nil) != (test.want != "") {
 			t.Errorf("%+v: got %q, %v", test, got, err)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/problem"
@@ -20,8 +21,8 @@ import (
 )
 
 func newEpochCommand() *cobra.Command {
-	return newCommandGroup("epoch", "Rotate the token key, the secret with which identifiers are hashed",
-		newEpochNewCommand(), withDraftFlag(newEpochOpenCommand()), withDraftFlag(newEpochCloseCommand()), newEpochListCommand())
+	return cli.NewCommandGroup("epoch", "Rotate the token key, the secret with which identifiers are hashed",
+		newEpochNewCommand(), cli.WithDraftFlag(newEpochOpenCommand()), cli.WithDraftFlag(newEpochCloseCommand()), newEpochListCommand())
 }
 
 func addEpochNumberFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, error) {
@@ -29,7 +30,7 @@ func addEpochNumberFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, er
 	_ = cmd.MarkFlagRequired("number")
 	return func() (risk.Epoch, error) {
 		if *number == 0 {
-			return 0, usagef("number: epoch numbers start at 1; see epoch list")
+			return 0, cli.Usagef("number: epoch numbers start at 1; see epoch list")
 		}
 		return risk.Epoch(*number), nil
 	}
@@ -72,8 +73,8 @@ only a hash of the key. The output shows this hash as "commitment".`,
 			return problem.Errorf("append: %w", err)
 		}
 		out := newEpochJSON{uint32(epoch), *file, risk.CommitEpochKey(key.Secret).String()}
-		return emit(cmd, out, func(w io.Writer) {
-			printf(w, "the key of epoch %d is in %s\ncommitment: %s\n", out.Number, out.File, out.Commitment)
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "the key of epoch %d is in %s\ncommitment: %s\n", out.Number, out.File, out.Commitment)
 		})
 	}
 	return cmd
@@ -145,7 +146,7 @@ start the node again after you have given it the right key.`,
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
 			return err
 		}
-		if err := confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch); err != nil {
+		if err := cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch); err != nil {
 			return err
 		}
 		return changeEpoch(cmd, &risk.OpenEpoch{Epoch: epoch, Commitment: commitment}, epoch, "live", nil)
@@ -184,7 +185,7 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 		if err != nil {
 			return err
 		}
-		if err := confirm(cmd, *yes, "Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.%s", epoch, lostExceptionsText(*anyway, *ignoredNodes)); err != nil {
+		if err := cli.Confirm(cmd, *yes, "Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.%s", epoch, lostExceptionsText(*anyway, *ignoredNodes)); err != nil {
 			return err
 		}
 		validate := func(c *client.Client) error {
@@ -206,7 +207,7 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 }
 
 func changeEpoch(cmd *cobra.Command, params risk.Params, epoch risk.Epoch, state string, validate func(*client.Client) error) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if validate != nil {
 			if err := validate(c); err != nil {
 				return err
@@ -217,7 +218,9 @@ func changeEpoch(cmd *cobra.Command, params risk.Params, epoch risk.Epoch, state
 			return err
 		}
 		out := epochChangeJSON{uint32(epoch), state, receipt.Leaf + 1}
-		return emit(cmd, out, func(w io.Writer) { printf(w, "epoch %d is %s\n", out.Number, glossedEpochStates.text(out.State)) })
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "epoch %d is %s\n", out.Number, cli.GlossedEpochStates.Text(out.State))
+		})
 	})
 }
 
@@ -239,7 +242,7 @@ To count them, it reads all listings from the node.
 A closed epoch is shown only if it still has listings in force. Checks do not find those listings.`,
 		Example: "  risknet epoch list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				uses, err := c.EpochUses(cmd.Context())
 				if err != nil {
 					return err
@@ -251,10 +254,10 @@ A closed epoch is shown only if it still has listings in force. Checks do not fi
 						row.State = "live"
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.Number, glossedEpochStates.inLocale(row.State), formatCount(row.Listings), row.Reporters})
+					lines = append(lines, table.Row{row.Number, cli.GlossedEpochStates.InLocale(row.State), cli.FormatCount(row.Listings), row.Reporters})
 				}
-				header := table.Row{tr("{epoch column}epoch"), tr("{column}state"), tr("{epoch column}in force"), tr("{epoch column}reporters")}
-				return emit(cmd, out, func(w io.Writer) { printTable(w, header, lines) })
+				header := table.Row{cli.Tr("{epoch column}epoch"), cli.Tr("{column}state"), cli.Tr("{epoch column}in force"), cli.Tr("{epoch column}reporters")}
+				return cli.Emit(cmd, out, func(w io.Writer) { cli.PrintTable(w, header, lines) })
 			})
 		}}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 )
 
@@ -19,11 +20,11 @@ import (
 func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes []string) error {
 	answeringNodes, err := explain.VerifyNoExceptionIsLost(cmd.Context(), c, ignoredNodes)
 	for _, name := range answeringNodes {
-		note(cmd, "%s is reachable, so --without %s has no effect", name, name)
+		cli.Note(cmd, "%s is reachable, so --without %s has no effect", name, name)
 	}
 	for _, name := range ignoredNodes {
 		if err == nil && !slices.Contains(answeringNodes, name) {
-			note(cmd, "could not ask %s about its institution's exceptions. Any exceptions that were hashed only with the old key end now. When the node is back, find them with risknet override list and enter them again", name)
+			cli.Note(cmd, "could not ask %s about its institution's exceptions. Any exceptions that were hashed only with the old key end now. When the node is back, find them with risknet override list and enter them again", name)
 		}
 	}
 	return err
@@ -34,9 +35,9 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
-		return tr(" This also ends exceptions that were hashed only with this epoch's key.")
+		return cli.Tr(" This also ends exceptions that were hashed only with this epoch's key.")
 	case len(ignoredNodes) > 0:
-		return tr(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
+		return cli.Tr(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
 	}
 	return ""
 }
@@ -45,7 +46,7 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 // Checks would no longer find them once the epoch is closed.
 func verifyNoListingIsLost(cmd *cobra.Command, c *client.Client, epoch uint32) error {
 	// LoadOpenings reads the hub's file of institution names.
-	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
+	institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd))
 	if err != nil {
 		return err
 	}

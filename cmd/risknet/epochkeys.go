@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -26,7 +27,7 @@ func findTokenKey(keys []node.TokenKey, epoch risk.Epoch) (key node.TokenKey, fo
 // identifiers. commitment is the hash of the correct key. Nodes that do not answer cause only a
 // warning.
 func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		network, err := c.Network(cmd.Context())
 		if err == nil {
 			err = explain.VerifyEpochCanOpen(network, epoch)
@@ -41,9 +42,9 @@ func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) 
 		for _, n := range nodes {
 			switch _, hasCommitment := explain.EpochCommitment(n, epoch); {
 			case n.Role == "down":
-				note(cmd, "%s is down and could not be checked; it will not start without the key for epoch %d", n.Name, epoch)
+				cli.Note(cmd, "%s is down and could not be checked; it will not start without the key for epoch %d", n.Name, epoch)
 			case !hasCommitment && slices.Contains(n.TokenEpochs, uint32(epoch)):
-				note(cmd, "%s runs an older release, so its key for epoch %d cannot be verified; check that the line for that epoch in its token_keys file matches yours", n.Name, epoch)
+				cli.Note(cmd, "%s runs an older release, so its key for epoch %d cannot be verified; check that the line for that epoch in its token_keys file matches yours", n.Name, epoch)
 			}
 		}
 		return explain.VerifyNodesHaveKey(nodes, epoch, commitment)

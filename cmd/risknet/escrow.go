@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
@@ -23,7 +25,7 @@ import (
 )
 
 func newEscrowCommand() *cobra.Command {
-	return newCommandGroup("escrow", "Withhold a reported merchant's money until its orders are delivered",
+	return cli.NewCommandGroup("escrow", "Withhold a reported merchant's money until its orders are delivered",
 		newEscrowStartCommand(), newEscrowAddCommand(), newEscrowListCommand(), newEscrowShowCommand(), newEscrowOrdersCommand(), newEscrowNoticeCommand(),
 		newEscrowDeliveredCommand(), newEscrowRefundedCommand(), newEscrowPaidCommand(), newEscrowReturnedCommand(), newEscrowRemoveCommand(),
 		newEscrowDecideCommand(), newEscrowEndCommand(), newEscrowRekeyCommand(),
@@ -53,7 +55,7 @@ func findEscrow(ctx context.Context, c *client.Client, idOrMerchant string) (fou
 
 // withEscrow looks up an escrow and calls fn with it.
 func withEscrow(cmd *cobra.Command, idOrMerchant string, fn func(*client.Client, *apiv1.Escrow) error) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		found, err := findEscrow(cmd.Context(), c, idOrMerchant)
 		if err != nil {
 			return err
@@ -66,41 +68,41 @@ func emitEscrow(cmd *cobra.Command, v *apiv1.Escrow, err error) error {
 	if err != nil {
 		return err
 	}
-	return emit(cmd, fields.Escrow.Object(v), func(w io.Writer) { printEscrow(w, v) })
+	return cli.Emit(cmd, fields.Escrow.Object(v), func(w io.Writer) { printEscrow(w, v) })
 }
 
 func escrowStateText(v *apiv1.Escrow) string {
 	switch v.State {
 	case escrow.Ended:
-		return tr("{escrow}ended at %s: %s", localTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
+		return cli.Tr("{escrow}ended at %s: %s", cli.LocalTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
 	case escrow.Suspended:
-		return tr("suspended: the escrow accepts no new orders, and ends at %s unless the listings come back into force", localTime(v.SuspendedUntilMs))
+		return cli.Tr("suspended: the escrow accepts no new orders, and ends at %s unless the listings come back into force", cli.LocalTime(v.SuspendedUntilMs))
 	}
-	return tr("%s; manual decision due by %s", glossedEscrowStates.text(oneLine(v.State)), localTime(v.DecideByMs))
+	return cli.Tr("%s; manual decision due by %s", cli.GlossedEscrowStates.Text(cli.OneLine(v.State)), cli.LocalTime(v.DecideByMs))
 }
 
 func printEscrow(w io.Writer, v *apiv1.Escrow) {
-	printf(w, "%s  escrow since %s\n  %s\n", v.Id, localTime(v.StartedAtMs), escrowStateText(v))
+	cli.Printf(w, "%s  escrow since %s\n  %s\n", v.Id, cli.LocalTime(v.StartedAtMs), escrowStateText(v))
 	if v.Words != "" {
-		printf(w, "{escrow}  decision: %s\n", oneLine(v.Words))
+		cli.Printf(w, "{escrow}  decision: %s\n", cli.OneLine(v.Words))
 	}
-	printf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
+	cli.Printf(w, "  why: %s; clause: %s\n", shared.ReasonText(v.Code, ""), cli.OneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money goes to the merchant 72 hours later\n", localTime(v.ExpiresAtMs))
+		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money goes to the merchant 72 hours later\n", cli.LocalTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
-		printf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
+		cli.Printf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
 	}
 	if v.Orders == 0 {
-		fmt.Fprintln(w, tr("  no orders"))
+		fmt.Fprintln(w, cli.Tr("  no orders"))
 		return
 	}
-	printf(w, "  %s: %s kept, %s to pay out or return now\n", i18n.Count(int(v.Orders), "order"), formatCount(int(v.KeptOrders)), formatCount(int(v.ToDoOrders)))
+	cli.Printf(w, "  %s: %s kept, %s to pay out or return now\n", i18n.Count(int(v.Orders), "order"), cli.FormatCount(int(v.KeptOrders)), cli.FormatCount(int(v.ToDoOrders)))
 	for _, sum := range v.Sums {
 		money := func(minor int64) string { return figures.Money(minor, sum.Currency) }
-		printf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
+		cli.Printf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
 		if sum.Excess > 0 {
-			printf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
+			cli.Printf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
 		}
 	}
 }
@@ -121,7 +123,7 @@ merchant with "risknet escrow notice".`,
 	clause := cmd.Flags().String("clause", "", "the `clause` of your contract with the merchant that permits the escrow (required)")
 	_ = cmd.MarkFlagRequired("clause")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			v, err := c.StartEscrow(cmd.Context(), args[0], *clause)
 			return emitEscrow(cmd, v, err)
 		})
@@ -132,19 +134,19 @@ merchant with "risknet escrow notice".`,
 func newEscrowListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List your escrows, newest first", Example: "  risknet escrow list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Escrows(cmd.Context(), "")
 				if err != nil {
 					return err
 				}
-				return emit(cmd, fields.Escrow.Objects(list), func(w io.Writer) { printEscrows(w, list) })
+				return cli.Emit(cmd, fields.Escrow.Objects(list), func(w io.Writer) { printEscrows(w, list) })
 			})
 		}}
 }
 
 func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
 	if len(escrows) == 0 {
-		fmt.Fprintln(w, tr("there are no escrows"))
+		fmt.Fprintln(w, cli.Tr("there are no escrows"))
 		return
 	}
 	var rows []table.Row
@@ -155,7 +157,7 @@ func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
 		}
 		rows = append(rows, table.Row{v.Id, v.Orders, strings.Join(openAmounts, ", "), escrowStateText(v)})
 	}
-	printTable(w, table.Row{tr("{column}id"), tr("{escrow column}orders"), tr("{escrow column}open"), tr("{column}state")}, rows)
+	cli.PrintTable(w, table.Row{cli.Tr("{column}id"), cli.Tr("{escrow column}orders"), cli.Tr("{escrow column}open"), cli.Tr("{column}state")}, rows)
 }
 
 func newEscrowShowCommand() *cobra.Command {
@@ -188,7 +190,7 @@ does not name the institutions that reported the merchant.
 	cmd.Flags().StringVar(&in.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if in.Language == "" {
-			in.Language = tr("en")
+			in.Language = cli.Tr("en")
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
 			in.Id = v.Id
@@ -196,7 +198,7 @@ does not name the institutions that reported the merchant.
 			if err != nil {
 				return err
 			}
-			return emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
+			return cli.Emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
 		})
 	}
 	return cmd
@@ -226,14 +228,14 @@ move the money.
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
-			return usagef("decision: must be pay, return or keep")
+			return cli.Usagef("decision: must be pay, return or keep")
 		}
 		if in.Orders, err = parseOrderNumbers(args[2:]); err != nil {
 			return err
 		}
 		if *until != "" {
-			if in.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
-				return usagef("until: %v", err)
+			if in.UntilMs, err = client.ParseUntil(cli.ResolveFutureTime(*until, wallclock.Now())); err != nil {
+				return cli.Usagef("until: %v", err)
 			}
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
@@ -264,7 +266,7 @@ a lift as an error, or the hub's finding of abuse or its protection, and otherwi
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if err := confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?", i18n.Count(int(v.KeptOrders), "withheld order")); err != nil {
+			if err := cli.Confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?", i18n.Count(int(v.KeptOrders), "withheld order")); err != nil {
 				return err
 			}
 			in.Id = v.Id
@@ -296,7 +298,7 @@ ID is the id of the escrow. You need it only if the network has already stopped 
 func confirmEscrowDecision(cmd *cobra.Command, yes bool, decision string, orderCount int) error {
 	orders := i18n.Count(orderCount, "withheld order")
 	if decision == escrow.Pay {
-		return confirm(cmd, yes, "The money for %s will go to the merchant. Continue?", orders)
+		return cli.Confirm(cmd, yes, "The money for %s will go to the merchant. Continue?", orders)
 	}
-	return confirm(cmd, yes, "The money for %s will go to the buyers. Continue?", orders)
+	return cli.Confirm(cmd, yes, "The money for %s will go to the buyers. Continue?", orders)
 }

@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
@@ -27,7 +28,7 @@ type escrowAddOptions struct {
 	path, paidBy, currency string
 	isDryRun               bool
 	amount                 *amountFlags
-	table                  *tableFlags
+	table                  *cli.TableFlags
 	merchant               firstMerchant
 }
 
@@ -55,7 +56,7 @@ escrow are not changed.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
-	a := &escrowAddOptions{amount: addAmountFlags(cmd, "amount", "amount that the buyer has paid"), table: addTableFlags(cmd, tableFormatsHelp)}
+	a := &escrowAddOptions{amount: addAmountFlags(cmd, "amount", "amount that the buyer has paid"), table: cli.AddTableFlags(cmd, cli.TableFormatsHelp)}
 	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; use - for standard input")
 	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the buyer's `institution`; use \"other\" if that institution runs no risknet node")
 	cmd.Flags().StringVar(&a.currency, "currency", "", "currency `code` (ISO 4217), such as CNY")
@@ -77,7 +78,7 @@ escrow are not changed.
 			if err != nil {
 				return err
 			}
-			return emit(cmd, out, func(w io.Writer) { out.print(w, orders) })
+			return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, orders) })
 		})
 	}
 	return cmd
@@ -88,7 +89,7 @@ func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*
 	for batch := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
 		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: batch, DryRun: isDryRun})
 		if err != nil && !isDryRun && out.Added > 0 {
-			note(cmd, "added %s before this error; run the command again to add the rest", i18n.Count(int(out.Added), "order"))
+			cli.Note(cmd, "added %s before this error; run the command again to add the rest", i18n.Count(int(out.Added), "order"))
 		}
 		if err != nil {
 			return out, err
@@ -109,13 +110,13 @@ func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		amounts = append(amounts, partner.Amount(sums[currency], currency))
 	}
-	count, total := i18n.Count(len(orders), "order"), strings.Join(amounts, tr("{amounts} and "))
-	added, known := formatCount(int(out.Added)), formatCount(int(out.AlreadyInEscrow))
+	count, total := i18n.Count(len(orders), "order"), strings.Join(amounts, cli.Tr("{amounts} and "))
+	added, known := cli.FormatCount(int(out.Added)), cli.FormatCount(int(out.AlreadyInEscrow))
 	if out.DryRun {
-		printf(w, "%s totaling %s: %s would be added, %s already in the escrow\n", count, total, added, known)
+		cli.Printf(w, "%s totaling %s: %s would be added, %s already in the escrow\n", count, total, added, known)
 		return
 	}
-	printf(w, "%s totaling %s: %s added, %s already in the escrow\n", count, total, added, known)
+	cli.Printf(w, "%s totaling %s: %s added, %s already in the escrow\n", count, total, added, known)
 }
 
 func (a *escrowAddOptions) defaults() fields.Texts {
@@ -125,15 +126,15 @@ func (a *escrowAddOptions) defaults() fields.Texts {
 func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewEscrowOrder, error) {
 	switch {
 	case (a.path == "") == (len(args) == 0):
-		return nil, usagef("order: specify either one order number or --file")
+		return nil, cli.Usagef("order: specify either one order number or --file")
 	case a.path != "" && *a.amount != (amountFlags{}):
-		return nil, usagef("amount: this flag applies only to a single order; with --file, put the amounts in the file")
+		return nil, cli.Usagef("amount: this flag applies only to a single order; with --file, put the amounts in the file")
 	case a.path != "":
 		return a.readTable(cmd)
 	}
 	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
 	texts["order"] = args[0]
-	err := cmp.Or(a.table.refuseUnusedZone(a.path), fields.EscrowOrderForm.Without("amount").Read(o, texts))
+	err := cmp.Or(a.table.RefuseUnusedZone(a.path), fields.EscrowOrderForm.Without("amount").Read(o, texts))
 	if err == nil {
 		o.Amount, err = a.amount.minorUnits(o.Currency, "amount")
 	}
@@ -152,12 +153,12 @@ func (a *escrowAddOptions) openRows(in io.Reader, options client.RowOptions) (*c
 }
 
 func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrder, error) {
-	file, _, _, err := openInputUpTo(cmd, a.path, maxBytesInMemory)
+	file, _, _, err := cli.OpenInputUpTo(cmd, a.path, cli.MaxBytesInMemory)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	rows, err := a.table.open(cmd, file, a.openRows)
+	rows, err := a.table.Open(cmd, file, a.openRows)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +167,7 @@ func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
-			noteSkippedRows(cmd, rows)
+			cli.NoteSkippedRows(cmd, rows)
 			return a.parseOrderRows(cmd, rows.Columns, table)
 		}
 		if err != nil {
@@ -187,7 +188,7 @@ func (a *escrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.C
 	for i := range table {
 		row := &table[i]
 		if i == len(table)-1 && len(lineErrs) == 0 && isTotalLine(columns, row, lines) {
-			note(cmd, "line %d is left out as a totals row: it has no order number, and its amount is the sum of the other lines", row.Line)
+			cli.Note(cmd, "line %d is left out as a totals row: it has no order number, and its amount is the sum of the other lines", row.Line)
 			break
 		}
 		o, err := a.parseOrderRow(columns, row)
@@ -204,16 +205,16 @@ func (a *escrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.C
 	}
 	switch {
 	case len(orders) == 0:
-		return nil, problem.Errorf("file: %s has no orders below its header", inputName(file.name()))
+		return nil, problem.Errorf("file: %s has no orders below its header", cli.InputName(file.name()))
 	case len(lineErrs) == 0 && orderNumbersLookRounded(lines):
-		return nil, problem.Errorf("order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", inputName(file.name()))
+		return nil, problem.Errorf("order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", cli.InputName(file.name()))
 	}
 	if len(lineErrs) > 0 {
 		return nil, file.joinLineErrors(lineErrs)
 	}
 	orders = slices.DeleteFunc(orders, func(o *apiv1.NewEscrowOrder) bool { return states.leftOut[lineByOrder[o.Order]] })
 	if len(states.leftOut) > 0 {
-		defer note(cmd, "if a refunded order is already in the escrow, record its refund with risknet escrow refunded")
+		defer cli.Note(cmd, "if a refunded order is already in the escrow, record its refund with risknet escrow refunded")
 	}
 	return orders, states.reportSkippedRows(cmd, file.name(), len(orders))
 }

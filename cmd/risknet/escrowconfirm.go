@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/problem"
@@ -31,13 +32,13 @@ the orders of other institutions' customers. Your node does not store the answer
 		Example: "  risknet escrow customers --partner member-2", Args: cobra.NoArgs}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			list, err := c.CustomerOrders(cmd.Context(), *acquirer)
 			if err != nil {
 				return err
 			}
-			return emit(cmd, fields.CustomerOrder.Objects(list), func(w io.Writer) {
-				printEscrowOrders(w, list, tr("your customers have no open orders in escrow at %s", oneLine(*acquirer)))
+			return cli.Emit(cmd, fields.CustomerOrder.Objects(list), func(w io.Writer) {
+				printEscrowOrders(w, list, cli.Tr("your customers have no open orders in escrow at %s", cli.OneLine(*acquirer)))
 			})
 		})
 	}
@@ -59,7 +60,7 @@ orders are not affected.`,
 		if err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			list, err := c.ConfirmDeliveries(cmd.Context(), *acquirer, orders)
 			if err == nil {
 				err = emitConfirmations(cmd, list)
@@ -79,7 +80,7 @@ orders are not affected.`,
 func newEscrowConfirmationsCommand() *cobra.Command {
 	return &cobra.Command{Use: "confirmations", Short: "List the deliveries that you have confirmed, with the acquirers' answers", Example: "  risknet escrow confirmations", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Confirmations(cmd.Context())
 				if err != nil {
 					return err
@@ -90,15 +91,15 @@ func newEscrowConfirmationsCommand() *cobra.Command {
 }
 
 func emitConfirmations(cmd *cobra.Command, confirmations []*apiv1.DeliveryConfirmation) error {
-	return emit(cmd, fields.Confirmation.Objects(confirmations), func(w io.Writer) {
+	return cli.Emit(cmd, fields.Confirmation.Objects(confirmations), func(w io.Writer) {
 		if len(confirmations) == 0 {
-			fmt.Fprintln(w, tr("you have not confirmed any deliveries"))
+			fmt.Fprintln(w, cli.Tr("you have not confirmed any deliveries"))
 			return
 		}
 		var rows []table.Row
 		for _, d := range confirmations {
-			rows = append(rows, table.Row{oneLine(d.Partner), oneLine(d.Order), tr("%s", fields.ConfirmationStates.Text(d.State))})
+			rows = append(rows, table.Row{cli.OneLine(d.Partner), cli.OneLine(d.Order), cli.Tr("%s", fields.ConfirmationStates.Text(d.State))})
 		}
-		printTable(w, columns("partner", "order", "state"), rows)
+		cli.PrintTable(w, cli.Columns("partner", "order", "state"), rows)
 	})
 }

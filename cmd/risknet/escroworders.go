@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/escrow"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
@@ -31,23 +32,23 @@ func parseOrderNumbers(texts []string) (numbers []string, err error) {
 
 // escrowOrderText returns the state of an order in an escrow, with its reason.
 func escrowOrderText(o *apiv1.EscrowOrder) string {
-	text := tr("%s", fields.OrderStates.Text(o.State))
+	text := cli.Tr("%s", fields.OrderStates.Text(o.State))
 	if o.Open > 0 && o.Open != o.Amount {
-		text += tr(", %s open", partner.Amount(o.Open, o.Currency))
+		text += cli.Tr(", %s open", partner.Amount(o.Open, o.Currency))
 	}
 	if o.Reason != "" && (o.Open > 0 || o.State == escrow.PaidOut) {
-		text += tr("{escrow order}: %s", fields.OrderReasons.Text(o.Reason))
+		text += cli.Tr("{escrow order}: %s", fields.OrderReasons.Text(o.Reason))
 		if o.Reference != "" {
-			text += tr("{escrow order} (%s)", o.Reference)
+			text += cli.Tr("{escrow order} (%s)", o.Reference)
 		}
 	}
 	if o.Hold != "" {
-		text += tr("; blocked by hold %s", o.Hold)
+		text += cli.Tr("; blocked by hold %s", o.Hold)
 	}
 	if o.Excess > 0 {
-		text += tr("; WARNING: %s may have been transferred twice", partner.Amount(o.Excess, o.Currency))
+		text += cli.Tr("; WARNING: %s may have been transferred twice", partner.Amount(o.Excess, o.Currency))
 	}
-	return oneLine(text)
+	return cli.OneLine(text)
 }
 
 func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage string) {
@@ -57,9 +58,9 @@ func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage st
 	}
 	var rows []table.Row
 	for _, o := range orders {
-		rows = append(rows, table.Row{oneLine(o.Order), oneLine(o.PaidBy), oneLine(partner.Amount(o.Amount, o.Currency)), escrowOrderText(o)})
+		rows = append(rows, table.Row{cli.OneLine(o.Order), cli.OneLine(o.PaidBy), cli.OneLine(partner.Amount(o.Amount, o.Currency)), escrowOrderText(o)})
 	}
-	printTable(w, columns("order", "paid by", "amount", "state"), rows)
+	cli.PrintTable(w, cli.Columns("order", "paid by", "amount", "state"), rows)
 }
 
 func newEscrowOrdersCommand() *cobra.Command {
@@ -87,7 +88,7 @@ change.`,
 		if number, err := client.OrderNumber(in.Order); err == nil {
 			in.Order = number
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			if len(args) == 1 {
 				v, err := findEscrow(cmd.Context(), c, args[0])
 				if err != nil {
@@ -105,28 +106,28 @@ change.`,
 			if in.ToDo && len(list) == 0 {
 				noteWithheldTasks(cmd, c)
 			}
-			emptyMessage := tr("no orders found")
+			emptyMessage := cli.Tr("no orders found")
 			if in.ToDo {
-				emptyMessage = tr("{escrow}your settlement system has nothing to do")
+				emptyMessage = cli.Tr("{escrow}your settlement system has nothing to do")
 			}
-			return emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) { printEscrowOrders(w, list, emptyMessage) })
+			return cli.Emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) { printEscrowOrders(w, list, emptyMessage) })
 		})
 	}
 	return cmd
 }
 
 func followEscrowOrders(cmd *cobra.Command, c *client.Client, in *apiv1.ListEscrowOrdersRequest) error {
-	format, err := formatOf(cmd)
+	format, err := cli.FormatOf(cmd)
 	if err != nil {
 		return err
 	}
-	out := newRowWriter(cmd)
+	out := cli.NewRowWriter(cmd)
 	err = c.FollowEscrowOrders(cmd.Context(), in, func(o *apiv1.EscrowOrder) error {
 		if format == "human" {
 			printEscrowOrder(cmd.OutOrStdout(), o)
 			return nil
 		}
-		return errors.Join(out.write(fields.EscrowOrder.Object(o)), out.flush(true))
+		return errors.Join(out.Write(fields.EscrowOrder.Object(o)), out.Flush(true))
 	})
 	if cmd.Context().Err() != nil {
 		err = nil
@@ -134,11 +135,11 @@ func followEscrowOrders(cmd *cobra.Command, c *client.Client, in *apiv1.ListEscr
 	if format == "human" {
 		return err
 	}
-	return out.finish(err)
+	return out.Finish(err)
 }
 
 func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
-	fmt.Fprintf(w, "%s  %s  %s\n", oneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
+	fmt.Fprintf(w, "%s  %s  %s\n", cli.OneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
 }
 
 // setUpEscrowOrdersCommand sets up cmd to apply the change in req to the purchase orders given as
@@ -149,7 +150,7 @@ func setUpEscrowOrdersCommand(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersR
 		if req.Orders, err = parseOrderNumbers(args); err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			if amount != nil && (cmd.Flags().Changed("amount") || cmd.Flags().Changed("amount-decimal")) {
 				if req.Amount, err = readEscrowAmount(cmd, c, req.Orders[0], amount); err != nil {
 					return err
@@ -159,12 +160,12 @@ func setUpEscrowOrdersCommand(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersR
 			if err != nil {
 				return err
 			}
-			return emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) {
+			return cli.Emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) {
 				for _, o := range list {
 					printEscrowOrder(w, o)
 				}
 				if req.Change == escrow.Remove {
-					printf(w, "{escrow}%s removed\n", i18n.Count(len(req.Orders), "order"))
+					cli.Printf(w, "{escrow}%s removed\n", i18n.Count(len(req.Orders), "order"))
 				}
 			})
 		})
@@ -180,11 +181,11 @@ func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, flags 
 		return 0, err
 	}
 	if len(orders) == 0 {
-		return 0, usagef("orders: %s is not in any of your escrows; see risknet escrow orders", order)
+		return 0, cli.Usagef("orders: %s is not in any of your escrows; see risknet escrow orders", order)
 	}
 	amount, err := flags.minorUnits(orders[0].Currency, "amount")
 	if err == nil && amount <= 0 {
-		err = usagef("amount: must be more than 0")
+		err = cli.Usagef("amount: must be more than 0")
 	}
 	return amount, err
 }
@@ -258,7 +259,7 @@ func noteWithheldTasks(cmd *cobra.Command, c *client.Client) {
 	// The orders were read, so a profile that cannot read the inbox gets no error.
 	_ = c.Inbox(cmd.Context(), 0, []string{"new", "taken"}, func(e *apiv1.InboxEntry) error {
 		if e.Loss.GetPausesEscrows() {
-			note(cmd, "after a restore, all tasks are withheld until the inbox entry %s is closed", e.Id)
+			cli.Note(cmd, "after a restore, all tasks are withheld until the inbox entry %s is closed", e.Id)
 		}
 		return nil
 	})

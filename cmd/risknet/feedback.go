@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -27,7 +29,7 @@ type feedbackJSON struct {
 
 // feedbackOptions holds the flags of `risknet feedback`.
 type feedbackOptions struct {
-	listings       *listingIDFlags
+	listings       *shared.ListingIDFlags
 	listingIDs     []string
 	action, result string
 }
@@ -38,9 +40,9 @@ func newFeedbackCommand() *cobra.Command {
 your own investigation found (--result). "risknet list get" shows how many institutions gave
 each answer, but not their names. New feedback on a listing replaces your earlier feedback on
 it. --result works only if the network uses protocol version 6 or later.
-` + fmt.Sprintf(listingIDsHelp, "risknet feedback --action hold_funds"),
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet feedback --action hold_funds"),
 		Example: "  risknet feedback --listing 12.0 --action hold_funds\n  risknet inbox tail -o ndjson | grep subject_listed | risknet feedback --action hold_funds -"}
-	o := &feedbackOptions{listings: addListingFlags(cmd)}
+	o := &feedbackOptions{listings: shared.AddListingFlags(cmd)}
 	cmd.Flags().StringSliceVar(&o.listingIDs, "listing", nil, "id of a listing, such as 12.0, as shown by \"risknet check\" and \"risknet list get\"; may be repeated")
 	cmd.Flags().StringVar(&o.action, "action", "", "action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	cmd.Flags().StringVar(&o.result, "result", "", "what you found out: confirmed (the listing is correct), wrong, clean (the listed terminal or merchant is free of fraud again), or the `number` of a handling result from \"risknet codes\"")
@@ -63,11 +65,11 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 			return problem.Usage.Wrap(err)
 		}
 	}
-	ids, err := o.listings.read(cmd, slices.Concat(o.listingIDs, args))
+	ids, err := o.listings.Read(cmd, slices.Concat(o.listingIDs, args))
 	if err != nil {
 		return err
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var changes changedListings
 		if result != 0 {
 			resultCommand := &bulkListingChange{cmd, c, "result", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
@@ -96,17 +98,17 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 			outcome := changes.Outcomes[i]
 			out.Listings, out.Statuses = append(out.Listings, id.String()), append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
 		}
-		return emit(cmd, out, out.print)
+		return cli.Emit(cmd, out, out.print)
 	})
 }
 
 // print writes a line for each listing. For more than maxShownIDs listings, it writes a line for
 // each status.
 func (j *feedbackJSON) print(w io.Writer) {
-	text := strings.TrimSpace(glossedAction(j.Action) + " " + glossedFeedback.inLocale(j.Result))
+	text := strings.TrimSpace(cli.GlossedAction(j.Action) + " " + cli.GlossedFeedback.InLocale(j.Result))
 	if len(j.Listings) <= maxShownIDs {
 		for i, id := range j.Listings {
-			fmt.Fprintf(w, "%s: %s %s\n", id, text, glossedFeedback.inLocale(j.Statuses[i]))
+			fmt.Fprintf(w, "%s: %s %s\n", id, text, cli.GlossedFeedback.InLocale(j.Statuses[i]))
 		}
 		return
 	}
@@ -115,6 +117,6 @@ func (j *feedbackJSON) print(w io.Writer) {
 		counts[status]++
 	}
 	for _, status := range slices.Sorted(maps.Keys(counts)) {
-		printf(w, "{feedback}%s: %s %s\n", i18n.Count(counts[status], "listing"), text, glossedFeedback.text(status))
+		cli.Printf(w, "{feedback}%s: %s %s\n", i18n.Count(counts[status], "listing"), text, cli.GlossedFeedback.Text(status))
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 )
 
@@ -23,7 +24,7 @@ func TestReadFormFlagsOmitsDefaults(t *testing.T) {
 // ISO 4217 defines no decimals for gold, so such amounts can be given only in minor units.
 func TestMinorUnitsWorkForCurrenciesWithoutKnownDecimals(t *testing.T) {
 	for _, currency := range []string{"XAU", "jpy", "人民币"} {
-		defaults := &holdDefaults{amount: amountFlags{minor: 50_000}, riskTypes: &riskTypeReader{cmd: newHoldAskCommand()}}
+		defaults := &holdDefaults{amount: amountFlags{minor: 50_000}, riskTypes: &cli.RiskTypeReader{Cmd: newHoldAskCommand()}}
 		req, err := defaults.buildRequest(fields.Texts{"order": "T-1", "partner": "member-2", "currency": currency, "code": "12"})
 		if err != nil || req.Amount != 50_000 {
 			t.Errorf("%s: %v, %v", currency, req, err)
@@ -33,7 +34,7 @@ func TestMinorUnitsWorkForCurrenciesWithoutKnownDecimals(t *testing.T) {
 
 // With a police or court reference, the hours column may be empty or 0.
 func TestHoursCannotBeCombinedWithAReference(t *testing.T) {
-	defaults := &holdDefaults{riskTypes: &riskTypeReader{cmd: newHoldAskCommand()}}
+	defaults := &holdDefaults{riskTypes: &cli.RiskTypeReader{Cmd: newHoldAskCommand()}}
 	for hours, wantOK := range map[string]bool{"": true, "0": true, "24": false} {
 		req, err := defaults.buildRequest(fields.Texts{"order": "T-1", "partner": "member-2", "amount": "5", "currency": "CNY", "code": "12", "hours": hours, "reference": "No. 7", "until": "2099-03-31"})
 		if (err == nil) != wantOK {

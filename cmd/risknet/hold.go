@@ -13,15 +13,16 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
-	"github.com/risknet/risknet/risk"
 )
 
 func newHoldCommand() *cobra.Command {
-	return newCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
+	return cli.NewCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
 		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
 		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
 		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
@@ -39,33 +40,23 @@ func direction(received bool) string {
 // delay the payout for a purchase order. h.Words and h.AnswerWords are the notes in the request
 // and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
-	amount, order := partner.Amount(h.Amount, h.Currency), oneLine(h.Order)
+	amount, order := partner.Amount(h.Amount, h.Currency), cli.OneLine(h.Order)
 	if h.Received {
-		printf(w, "%s  %s asks you to hold %s of order %s\n", h.Id, h.Partner, amount, order)
+		cli.Printf(w, "%s  %s asks you to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	} else {
-		printf(w, "%s  you ask %s to hold %s of order %s\n", h.Id, h.Partner, amount, order)
+		cli.Printf(w, "%s  you ask %s to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	}
 	fmt.Fprintf(w, "  %s\n", holdText(h))
-	printf(w, "{hold}  why: %s\n", reasonText(h.Code, h.Words))
+	cli.Printf(w, "{hold}  why: %s\n", shared.ReasonText(h.Code, h.Words))
 	if h.Reference != "" {
-		printf(w, "  reference %s, until %s\n", oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
+		cli.Printf(w, "  reference %s, until %s\n", cli.OneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
 	}
 	if h.Group != "" {
-		printf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
+		cli.Printf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
 	}
 	if h.AnswerWords != "" {
-		printf(w, "  answer: %s\n", oneLine(h.AnswerWords))
+		cli.Printf(w, "  answer: %s\n", cli.OneLine(h.AnswerWords))
 	}
-}
-
-// reasonText formats a risk type's number and name, followed by the sender's note.
-func reasonText(code uint32, comment string) string {
-	riskType, _ := risk.RiskTypeOf(uint16(code))
-	text := strings.TrimSpace(fmt.Sprintf("%d %s", code, riskType.English))
-	if comment != "" {
-		text += ": " + oneLine(comment)
-	}
-	return inLocale(text, reasonInChinese(code, comment))
 }
 
 // localTimeIfSet formats Unix milliseconds in the local time zone, which --until also uses. It
@@ -74,7 +65,7 @@ func localTimeIfSet(millis int64) string {
 	if millis == 0 {
 		return ""
 	}
-	return localTime(millis)
+	return cli.LocalTime(millis)
 }
 
 // holdText describes a hold's state and next step. If the last message is still undelivered, the
@@ -82,14 +73,14 @@ func localTimeIfSet(millis int64) string {
 func holdText(h *apiv1.Hold) string {
 	// h.Said is the number of messages about the hold. h.Waits says why the last one is undelivered.
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
-		return tr("request not delivered yet: %s", holdDelayText(h))
+		return cli.Tr("request not delivered yet: %s", holdDelayText(h))
 	}
 	text := holdStateText(h)
 	if next := nextStepText(h); next != "" {
-		text += tr("; ") + next
+		text += cli.Tr("; ") + next
 	}
 	if h.Waits != "" {
-		text += tr("; not delivered yet: %s", holdDelayText(h))
+		text += cli.Tr("; not delivered yet: %s", holdDelayText(h))
 	}
 	return text
 }
@@ -98,20 +89,20 @@ func holdStateText(h *apiv1.Hold) string {
 	state := holdStateName(h)
 	switch {
 	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHoldHours:
-		return tr("asked for %s, answer due by %s", i18n.Count(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
+		return cli.Tr("asked for %s, answer due by %s", i18n.Count(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Asked:
-		return tr("asked, answer due by %s", localTimeIfSet(h.AnswerByMs))
+		return cli.Tr("asked, answer due by %s", localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
-		return tr("{hold}%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
+		return cli.Tr("{hold}%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
 	case h.ReturnedAtMs != 0 && h.EndedAs == partner.Expired:
-		return tr("money returned at %s, after the hold had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
+		return cli.Tr("money returned at %s, after the hold had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
 	case h.ReturnedAtMs != 0:
 		endedAs := i18n.Pair(h.EndedAs, fields.HoldStates.Text(h.EndedAs).Chinese())
-		return tr("money returned at %s, after the hold was %s at %s", localTimeIfSet(h.ReturnedAtMs), endedAs, localTimeIfSet(h.EndedAtMs))
+		return cli.Tr("money returned at %s, after the hold was %s at %s", localTimeIfSet(h.ReturnedAtMs), endedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:
-		return tr("{hold}withdrawn at %s", localTimeIfSet(h.EndedAtMs))
+		return cli.Tr("{hold}withdrawn at %s", localTimeIfSet(h.EndedAtMs))
 	}
-	return tr("{hold}%s at %s", state, localTimeIfSet(h.EndedAtMs))
+	return cli.Tr("{hold}%s at %s", state, localTimeIfSet(h.EndedAtMs))
 }
 
 // nextStepText describes the next step for a hold, or reports a refused extension. It returns "" if
@@ -119,23 +110,23 @@ func holdStateText(h *apiv1.Hold) string {
 func nextStepText(h *apiv1.Hold) string {
 	switch {
 	case h.ToDo == partner.ToLookUpOrder:
-		return tr("allow or refuse it")
+		return cli.Tr("allow or refuse it")
 	case h.ToDo == partner.ToHold:
-		return tr("allowed by %s: hold the money, then confirm with risknet hold place", oneLine(h.AllowedBy))
+		return cli.Tr("allowed by %s: hold the money, then confirm with risknet hold place", cli.OneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
-		return tr("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
+		return cli.Tr("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", cli.OneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
-		return tr("%s no longer needs the hold: release the money, then confirm with risknet hold release", h.Partner)
+		return cli.Tr("%s no longer needs the hold: release the money, then confirm with risknet hold release", h.Partner)
 	case h.EndedAtMs != 0:
 		return ""
 	case h.Withdrawn:
-		return tr("withdrawn: %s must release the money", h.Partner)
+		return cli.Tr("withdrawn: %s must release the money", h.Partner)
 	case h.Longer == partner.Asked && h.Received: // h.Longer is the state of the extension request
-		return tr("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
+		return cli.Tr("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
-		return tr("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)
+		return cli.Tr("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)
 	case h.Longer == partner.Refused:
-		return tr("the extension was refused")
+		return cli.Tr("the extension was refused")
 	}
 	return ""
 }
@@ -189,7 +180,7 @@ func (f *holdFilter) buildRequestWithRetry(ctx context.Context, c *client.Client
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(waitPollInterval):
+		case <-time.After(cli.WaitPollInterval):
 		}
 	}
 }
@@ -212,7 +203,7 @@ To see all details, give the id of a hold or an order number.`,
 		Example: "  risknet hold list\n  risknet hold list --received --state asked\n  risknet hold list 8c1f0a3b5d7e9f1a2b3c4d5e6f708192", Args: cobra.MaximumNArgs(1)}
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			req, err := flags.buildRequest(cmd.Context(), c)
 			if err != nil {
 				return err
@@ -231,14 +222,14 @@ To see all details, give the id of a hold or an order number.`,
 			}); err != nil {
 				return problem.Rename(err, "states", "state")
 			}
-			return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+			return cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
 				switch {
 				case len(args) == 0:
 					printHolds(w, holds, req.ToDo)
 				case len(holds) == 0 && req.ToDo:
-					printf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
+					cli.Printf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
 				case len(holds) == 0:
-					printf(w, "no hold for %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
+					cli.Printf(w, "no hold for %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
 				default:
 					for _, h := range holds {
 						printHold(w, h)
@@ -257,7 +248,7 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 	if number, err := client.OrderNumber(text); err == nil {
 		filters[0].Order = number
 	}
-	if isPartnerMessageID(text) { // an order number can look like a hold id
+	if shared.IsPartnerMessageID(text) { // an order number can look like a hold id
 		filters = append([]*apiv1.ListHoldsRequest{{Id: text}}, filters...)
 	}
 	for _, req := range filters {
@@ -270,18 +261,18 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 
 func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 	if len(holds) == 0 && onlyOpenTasks {
-		fmt.Fprintln(w, tr("your settlement system has nothing to do"))
+		fmt.Fprintln(w, cli.Tr("your settlement system has nothing to do"))
 		return
 	}
 	if len(holds) == 0 {
-		fmt.Fprintln(w, tr("no holds found"))
+		fmt.Fprintln(w, cli.Tr("no holds found"))
 		return
 	}
 	var rows []table.Row
 	for _, h := range holds {
-		rows = append(rows, table.Row{h.Id, holdDirectionText(h), h.Partner, oneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
+		rows = append(rows, table.Row{h.Id, holdDirectionText(h), h.Partner, cli.OneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
 	}
-	printTable(w, columns("id", "", "partner", "order", "amount", "state"), rows)
+	cli.PrintTable(w, cli.Columns("id", "", "partner", "order", "amount", "state"), rows)
 }
 
 func newHoldWatchCommand() *cobra.Command {
@@ -302,22 +293,22 @@ Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for
 		Example: "  risknet hold watch --to-do -o ndjson --after 17 | ./settlement", Args: cobra.NoArgs}
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		format, err := formatOf(cmd)
+		format, err := cli.FormatOf(cmd)
 		if err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			req, err := flags.buildRequestWithRetry(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			out := newRowWriter(cmd)
+			out := cli.NewRowWriter(cmd)
 			err = c.FollowHolds(cmd.Context(), req, func(h *apiv1.Hold) error {
 				if format == "human" {
 					printHold(cmd.OutOrStdout(), h)
 					return nil
 				}
-				return errors.Join(out.write(fields.Hold.Object(h)), out.flush(true))
+				return errors.Join(out.Write(fields.Hold.Object(h)), out.Flush(true))
 			})
 			err = problem.Rename(err, "states", "state")
 			if cmd.Context().Err() != nil {
@@ -326,7 +317,7 @@ Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for
 			if format == "human" {
 				return err
 			}
-			return out.finish(err)
+			return out.Finish(err)
 		})
 	}
 	return cmd
@@ -334,7 +325,7 @@ Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for
 
 func holdDirectionText(h *apiv1.Hold) string {
 	if h.Received {
-		return tr("{hold}received")
+		return cli.Tr("{hold}received")
 	}
-	return tr("{hold}sent")
+	return cli.Tr("{hold}sent")
 }

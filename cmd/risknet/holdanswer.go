@@ -11,6 +11,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -65,10 +67,10 @@ func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold
 	}
 	// Excess is the amount that may have been moved twice.
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
-		note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
-			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
+		cli.Note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
+			partner.Amount(o.PaidOut, o.Currency), cli.OneLine(o.Order))
 	} else if o.Excess > 0 {
-		note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
+		cli.Note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", cli.OneLine(o.Order), partner.Amount(o.Excess, o.Currency))
 	}
 }
 
@@ -88,8 +90,6 @@ func answerWithReason(answer string, reasons []string, usage string) func(*cobra
 	}
 }
 
-const exampleHoldID = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
-
 func newHoldAllowCommand() *cobra.Command {
 	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money for an order, or to extend a hold. Give the
 id of the hold or the order number.
@@ -100,7 +100,7 @@ yourself and then run "risknet hold place".
 
 If you give several holds and one fails, the others are still approved. If one request covers several
 orders of a merchant, use --group to approve all of its pending holds. To approve requests
-automatically, use "risknet partner accept".`, "  risknet hold allow "+exampleHoldID+"\n  risknet hold allow --group "+exampleHoldID, answerWithoutFlags(partner.Allow))
+automatically, use "risknet partner accept".`, "  risknet hold allow "+shared.ExampleHoldID+"\n  risknet hold allow --group "+shared.ExampleHoldID, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
@@ -111,17 +111,17 @@ your settlement system first, because risknet moves no money.
 Give the amount that you are holding, the total amount of the order, and the institution whose
 customer paid the order. That institution must be the one that requested the hold. You cannot hold
 more than was requested or paid.`,
-		"  risknet hold place "+exampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
+		"  risknet hold place "+shared.ExampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
 			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total amount of the order")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
 			until := cmd.Flags().String("until", "", "`date` or time at which the hold ends, if you hold the money for less time than requested")
-			requireFlags(cmd, "paid-by")
+			cli.RequireFlags(cmd, "paid-by")
 			return func(currency string) (err error) {
 				req.Answer = partner.Held
 				if *until != "" {
-					if req.UntilMs, err = client.ParseUntil(resolveFutureTime(*until, wallclock.Now())); err != nil {
-						return usagef("until: %v", err)
+					if req.UntilMs, err = client.ParseUntil(cli.ResolveFutureTime(*until, wallclock.Now())); err != nil {
+						return cli.Usagef("until: %v", err)
 					}
 				}
 				if req.Amount, err = heldAmount.minorUnits(currency, "amount"); err != nil {
@@ -139,7 +139,7 @@ required for a hold, and optional for an extension.
 
 If you refused a hold by mistake, you can still hold the money within two hours of the request: run
 "risknet hold allow", then "risknet hold place".`,
-		"  risknet hold refuse "+exampleHoldID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
+		"  risknet hold refuse "+shared.ExampleHoldID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
 }
 
 func newHoldReleaseCommand() *cobra.Command {
@@ -150,7 +150,7 @@ reasons with --reason:
   refunded    the merchant has refunded the payer
   cleared     the suspicion was cleared
   court       a court has ordered the release`,
-		"  risknet hold release "+exampleHoldID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
+		"  risknet hold release "+shared.ExampleHoldID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
 }
 
 func newHoldReturnCommand() *cobra.Command {
@@ -159,7 +159,7 @@ counts the request as justified, in its "right" column.
 
 You can also record a return after the hold has expired or was released. The only exception is a hold
 released with the reason "refunded".`,
-		"  risknet hold return "+exampleHoldID, answerWithoutFlags(partner.Returned))
+		"  risknet hold return "+shared.ExampleHoldID, answerWithoutFlags(partner.Returned))
 }
 
 type noticeJSON struct {
@@ -171,15 +171,15 @@ func newHoldNoticeCommand() *cobra.Command {
 		Long: `Print a notice that you can send to the merchant whose money you are holding. The notice states the
 amount, the end of the hold, the reason, and how to object. It does not name the institution that
 requested the hold.`,
-		Example: "  risknet hold notice " + exampleHoldID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+		Example: "  risknet hold notice " + shared.ExampleHoldID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	req := &apiv1.GetHoldNoticeRequest{}
 	cmd.Flags().StringVar(&req.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
 	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if req.Language == "" {
-			req.Language = tr("en")
+			req.Language = cli.Tr("en")
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var err error
 			if req.Id, err = findHoldID(cmd.Context(), c, args[0], cmd.Name()); err != nil {
 				return err
@@ -188,7 +188,7 @@ requested the hold.`,
 			if err != nil {
 				return problem.Rename(err, "language", "lang")
 			}
-			return emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
+			return cli.Emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
 		})
 	}
 	return cmd

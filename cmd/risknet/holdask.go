@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -33,7 +33,7 @@ func addAmountFlags(cmd *cobra.Command, name, usage string) *amountFlags {
 
 func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 	if (m.decimal == "") == (m.minor == 0) {
-		return 0, usagef("%[1]s: specify either --%[1]s-decimal, such as 500.00, or --%[1]s in minor units, such as 50000", name)
+		return 0, cli.Usagef("%[1]s: specify either --%[1]s-decimal, such as 500.00, or --%[1]s in minor units, such as 50000", name)
 	}
 	if m.decimal == "" {
 		return m.minor, nil
@@ -46,10 +46,10 @@ func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 }
 
 // addCodeFlags adds the flags that specify a request's risk type.
-func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
-	code := &riskTypeFlag{}
+func addCodeFlags(cmd *cobra.Command) *cli.RiskTypeFlag {
+	code := &cli.RiskTypeFlag{}
 	cmd.Flags().Var(code, "code", "the risk that you suspect, as a `number` or name from \"risknet codes\" (required)")
-	cmd.Flags().String("code-table", "", codeTableHelp)
+	cmd.Flags().String("code-table", "", cli.CodeTableHelp)
 	return code
 }
 
@@ -58,7 +58,7 @@ func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
 type holdDefaults struct {
 	texts     fields.Texts
 	amount    amountFlags
-	riskTypes *riskTypeReader
+	riskTypes *cli.RiskTypeReader
 	// invalidMerchantCount counts the lines whose merchant cell is not a valid identifier.
 	invalidMerchantCount int
 }
@@ -66,7 +66,7 @@ type holdDefaults struct {
 // buildRequest builds a hold request from the field values for one order. It fails if a value is
 // invalid or two values conflict.
 func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHoldRequest, err error) {
-	if err := cmp.Or(defaults.riskTypes.replaceName(texts), validateReference(texts)); err != nil {
+	if err := cmp.Or(defaults.riskTypes.ReplaceName(texts), validateReference(texts)); err != nil {
 		return nil, err
 	}
 	form, usesAmountFlags := fields.HoldRequestForm, texts["amount"] == ""
@@ -78,7 +78,7 @@ func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 		return nil, err
 	}
 	if req.Reference != "" && req.Hours != 0 {
-		return nil, usagef("hours: cannot be used with --reference, because the money is then held until the --until date; omit --hours")
+		return nil, cli.Usagef("hours: cannot be used with --reference, because the money is then held until the --until date; omit --hours")
 	}
 	if usesAmountFlags {
 		req.Amount, err = defaults.amount.minorUnits(req.Currency, "amount")
@@ -90,9 +90,9 @@ func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 // It also resolves a relative end date in texts.
 func validateReference(texts fields.Texts) error {
 	if (texts["reference"] == "") != (texts["until"] == "") {
-		return usagef("reference: --reference and --until must be used together; specify the document's number and its end date")
+		return cli.Usagef("reference: --reference and --until must be used together; specify the document's number and its end date")
 	}
-	texts["until"] = resolveFutureTime(texts["until"], wallclock.Now())
+	texts["until"] = cli.ResolveFutureTime(texts["until"], wallclock.Now())
 	return nil
 }
 
@@ -127,13 +127,13 @@ holds that have the same risk type. Holds backed by a police or court document a
 	amount, code := addAmountFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
 	cmd.Flags().StringVar(&file.path, "file", "", "read the orders from this CSV, XLSX or NDJSON `file`; use - for standard input")
-	file.table = addTableFlags(cmd, tableFormatsHelp)
+	file.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		defaults := &holdDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), amount: *amount}
-		if defaults.riskTypes, err = newRiskTypeReader(cmd); err != nil {
+		if defaults.riskTypes, err = cli.NewRiskTypeReader(cmd); err != nil {
 			return err
 		}
-		defaults.texts["code"] = code.text
+		defaults.texts["code"] = code.Text
 		if err := storedOrders.refuseUnusedFlags(len(args) == 1 || file.path != ""); err != nil {
 			return err
 		}
@@ -141,16 +141,16 @@ holds that have the same risk type. Holds backed by a police or court document a
 			return storedOrders.requestHolds(cmd, defaults)
 		}
 		if (len(args) == 1) == (file.path != "") {
-			return usagef("order: specify either one order number or --file")
+			return cli.Usagef("order: specify either one order number or --file")
 		}
-		if err := file.table.refuseUnusedZone(file.path); err != nil {
+		if err := file.table.RefuseUnusedZone(file.path); err != nil {
 			return err
 		}
 		if file.path != "" {
 			return file.requestHolds(cmd, defaults)
 		}
-		requireFlags(cmd, "partner", "currency", "code")
-		if err := missingFlagsError(cmd); err != nil {
+		cli.RequireFlags(cmd, "partner", "currency", "code")
+		if err := cli.MissingFlagsError(cmd); err != nil {
 			return err
 		}
 		if defaults.texts["order"], err = client.OrderNumber(args[0]); err != nil {
@@ -180,7 +180,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	}
 	noteMerchantMismatches(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
-		note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, causeForNote(err), hold.Id)
+		cli.Note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, cli.CauseForNote(err), hold.Id)
 	}
 	return hold, nil
 }
@@ -189,7 +189,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 // specified.
 func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
-		note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release", i18n.Count(count, "hold"))
+		cli.Note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release", i18n.Count(count, "hold"))
 	}
 }
 
@@ -201,7 +201,7 @@ func callAndPrintHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold
 // callAndPrintHolds invokes call for each argument, which is a hold id or an order number, and prints the
 // resulting holds. It continues after a failure.
 func callAndPrintHolds(cmd *cobra.Command, args []string, call func(c *client.Client, arg string) (*apiv1.Hold, error)) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		holds, errs := []*apiv1.Hold{}, []error{}
 		for _, arg := range args {
 			h, err := call(c, arg)
@@ -215,21 +215,14 @@ func callAndPrintHolds(cmd *cobra.Command, args []string, call func(c *client.Cl
 			}
 		}
 		if len(args) == 1 {
-			return emit(cmd, fields.Hold.Object(holds[0]), func(w io.Writer) { printHold(w, holds[0]) })
+			return cli.Emit(cmd, fields.Hold.Object(holds[0]), func(w io.Writer) { printHold(w, holds[0]) })
 		}
-		return errors.Join(emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+		return errors.Join(cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
 			for _, h := range holds {
 				printHold(w, h)
 			}
 		}), errors.Join(errs...))
 	})
-}
-
-// isPartnerMessageID reports whether text looks like the id of a hold or of a warning about an
-// order. Both are messages between partner institutions.
-func isPartnerMessageID(text string) bool {
-	id, err := hex.DecodeString(text)
-	return err == nil && len(id) == partner.IDBytes
 }
 
 func newHoldWithdrawCommand() *cobra.Command {
@@ -263,11 +256,11 @@ institution agrees.`,
 			return err
 		}
 		if texts["reference"] == "" {
-			return usagef("reference: a police or court document is required; specify its number with --reference and its end date with --until")
+			return cli.Usagef("reference: a police or court document is required; specify its number with --reference and its end date with --until")
 		}
 		until, err := client.ParseUntil(texts["until"])
 		if err != nil {
-			return usagef("until: %v", err)
+			return cli.Usagef("until: %v", err)
 		}
 		return callAndPrintHold(cmd, func(c *client.Client) (*apiv1.Hold, error) {
 			id, err := findHoldID(cmd.Context(), c, args[0], partner.Extend)

@@ -1,25 +1,14 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/partner"
-	"github.com/risknet/risknet/risk"
 )
-
-// reasonInChinese is the Chinese form of reasonText.
-func reasonInChinese(code uint32, comment string) string {
-	riskType, _ := risk.RiskTypeOf(uint16(code))
-	text := fmt.Sprintf("%d %s", code, riskType.Chinese)
-	if comment != "" {
-		text += "：" + oneLine(comment)
-	}
-	return text
-}
 
 // holdStateName returns the state of a hold, with the reason for a refusal or release.
 func holdStateName(h *apiv1.Hold) i18n.Text {
@@ -36,7 +25,7 @@ func holdStateName(h *apiv1.Hold) i18n.Text {
 
 // holdDelayText returns the reason why a hold's last message is undelivered, in the user's language.
 func holdDelayText(h *apiv1.Hold) string {
-	return oneLine(inLocale(h.Waits, h.WaitsInChinese))
+	return cli.OneLine(cli.InLocale(h.Waits, h.WaitsInChinese))
 }
 
 // holdFieldNames has the fields in which two hold requests can differ.

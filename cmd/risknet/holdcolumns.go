@@ -7,6 +7,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -37,7 +38,7 @@ func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.F
 	for _, c := range rows.Columns {
 		title := strings.ToLower(c.Name)
 		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
-			return nil, usagef("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
+			return nil, cli.Usagef("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
 		}
 	}
 	return rows, nil

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -95,7 +96,7 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 		return problem.Errorf("%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
 			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
 	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
-		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, localTime(previous.HeldUntilMs), previous.Id)
+		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, cli.LocalTime(previous.HeldUntilMs), previous.Id)
 	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
 		return problem.Errorf("reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
 	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
@@ -122,9 +123,9 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, detail i18n.
 	case reference != h.Reference && h.Reference == "":
 		return "reference", i18n.Textf(" without a reference")
 	case reference != h.Reference:
-		return "reference", i18n.Textf("{hold request} with %s", oneLine(h.Reference))
+		return "reference", i18n.Textf("{hold request} with %s", cli.OneLine(h.Reference))
 	case line.request.UntilMs != h.WantedUntilMs:
-		return "until", i18n.Textf("{hold request} until %s", localTime(h.WantedUntilMs))
+		return "until", i18n.Textf("{hold request} until %s", cli.LocalTime(h.WantedUntilMs))
 	case hours != h.Hours && reference == "":
 		return "hours", i18n.Textf("{hold request} for %s", i18n.Count(int(h.Hours), "hour"))
 	}
@@ -147,10 +148,10 @@ func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) er
 		err = awaitDelivery(cmd.Context(), c, holds)
 	}
 	text := sent.summary(holds)
-	if format, _ := formatOf(cmd); format != "human" {
-		note(cmd, "%s", text)
+	if format, _ := cli.FormatOf(cmd); format != "human" {
+		cli.Note(cmd, "%s", text)
 	}
-	return errors.Join(emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+	return errors.Join(cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
 		if len(holds) > 0 {
 			printHolds(w, holds, false)
 		}
@@ -175,8 +176,8 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			unsent = append(unsent, i)
 		}
 	}
-	progress, done := newMeter(cmd, tr("{progress}holds"), int64(len(lines))), len(lines)-len(unsent)
-	defer progress.finish()
+	progress, done := cli.NewMeter(cmd, cli.Tr("{progress}holds"), int64(len(lines))), len(lines)-len(unsent)
+	defer progress.Finish()
 	for batch := range slices.Chunk(unsent, partner.MaxGroup) {
 		requests := make([]*apiv1.AskHoldRequest, len(batch))
 		for i, index := range batch {
@@ -192,7 +193,7 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			break
 		}
 		done += len(batch)
-		progress.update(done)
+		progress.Update(done)
 	}
 	unrecorded := 0
 	for i, h := range holds {
@@ -219,18 +220,18 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 // summary returns a sentence with the number of requests in each state.
 func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
-	text := tr("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))
+	text := cli.Tr("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))
 	switch {
 	case s.replacedWithdrawnCount == 1:
-		text += tr(", 1 of them replacing a withdrawn request")
+		text += cli.Tr(", 1 of them replacing a withdrawn request")
 	case s.replacedWithdrawnCount > 1:
-		text += tr(", %s of them replacing withdrawn requests", formatCount(s.replacedWithdrawnCount))
+		text += cli.Tr(", %s of them replacing withdrawn requests", cli.FormatCount(s.replacedWithdrawnCount))
 	}
 	if s.replacedLapsedCount > 0 {
-		text += tr(", %s of them repeated because the earlier request went unanswered", formatCount(s.replacedLapsedCount))
+		text += cli.Tr(", %s of them repeated because the earlier request went unanswered", cli.FormatCount(s.replacedLapsedCount))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
-		text += tr(", %s already requested earlier", formatCount(previousCount))
+		text += cli.Tr(", %s already requested earlier", cli.FormatCount(previousCount))
 	}
 	return text + undeliveredHoldsText(undelivered)
 }
@@ -240,7 +241,7 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
 		if line.ignoredChangedField != "" {
-			note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s",
+			cli.Note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s",
 				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner, line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
 		}
 	}
@@ -260,7 +261,7 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 		if tokens[merchant] == nil {
 			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
 			if err != nil {
-				note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", causeForNote(err))
+				cli.Note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", cli.CauseForNote(err))
 				return
 			}
 			tokens[merchant] = subject.Tokens
@@ -271,6 +272,6 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 		}
 	}
 	if len(orders) > 0 {
-		note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again", i18n.Count(len(orders), "hold"), oneLine(orders[0]))
+		cli.Note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again", i18n.Count(len(orders), "hold"), cli.OneLine(orders[0]))
 	}
 }

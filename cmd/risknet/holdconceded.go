@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 )
 
@@ -26,8 +27,8 @@ type affectedHoldsJSON struct {
 func withdrawConcededHolds(cmd *cobra.Command, c *client.Client, complaint string) (*affectedHoldsJSON, error) {
 	out, err := c.WithdrawConcededHolds(cmd.Context(), complaint)
 	if err != nil {
-		note(cmd, "cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail",
-			causeForNote(err))
+		cli.Note(cmd, "cannot tell whether the holds on the merchant's orders were withdrawn: %s; see risknet inbox tail",
+			cli.CauseForNote(err))
 		return nil, err
 	}
 	if len(out.Withdrawn)+len(out.Kept)+len(out.Unmatched) == 0 {
@@ -48,11 +49,11 @@ func (j *affectedHoldsJSON) print(w io.Writer, complaint string) {
 	}
 	printCount := func(kind string, ids []string) {
 		if text := explain.ComplaintHolds(kind, len(ids)); len(ids) > 0 {
-			printf(w, "  %s\n", text)
+			cli.Printf(w, "  %s\n", text)
 		}
 	}
 	printCount("holds_conceded", j.Withdrawn)
 	printCount("holds_kept", j.Kept)
 	printCount("holds_unmatched", j.Unmatched)
-	fmt.Fprintln(w, " ", tr("see risknet hold list --complaint %s", complaint))
+	fmt.Fprintln(w, " ", cli.Tr("see risknet hold list --complaint %s", complaint))
 }

@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/partner"
 )
 
@@ -86,7 +87,7 @@ func undeliveredHoldsText(undelivered []*apiv1.Hold) string {
 	}
 	reason := holdDelayText(undelivered[len(undelivered)-1])
 	if reason == "" {
-		reason = tr("%s has not received the request", undelivered[0].Partner)
+		reason = cli.Tr("%s has not received the request", undelivered[0].Partner)
 	}
-	return tr(", %s not delivered yet, and your node keeps trying: %s", formatCount(len(undelivered)), oneLine(reason))
+	return cli.Tr(", %s not delivered yet, and your node keeps trying: %s", cli.FormatCount(len(undelivered)), cli.OneLine(reason))
 }

@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -31,7 +32,7 @@ from the file first.`
 // partner) to hold the money rather than pay it out.
 type holdFile struct {
 	path   string
-	table  *tableFlags
+	table  *cli.TableFlags
 	header []client.Column
 	zone   *time.Location // zone assumed for times that have none; nil if there were no such times
 }
@@ -58,10 +59,10 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", i18n.Count(defaults.invalidMerchantCount, "line"))
+		cli.Note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", i18n.Count(defaults.invalidMerchantCount, "line"))
 	}
-	return withNode(cmd, func(c *client.Client) error {
-		noteZone(cmd, c, f.zone)
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		cli.NoteZone(cmd, c, f.zone)
 		lineErrs, err := f.compareWithSentHolds(cmd, c, lines)
 		if err := errors.Join(err, f.joinLineErrors(lineErrs)); err != nil {
 			return err
@@ -72,7 +73,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 
 func (f *holdFile) name() string {
 	if f.path == "-" {
-		return string(standardInputName)
+		return string(cli.StandardInputName)
 	}
 	return f.path
 }
@@ -82,7 +83,7 @@ func (f *holdFile) joinLineErrors(lineErrs []error) error {
 	if len(lineErrs) == 0 {
 		return nil
 	}
-	shown := lineErrs[:min(len(lineErrs), maxShownErrors)]
+	shown := lineErrs[:min(len(lineErrs), cli.MaxShownErrors)]
 	if omitted := len(lineErrs) - len(shown); omitted > 0 {
 		shown = append(slices.Clone(shown), problem.Errorf("and %d more", omitted))
 	}
@@ -91,16 +92,16 @@ func (f *holdFile) joinLineErrors(lineErrs []error) error {
 		english, chinese = append(english, lineErr.Error()), append(chinese, problem.ChineseAlone(lineErr))
 	}
 	details := i18n.Pair(strings.Join(english, "\n  "), strings.Join(chinese, "\n  "))
-	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s", i18n.Count(len(lineErrs), "line"), inputName(f.name()), details)
+	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s", i18n.Count(len(lineErrs), "line"), cli.InputName(f.name()), details)
 }
 
 func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines []holdLine, err error) {
-	file, _, _, err := openInputUpTo(cmd, f.path, maxBytesInMemory)
+	file, _, _, err := cli.OpenInputUpTo(cmd, f.path, cli.MaxBytesInMemory)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	rows, err := f.table.open(cmd, file, defaults.openRows)
+	rows, err := f.table.Open(cmd, file, defaults.openRows)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +118,7 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 		}
 		allRows = append(allRows, row)
 	}
-	noteSkippedRows(cmd, rows)
+	cli.NoteSkippedRows(cmd, rows)
 	f.zone = rows.AssumedZone()
 	return f.readRequests(cmd, defaults, allRows)
 }
@@ -129,7 +130,7 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
-			note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
+			cli.Note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
 			break
 		}
 		request, err := defaults.readRequest(f.header, row)
@@ -149,10 +150,10 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 		lines = append(lines, holdLine{number: row.Line, request: request})
 	}
 	if len(lines) == 0 {
-		return nil, problem.Errorf("file: %s has no orders below its header", inputName(f.name()))
+		return nil, problem.Errorf("file: %s has no orders below its header", cli.InputName(f.name()))
 	}
 	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
-		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", inputName(f.name()))
+		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", cli.InputName(f.name()))
 	}
 	if len(lineErrs) > 0 {
 		return lines, f.joinLineErrors(lineErrs)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 )
 
@@ -32,8 +33,8 @@ func readHoldFileWithColumns(t *testing.T, text string, defaults *holdDefaults, 
 	var out bytes.Buffer
 	cmd.SetErr(&out)
 	cmd.SetContext(t.Context())
-	defaults.riskTypes = &riskTypeReader{cmd: cmd}
-	lines, err = (&holdFile{path: path, table: &tableFlags{columns: columns}}).readLines(cmd, defaults)
+	defaults.riskTypes = &cli.RiskTypeReader{Cmd: cmd}
+	lines, err = (&holdFile{path: path, table: &cli.TableFlags{Columns: columns}}).readLines(cmd, defaults)
 	return lines, out.String(), err
 }
 

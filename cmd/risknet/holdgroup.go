@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
@@ -29,7 +30,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 			return validateArgs(cmd, args)
 		}
 		if len(args) > 0 {
-			return usagef("group: specify either --group or individual holds, not both")
+			return cli.Usagef("group: specify either --group or individual holds, not both")
 		}
 		return nil
 	}
@@ -37,7 +38,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 		if *id == "" {
 			return runSingle(cmd, args)
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var group []*apiv1.Hold
 			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Group: *id}, func(h *apiv1.Hold) error {
 				group = append(group, h)
@@ -81,12 +82,12 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 			return problem.Rename(err, "words", "note")
 		}
 		total := orderCountAndTotalText(holds)
-		return emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+		return cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
 			if answer == partner.Refused {
-				printf(w, "refused: %s\n", total)
+				cli.Printf(w, "refused: %s\n", total)
 				return
 			}
-			printf(w, "allowed: %s; your settlement system must now hold the money and confirm each order\n", total)
+			cli.Printf(w, "allowed: %s; your settlement system must now hold the money and confirm each order\n", total)
 		})
 	})
 }
@@ -100,23 +101,23 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", oneLine(h.Order), h.Id)
+				cli.Note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", cli.OneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
 			return problem.Errorf("group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
+		if err := cli.Confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
 			return err
 		}
 		for i, h := range withdrawable {
 			var err error
 			if withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
-				return problem.Errorf("order %s: %w; run the command again for the other orders", oneLine(h.Order), err)
+				return problem.Errorf("order %s: %w; run the command again for the other orders", cli.OneLine(h.Order), err)
 			}
 		}
-		return emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) {
-			fmt.Fprintln(w, tr("withdrawn: %s", orderCountAndTotalText(withdrawable)))
+		return cli.Emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) {
+			fmt.Fprintln(w, cli.Tr("withdrawn: %s", orderCountAndTotalText(withdrawable)))
 		})
 	})
 }
@@ -136,7 +137,7 @@ func groupsText(holds []*apiv1.Hold) string {
 	}
 	var text strings.Builder
 	for _, id := range ids {
-		fmt.Fprintln(&text, tr("one request to %s for %s: group %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
+		fmt.Fprintln(&text, cli.Tr("one request to %s for %s: group %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
 	}
 	return text.String()
 }
@@ -147,11 +148,11 @@ func (j inboxJSON) nextHoldCommand() string {
 	switch {
 	case j.State == "done":
 	case j.Group != "" && j.What == "hold_asked":
-		return tr("answer with risknet hold allow|refuse --group %s", j.Group)
+		return cli.Tr("answer with risknet hold allow|refuse --group %s", j.Group)
 	case j.Group != "":
-		return tr("see risknet hold list --group %s", j.Group)
+		return cli.Tr("see risknet hold list --group %s", j.Group)
 	case j.Complaint != "" && strings.HasPrefix(j.What, "holds_"):
-		return tr("see risknet hold list --complaint %s", j.Complaint)
+		return cli.Tr("see risknet hold list --complaint %s", j.Complaint)
 	}
 	return ""
 }
@@ -159,7 +160,7 @@ func (j inboxJSON) nextHoldCommand() string {
 func confirmGroupAnswer(cmd *cobra.Command, yes bool, answer string, holds []*apiv1.Hold) error {
 	asker, total, hours := holds[0].Partner, orderCountAndTotalText(holds), i18n.Count(int(holds[0].Hours), "hour")
 	if answer == partner.Refused {
-		return confirm(cmd, yes, "refuse the request from %s to hold %s for %s?", asker, total, hours)
+		return cli.Confirm(cmd, yes, "refuse the request from %s to hold %s for %s?", asker, total, hours)
 	}
-	return confirm(cmd, yes, "allow the request from %s to hold %s for %s?", asker, total, hours)
+	return cli.Confirm(cmd, yes, "allow the request from %s to hold %s for %s?", asker, total, hours)
 }

@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
@@ -41,7 +42,7 @@ func filterHolds(holds []*apiv1.Hold, command string) []*apiv1.Hold {
 // open holds, the command must apply to exactly one of them. If all its holds have ended,
 // findHoldID returns the newest.
 func findHoldID(ctx context.Context, c *client.Client, text, command string) (string, error) {
-	if isPartnerMessageID(text) { // an order number can look like a hold id
+	if shared.IsPartnerMessageID(text) { // an order number can look like a hold id
 		exists := false
 		if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Id: text}, func(*apiv1.Hold) error { exists = true; return nil }); err != nil || exists {
 			return text, err

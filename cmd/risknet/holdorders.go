@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
@@ -99,7 +101,7 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSki
 // readAnswers returns the stored answers about payments to a merchant, grouped by transaction id,
 // newest first.
 func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
-	from, _, err := parsePastPeriod(o.since, "", wallclock.Now())
+	from, _, err := cli.ParsePastPeriod(o.since, "", wallclock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +124,7 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 	}
 	// The nodes have three retention cutoffs: for all answers, for "allow" answers and for stricter
 	// answers. If the search starts before any of them, answers may be missing.
-	noteMissingDecisions(cmd, mergedPage, from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
+	shared.NoteMissingDecisions(cmd, mergedPage, from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
 	return answers, nil
 }
 
@@ -151,7 +153,7 @@ func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, tem
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(leftOut)) {
-		note(cmd, "%s left out, each because %s", i18n.Count(leftOut[reason], "payment"), i18n.Textf(string(reason)))
+		cli.Note(cmd, "%s left out, each because %s", i18n.Count(leftOut[reason], "payment"), i18n.Textf(string(reason)))
 	}
 	slices.SortFunc(orders, func(a, b paidOrderJSON) int {
 		return cmp.Or(cmp.Compare(a.paidAt, b.paidAt), cmp.Compare(a.Order, b.Order))
@@ -169,12 +171,12 @@ func (order paidOrderJSON) request(template *apiv1.AskHoldRequest, number string
 
 // readTemplate reads from the flags the values that all requests share.
 func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefaults) (*apiv1.AskHoldRequest, error) {
-	requireFlags(cmd, "merchant", "partner", "code")
-	if err := missingFlagsError(cmd); err != nil {
+	cli.RequireFlags(cmd, "merchant", "partner", "code")
+	if err := cli.MissingFlagsError(cmd); err != nil {
 		return nil, err
 	}
 	if defaults.amount != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
-		return nil, usagef("since: this flag always requests a hold on the amount paid, for at most 72 hours; to set an amount or a reference, pass the orders with --file")
+		return nil, cli.Usagef("since: this flag always requests a hold on the amount paid, for at most 72 hours; to set an amount or a reference, pass the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
 	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid
@@ -197,7 +199,7 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 	if err != nil {
 		return err
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		if template.Partner, err = findPartner(cmd, c, template.Partner); err != nil {
 			return err
 		}
@@ -226,15 +228,15 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 			}
 		}
 		if covered := len(orders) - len(newOrders); covered > 0 && (o.dryRun || len(newOrders) > 0) {
-			note(cmd, "%s left out, because of your earlier hold requests", i18n.Count(covered, "order"))
+			cli.Note(cmd, "%s left out, because of your earlier hold requests", i18n.Count(covered, "order"))
 		}
 		if o.dryRun {
-			return emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
+			return cli.Emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
 		}
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
 			hours := i18n.Count(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")
-			if err := confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?", template.Partner, i18n.Count(len(newOrders), "order"), hours); err != nil {
+			if err := cli.Confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?", template.Partner, i18n.Count(len(newOrders), "order"), hours); err != nil {
 				return err
 			}
 		}
@@ -246,21 +248,21 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 	var rows []table.Row
 	sums := map[string]int64{}
 	for _, order := range orders {
-		outcome := tr("not reported")
+		outcome := cli.Tr("not reported")
 		if order.isApproved {
-			outcome = tr("approved")
+			outcome = cli.Tr("approved")
 		}
 		sums[order.Currency] += order.minor
-		rows = append(rows, table.Row{oneLine(order.Order), localTime(order.paidAt), partner.Amount(order.minor, order.Currency), outcome})
+		rows = append(rows, table.Row{cli.OneLine(order.Order), cli.LocalTime(order.paidAt), partner.Amount(order.minor, order.Currency), outcome})
 	}
 	if len(rows) > 0 {
-		printTable(w, columns("order", "paid", "amount", "outcome"), rows)
+		cli.PrintTable(w, cli.Columns("order", "paid", "amount", "outcome"), rows)
 	}
 	parts := i18n.List{i18n.Count(len(orders), "order")}
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		parts = append(parts, partner.Amount(sums[currency], currency))
 	}
-	printf(w, "%s\n", parts)
+	cli.Printf(w, "%s\n", parts)
 }
 
 // refuseUnusedFlags refuses --dry-run without --since, because the flag would be ignored and the
@@ -268,9 +270,9 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 func (o *storedOrdersFlags) refuseUnusedFlags(hasOrderOrFile bool) error {
 	switch {
 	case o.since == "" && o.dryRun:
-		return usagef("dry-run: this flag works only with --since; omit --dry-run to send the request")
+		return cli.Usagef("dry-run: this flag works only with --since; omit --dry-run to send the request")
 	case o.since != "" && hasOrderOrFile:
-		return usagef("since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
+		return cli.Usagef("since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -34,11 +35,11 @@ func noteEarlierRuns(cmd *cobra.Command, c *client.Client, reporter risk.ID, res
 		flag = " --as-errors"
 	}
 	for _, run := range runs[:min(len(runs), maxEarlierRuns)] {
-		note(cmd, "the import of %s reported %s of them; if that was an interrupted run of this file, a full undo also needs: %s",
-			timeWithZone(run.At), formatCount(run.ChangedReports), client.UndoCommand(run.From, run.To)+flag)
+		cli.Note(cmd, "the import of %s reported %s of them; if that was an interrupted run of this file, a full undo also needs: %s",
+			cli.TimeWithZone(run.At), cli.FormatCount(run.ChangedReports), client.UndoCommand(run.From, run.To)+flag)
 	}
 	if len(runs) == 0 || len(runs) > maxEarlierRuns {
-		note(cmd, `if an earlier run of this file was interrupted, "risknet list undo --since TIME%s" covers all your changes since that time, from all lists`, flag)
+		cli.Note(cmd, `if an earlier run of this file was interrupted, "risknet list undo --since TIME%s" covers all your changes since that time, from all lists`, flag)
 	}
 }
 
@@ -49,6 +50,6 @@ func noteListedBefore(cmd *cobra.Command, result client.ImportResult) bool {
 	if n == 0 || result.UndoCommand() == "" || result.CoversInterruptedRuns {
 		return false
 	}
-	note(cmd, "an undo of this run does not end %s of this file that existed before", i18n.Count(n, "listing"))
+	cli.Note(cmd, "an undo of this run does not end %s of this file that existed before", i18n.Count(n, "listing"))
 	return true
 }

@@ -10,19 +10,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
-	"github.com/risknet/risknet/risk"
 )
 
 // validateImportArgs accepts one file, or the two files that make up the US Treasury's sanctions
 // list (OFAC). It also rejects an --expires value that lacks a unit.
 func validateImportArgs(cmd *cobra.Command, args []string) error {
-	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && lacksUnit(expiry) { // longer numbers are parsed as times
-		return usagef("expires: %q has no unit; write %sd", expiry, expiry)
+	if expiry, _ := cmd.Flags().GetString("expires"); len(expiry) <= 3 && cli.LacksUnit(expiry) { // longer numbers are parsed as times
+		return cli.Usagef("expires: %q has no unit; write %sd", expiry, expiry)
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {
-		return usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)", i18n.Count(len(args), "file"))
+		return cli.Usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)", i18n.Count(len(args), "file"))
 	}
 	if len(args) == 2 {
 		return nil
@@ -34,11 +34,11 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 // end-of-file character, at which the row reader restarts line numbering. It also returns the total
 // size and the earlier of the modification times.
 func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.Time, error) {
-	first, size, modTime, err := openInput(cmd, paths[0])
+	first, size, modTime, err := cli.OpenInput(cmd, paths[0])
 	if err != nil || len(paths) == 1 {
 		return first, size, modTime, err
 	}
-	second, secondSize, secondModTime, err := openInput(cmd, paths[1])
+	second, secondSize, secondModTime, err := cli.OpenInput(cmd, paths[1])
 	if err != nil {
 		_ = first.Close()
 		return nil, 0, time.Time{}, err
@@ -53,7 +53,7 @@ func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.
 // such as "white list" shows that the rows below it must not be listed.
 // The returned reader is positioned at the start of the input.
 func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
-	if o.dryRun {
+	if o.DryRun {
 		return file, nil
 	}
 	seeker, ok := file.(io.ReadSeeker)
@@ -62,12 +62,12 @@ func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Re
 		ok = err == nil
 	}
 	if !ok {
-		text, err := io.ReadAll(io.LimitReader(file, maxPipedBytes+1))
+		text, err := io.ReadAll(io.LimitReader(file, cli.MaxPipedBytes+1))
 		if err != nil {
 			return nil, err
 		}
-		if len(text) > maxPipedBytes {
-			note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单 (white list); to enable this check, pass a file name", maxPipedBytes>>20)
+		if len(text) > cli.MaxPipedBytes {
+			cli.Note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单 (white list); to enable this check, pass a file name", cli.MaxPipedBytes>>20)
 			return io.MultiReader(bytes.NewReader(text), file), nil
 		}
 		seeker = bytes.NewReader(text)
@@ -75,7 +75,7 @@ func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Re
 	if _, isTwoFiles := file.(*twoFiles); isTwoFiles {
 		return seeker, nil
 	}
-	rows, err := o.table.openQuietly(seeker, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	rows, err := o.table.OpenQuietly(seeker, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		return template.OpenRows(in, time.Time{}, options)
 	})
 	if err == nil { // otherwise the import itself reports the error
@@ -98,43 +98,15 @@ func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close
 // aliases. If that file was not given, noteSkippedRecordsAndAliases warns about it, and reports how many existing
 // listings were kept because they might be aliases.
 func noteSkippedRecordsAndAliases(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
-	noteSkippedRows(cmd, rows)
+	cli.NoteSkippedRows(cmd, rows)
 	if missingFile := rows.MissingFile(); missingFile != "" {
-		note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
+		cli.Note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
 	}
 	if result.KeptUnnamed > 0 {
-		note(cmd, "kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
+		cli.Note(cmd, "kept %s of yours without a list name; import each of these lists with its own --source, and end the rest with risknet list lift",
 			i18n.Count(result.KeptUnnamed, "listing"))
 	}
 	if result.Elsewhere > 0 { // listings kept because the missing file may have them
-		note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", i18n.Count(result.Elsewhere, "listing"), rows.MissingFile())
+		cli.Note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", i18n.Count(result.Elsewhere, "listing"), rows.MissingFile())
 	}
-}
-
-// firstProtocolWithSources is the first protocol version in which an institution can report the
-// same identifier and risk code in several of its lists.
-const firstProtocolWithSources = 3
-
-// verifySeparateListsSupported checks that the network's protocol can keep this list apart from the institution's
-// other lists. If the protocol is too old and the user has named the list, it returns an error,
-// because the network would refuse every line. For a public list, it only warns that a later import
-// may replace the listings.
-func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o importMode, origin risk.Origin) error {
-	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
-	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {
-		return usagef("source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
-	}
-	hasName = hasName || o.source != ""
-	if !hasName && (o.format.Source() == "" || cmd.Flags().Changed("code")) {
-		return nil
-	}
-	network, err := c.Network(cmd.Context())
-	if err != nil || network.Protocol >= firstProtocolWithSources {
-		return err
-	}
-	if hasName {
-		return usagef("origin: the network uses protocol %d, but naming your own lists requires protocol %d; use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
-	}
-	note(cmd, "the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing; give each list its own code (--code) until the hub raises the protocol to %d", network.Protocol, firstProtocolWithSources)
-	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -43,15 +45,15 @@ func (o *importOptions) compareWithPaymentsInDryRun(cmd *cobra.Command, path str
 	}
 	dryImporter := *baseImporter
 	// Clear Own, which would store data on the institution's node. A dry run must store nothing.
-	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil
-	c, err := dial(cmd)
+	dryImporter.Source, dryImporter.Own = o.SourceOf(path), nil
+	c, err := cli.Dial(cmd)
 	if err == nil {
 		defer c.Close()
 		reporter, _ := risk.ParseID(c.Profile().Reporter) // zero for a profile that cannot report
 		err = c.PrepareImport(cmd.Context(), &dryImporter, reporter)
 	}
 	if err != nil {
-		note(cmd, "the list was not compared with payments: %v", causeForNote(err))
+		cli.Note(cmd, "the list was not compared with payments: %v", cli.CauseForNote(err))
 		return nil, cmd.Context().Err()
 	}
 	comparison, err := o.compareWithPayments(cmd, c, &dryImporter, rows, in)
@@ -68,7 +70,7 @@ func (o *importOptions) compareWithPayments(cmd *cobra.Command, c *client.Client
 	}
 	file, ok := in.(io.ReadSeeker)
 	if !ok {
-		note(cmd, "the list was not compared with payments, because it came from a pipe and is too long to buffer in memory")
+		cli.Note(cmd, "the list was not compared with payments, because it came from a pipe and is too long to buffer in memory")
 		return nil, nil
 	}
 	position, err := file.Seek(0, io.SeekCurrent)
@@ -80,7 +82,7 @@ func (o *importOptions) compareWithPayments(cmd *cobra.Command, c *client.Client
 			return nil, err
 		}
 		template := importer.Template
-		return o.table.openQuietly(file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+		return o.table.OpenQuietly(file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 			return template.OpenRows(in, time.Time{}, options)
 		})
 	})
@@ -88,10 +90,10 @@ func (o *importOptions) compareWithPayments(cmd *cobra.Command, c *client.Client
 		return nil, seekErr
 	}
 	if err != nil {
-		note(cmd, "the list was not compared with payments: %v", causeForNote(err))
+		cli.Note(cmd, "the list was not compared with payments: %v", cli.CauseForNote(err))
 		return nil, cmd.Context().Err()
 	}
-	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.acceptsRecentPayees, dryRun: o.dryRun}
+	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.acceptsRecentPayees, dryRun: o.DryRun}
 	return p, p.confirmUnusual(cmd)
 }
 
@@ -105,28 +107,28 @@ func (p *paymentComparison) paidSubjectsText() explain.Text {
 // block unusual imports.
 func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	if len(p.UnreachableNodes) > 0 {
-		note(cmd, "the list was not compared with the payments stored on %s, which did not answer", strings.Join(p.UnreachableNodes, ", "))
+		cli.Note(cmd, "the list was not compared with the payments stored on %s, which did not answer", strings.Join(p.UnreachableNodes, ", "))
 	}
 	if len(p.NodesWithoutJournal) > 0 {
-		note(cmd, "the list was not compared with the payments checked on %s, where no journal is kept", strings.Join(p.NodesWithoutJournal, ", "))
+		cli.Note(cmd, "the list was not compared with the payments checked on %s, where no journal is kept", strings.Join(p.NodesWithoutJournal, ", "))
 	}
 	switch {
 	case !p.IsUnusual || p.confirmed:
 		if p.PaidSubjects > 0 {
-			note(cmd, "%s", p.paidSubjectsText())
+			cli.Note(cmd, "%s", p.paidSubjectsText())
 		}
 		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
-			note(cmd, "the list contains %s; the largest earlier import of this list contained %s", i18n.Count(int(p.Subjects), "subject"), formatCount(p.LargestImport))
+			cli.Note(cmd, "the list contains %s; the largest earlier import of this list contained %s", i18n.Count(int(p.Subjects), "subject"), cli.FormatCount(p.LargestImport))
 		}
 		return nil
 	case p.dryRun: // nothing is sent, so nobody has to confirm it
-	case isTerminal(os.Stdin) && isTerminal(os.Stderr):
+	case cli.IsTerminal(os.Stdin) && cli.IsTerminal(os.Stderr):
 		p.confirmed = true
-		return confirm(cmd, false, "%s, which is unusual for this list. Report them anyway?", p.paidSubjectsText())
+		return cli.Confirm(cmd, false, "%s, which is unusual for this list. Report them anyway?", p.paidSubjectsText())
 	case p.BlocksUnattendedImports: // the institution blocks unattended unusual imports
 		return problem.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.paidSubjectsText())
 	}
-	note(cmd, "%s, which is unusual for this list", p.paidSubjectsText())
+	cli.Note(cmd, "%s, which is unusual for this list", p.paidSubjectsText())
 	return nil
 }
 
@@ -135,11 +137,11 @@ const saveImportTimeout = 5 * time.Second
 
 // record stores the import at the nodes as a baseline for later imports of the same list. An
 // unusual, unconfirmed list also produces an inbox entry, even if the import was interrupted.
-func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResult) *paymentComparisonJSON {
+func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResult) *shared.PaymentComparisonJSON {
 	if p == nil {
 		return nil
 	}
-	out := &paymentComparisonJSON{Subjects: p.Subjects, Paid: p.PaidSubjects, Since: timeText(p.Since.UnixMilli()), Unusual: p.IsUnusual}
+	out := &shared.PaymentComparisonJSON{Subjects: p.Subjects, Paid: p.PaidSubjects, Since: cli.TimeText(p.Since.UnixMilli()), Unusual: p.IsUnusual}
 	if result.Size == 0 {
 		return out
 	}
@@ -147,16 +149,7 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 	defer cancel()
 	var err error
 	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, result.From, result.Size, p.confirmed); err != nil {
-		note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v", causeForNote(err))
+		cli.Note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v", cli.CauseForNote(err))
 	}
 	return out
-}
-
-// paymentComparisonJSON is the JSON form of a paymentComparison.
-type paymentComparisonJSON struct {
-	Subjects uint64 `json:"subjects"` // size of the list
-	Paid     uint64 `json:"paid"`
-	Since    string `json:"since"`
-	Unusual  bool   `json:"unusual"`         // unusually many subjects received payments
-	Entry    string `json:"entry,omitempty"` // id of the inbox entry
 }

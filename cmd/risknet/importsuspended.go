@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -14,9 +15,9 @@ func noteSuspended(cmd *cobra.Command, result client.ImportResult) {
 		return
 	}
 	if result.LacksUndo {
-		note(cmd, "%s stay suspended by the hub. If this list is correct, ask the hub to resume them",
+		cli.Note(cmd, "%s stay suspended by the hub. If this list is correct, ask the hub to resume them",
 			i18n.Count(result.Suspended, "listing"))
 		return
 	}
-	note(cmd, "%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import", i18n.Count(result.Suspended, "listing"))
+	cli.Note(cmd, "%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import", i18n.Count(result.Suspended, "listing"))
 }

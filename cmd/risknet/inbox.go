@@ -11,6 +11,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -19,7 +21,7 @@ import (
 )
 
 func newInboxCommand() *cobra.Command {
-	return newCommandGroup("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
+	return cli.NewCommandGroup("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
 }
 
 type inboxJSON struct {
@@ -74,11 +76,11 @@ type inboxJSON struct {
 	Group     string `json:"group,omitempty"` // id of a group of holds
 	GroupSize uint32 `json:"group_size,omitempty"`
 
-	Refusals *refusalsJSON `json:"refusals,omitempty"` // outcomes of the payments that the rule refused
-	Link     *linkJSON     `json:"link,omitempty"`     // possible match between a merchant and a case
+	Refusals *shared.RefusalsJSON `json:"refusals,omitempty"` // outcomes of the payments that the rule refused
+	Link     *shared.LinkJSON     `json:"link,omitempty"`     // possible match between a merchant and a case
 
-	Steps []stepJSON `json:"steps,omitempty"` // steps that cannot both count
-	Loss  *lossJSON  `json:"loss,omitempty"`  // own data that a node lacks
+	Steps []stepJSON       `json:"steps,omitempty"` // steps that cannot both count
+	Loss  *shared.LossJSON `json:"loss,omitempty"`  // own data that a node lacks
 
 	texts []explain.Text
 }
@@ -106,88 +108,88 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), CurrentShare: e.Share, UsualShare: e.UsualShare, ReasonTenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
-		Steps: newStepsJSON(e.Steps), Loss: newLossJSON(e.Loss),
-		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: newLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
+		Steps: newStepsJSON(e.Steps), Loss: shared.NewLossJSON(e.Loss),
+		Escrow: e.Escrow, Refusals: shared.NewRefusalsJSON(e.Refusals), Link: shared.NewLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.
 func (j inboxJSON) print(w io.Writer) {
 	var parts []string
-	for _, part := range []string{glossedKind(j.Kind), j.Value} {
+	for _, part := range []string{cli.GlossedKind(j.Kind), j.Value} {
 		if part != "" {
-			parts = append(parts, oneLine(part))
+			parts = append(parts, cli.OneLine(part))
 		}
 	}
 	if j.Listing != "" {
-		parts = append(parts, tr("{inbox}listing %s", j.Listing))
+		parts = append(parts, cli.Tr("{inbox}listing %s", j.Listing))
 	}
 	if j.Advice != "" {
-		parts = append(parts, tr("checks advise %s", glossedAction(j.Advice)))
+		parts = append(parts, cli.Tr("checks advise %s", cli.GlossedAction(j.Advice)))
 	}
 	if j.Product != "" {
-		parts = append(parts, tr("{inbox}%s for acquirer %s", oneLine(j.Product), oneLine(j.Acquirer)))
+		parts = append(parts, cli.Tr("{inbox}%s for acquirer %s", cli.OneLine(j.Product), cli.OneLine(j.Acquirer)))
 	}
 	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // j.texts already mentions the partner
 		parts = append(parts, j.partnerText())
 	}
 	if j.Outcome != "" && j.Partner == "" && !strings.HasPrefix(j.What, "holds_") {
-		parts = append(parts, tr("{inbox}outcome %s", glossedOutcomes.inWords(j.Outcome)))
+		parts = append(parts, cli.Tr("{inbox}outcome %s", cli.GlossedOutcomes.InWords(j.Outcome)))
 	}
 	if j.Payments > 0 {
-		parts = append(parts, tr("%s", i18n.Count(int(j.Payments), "payment")))
+		parts = append(parts, cli.Tr("%s", i18n.Count(int(j.Payments), "payment")))
 	}
 	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // an example helps to identify the payee
-		parts = append(parts, tr("{inbox}such as %s", oneLine(j.TransactionID)))
+		parts = append(parts, cli.Tr("{inbox}such as %s", cli.OneLine(j.TransactionID)))
 	}
 	if j.RulesVersion > 0 {
-		parts = append(parts, tr("{inbox}rule set %d", j.RulesVersion))
+		parts = append(parts, cli.Tr("{inbox}rule set %d", j.RulesVersion))
 	}
 	if j.Due != "" && (j.What == "complaint_waits" || j.What == "hold_asked") {
-		parts = append(parts, tr("{inbox}answer by %s", j.Due))
+		parts = append(parts, cli.Tr("{inbox}answer by %s", j.Due))
 	}
 	if j.Due != "" && j.What == "complaint_late" {
-		parts = append(parts, tr("the listing ends at %s", j.Due))
+		parts = append(parts, cli.Tr("the listing ends at %s", j.Due))
 	}
 	if j.Due != "" && j.What == "hold_ending" {
-		parts = append(parts, tr("{hold}ends at %s", j.Due))
+		parts = append(parts, cli.Tr("{hold}ends at %s", j.Due))
 	}
 	for _, text := range j.texts {
-		parts = append(parts, tr("%s", text))
+		parts = append(parts, cli.Tr("%s", text))
 	}
 	if command := j.nextHoldCommand(); command != "" {
 		parts = append(parts, command)
 	}
 	if j.Link != nil {
-		parts = []string{j.Link.text()}
+		parts = []string{j.Link.Text()}
 	}
 	if j.Undo != "" {
-		parts = append(parts, tr("{inbox}to undo: %s", j.Undo))
+		parts = append(parts, cli.Tr("{inbox}to undo: %s", j.Undo))
 	}
-	state := strings.TrimSpace(glossedEntryStates.inLocale(j.State) + " " + oneLine(j.By) + " " + glossedFeedback.inLocale(j.Result))
-	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, inboxHeading(j.What), strings.Join(parts, tr("{inbox}, ")), state, j.ID)
+	state := strings.TrimSpace(cli.GlossedEntryStates.InLocale(j.State) + " " + cli.OneLine(j.By) + " " + cli.GlossedFeedback.InLocale(j.Result))
+	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, inboxHeading(j.What), strings.Join(parts, cli.Tr("{inbox}, ")), state, j.ID)
 }
 
 // partnerText describes the partner, the order and the amount of a hold or warning.
 func (j inboxJSON) partnerText() string {
 	switch {
 	case j.What == "partner_resumed":
-		return tr("%s is no longer suspended", oneLine(j.Partner))
+		return cli.Tr("%s is no longer suspended", cli.OneLine(j.Partner))
 	case j.What == "holds_not_theirs":
-		return tr("%s has requested holds on %s not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
+		return cli.Tr("%s has requested holds on %s not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
 	case j.Warning != "" && j.Count > 1:
-		return tr("%s, order %s and %d more", j.Partner, oneLine(j.Order), j.Count-1)
+		return cli.Tr("%s, order %s and %d more", j.Partner, cli.OneLine(j.Order), j.Count-1)
 	case j.Warning != "":
-		return tr("%s, order %s", j.Partner, oneLine(j.Order))
+		return cli.Tr("%s, order %s", j.Partner, cli.OneLine(j.Order))
 	}
-	text := tr("%s, order %s, %s", j.Partner, oneLine(j.Order), partner.Amount(j.Amount, j.Currency))
+	text := cli.Tr("%s, order %s, %s", j.Partner, cli.OneLine(j.Order), partner.Amount(j.Amount, j.Currency))
 	if j.Group != "" {
-		text = j.Partner + tr("{inbox}, ") + partner.Amount(j.Amount, j.Currency)
+		text = j.Partner + cli.Tr("{inbox}, ") + partner.Amount(j.Amount, j.Currency)
 	}
 	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
-		text += tr("{inbox}, ") + strings.TrimSpace(glossedOutcomes.inWords(j.Outcome)+" "+glossedOutcomes.inWords(j.Reason))
+		text += cli.Tr("{inbox}, ") + strings.TrimSpace(cli.GlossedOutcomes.InWords(j.Outcome)+" "+cli.GlossedOutcomes.InWords(j.Reason))
 	}
 	if j.ExtensionState != "" {
-		text += tr(", extension: %s", glossedOutcomes.text(j.ExtensionState))
+		text += cli.Tr(", extension: %s", cli.GlossedOutcomes.Text(j.ExtensionState))
 	}
 	return text
 }
@@ -214,17 +216,17 @@ that it came from.`,
 	follow := cmd.Flags().Bool("follow", false, "keep running and print new entries; retry if the node is unreachable")
 	all := cmd.Flags().Bool("all", false, "also show entries that are done")
 	names := cmd.Flags().String("names", "", "`file` with your customers' identifiers, to show which customer an entry is about; the file is not sent to the node")
-	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers in --names")
+	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var identifiersByToken client.IdentifiersByToken
 			if *names != "" {
-				customers, err := fileFlags.read(cmd, c, *names, true)
+				customers, err := fileFlags.Read(cmd, c, *names, true)
 				if err != nil {
 					return err
 				}
-				customers.noteSkippedLines(cmd, *names)
-				identifiersByToken = customers.identifiers
+				customers.NoteSkippedLines(cmd, *names)
+				identifiersByToken = customers.Identifiers
 			}
 			states := []string{"new", "taken"}
 			if *all {
@@ -237,18 +239,18 @@ that it came from.`,
 }
 
 func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.IdentifiersByToken) error {
-	format, err := formatOf(cmd)
+	format, err := cli.FormatOf(cmd)
 	if err != nil {
 		return err
 	}
-	out, printedCount := newRowWriter(cmd), 0
+	out, printedCount := cli.NewRowWriter(cmd), 0
 	handle := func(e *apiv1.InboxEntry) error {
 		printedCount++
 		if format == "human" {
 			newInboxJSON(e, identifiersByToken).print(cmd.OutOrStdout())
 			return nil
 		}
-		return errors.Join(out.write(newInboxJSON(e, identifiersByToken)), out.flush(follow))
+		return errors.Join(out.Write(newInboxJSON(e, identifiersByToken)), out.Flush(follow))
 	}
 	if follow {
 		if err = c.FollowInbox(cmd.Context(), after, states, handle); cmd.Context().Err() != nil {
@@ -258,10 +260,10 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 		err = c.Inbox(cmd.Context(), after, states, handle)
 	}
 	if format != "human" {
-		return out.finish(err)
+		return out.Finish(err)
 	}
 	if err == nil && printedCount == 0 {
-		fmt.Fprintln(cmd.OutOrStdout(), tr("nothing waits for you"))
+		fmt.Fprintln(cmd.OutOrStdout(), cli.Tr("nothing waits for you"))
 	}
 	return err
 }
@@ -316,16 +318,16 @@ reported each action and result, but not their names.`,
 
 // handleEntries applies the same request to each entry. It continues after a failure.
 func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.HandleEntryRequest, actionTaken risk.Advice) error {
-	ids, err := readIDs(cmd, args, file, "id")
+	ids, err := cli.ReadIDs(cmd, args, file, "id")
 	if err != nil {
 		return err
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		entries, errs := []inboxJSON{}, []error{}
-		showProgress, stop := startProgress(cmd, tr("{progress}entries"), len(ids))
+		showProgress, stop := cli.StartProgress(cmd, cli.Tr("{progress}entries"), len(ids))
 		defer stop()
 		for i, idArg := range ids {
-			id := idArg.text
+			id := idArg.Text
 			req.Id = id
 			showProgress(i)
 			e, err := client.CloseEntry(cmd.Context(), c, req, actionTaken)
@@ -339,9 +341,9 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 			}
 		}
 		if len(ids) == 1 {
-			return emit(cmd, entries[0], entries[0].print)
+			return cli.Emit(cmd, entries[0], entries[0].print)
 		}
-		return errors.Join(emit(cmd, entries, func(w io.Writer) {
+		return errors.Join(cli.Emit(cmd, entries, func(w io.Writer) {
 			for _, j := range entries {
 				j.print(w)
 			}
@@ -353,12 +355,12 @@ type watchedSubjectsJSON struct {
 	Watched uint64 `json:"watched"`
 	Kind    string `json:"kind"`
 
-	LinkQuestions []*linkJSON `json:"questions,omitempty"` // merchants that may belong to a case
+	LinkQuestions []*shared.LinkJSON `json:"questions,omitempty"` // merchants that may belong to a case
 }
 
 func (j *watchedSubjectsJSON) print(w io.Writer) {
-	printf(w, "%s watched\n", i18n.Count(int(j.Watched), "subject"))
-	for _, line := range linkQuestionLines(j.LinkQuestions) {
+	cli.Printf(w, "%s watched\n", i18n.Count(int(j.Watched), "subject"))
+	for _, line := range shared.LinkQuestionLines(j.LinkQuestions) {
 		fmt.Fprintln(w, line)
 	}
 }
@@ -381,40 +383,40 @@ merchant's credit code was reported under a different merchant number, your inbo
 it is the same merchant. See "risknet link list --help".`,
 		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
 		Args:    cobra.MaximumNArgs(1)}
-	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers")
+	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers")
 	partial := cmd.Flags().Bool("partial", false, "skip invalid lines, and register the identifiers in the other lines")
 	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the selected --kind; use this flag instead of FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *none == (len(args) == 1) {
-			return usagef("file: is missing; specify a file of identifiers, or use --none without a file to stop watching this kind")
+			return cli.Usagef("file: is missing; specify a file of identifiers, or use --none without a file to stop watching this kind")
 		}
-		return withNode(cmd, func(c *client.Client) error {
-			kind, err := fileFlags.kindOrDefault()
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			kind, err := fileFlags.KindOrDefault()
 			if err != nil {
 				return err
 			}
-			customers := &customerList{}
+			customers := &shared.CustomerList{}
 			if !*none {
-				if customers, err = fileFlags.read(cmd, c, args[0], false); err != nil {
+				if customers, err = fileFlags.Read(cmd, c, args[0], false); err != nil {
 					return err
 				}
-				if customers.errorCount > 0 && !*partial {
+				if customers.ErrorCount > 0 && !*partial {
 					return problem.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct the file, or add --partial to watch the rest",
-						i18n.Count(customers.errorCount, "line"), args[0], customers.errorSummary())
+						i18n.Count(customers.ErrorCount, "line"), args[0], customers.ErrorSummary())
 				}
-				customers.noteSkippedLines(cmd, args[0])
+				customers.NoteSkippedLines(cmd, args[0])
 			}
-			n, err := c.WatchTokens(cmd.Context(), kind, customers.tokens)
+			n, err := c.WatchTokens(cmd.Context(), kind, customers.Tokens)
 			if err != nil {
 				return err
 			}
 			out := watchedSubjectsJSON{Watched: n, Kind: kind.String()}
 			if kind == risk.KindMerchant {
-				if out.LinkQuestions, err = customers.watchCreditCodes(cmd, c); err != nil {
+				if out.LinkQuestions, err = customers.WatchCreditCodes(cmd, c); err != nil {
 					return err
 				}
 			}
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		})
 	}
 	return cmd

@@ -1,6 +1,10 @@
 package main
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+)
 
 // inboxHeadings has plain headings for the event types whose own name is hard to understand. JSON
 // output always has the event type itself.
@@ -25,11 +29,11 @@ func inboxHeading(eventType string) string {
 	if !ok {
 		heading = strings.ReplaceAll(eventType, "_", " ")
 	}
-	return tr("%s", glossed(heading, glossedEvents[eventType]))
+	return cli.Tr("%s", cli.Glossed(heading, glossedEvents[eventType]))
 }
 
 // glossedEvents is the code table of the event types.
-var glossedEvents = glossedNames{
+var glossedEvents = cli.GlossedNames{
 	"subject_listed": "本机构客户被列入名单", "subject_suspended": "本机构客户的名单记录已暂停", "subject_cleared": "本机构客户已解除名单",
 	"report_lifted": "本机构报送的记录已被解除", "report_suspended": "本机构报送的记录已被暂停", "report_resumed": "本机构报送的记录已恢复",
 	"reports_undone": "清算机构已撤回本机构的报送", "word_lost_weight": "本机构报送的权重已降低", "suspension_open": "已暂停的名单记录待处理",

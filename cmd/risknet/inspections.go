@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
@@ -22,16 +24,16 @@ type inspectionsJSON struct {
 	Rejected    int    `json:"rejected"`
 	RejectsFile string `json:"rejects_file"`
 	Size        uint64 `json:"size"` // ledger size after the import
-	importUndoJSON
+	shared.ImportUndoJSON
 }
 
 // addInspections sends merchant inspection results to the network, for `risknet attest add`.
 func addInspections(cmd *cobra.Command, o *attestOptions) error {
-	rejects := &rejectsFile{path: o.rejects}
+	rejects := &shared.RejectsFile{Path: o.rejects}
 	if o.file != "" && o.rejects == "" {
-		rejects.path = defaultRejectsPath(o.file)
+		rejects.Path = defaultRejectsPath(o.file)
 	}
-	if err := verifyRejectsPath(cmd, []string{o.file}, rejects.path); err != nil {
+	if err := verifyRejectsPath(cmd, []string{o.file}, rejects.Path); err != nil {
 		return err
 	}
 	template := client.NewInspectionReport(wallclock.Now(), o.note)
@@ -42,38 +44,38 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	var flagErr error // set if an inspection specified with flags is rejected
 	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(result client.Reject) error {
 		if o.file != "" {
-			return rejects.add(result)
+			return rejects.Add(result)
 		}
-		flagErr = rejectedRecordError(result)
+		flagErr = shared.RejectedRecordError(result)
 		return nil
 	}}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		importer.To = signer
 		if err := c.PrepareInspections(cmd.Context(), importer, signer.Reporter); err != nil {
 			return err
 		}
 		result, err := importer.Run(cmd.Context(), rows)
-		noteSkippedRows(cmd, rows)
-		noteZone(cmd, c, rows.AssumedZone())
+		cli.NoteSkippedRows(cmd, rows)
+		cli.NoteZone(cmd, c, rows.AssumedZone())
 		if o.file != "" {
-			noteUndated(cmd, result.Undated, "time (巡检日期)")
+			cli.NoteUndated(cmd, result.Undated, "time (巡检日期)")
 		}
-		if err := errors.Join(err, rejects.close(), flagErr); err != nil {
+		if err := errors.Join(err, rejects.Close(), flagErr); err != nil {
 			noteUndoCommand(cmd, result)
 			return err
 		}
 		if result.Unlisted != nil { // some rows have unknown institution codes
 			for _, line := range result.Unlisted.LineTexts(importer.Keys) {
-				note(cmd, "%s", line)
+				cli.Note(cmd, "%s", line)
 			}
 		}
 		// A passed inspection counts in result.Ended. If it ended a listing, it also counts in result.Lifted.
 		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
-			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, importUndoJSON: newImportUndoJSON(result)}
+			Rejected: result.Rejected, RejectsFile: rejects.Name(), Size: result.Size, ImportUndoJSON: shared.NewImportUndoJSON(result)}
 		noteEarlierRuns(cmd, c, signer.Reporter, result)
-		if err := emit(cmd, out, func(w io.Writer) {
+		if err := cli.Emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
-			printUndoCommand(w, result)
+			shared.PrintUndoCommand(w, result)
 		}); err != nil {
 			return err
 		}
@@ -81,10 +83,10 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	})
 }
 
-func printInspections(w io.Writer, result *inspectionsJSON, rejects *rejectsFile) {
-	printf(w, "%s read: %s on the watch list now, %s changed, %s unchanged, %s ended, %s rejected\n",
-		formatCount(result.Read), formatCount(result.Listed), formatCount(result.Changed), formatCount(result.Unchanged), formatCount(result.Ended), formatCount(result.Rejected))
-	rejects.print(w)
+func printInspections(w io.Writer, result *inspectionsJSON, rejects *shared.RejectsFile) {
+	cli.Printf(w, "%s read: %s on the watch list now, %s changed, %s unchanged, %s ended, %s rejected\n",
+		cli.FormatCount(result.Read), cli.FormatCount(result.Listed), cli.FormatCount(result.Changed), cli.FormatCount(result.Unchanged), cli.FormatCount(result.Ended), cli.FormatCount(result.Rejected))
+	rejects.Print(w)
 }
 
 // openInspectionRows opens the file of inspections. If there is no file, it returns a single row
@@ -97,7 +99,7 @@ func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.
 		}
 		return rows, err
 	}
-	file, _, _, err := openInputUpTo(cmd, o.file, maxBytesInMemory)
+	file, _, _, err := cli.OpenInputUpTo(cmd, o.file, cli.MaxBytesInMemory)
 	if err != nil {
 		return nil, err
 	}
@@ -106,14 +108,14 @@ func (o *attestOptions) openInspectionRows(cmd *cobra.Command, template *client.
 	if err != nil {
 		return nil, err
 	}
-	rows, err := o.table.openQuietly(bytes.NewReader(text), openInspections)
+	rows, err := o.table.OpenQuietly(bytes.NewReader(text), openInspections)
 	if err == nil {
 		err = template.ScanLatestInspections(rows)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return o.table.open(cmd, bytes.NewReader(text), openInspections)
+	return o.table.Open(cmd, bytes.NewReader(text), openInspections)
 }
 
 func openInspections(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
@@ -130,19 +132,19 @@ func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
 	case err != nil:
 		return nil, err
 	case len(o.subjects) != 1:
-		return nil, usagef("subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
+		return nil, cli.Usagef("subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
 	case !passed && o.nextInspection == "":
-		return nil, usagef("next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
+		return nil, cli.Usagef("next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
 	case passed && o.nextInspection != "":
-		return nil, usagef("next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
+		return nil, cli.Usagef("next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
 	}
 	field, value, ok := strings.Cut(o.subjects[0], "=")
 	if field = strings.TrimPrefix(field, "payee."); !ok || value == "" || field != "merchant" {
-		return nil, usagef("subject: only merchants are inspected; use the form --subject merchant=0102/4711")
+		return nil, cli.Usagef("subject: only merchants are inspected; use the form --subject merchant=0102/4711")
 	}
 	record, err := json.Marshal(client.Inspection{Merchant: value, Result: o.inspection, Next: o.nextInspection, Note: o.note})
 	if err != nil {
 		return nil, err
 	}
-	return o.table.openQuietly(bytes.NewReader(record), client.OpenInspections)
+	return o.table.OpenQuietly(bytes.NewReader(record), client.OpenInspections)
 }

@@ -8,15 +8,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
 func newInstitutionCommand() *cobra.Command {
-	return newCommandGroup("institution", "See the institutions of the network, and admit new ones",
-		newInstitutionListCommand(), newInstitutionApplyCommand(), withDraftFlag(newInstitutionAdvanceCommand()), withDraftFlag(newInstitutionSuspendCommand()), withDraftFlag(newInstitutionPurposesCommand()),
-		withDraftFlag(newInstitutionStrikeCommand()),
-		newInstitutionConformanceCommand(), withDraftFlag(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
+	return cli.NewCommandGroup("institution", "See the institutions of the network, and admit new ones",
+		newInstitutionListCommand(), newInstitutionApplyCommand(), cli.WithDraftFlag(newInstitutionAdvanceCommand()), cli.WithDraftFlag(newInstitutionSuspendCommand()), cli.WithDraftFlag(newInstitutionPurposesCommand()),
+		cli.WithDraftFlag(newInstitutionStrikeCommand()),
+		newInstitutionConformanceCommand(), cli.WithDraftFlag(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
 }
 
 type institutionJSON struct {
@@ -48,25 +50,25 @@ JSON: [{"reporter","role","keys","admitted_at","commitment","stage","purposes","
 from "good" and "errors", as docs/sharing.md explains.`,
 		Example: "  risknet institution list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Institutions(cmd.Context())
 				if err != nil {
 					return err
 				}
-				names, err := reporterNames(cmd, c)
+				names, err := shared.ReporterNames(cmd, c)
 				if err != nil {
 					return err
 				}
-				out, lines, labels := []institutionJSON{}, []table.Row{}, names.labels(list, c.Profile())
-				header := table.Row{tr("{column}reporter"), tr("{institution column}role"), tr("{institution column}stage"),
-					tr("{institution column}purposes"), tr("{institution column}reported"), tr("{institution column}errors"),
-					tr("{institution column}keys"), tr("{institution column}entered"), tr("{institution column}name")}
+				out, lines, labels := []institutionJSON{}, []table.Row{}, names.Labels(list, c.Profile())
+				header := table.Row{cli.Tr("{column}reporter"), cli.Tr("{institution column}role"), cli.Tr("{institution column}stage"),
+					cli.Tr("{institution column}purposes"), cli.Tr("{institution column}reported"), cli.Tr("{institution column}errors"),
+					cli.Tr("{institution column}keys"), cli.Tr("{institution column}entered"), cli.Tr("{institution column}name")}
 				for _, i := range list {
-					out = append(out, institutionJSON{i.Reporter, i.Role, i.Keys, timeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage, i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter]})
-					lines = append(lines, table.Row{i.Reporter, glossedInstitutionRoles.inLocale(i.Role), glossedStages.inLocale(i.Stage), i.Purposes, i.Reported, i.Errors, i.Keys, timeText(i.AdmittedAtMs), labels[i.Reporter]})
+					out = append(out, institutionJSON{i.Reporter, i.Role, i.Keys, cli.TimeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage, i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter]})
+					lines = append(lines, table.Row{i.Reporter, cli.GlossedInstitutionRoles.InLocale(i.Role), cli.GlossedStages.InLocale(i.Stage), i.Purposes, i.Reported, i.Errors, i.Keys, cli.TimeText(i.AdmittedAtMs), labels[i.Reporter]})
 				}
-				return emit(cmd, out, func(w io.Writer) {
-					printTable(w, header, lines)
+				return cli.Emit(cmd, out, func(w io.Writer) {
+					cli.PrintTable(w, header, lines)
 				})
 			})
 		}}
@@ -111,14 +113,14 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			}
 			admission.Keys = append(admission.Keys, key)
 		}
-		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			reporterAndSalt, receipt, err := client.Admit(cmd.Context(), signer, admission)
 			if err != nil {
-				return admissionDraftError{err, reporterAndSalt}
+				return cli.NewAdmissionDraftError(err, reporterAndSalt)
 			}
 			out := admittedInstitutionJSON{*name, role.String(), reporterAndSalt.Reporter.String(), fmt.Sprintf("%x", reporterAndSalt.Salt), receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, glossedInstitutionRoles.text(out.Role), out.Reporter, out.Salt)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, cli.GlossedInstitutionRoles.Text(out.Role), out.Reporter, out.Salt)
 			})
 		})
 	}

@@ -11,14 +11,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
 func newInstitutionCodeCommand() *cobra.Command {
-	return newCommandGroup("code", "Manage the directory of bank and acquirer codes that are used in identifiers",
-		withDraftFlag(newCodeAddCommand()), withDraftFlag(newCodeRetireCommand()), newCodeListCommand(), withDraftFlag(newCodeCloseCommand()))
+	return cli.NewCommandGroup("code", "Manage the directory of bank and acquirer codes that are used in identifiers",
+		cli.WithDraftFlag(newCodeAddCommand()), cli.WithDraftFlag(newCodeRetireCommand()), newCodeListCommand(), cli.WithDraftFlag(newCodeCloseCommand()))
 }
 
 type institutionCodesJSON struct {
@@ -47,13 +48,13 @@ func newInstitutionCodeJSON(institution *risk.InstitutionCodeEntry) institutionC
 		}
 	}
 	for _, name := range institution.Names {
-		out.Names = append(out.Names, institutionNameJSON{name.Name, timeText(name.RetiredAt)})
+		out.Names = append(out.Names, institutionNameJSON{name.Name, cli.TimeText(name.RetiredAt)})
 	}
 	return out
 }
 
 func printNoInstitutionCodes(w io.Writer) {
-	printf(w, "there are no codes yet; the hub can add them with \"risknet institution code add\"\n")
+	cli.Printf(w, "there are no codes yet; the hub can add them with \"risknet institution code add\"\n")
 }
 
 func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
@@ -65,17 +66,17 @@ func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 		}
 		rows = append(rows, table.Row{institution.Code + retiredText(institution.Names[0]), strings.Join(otherNames, ", "), strings.Join(institution.Kinds, ", ")})
 	}
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		if len(rows) > 0 {
-			printTable(w, table.Row{tr("{institution column}code"), tr("{institution column}other names"), tr("{institution column}kinds")}, rows)
+			cli.PrintTable(w, table.Row{cli.Tr("{institution column}code"), cli.Tr("{institution column}other names"), cli.Tr("{institution column}kinds")}, rows)
 		}
 		switch {
 		case out.Version == 0:
 			printNoInstitutionCodes(w)
 		case out.Closed:
-			fmt.Fprintln(w, tr("the directory is closed: imports refuse unknown codes"))
+			fmt.Fprintln(w, cli.Tr("the directory is closed: imports refuse unknown codes"))
 		default:
-			fmt.Fprintln(w, tr("the directory is open: imports warn about unknown codes"))
+			fmt.Fprintln(w, cli.Tr("the directory is open: imports warn about unknown codes"))
 		}
 	})
 }
@@ -84,7 +85,7 @@ func retiredText(name institutionNameJSON) string {
 	if name.RetiredAt == "" {
 		return ""
 	}
-	return tr("{institution code} (retired)")
+	return cli.Tr("{institution code} (retired)")
 }
 
 func newCodeListCommand() *cobra.Command {
@@ -99,7 +100,7 @@ names in a check, and get the same listings. These codes are unrelated to report
 JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","retired_at"}]}]}.`,
 		Example: "  risknet institution code list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				directory, err := c.InstitutionCodes(cmd.Context())
 				if err != nil {
 					return err
@@ -109,7 +110,7 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 					out.Institutions = append(out.Institutions, newInstitutionCodeJSON(&directory.List[i]))
 				}
 				if len(directory.List) == 0 && !directory.Closed {
-					return emit(cmd, out, printNoInstitutionCodes)
+					return cli.Emit(cmd, out, printNoInstitutionCodes)
 				}
 				return emitInstitutionCodes(cmd, out)
 			})
@@ -119,7 +120,7 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 // changeInstitutionCodes applies edit to the directory of institution codes, sends the change, and
 // prints the entries that edit returns.
 func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) ([]institutionCodeJSON, error)) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		directory, err := c.InstitutionCodes(cmd.Context())
 		if err != nil {
 			return err
@@ -175,7 +176,7 @@ func newCodeAddCommand() *cobra.Command {
 				kind = risk.KindAccount // a wallet is an account at its operator
 			}
 			if err != nil || !risk.KindsWithCodes.Has(kind) {
-				return usagef("kind: identifiers of the kind %q contain no institution code; use merchant, terminal, store or account", name)
+				return cli.Usagef("kind: identifiers of the kind %q contain no institution code; use merchant, terminal, store or account", name)
 			}
 			kinds |= 1 << kind
 		}
@@ -187,7 +188,7 @@ func newCodeAddCommand() *cobra.Command {
 			}
 		}
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
-			return usagef("code: is missing, or was combined with --file; either pass an institution's code and names as arguments, or use --file")
+			return cli.Usagef("code: is missing, or was combined with --file; either pass an institution's code and names as arguments, or use --file")
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
@@ -248,7 +249,7 @@ are not corrected: they keep that institution's main code until their reporters 
 	yes := cmd.Flags().Bool("yes", false, "with --wrong: do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *isWrong {
-			if err := confirm(cmd, *yes, "This removes %s from the directory. Checks will no longer match a removed name to its institution. Continue?", strings.Join(args, ", ")); err != nil {
+			if err := cli.Confirm(cmd, *yes, "This removes %s from the directory. Checks will no longer match a removed name to its institution. Continue?", strings.Join(args, ", ")); err != nil {
 				return err
 			}
 		}
@@ -284,7 +285,7 @@ Checks with unknown codes are still answered. To reopen the directory, pass --un
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*undo {
-			if err := confirm(cmd, *yes, "Every institution's imports will refuse records with unknown codes. Close the directory?"); err != nil {
+			if err := cli.Confirm(cmd, *yes, "Every institution's imports will refuse records with unknown codes. Close the directory?"); err != nil {
 				return err
 			}
 		}

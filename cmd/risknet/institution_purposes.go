@@ -6,6 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -46,13 +48,13 @@ change.`,
 	flags.StringSliceVar(&o.remove, "remove", nil, "no longer allow these `purposes`, separated by commas")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation before removing a purpose")
-	requireFlags(cmd, "reporter")
+	cli.RequireFlags(cmd, "reporter")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		added, removed, err := o.parsePurposes()
 		if err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			return o.change(cmd, c, signer, added, removed)
 		})
 	}
@@ -61,25 +63,25 @@ change.`,
 
 func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err error) {
 	if added, err = client.ParsePurposes(o.add); err != nil {
-		return 0, 0, usagef("add: %v", err)
+		return 0, 0, cli.Usagef("add: %v", err)
 	}
 	if removed, err = client.ParsePurposes(o.remove); err != nil {
-		return 0, 0, usagef("remove: %v", err)
+		return 0, 0, cli.Usagef("remove: %v", err)
 	}
 	switch {
 	case added|removed == 0:
-		err = usagef("add: is missing; specify a purpose with --add or --remove, or run \"risknet institution list\" to see the current purposes")
+		err = cli.Usagef("add: is missing; specify a purpose with --add or --remove, or run \"risknet institution list\" to see the current purposes")
 	case added&removed != 0:
-		err = usagef("remove: %s is also in --add; a purpose cannot be both added and removed", added&removed)
+		err = cli.Usagef("remove: %s is also in --add; a purpose cannot be both added and removed", added&removed)
 	}
 	return added, removed, err
 }
 
 func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *client.Author, added, removed risk.Purpose) error {
-	if err := requireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are"); err != nil {
+	if err := cli.RequireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are"); err != nil {
 		return err
 	}
-	reporter, err := resolveReporterID(cmd, c, o.reporter)
+	reporter, err := shared.ResolveReporterID(cmd, c, o.reporter)
 	if err != nil {
 		return err
 	}
@@ -99,18 +101,18 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 		return err
 	}
 	if revoked := params.From &^ params.To; revoked != 0 {
-		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s will immediately refuse checks for %s. Continue?", institution, revoked); err != nil {
+		if err := cli.Confirm(cmd, o.yes || cli.WritesDraft(cmd), "The nodes of %s will immediately refuse checks for %s. Continue?", institution, revoked); err != nil {
 			return err
 		}
-		noteNodesWithoutReporter(cmd, c, institution.name)
+		noteNodesWithoutReporter(cmd, c, institution.Name)
 	}
 	receipt, err := signer.Do(cmd.Context(), params, nil, nil)
 	if err != nil {
 		return err
 	}
 	out := purposesJSON{reporter, params.To.String(), params.From.String(), receipt.Leaf + 1}
-	return emit(cmd, out, func(w io.Writer) {
-		printf(w, "%s may now use the shared data for %s (previously: %s)\n", institution, out.Purposes, out.Before)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "%s may now use the shared data for %s (previously: %s)\n", institution, out.Purposes, out.Before)
 	})
 }
 
@@ -120,11 +122,11 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())
 	if err != nil {
-		note(cmd, "warning: cannot tell whether all nodes of the institution enforce its purposes: %v", causeForNote(err))
+		cli.Note(cmd, "warning: cannot tell whether all nodes of the institution enforce its purposes: %v", cli.CauseForNote(err))
 	}
 	for _, row := range rows {
 		if row.ReporterMissing && (institution == "" || row.Institution == institution) {
-			note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; set `reporter` in its node.yaml", oneLine(row.Name), oneLine(row.Institution))
+			cli.Note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; set `reporter` in its node.yaml", cli.OneLine(row.Name), cli.OneLine(row.Institution))
 		}
 	}
 }

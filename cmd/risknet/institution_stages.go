@@ -12,6 +12,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -77,7 +79,7 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 		if err := o.listOrRevokePermits(cmd, false); err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			institution, err := findMember(cmd, c, o.reporter)
 			if err == nil {
 				noteRemainingAccess(cmd, institution)
@@ -92,15 +94,15 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 	params := &risk.ChangeStage{Comment: o.comment}
 	var err error
 	if params.Reporter, err = risk.ParseID(o.reporter); err != nil {
-		return usagef("reporter: %v; see institution list", err)
+		return cli.Usagef("reporter: %v; see institution list", err)
 	}
 	if params.To, err = risk.ParseStage(o.to); err != nil {
-		return usagef("to: %v", err)
+		return cli.Usagef("to: %v", err)
 	}
 	if params.Purposes, err = client.ParsePurposes(o.purposes); err != nil {
-		return usagef("purposes: %v", err)
+		return cli.Usagef("purposes: %v", err)
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if o.proof != "" || o.node != "" {
 			if err := o.inspectNode(cmd, c, params); err != nil {
 				return err
@@ -111,8 +113,8 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 			return err
 		}
 		out := stageJSON{o.reporter, params.To.String(), receipt.Leaf + 1}
-		return emit(cmd, out, func(w io.Writer) {
-			printf(w, "{institution}%s is %s now\n", out.Reporter, glossedStages.text(out.Stage))
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "{institution}%s is %s now\n", out.Reporter, cli.GlossedStages.Text(out.Stage))
 		})
 	})
 }
@@ -122,11 +124,11 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 // of the ledger, on which the node and the hub must agree.
 func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, params *risk.ChangeStage) error {
 	if o.node == "" {
-		return usagef("node: is missing; specify the institution's own node with --node")
+		return cli.Usagef("node: is missing; specify the institution's own node with --node")
 	}
 	salt, err := hex.DecodeString(o.salt)
 	if err != nil || len(salt) != 16 {
-		return usagef("salt: %q is not a salt of 32 hex digits; use the salt printed by `institution apply --send`; it proves that %s is the institution's node", o.salt, o.node)
+		return cli.Usagef("salt: %q is not a salt of 32 hex digits; use the salt printed by `institution apply --send`; it proves that %s is the institution's node", o.salt, o.node)
 	}
 	// Look up the node. This fails if another institution owns it.
 	node, err := c.ItsNode(cmd.Context(), client.CommitmentOpening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
@@ -158,7 +160,7 @@ func (o *advanceOptions) verifySameLedger(cmd *cobra.Command, n *apiv1.Node) (ri
 	if err != nil {
 		return risk.Head{}, err
 	}
-	session, err := openAuditSession(cmd)
+	session, err := shared.OpenAuditSession(cmd)
 	if err != nil {
 		return risk.Head{}, err
 	}
@@ -212,7 +214,7 @@ Step 3 prints {"name","role","reporter","salt","size"}.`,
 		case o.send != "":
 			return o.sendApplication(cmd)
 		case o.name == "":
-			return usagef("name: is missing; specify the institution's name with --name, or pass an existing application to --cosign or --send")
+			return cli.Usagef("name: is missing; specify the institution's name with --name, or pass an existing application to --cosign or --send")
 		}
 		return o.draftApplication(cmd)
 	}
@@ -225,7 +227,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return problem.Usage.Wrap(err)
 	}
 	if o.draft == "" && o.signingKey == "" {
-		return usagef("draft: is missing; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
+		return cli.Usagef("draft: is missing; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
 	}
 	admission := client.Admission{Name: o.name, Role: role}
 	if len(o.keys) == 0 && o.signingKey != "" {
@@ -235,9 +237,9 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return err
 	}
 	if len(admission.Keys) == 0 {
-		return usagef("reporter-key: is missing; specify the public key that will sign the institution's reports")
+		return cli.Usagef("reporter-key: is missing; specify the public key that will sign the institution's reports")
 	}
-	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		app, err := client.Draft(signer, admission)
 		if err != nil {
 			return err
@@ -265,12 +267,12 @@ func (o *applyOptions) writeDraft(cmd *cobra.Command, file string, app *client.A
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return problem.Errorf("draft: %w", err)
 	}
-	return emit(cmd, stageJSON{Reporter: app.Reporter, Stage: verb}, func(w io.Writer) {
+	return cli.Emit(cmd, stageJSON{Reporter: app.Reporter, Stage: verb}, func(w io.Writer) {
 		if verb == "signed" {
-			printf(w, "signed %s for %s\n", file, app.Reporter)
+			cli.Printf(w, "signed %s for %s\n", file, app.Reporter)
 			return
 		}
-		printf(w, "drafted %s for %s\n", file, app.Reporter)
+		cli.Printf(w, "drafted %s for %s\n", file, app.Reporter)
 	})
 }
 
@@ -280,9 +282,9 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	case err != nil:
 		return problem.Usage.Wrap(err)
 	case o.signingKey == "":
-		return usagef("signing-key: is missing; specify the applicant's private key file")
+		return cli.Usagef("signing-key: is missing; specify the applicant's private key file")
 	case o.name == "":
-		return usagef("name: is missing; specify your institution's name, exactly as the hub entered it in the application")
+		return cli.Usagef("name: is missing; specify your institution's name, exactly as the hub entered it in the application")
 	}
 	app, _, err := readApplication(o.cosign)
 	if err != nil {
@@ -303,7 +305,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	printf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n", o.name, glossedInstitutionRoles.text(role.String()), network)
+	cli.Printf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n", o.name, cli.GlossedInstitutionRoles.Text(role.String()), network)
 	return o.writeDraft(cmd, o.cosign, app, "signed")
 }
 
@@ -324,10 +326,10 @@ func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
 		return err
 	}
 	if o.name != "" && !app.CommitsToName(o.name) {
-		return usagef("name: the application was not drafted for %q; omit --name, or use the name from step 1", o.name)
+		return cli.Usagef("name: the application was not drafted for %q; omit --name, or use the name from step 1", o.name)
 	}
 	o.role = params.Role.String()
-	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		receipt, err := app.Send(cmd.Context(), signer)
 		return o.printApplicationResult(cmd, app, receipt, err)
 	})
@@ -346,8 +348,8 @@ func (o *applyOptions) printApplicationResult(cmd *cobra.Command, app *client.Ap
 		return err
 	}
 	out := admittedInstitutionJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
-	return emit(cmd, out, func(w io.Writer) {
-		printf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, tr("{applicant}the institution")), out.Reporter, out.Salt)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, cli.Tr("{applicant}the institution")), out.Reporter, out.Salt)
 	})
 }
 
@@ -382,7 +384,7 @@ as in the report. With --publish: {"listed"}.`,
 			return publishConformance(cmd)
 		}
 		if file == "" {
-			return usagef("report: is missing; use --report to specify where to write the report for the hub")
+			return cli.Usagef("report: is missing; use --report to specify where to write the report for the hub")
 		}
 		return runConformance(cmd, file)
 	}
@@ -390,7 +392,7 @@ as in the report. With --publish: {"listed"}.`,
 }
 
 func publishConformance(cmd *cobra.Command) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		keys, err := c.Keyring(cmd.Context())
 		if err != nil {
 			return err
@@ -399,13 +401,13 @@ func publishConformance(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		return emit(cmd, map[string]int{"listed": count}, func(w io.Writer) { printf(w, "%s identifiers are listed\n", formatCount(count)) })
+		return cli.Emit(cmd, map[string]int{"listed": count}, func(w io.Writer) { cli.Printf(w, "%s identifiers are listed\n", cli.FormatCount(count)) })
 	})
 }
 
 func runConformance(cmd *cobra.Command, file string) error {
-	return withNode(cmd, func(c *client.Client) error {
-		reporter, err := reporterOfNode(cmd, c)
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		reporter, err := shared.ReporterOfNode(cmd, c)
 		if err != nil {
 			return err
 		}
@@ -420,8 +422,8 @@ func runConformance(cmd *cobra.Command, file string) error {
 		if err := os.WriteFile(file, text, 0o644); err != nil {
 			return problem.Errorf("report: %w", err)
 		}
-		err = emit(cmd, report, func(w io.Writer) {
-			printf(w, "%d probes, %d failed; the report is in %s\n", report.Probes, len(report.Failures), file)
+		err = cli.Emit(cmd, report, func(w io.Writer) {
+			cli.Printf(w, "%d probes, %d failed; the report is in %s\n", report.Probes, len(report.Failures), file)
 			for _, failure := range report.Failures {
 				fmt.Fprintln(w, " ", failure)
 			}

@@ -6,6 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -38,18 +40,18 @@ JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors th
 	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
 	flags.Uint64Var(&o.errors, "errors", 0, "the `number` of errors to strike out (required)")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
-	requireFlags(cmd, "reporter", "errors")
+	cli.RequireFlags(cmd, "reporter", "errors")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error { return o.strike(cmd, c, signer) })
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error { return o.strike(cmd, c, signer) })
 	}
 	return cmd
 }
 
 func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
-	if err := requireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's errors as they are"); err != nil {
+	if err := cli.RequireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's errors as they are"); err != nil {
 		return err
 	}
-	reporter, err := resolveReporterID(cmd, c, o.reporter)
+	reporter, err := shared.ResolveReporterID(cmd, c, o.reporter)
 	if err != nil {
 		return err
 	}
@@ -69,7 +71,7 @@ func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *cli
 		return err
 	}
 	out := strikeJSON{Reporter: reporter, Struck: o.errors, Errors: institution.Errors - o.errors, Size: receipt.Leaf + 1}
-	return emit(cmd, out, func(w io.Writer) {
-		printf(w, "struck out %d of the %d errors of %s\n", out.Struck, institution.Errors, institution)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "struck out %d of the %d errors of %s\n", out.Struck, institution.Errors, institution)
 	})
 }

@@ -10,14 +10,15 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
 
 func newKeyCommand() *cobra.Command {
-	return newCommandGroup("key", "Make, add and retire an institution's signing keys",
-		newKeyNewCommand(), newKeyShowCommand(), withDraftFlag(newKeyAddCommand()), withDraftFlag(newKeyRetireCommand()), newKeyListCommand(), withDraftFlag(newKeyRescueCommand()), newKeySealCommand())
+	return cli.NewCommandGroup("key", "Make, add and retire an institution's signing keys",
+		newKeyNewCommand(), newKeyShowCommand(), cli.WithDraftFlag(newKeyAddCommand()), cli.WithDraftFlag(newKeyRetireCommand()), newKeyListCommand(), cli.WithDraftFlag(newKeyRescueCommand()), newKeySealCommand())
 }
 
 type keyFileJSON struct {
@@ -47,8 +48,8 @@ the file to the hub.`,
 			return fmt.Errorf("out: %w", err)
 		}
 		out := keyFileJSON{*file, *file + ".pub", fmt.Sprintf("%x", public.Bytes), public.ID().String()}
-		return emit(cmd, out, func(w io.Writer) {
-			printf(w, "made %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
+		return cli.Emit(cmd, out, func(w io.Writer) {
+			cli.Printf(w, "made %s (secret) and %s\nid:     %s\npublic: %s\n", out.File, out.PublicFile, out.ID, out.Public)
 		})
 	}
 	return cmd
@@ -65,7 +66,7 @@ func newKeyShowCommand() *cobra.Command {
 				return fmt.Errorf("FILE: %w", err)
 			}
 			out := keyFileJSON{File: args[0], Public: fmt.Sprintf("%x", public.Bytes), ID: public.ID().String()}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "id:     %s\npublic: %s\n", out.ID, out.Public) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "id:     %s\npublic: %s\n", out.ID, out.Public) })
 		}}
 }
 
@@ -85,7 +86,7 @@ func addReporterIDFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
 		}
 		id, err := risk.ParseID(*text)
 		if err != nil {
-			return id, usagef("reporter: %v; see institution list", err)
+			return id, cli.Usagef("reporter: %v; see institution list", err)
 		}
 		return id, nil
 	}
@@ -132,7 +133,7 @@ func readPublicKey(file, hex string) (risk.PublicKey, error) {
 	}
 	key, err := client.ParsePublicKey(hex)
 	if err != nil {
-		return key, usagef("public: %v", err)
+		return key, cli.Usagef("public: %v", err)
 	}
 	return key, nil
 }
@@ -151,17 +152,17 @@ to sign that command. Retiring one of the hub's own keys requires the full numbe
 		Example: "  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d\n  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d --after 7d",
 		Args:    cobra.NoArgs}
 	idText := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
-	after := periodFlag(cmd, "after", 0, "retire the key after this delay, such as 7d, instead of at once")
+	after := cli.PeriodFlag(cmd, "after", 0, "retire the key after this delay, such as 7d, instead of at once")
 	resolveReporter := addReporterIDFlag(cmd)
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before retiring the institution's last key")
 	_ = cmd.MarkFlagRequired("id")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		id, err := risk.ParseID(*idText)
 		if err != nil {
-			return usagef("id: %v; see key list", err)
+			return cli.Usagef("id: %v; see key list", err)
 		}
 		if *after < 0 {
-			return usagef("after: the delay must not be negative; omit --after to retire the key at once")
+			return cli.Usagef("after: the delay must not be negative; omit --after to retire the key at once")
 		}
 		retireAt := int64(0)
 		if *after > 0 {
@@ -173,7 +174,7 @@ to sign that command. Retiring one of the hub's own keys requires the full numbe
 		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, i18n.Text) {
 			result := i18n.Textf("key %s of %s is retired", id, reporterID)
 			if retireAt != 0 {
-				result = i18n.Textf("key %s of %s is retired as of %s", id, reporterID, timeText(retireAt))
+				result = i18n.Textf("key %s of %s is retired as of %s", id, reporterID, cli.TimeText(retireAt))
 			}
 			return &risk.RetireKey{Reporter: reporterID, Key: id, At: retireAt}, keyChangeJSON{ID: id.String()}, result
 		})
@@ -184,7 +185,7 @@ to sign that command. Retiring one of the hub's own keys requires the full numbe
 // confirmIfLastKey asks for confirmation if the institution has no active key other than id. After
 // retiring that key, the institution could no longer sign any command.
 func confirmIfLastKey(cmd *cobra.Command, yes bool, resolveReporter func(risk.ID) (risk.ID, error), id risk.ID) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		ownID, _ := risk.ParseID(c.Profile().Reporter)
 		reporterID, err := resolveReporter(ownID)
 		if err != nil {
@@ -199,7 +200,7 @@ func confirmIfLastKey(cmd *cobra.Command, yes bool, resolveReporter func(risk.ID
 				return nil
 			}
 		}
-		return confirm(cmd, yes, "This is the last key of %s. The institution will be unable to sign commands until the hub adds a new key (key add --reporter). Retire the key?", reporterID)
+		return cli.Confirm(cmd, yes, "This is the last key of %s. The institution will be unable to sign commands until the hub adds a new key (key add --reporter). Retire the key?", reporterID)
 	})
 }
 
@@ -211,7 +212,7 @@ func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, erro
 	if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
 		return err
 	}
-	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		reporterID, err := resolveReporter(signer.Reporter)
 		if err != nil {
 			return err
@@ -222,7 +223,7 @@ func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, erro
 			return err
 		}
 		out.Reporter, out.Size = reporterID.String(), receipt.Leaf+1
-		return emit(cmd, out, func(w io.Writer) { printf(w, "%s\n", result) })
+		return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "%s\n", result) })
 	})
 }
 
@@ -242,14 +243,14 @@ func newKeyListCommand() *cobra.Command {
 		if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			ownID, _ := risk.ParseID(c.Profile().Reporter)
 			reporterID, err := resolveReporter(ownID)
 			if err != nil {
 				return err
 			}
 			if reporterID.IsZero() {
-				return usagef("reporter: is missing, and the profile has no reporting id; specify an institution with --reporter")
+				return cli.Usagef("reporter: is missing, and the profile has no reporting id; specify an institution with --reporter")
 			}
 			keys, err := c.AuthorKeys(cmd.Context(), reporterID)
 			if err != nil {
@@ -257,12 +258,12 @@ func newKeyListCommand() *cobra.Command {
 			}
 			out, lines := []keyJSON{}, []table.Row{}
 			for _, k := range keys {
-				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), timeText(k.FromMs), timeText(k.RetiredAtMs)}
+				row := keyJSON{k.Id, keyState(k), fmt.Sprintf("%x", k.Public), cli.TimeText(k.FromMs), cli.TimeText(k.RetiredAtMs)}
 				out = append(out, row)
-				lines = append(lines, table.Row{row.ID, signingKeyStates.label(row.State), row.From, row.RetiredAt})
+				lines = append(lines, table.Row{row.ID, cli.SigningKeyStates.Label(row.State), row.From, row.RetiredAt})
 			}
-			return emit(cmd, out, func(w io.Writer) {
-				printTable(w, append(columns("id", "state"), tr("{key}from"), tr("{key}retired")), lines)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.PrintTable(w, append(cli.Columns("id", "state"), cli.Tr("{key}from"), cli.Tr("{key}retired")), lines)
 			})
 		})
 	}

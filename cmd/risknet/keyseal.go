@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -34,7 +35,7 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			public, err := client.NewSealingKey(*file)
 			if err != nil {
 				return fmt.Errorf("out: %w", err)
@@ -43,12 +44,12 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 			if err != nil {
 				return problem.Errorf("%w\nthe key file %s was written, but is not in use; remove it", err, *file)
 			}
-			return emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
+			return cli.Emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
 				keyPath := *file
 				if path, err := filepath.Abs(*file); err == nil { // a profile resolves relative paths against its own directory
 					keyPath = path
 				}
-				printf(w, "other institutions now encrypt texts for you with the key in %s\nadd this key to your profile, ahead of any older keys: sealing_keys: [%s]\n", *file, keyPath)
+				cli.Printf(w, "other institutions now encrypt texts for you with the key in %s\nadd this key to your profile, ahead of any older keys: sealing_keys: [%s]\n", *file, keyPath)
 			})
 		})
 	}

@@ -10,12 +10,12 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/explain"
-	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 )
 
 func newLinkCommand() *cobra.Command {
-	return newCommandGroup("link", "Link a reported merchant's new merchant number to its earlier fraud case",
+	return cli.NewCommandGroup("link", "Link a reported merchant's new merchant number to its earlier fraud case",
 		newLinkListCommand(), newLinkYesCommand(), newLinkNoCommand(), newLinkEnterCommand(), newLinkRefuseCommand())
 }
 
@@ -25,96 +25,15 @@ With -o json, the output is an array of objects with the fields id, state, value
 number), acquirer, case_listing, code, listing, reason, delivered, from and own_code. The state is
 one of: asked, no, yes, entered, refused, ended.`
 
-// linkJSON is a proposed link between a merchant and a fraud case. A reported merchant that moves
-// to another acquirer gets a new number. That acquirer is asked whether the new number belongs to
-// the case.
-type linkJSON struct {
-	ID                string `json:"id"`
-	State             string `json:"state"`
-	Value             string `json:"value,omitempty"`    // the merchant's number, if known on this machine
-	Acquirer          string `json:"acquirer,omitempty"` // institution code of the merchant's acquirer
-	CaseListing       string `json:"case_listing"`
-	Code              uint32 `json:"code"` // risk type of the case
-	Listing           string `json:"listing,omitempty"`
-	Reason            string `json:"reason,omitempty"`
-	IsDelivered       bool   `json:"delivered,omitempty"` // the hub has received the answer "yes"
-	From              string `json:"from,omitempty"`      // hub only: the institution that answered
-	IsFromOwnAcquirer bool   `json:"own_code,omitempty"`  // hub only: the answer came from the merchant's own acquirer
-
-	link *apiv1.MerchantLink
-}
-
-func newLinkJSON(link *apiv1.MerchantLink, names client.IdentifiersByToken) *linkJSON {
-	if link == nil {
-		return nil
-	}
-	return &linkJSON{ID: link.Id, State: link.State, Value: names.Lookup(&apiv1.InboxEntry{Token: link.Merchant}), Acquirer: link.Acquirer, CaseListing: link.CaseListing,
-		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsFromOwnAcquirer: link.IsOwnCode, link: link}
-}
-
-func newLinksJSON(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*linkJSON {
-	rows := []*linkJSON{}
-	for _, link := range links {
-		rows = append(rows, newLinkJSON(link, names))
-	}
-	return rows
-}
-
-// text describes a link on one line. If the link needs a decision, it adds the commands that accept
-// or reject it.
-func (j *linkJSON) text() string {
-	text := tr("{link}merchant: %s", explain.Link(j.link))
-	if j.Value != "" {
-		text = tr("{link}merchant %s: %s", j.Value, explain.Link(j.link))
-	}
-	if commands, mustDecide := explain.LinkCommands(j.link); mustDecide {
-		text = tr("{link}%s (%s)", text, commands)
-	}
-	return oneLine(text)
-}
-
-func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
-	return emit(cmd, rows, func(w io.Writer) {
+func emitLinks(cmd *cobra.Command, rows []*shared.LinkJSON) error {
+	return cli.Emit(cmd, rows, func(w io.Writer) {
 		for _, row := range rows {
-			fmt.Fprintf(w, "%s  %-7s  %s\n", oneLine(row.ID), oneLine(row.State), row.text())
+			fmt.Fprintf(w, "%s  %-7s  %s\n", cli.OneLine(row.ID), cli.OneLine(row.State), row.Text())
 		}
 		if len(rows) == 0 {
-			fmt.Fprintln(w, tr("no links are waiting for a decision"))
+			fmt.Fprintln(w, cli.Tr("no links are waiting for a decision"))
 		}
 	})
-}
-
-// maxShownQuestions is the maximum number of questions that a command prints beside its result.
-// Each question asks whether a merchant belongs to a reported case.
-const maxShownQuestions = 20
-
-// linkQuestionLines returns a line for each of the first maxShownQuestions questions, and a line that
-// counts the rest.
-func linkQuestionLines(rows []*linkJSON) (lines []string) {
-	for _, row := range rows[:min(len(rows), maxShownQuestions)] {
-		lines = append(lines, row.text())
-	}
-	if more := len(rows) - maxShownQuestions; more > 0 {
-		lines = append(lines, tr("and %d more: risknet link list", more))
-	}
-	return lines
-}
-
-// printOnboardingQuestions prints the open questions after a check of a new merchant (purpose
-// "onboarding"). If it cannot fetch them, it only warns, because the check succeeded and the
-// questions also appear in the inbox.
-func printOnboardingQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
-	purpose, _ := risk.ParsePurpose(o.question.Payment.GetPurpose()) // zero if there is none
-	if purpose != risk.PurposeOnboarding || o.file == "" && (!o.question.NamesKind(risk.KindMerchant) || !o.question.NamesKind(risk.KindCompany)) {
-		return
-	}
-	questions, err := c.LinkQuestions(cmd.Context(), &o.question)
-	if err != nil && !client.IsLinksServiceUnavailable(err) {
-		note(cmd, "warning: failed to fetch the questions about merchants that may have changed acquirers; see risknet link list: %v", err)
-	}
-	for _, line := range linkQuestionLines(newLinksJSON(questions, nil)) {
-		note(cmd, "%s", line)
-	}
 }
 
 func newLinkListCommand() *cobra.Command {
@@ -134,16 +53,16 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
 	all := cmd.Flags().Bool("all", false, "also show questions and requests that no longer need a decision")
 	names := cmd.Flags().String("names", "", "`file` with your merchant numbers, to show which merchant a question is about; the file is not sent to the node")
-	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers in --names")
+	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
-			customers, states := &customerList{}, []string{"asked", "yes"}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			customers, states := &shared.CustomerList{}, []string{"asked", "yes"}
 			if *names != "" {
 				var err error
-				if customers, err = fileFlags.read(cmd, c, *names, true); err != nil {
+				if customers, err = fileFlags.Read(cmd, c, *names, true); err != nil {
 					return err
 				}
-				customers.noteSkippedLines(cmd, *names)
+				customers.NoteSkippedLines(cmd, *names)
 			}
 			if *all {
 				states = nil
@@ -152,7 +71,7 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 			if err != nil {
 				return err
 			}
-			return emitLinks(cmd, newLinksJSON(links, customers.identifiers))
+			return emitLinks(cmd, shared.NewLinksJSON(links, customers.Identifiers))
 		})
 	}
 	return cmd
@@ -163,7 +82,7 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 func newLinkDecisionCommand(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
 	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var links []*apiv1.MerchantLink
 			var errs []error
 			for _, id := range ids {
@@ -178,7 +97,7 @@ func newLinkDecisionCommand(cmd *cobra.Command, decide func(c *client.Client, ct
 				}
 			}
 			if len(links) > 0 {
-				errs = append(errs, emitLinks(cmd, newLinksJSON(links, nil)))
+				errs = append(errs, emitLinks(cmd, shared.NewLinksJSON(links, nil)))
 			}
 			return errors.Join(errs...)
 		})

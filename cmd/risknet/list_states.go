@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -49,16 +51,16 @@ func newListSuspendOrResumeCommand(op risk.ItemOp) *cobra.Command {
 
 A suspended listing has no effect on checks. Only the hub can resume or lift it, and reporting
 the identifier again does not end the suspension. The listing keeps its expiry date.
-` + fmt.Sprintf(listingIDsHelp, "risknet list "+verb),
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list "+verb),
 		Example: "  risknet --profile hub.yaml list " + verb + " 41.7 --note 'case 2026-17'"}
 	reason := cmd.Flags().String("note", "", "reason for the change, as free text")
-	listings := addListingFlags(cmd)
+	listings := shared.AddListingFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ids, err := listings.read(cmd, args)
+		ids, err := listings.Read(cmd, args)
 		if err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			change := &bulkListingChange{cmd, c, verb, func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
 				receipt, err := client.Suspend(cmd.Context(), signer, op, *reason, batch...)
 				if i := slices.IndexFunc(receipt.GetOutcomes(), isRefusedAsNotPermitted); i >= 0 {
@@ -71,9 +73,9 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 				return err
 			}
 			out := suspensionJSON{result.changed, state.String(), result.LedgerSize, result.ended}
-			return emit(cmd, out, func(w io.Writer) {
+			return cli.Emit(cmd, out, func(w io.Writer) {
 				if len(out.Listings) > 0 {
-					fmt.Fprintf(w, "%s: %s\n", abbreviateIDList(out.Listings), listingStateNames.plainLabel(out.State))
+					fmt.Fprintf(w, "%s: %s\n", abbreviateIDList(out.Listings), cli.ListingStateNames.PlainLabel(out.State))
 				}
 			})
 		})
@@ -107,7 +109,7 @@ new limit. Existing listings keep their expiry dates, and other risk types keep 
 	changes := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			lifetimes, otherDays, err := c.Lives(cmd.Context())
 			if err != nil {
 				return err
@@ -118,10 +120,10 @@ new limit. Existing listings keep their expiry dates, and other risk types keep 
 			if lifetimes, err = changeLifetimes(lifetimes, *changes); err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "Every node will refuse reports that would last longer than the new limit. Set the limit?"); err != nil {
+			if err := cli.Confirm(cmd, *yes, "Every node will refuse reports that would last longer than the new limit. Set the limit?"); err != nil {
 				return err
 			}
-			return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+			return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 				if _, err := signer.Do(cmd.Context(), &risk.SetMaxLifetimes{Lives: lifetimes}, nil, nil); err != nil {
 					return err
 				}
@@ -139,12 +141,12 @@ func changeLifetimes(lifetimes []risk.MaxLifetime, changes []string) ([]risk.Max
 		name, text, _ := strings.Cut(change, "=")
 		code, err := strconv.ParseUint(name, 10, 16)
 		if err != nil {
-			return nil, usagef("set: %q is not in the form CODE=DURATION, such as 04=180d", change)
+			return nil, cli.Usagef("set: %q is not in the form CODE=DURATION, such as 04=180d", change)
 		}
 		duration, err := client.ParseDuration(text)
 		days := int64(duration / (24 * time.Hour))
 		if err != nil || duration < 0 || duration%(24*time.Hour) != 0 || days > 0xffff { // Days is a uint16
-			return nil, usagef("set: %q must specify the duration in whole days, such as %s=180d; use %s=0 to restore the general limit", change, name, name)
+			return nil, cli.Usagef("set: %q must specify the duration in whole days, such as %s=180d; use %s=0 to restore the general limit", change, name, name)
 		}
 		lifetimes = slices.DeleteFunc(lifetimes, func(l risk.MaxLifetime) bool { return l.Code == uint16(code) })
 		if days > 0 {
@@ -162,8 +164,8 @@ func emitLifetimes(cmd *cobra.Command, lifetimes []risk.MaxLifetime, otherDays u
 		out.Lifetimes = append(out.Lifetimes, lifetimeJSON(l))
 		lines = append(lines, table.Row{fmt.Sprintf("%02d", l.Code), l.Days})
 	}
-	lines = append(lines, table.Row{tr("{risk types}all others"), otherDays})
-	return emit(cmd, out, func(w io.Writer) { printTable(w, columns("code", "days"), lines) })
+	lines = append(lines, table.Row{cli.Tr("{risk types}all others"), otherDays})
+	return cli.Emit(cmd, out, func(w io.Writer) { cli.PrintTable(w, cli.Columns("code", "days"), lines) })
 }
 
 func onlyHubSuspendsError(op risk.ItemOp, id risk.ListingID) error {

@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -70,56 +72,32 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 	if o.code != "" {
 		riskType, err := risk.ParseRiskType(o.code, 0)
 		if err != nil {
-			return nil, usagef("code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
+			return nil, cli.Usagef("code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
 		}
 		req.Code = new(uint32(riskType.Code))
 	}
 	zone, now := "", wallclock.Now()
-	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // parsed early, because this error lists the accepted formats
-		return nil, timeError("changed-since", err)
+	if _, _, err := cli.ParsePastTime(o.changedSince, now); err != nil { // parsed early, because this error lists the accepted formats
+		return nil, cli.TimeError("changed-since", err)
 	}
 	for _, t := range []struct {
 		name, text string
 		target     *int64
-	}{{"ends-before", resolveFutureTime(o.endsBefore, now), &req.EndsBeforeMs}, {"changed-since", resolvePastTime(o.changedSince, now), &req.ChangedSinceMs}} {
+	}{{"ends-before", cli.ResolveFutureTime(o.endsBefore, now), &req.EndsBeforeMs}, {"changed-since", cli.ResolvePastTime(o.changedSince, now), &req.ChangedSinceMs}} {
 		millis, usedZone, err := client.ParseLocalTime(t.text)
 		if err != nil {
-			return nil, timeError(t.name, err)
+			return nil, cli.TimeError(t.name, err)
 		}
 		if *t.target = millis; usedZone != "" {
 			zone = usedZone
 		}
 	}
 	if zone != "" {
-		note(cmd, "dates are read in the time zone %s", zone)
+		cli.Note(cmd, "dates are read in the time zone %s", zone)
 	}
 	var err error
-	req.Reporter, err = resolveReporterID(cmd, c, o.reporter)
+	req.Reporter, err = shared.ResolveReporterID(cmd, c, o.reporter)
 	return req, err
-}
-
-// resolveReporterID returns an institution's reporting id. name may be that id, the
-// institution's name, or an alias such as "institution C". Names are looked up in the file
-// openings.txt and verified against the ledger.
-func resolveReporterID(cmd *cobra.Command, c *client.Client, name string) (string, error) {
-	if _, err := risk.ParseID(name); err == nil || name == "" {
-		return name, nil
-	}
-	if p := c.Profile(); name == p.Institution && p.Reporter != "" {
-		return p.Reporter, nil
-	}
-	ids, isKnown, err := findReporterIDs(cmd, c, name)
-	switch letters := reporterLabelPattern.FindStringSubmatch(name); {
-	case err != nil:
-		return "", err
-	case !isKnown && letters != nil:
-		return findReporterByLetters(cmd, c, letters[1])
-	case !isKnown:
-		return "", usagef("reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or see --help", name)
-	case len(ids) != 1:
-		return "", problem.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporting id instead", len(ids), name)
-	}
-	return ids[0], nil
 }
 
 // find calls handle for each matching listing. It returns a cursor for resuming the search, even
@@ -129,14 +107,14 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 	if err != nil {
 		return "", err
 	}
-	var progress *progressMeter // shown from the second page on
+	var progress *cli.ProgressMeter // shown from the second page on
 	recordsRead := 0
 	next, err = c.Find(cmd.Context(), req, func(page *apiv1.FindListingsResponse) error {
 		if recordsRead > 0 && progress == nil {
-			progress = newMeter(cmd, "records read", 0)
+			progress = cli.NewMeter(cmd, "records read", 0)
 		}
 		if recordsRead += int(page.Read); progress != nil {
-			progress.update(recordsRead)
+			progress.Update(recordsRead)
 		}
 		for _, l := range page.Listings {
 			if err := handle(l); err != nil {
@@ -146,7 +124,7 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 		return nil
 	})
 	if progress != nil {
-		progress.finish()
+		progress.Finish()
 	}
 	if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.IsInvalidRequest() {
 		err = problem.Usage.Wrap(callErr)
@@ -155,12 +133,9 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 }
 
 type listingPageJSON struct {
-	Listings []listingJSON `json:"listings"`
-	Next     string        `json:"next"` // cursor for --after; empty on the last page
+	Listings []shared.ListingJSON `json:"listings"`
+	Next     string               `json:"next"` // cursor for --after; empty on the last page
 }
-
-// maxPageSize is the maximum number of listings or decisions in one table or JSON document.
-const maxPageSize = 10_000
 
 func newListFindCommand() *cobra.Command {
 	var o findOptions
@@ -181,23 +156,23 @@ the same fields as in "risknet list get". With -o ndjson, the cursor is printed 
 	cmd.Flags().Uint32Var(&o.limit, "limit", 50, "maximum number of listings per page")
 	cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if o.limit < 1 || o.limit > maxPageSize {
-			return usagef("limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"", formatCount(maxPageSize))
+		if o.limit < 1 || o.limit > cli.MaxPageSize {
+			return cli.Usagef("limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"", cli.FormatCount(cli.MaxPageSize))
 		}
-		return withNode(cmd, func(c *client.Client) error {
-			names, err := reporterNames(cmd, c)
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			names, err := shared.ReporterNames(cmd, c)
 			if err != nil {
 				return err
 			}
-			out := listingPageJSON{Listings: []listingJSON{}}
+			out := listingPageJSON{Listings: []shared.ListingJSON{}}
 			out.Next, err = o.find(cmd, c, func(l *apiv1.Listing) error {
-				out.Listings = append(out.Listings, names.toListingJSON(l))
+				out.Listings = append(out.Listings, names.ToListingJSON(l))
 				return nil
 			})
 			if err != nil && out.Next == o.after {
 				return err
 			}
-			names.addLabels(cmd, c, out.Listings)
+			names.AddLabels(cmd, c, out.Listings)
 			return errors.Join(emitListingPage(cmd, out), err) // after an error, print the listings found so far
 		})
 	}
@@ -205,45 +180,39 @@ the same fields as in "risknet list get". With -o ndjson, the cursor is printed 
 }
 
 func emitListingPage(cmd *cobra.Command, out listingPageJSON) error {
-	if format, _ := formatOf(cmd); format == "ndjson" {
-		noteNextCursor(cmd, out.Next)
-		return emit(cmd, out.Listings, nil)
+	if format, _ := cli.FormatOf(cmd); format == "ndjson" {
+		cli.NoteNextCursor(cmd, out.Next)
+		return cli.Emit(cmd, out.Listings, nil)
 	}
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for _, l := range out.Listings {
-			rows = append(rows, table.Row{l.ID, glossedKind(l.Kind), l.Code, l.Level, glossedLists.inLocale(l.List), adviceText(l.Advice), listingStateNames.label(l.State), l.Origin, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{l.ID, cli.GlossedKind(l.Kind), l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), l.Origin, cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
 		if len(rows) > 0 {
-			printTable(w, columns("id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)
+			cli.PrintTable(w, cli.Columns("id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)
 		}
-		printf(w, "%s\n", i18n.Count(len(rows), "listing"))
+		cli.Printf(w, "%s\n", i18n.Count(len(rows), "listing"))
 		if out.Next != "" {
-			printf(w, "for the next page, add: --after %s\n", out.Next)
+			cli.Printf(w, "for the next page, add: --after %s\n", out.Next)
 		}
 	})
-}
-
-func noteNextCursor(cmd *cobra.Command, next string) {
-	if next != "" {
-		note(cmd, "to continue, add: --after %s", next)
-	}
 }
 
 // exportMatchingListings exports the matching listings. If --limit, an interruption or a node error ends the
 // search early, it prints a cursor for resuming. It prints no cursor after a write error, because
 // earlier listings may then be missing.
 func (o *findOptions) exportMatchingListings(cmd *cobra.Command, c *client.Client) error {
-	names, err := reporterNames(cmd, c)
+	names, err := shared.ReporterNames(cmd, c)
 	if err != nil {
 		return err
 	}
-	out := newRowWriter(cmd)
-	next, err := o.find(cmd, c, func(l *apiv1.Listing) error { return out.write(names.toListingJSON(l)) })
-	err = out.finish(err)
+	out := cli.NewRowWriter(cmd)
+	next, err := o.find(cmd, c, func(l *apiv1.Listing) error { return out.Write(names.ToListingJSON(l)) })
+	err = out.Finish(err)
 	_, isCallError := errors.AsType[*client.CallError](err)
 	if next != o.after && (err == nil || isCallError || errors.Is(err, context.Canceled)) {
-		noteNextCursor(cmd, next)
+		cli.NoteNextCursor(cmd, next)
 	}
 	return err
 }

@@ -8,6 +8,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -22,7 +24,7 @@ type liftedListingsJSON struct {
 
 // liftOptions holds the flags of `risknet list lift`, which ends listings before they expire.
 type liftOptions struct {
-	listings            *listingIDFlags
+	listings            *shared.ListingIDFlags
 	kind, reason, note  string
 	keepRestOfCase, yes bool
 }
@@ -39,11 +41,11 @@ listings, and when your listings of the identifier come from several imports.
 If you end a listing with the default reason, "withdrawn", you can restore it within 7 days: the
 output shows the "risknet list undo" command to run. A listing that you end with "--reason error"
 cannot be restored, and the network refuses the same report from then on.
-` + fmt.Sprintf(listingIDsHelp, "risknet list lift"),
+` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -"}
-	o := &liftOptions{listings: addListingFlags(cmd)}
-	kind := kindFlag(cmd, "treat the argument as an identifier of this kind, instead of a listing id")
+	o := &liftOptions{listings: shared.AddListingFlags(cmd)}
+	kind := cli.KindFlag(cmd, "treat the argument as an identifier of this kind, instead of a listing id")
 	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn", "why the listing ends: \"error\" if it was wrong, otherwise \"withdrawn\"")
 	cmd.Flags().StringVar(&o.note, "note", "", "explanation, as free text")
 	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false, "end only the selected listings, and keep the other listings of the same case")
@@ -62,19 +64,19 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	if o.keepRestOfCase {
 		if reason == risk.LiftWrongReport {
-			return usagef("alone: --reason error always applies to the whole case; leave out --alone or --reason error")
+			return cli.Usagef("alone: --reason error always applies to the whole case; leave out --alone or --reason error")
 		}
 		reason = risk.LiftKeepingCase
 	}
 	var ids []risk.ListingID
 	if o.kind == "" {
-		if ids, err = o.listings.read(cmd, args); err != nil {
+		if ids, err = o.listings.Read(cmd, args); err != nil {
 			return err
 		}
-	} else if len(args) != 1 || o.listings.file != "" {
-		return usagef("kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
+	} else if len(args) != 1 || o.listings.File != "" {
+		return cli.Usagef("kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var listings []*apiv1.Listing
 		if o.kind != "" {
 			if listings, ids, err = findOwnListings(cmd, c, o.kind, args[0], signer.Reporter.String()); err != nil {
@@ -95,15 +97,15 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if reason != risk.LiftWrongReport && len(out.Lifted) > 0 {
 			out.Undo = o.undoArgument(cmd, c, result.ListingOutcomes)
 			if reason == risk.LiftWithdrawn {
-				note(cmd, "if the subject is still in a list that you import, the next import will report it again; remove the subject from that list too")
+				cli.Note(cmd, "if the subject is still in a list that you import, the next import will report it again; remove the subject from that list too")
 			}
 		}
-		return emit(cmd, out, func(w io.Writer) {
+		return cli.Emit(cmd, out, func(w io.Writer) {
 			if len(out.Lifted) > 0 {
-				printf(w, "{ids}lifted %s\n", abbreviateIDList(out.Lifted))
+				cli.Printf(w, "{ids}lifted %s\n", abbreviateIDList(out.Lifted))
 			}
 			if out.Undo != "" {
-				printf(w, "to take this back: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
+				cli.Printf(w, "to take this back: %s\n", client.UndoCommand(result.FirstLeaf, result.LedgerSize))
 			}
 		})
 	})
@@ -124,7 +126,7 @@ func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result 
 
 // findOwnListings returns reporter's current listings for an identifier.
 func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier, reporter string) (ownListings []*apiv1.Listing, ids []risk.ListingID, err error) {
-	kind, err := parseKind(kindName)
+	kind, err := cli.ParseKind(kindName)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -141,7 +143,7 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier,
 			return nil, nil, err
 		}
 		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			note(cmd, "%s is a case with these identifiers: %s; all its listings will end, unless you add --alone", l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
+			cli.Note(cmd, "%s is a case with these identifiers: %s; all its listings will end, unless you add --alone", l.Id, kindList(identifierKinds(shared.IdentifiersOf(l.Identifiers))))
 		}
 		ownListings, ids = append(ownListings, l), append(ids, id)
 	}

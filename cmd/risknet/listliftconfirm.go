@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -21,7 +22,7 @@ const maxUnconfirmedLifts = 20
 // It asks only at a terminal. The listings argument is set only if the user specified an
 // identifier, such as a phone number, instead of listing ids.
 func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing, ids []risk.ListingID, reason risk.LiftReason) error {
-	if o.yes || !isTerminal(os.Stdin) || !isTerminal(os.Stderr) || len(ids) <= maxUnconfirmedLifts && !areFromSeveralImports(listings) {
+	if o.yes || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) || len(ids) <= maxUnconfirmedLifts && !areFromSeveralImports(listings) {
 		return nil
 	}
 	if w := cmd.ErrOrStderr(); len(listings) > 0 {
@@ -29,11 +30,11 @@ func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing,
 	} else {
 		fmt.Fprintln(w, abbreviateIDList(listingIDTexts(ids)))
 	}
-	question := tr("End all %s?", formatCount(len(ids)))
+	question := cli.Tr("End all %s?", cli.FormatCount(len(ids)))
 	if reason == risk.LiftWrongReport {
-		question = tr("End all %s as false reports? This cannot be undone.", formatCount(len(ids)))
+		question = cli.Tr("End all %s as false reports? This cannot be undone.", cli.FormatCount(len(ids)))
 	}
-	return confirm(cmd, false, "%s", question)
+	return cli.Confirm(cmd, false, "%s", question)
 }
 
 func listingIDTexts(ids []risk.ListingID) (texts []string) {
@@ -71,14 +72,14 @@ func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
 		if index < 0 {
 			index, sources = len(sources), append(sources, source)
 		}
-		name := tr("list %d", index+1)
+		name := cli.Tr("list %d", index+1)
 		if l.Origin != risk.OriginOwn.String() {
 			name = source
 		}
-		printf(w, "%s, reported %s, from %s%s\n", l.Id, time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
+		cli.Printf(w, "%s, reported %s, from %s%s\n", l.Id, time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
 	}
 	if newest := listings[len(listings)-1]; len(listings) > 1 {
-		printf(w, "to end only the newest: %s\n", "risknet list lift "+newest.Id)
+		cli.Printf(w, "to end only the newest: %s\n", "risknet list lift "+newest.Id)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -70,25 +72,25 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	}
 	switch {
 	case modeCount > 1:
-		return r, usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
+		return r, cli.Usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
 	case o.note != "" && !o.suspend && !o.resume:
-		return r, usagef("note: this flag works only with --suspend or --resume; omit --note")
+		return r, cli.Usagef("note: this flag works only with --suspend or --resume; omit --note")
 	case (len(args) == 0) == (o.since == ""): // neither or both were given
-		return r, usagef("range: specify either --since or the FROM-TO range printed by list import")
+		return r, cli.Usagef("range: specify either --since or the FROM-TO range printed by list import")
 	case o.since != "" && o.allSources:
-		return r, usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
+		return r, cli.Usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
 	}
 	r.AllSources, r.IsAbuse, r.SkipsPreview = o.allSources, o.isAbuse, o.suspend || o.resume
 	if o.since != "" {
 		now := wallclock.Now()
-		millis, _, err := parsePastTime(o.since, now)
+		millis, _, err := cli.ParsePastTime(o.since, now)
 		switch r.Since = time.UnixMilli(millis); {
 		case err != nil:
-			return r, timeError("since", err)
+			return r, cli.TimeError("since", err)
 		case r.Since.After(now):
-			return r, usagef("since: %s is in the future; specify a time in the past", timeWithZone(r.Since))
+			return r, cli.Usagef("since: %s is in the future; specify a time in the past", cli.TimeWithZone(r.Since))
 		}
-		note(cmd, "since %s, %s ago", timeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
+		cli.Note(cmd, "since %s, %s ago", cli.TimeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
 		return r, nil
 	}
 	from, to, hasDash := strings.Cut(args[0], "-")
@@ -98,10 +100,10 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		r.To, parseErrs[1] = strconv.ParseUint(to, 10, 64)
 	}
 	if errors.Join(parseErrs[:]...) != nil || !hasDash {
-		return r, usagef("range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
+		return r, cli.Usagef("range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
 	}
 	if to != "" && r.To <= r.From {
-		return r, usagef("range: %s ends before it begins; list import prints the smaller number first", args[0])
+		return r, cli.Usagef("range: %s ends before it begins; list import prints the smaller number first", args[0])
 	}
 	return r, nil
 }
@@ -111,19 +113,19 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 	if err != nil {
 		return err
 	}
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		protocol, err := o.setReporter(cmd, c, signer, &undoRange)
 		if err != nil {
 			return err
 		}
-		progress := newMeter(cmd, "changes found", 0)
-		plan, err := c.PlanUndo(cmd.Context(), undoRange, progress.update)
-		progress.finish()
+		progress := cli.NewMeter(cmd, "changes found", 0)
+		plan, err := c.PlanUndo(cmd.Context(), undoRange, progress.Update)
+		progress.Finish()
 		if err != nil {
 			return translateUndoError(err)
 		}
 		if plan.IsEstimate && !undoRange.SkipsPreview && protocol >= client.UndoProtocol {
-			note(cmd, "the node could not try the undo, so the following is an estimate")
+			cli.Note(cmd, "the node could not try the undo, so the following is an estimate")
 		}
 		out, changeCount := newUndoJSON(plan), o.countChanges(plan)
 		if o.dryRun {
@@ -132,18 +134,18 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		o.printPlan(cmd.ErrOrStderr(), plan)
 		if changeCount == 0 {
 			out.applyResult(client.UndoResult{Refusals: plan.Refusals})
-			err := emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan) })
+			err := cli.Emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan) })
 			return cmp.Or(err, incompleteUndoError(plan.Refusals, plan.Refusals))
 		}
 		if err := o.validateProtocol(protocol, plan); err != nil {
 			return err
 		}
-		if writesDraft(cmd) {
+		if cli.WritesDraft(cmd) {
 			if omitted := plan.FitDraft(); omitted > 0 {
-				note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", i18n.Count(omitted, "listing"))
+				cli.Note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", i18n.Count(omitted, "listing"))
 			}
 		}
-		if err := confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
+		if err := cli.Confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
 			return err
 		}
 		return o.send(cmd, signer, plan, changeCount, out)
@@ -153,7 +155,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *client.UndoPlan, out *undoJSON) error {
 	changeCount := o.countChanges(plan)
 	if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
-		note(cmd, "without --dry-run, this command would be refused: %v", err)
+		cli.Note(cmd, "without --dry-run, this command would be refused: %v", err)
 	}
 	if o.suspend || o.resume {
 		out.applyResult(client.UndoResult{Ended: changeCount})
@@ -161,7 +163,7 @@ func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *cli
 		out.Ended += plan.EndedByEarlierUndo()
 	}
 	out.addRefusals(plan.Refusals)
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		if o.printPlan(w, plan); changeCount == 0 {
 			printNothingToUndo(w, plan)
 		}
@@ -170,7 +172,7 @@ func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *cli
 
 func printNothingToUndo(w io.Writer, plan *client.UndoPlan) {
 	if incompleteUndoError(plan.Refusals, plan.Refusals) == nil {
-		fmt.Fprintln(w, tr("there is nothing to do"))
+		fmt.Fprintln(w, cli.Tr("there is nothing to do"))
 	}
 	printListingsToReportAgain(w, plan.Refusals)
 }
@@ -182,14 +184,14 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	if err != nil {
 		return 0, err
 	}
-	reporterID, err := resolveReporterID(cmd, c, o.reporter)
+	reporterID, err := shared.ResolveReporterID(cmd, c, o.reporter)
 	if err != nil {
 		return 0, err
 	}
 	undoRange.Reporter = signer.Reporter
 	if reporterID != "" {
 		if undoRange.Reporter, err = risk.ParseID(reporterID); err != nil {
-			return 0, usagef("reporter: %v; see institution list", err)
+			return 0, cli.Usagef("reporter: %v; see institution list", err)
 		}
 	}
 	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, undoRange.Reporter != signer.Reporter
@@ -199,7 +201,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	case (o.suspend || o.resume) && !isHub:
 		return 0, problem.Errorf("suspend: only the hub suspends and resumes listings; to undo your own changes, omit --suspend and --resume")
 	case o.isAbuse && !isOtherReporter:
-		return 0, usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
+		return 0, cli.Usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
 	}
 	undoRange.ByHub = isHub
 	return network.Protocol, nil
@@ -212,7 +214,7 @@ func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) e
 	case o.suspend || o.resume || isOld == o.shouldEndAsErrors: // --as-errors is for old protocols only, and required there
 		return nil
 	case !isOld:
-		return usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
+		return cli.Usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
 	}
 	if n := plan.NewListings.Total(); n > 0 {
 		return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol. "+
@@ -238,8 +240,8 @@ func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
 }
 
 func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *client.UndoPlan, total int, out *undoJSON) error {
-	progress := newMeter(cmd, "undo", int64(total))
-	undoRun := &client.UndoRun{Sender: signer, Progress: progress.update}
+	progress := cli.NewMeter(cmd, "undo", int64(total))
+	undoRun := &client.UndoRun{Sender: signer, Progress: progress.Update}
 	var result client.UndoResult
 	var err error
 	switch {
@@ -252,15 +254,15 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 	default:
 		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
 	}
-	progress.finish()
+	progress.Finish()
 	if _, isDrafted := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDrafted {
-		note(cmd, "%s of %s done before the interruption%s; to continue, run: %s", formatCount(result.Done()), formatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
+		cli.Note(cmd, "%s of %s done before the interruption%s; to continue, run: %s", cli.FormatCount(result.Done()), cli.FormatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
 	}
 	if err != nil {
 		return err
 	}
 	out.applyResult(result)
-	err = emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
+	err = cli.Emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
 	if o.shouldEndAsErrors { // its plan includes listings that have ended already
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 )
 
 func TestInterruptedImportOffersAWorkingUndo(t *testing.T) {
@@ -22,7 +23,7 @@ func TestInterruptedImportOffersAWorkingUndo(t *testing.T) {
 		cmd := &cobra.Command{}
 		cmd.SetErr(&out)
 		test.result.From, test.result.Size, test.result.CanUndo = 51, 57, true
-		noteUnfinished(cmd, test.result, &rejectsFile{})
+		noteUnfinished(cmd, test.result, &shared.RejectsFile{})
 		if got := out.String(); !strings.Contains(got, "run the command again") || !strings.HasSuffix(got, test.want) {
 			t.Errorf("got %q, want it to end with %q", got, test.want)
 		}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"flag"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/spf13/cobra"
 
-	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/testnet"
 )
 
@@ -106,69 +103,4 @@ func TestEveryVerbHasHelpAndAnExample(t *testing.T) {
 		}
 	}
 	visit(newRootCommand())
-}
-
-func TestNumbersHaveSeparators(t *testing.T) {
-	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", 120430: "120,430", 1234567: "1,234,567", -1000: "-1,000", -100: "-100"} {
-		if got := formatCount(n); got != want {
-			t.Errorf("%d: %q", n, got)
-		}
-	}
-}
-
-// newCommandWithFormat returns a command whose --output is format, and the buffer that it prints to.
-func newCommandWithFormat(format string) (*cobra.Command, *bytes.Buffer) {
-	cmd, out := &cobra.Command{}, &bytes.Buffer{}
-	cmd.Flags().String("output", format, "")
-	cmd.SetOut(out)
-	return cmd, out
-}
-
-func TestEmptyListIsNotNull(t *testing.T) {
-	for format, want := range map[string]string{"json": "[]\n", "ndjson": ""} {
-		cmd, out := newCommandWithFormat(format)
-		if err := emit(cmd, []struct{}{}, nil); err != nil || out.String() != want {
-			t.Errorf("%s: %q (%v)", format, out, err)
-		}
-	}
-}
-
-func TestFormatOfAFileOfChecksIsDetected(t *testing.T) {
-	for _, c := range []struct {
-		text, kind, format string
-		columns            []string
-		want               client.Format
-	}{
-		{text: "ip,amount\n", want: client.FormatCSV},
-		{text: " \n\t{\"ip\":1}", want: client.FormatNDJSON},
-		{text: "\xef\xbb\xbf{}", kind: "ip", want: client.FormatNDJSON},
-		{text: "1.2.3.4\n", kind: "ip", want: client.FormatValues},
-		{text: "地址,x\n", kind: "ip", columns: []string{"地址=ip"}, want: client.FormatCSV},
-		{text: "ip,amount\n1.2.3.4,5\n", kind: "ip", want: client.FormatCSV},
-		{text: "ip\n{}", format: "csv", want: client.FormatCSV},
-	} {
-		o := checkOptions{table: &tableFlags{acceptsLists: true, columns: c.columns, format: c.format}}
-		o.setKind(c.kind)
-		if rows, err := o.table.openQuietly(strings.NewReader(c.text), o.openRows); err != nil || rows.Format() != c.want {
-			t.Errorf("%+v: %v", c, err)
-		}
-	}
-}
-
-func TestRowWriterWritesOneArrayOrOneObjectPerLine(t *testing.T) {
-	for format, want := range map[string]string{
-		"json":   "[{\"line\":1,\"error\":\"a<b\"}\n,{\"line\":2,\"error\":\"\"}\n]\n",
-		"ndjson": "{\"line\":1,\"error\":\"a<b\"}\n{\"line\":2,\"error\":\"\"}\n",
-	} {
-		cmd, out := newCommandWithFormat(format)
-		type failedCheckJSON struct {
-			Line  int    `json:"line"`
-			Error string `json:"error"`
-		}
-		w := newRowWriter(cmd)
-		err := errors.Join(w.write(failedCheckJSON{1, "a<b"}), w.write(failedCheckJSON{2, ""}))
-		if err = w.finish(err); err != nil || out.String() != want {
-			t.Errorf("%s: %q (%v)", format, out, err)
-		}
-	}
 }

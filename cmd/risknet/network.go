@@ -6,13 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules/industry"
 )
 
 func newNetworkCommand() *cobra.Command {
-	return newCommandGroup("network", "Create a network", newNetworkNewCommand())
+	return cli.NewCommandGroup("network", "Create a network", newNetworkNewCommand())
 }
 
 type createdNetworkJSON struct {
@@ -47,8 +48,8 @@ keys offline.`,
 			if err != nil {
 				return problem.Usage.Wrap(err)
 			}
-			return emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
-				printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
+			return cli.Emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
+				cli.Printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
 			})
 		},
 	}

@@ -12,11 +12,12 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/node"
 )
 
 func newNodeCommand() *cobra.Command {
-	return newCommandGroup("node", "Run a node, back it up, or add one to the network",
+	return cli.NewCommandGroup("node", "Run a node, back it up, or add one to the network",
 		newNodeRunCommand(), newNodeInviteCommand(), newNodeJoinCommand(), newNodeBackupCommand(), newNodeRestoreCommand(), newNodeRejoinCommand(), newNodeCleanCommand(), newNodeMoveCommand(),
 		newNodeConfigCommand())
 }
@@ -60,7 +61,7 @@ func runNode(ctx context.Context, cfg node.Config) error {
 	background.Go(func() { logHangups(backgroundCtx, hangups, log) })
 	defer background.Wait()
 	defer stop()
-	return node.Serve(ctx, cfg, node.Environment{Version: sourceVersion()}, log, nil)
+	return node.Serve(ctx, cfg, node.Environment{Version: cli.SourceVersion()}, log, nil)
 }
 
 // logHangups logs each SIGHUP, because its sender may expect the node to reload something.
@@ -83,7 +84,7 @@ func newLogger(cfg node.LogConfig) (*slog.Logger, error) {
 		return nil, err
 	}
 	if cfg.Format == "json" {
-		return slog.New(slog.NewJSONHandler(&escapingWriter{out: os.Stderr}, &slog.HandlerOptions{Level: level})), nil
+		return slog.New(slog.NewJSONHandler(&cli.EscapingWriter{Out: os.Stderr}, &slog.HandlerOptions{Level: level})), nil
 	}
 	noColor := os.Getenv("NO_COLOR") != "" || !isatty.IsTerminal(os.Stderr.Fd())
 	return slog.New(tint.NewHandler(os.Stderr, &tint.Options{Level: level, NoColor: noColor})), nil

@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -81,24 +83,24 @@ type acceptedNodeJSON struct {
 }
 
 func invite(cmd *cobra.Command, o inviteOptions) error {
-	if !o.yes && !isTerminal(os.Stdin) {
-		return usagef("yes: is missing; --yes is required when standard input is not a terminal")
+	if !o.yes && !cli.IsTerminal(os.Stdin) {
+		return cli.Usagef("yes: is missing; --yes is required when standard input is not a terminal")
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		invitation, err := openInvitation(cmd, c, &o)
 		if err != nil {
 			return err
 		}
 		t := invitation.Token()
-		err = emit(cmd, invitationTokenJSON{t.String(), timeText(t.Expires.UnixMilli())}, func(w io.Writer) { fmt.Fprintln(w, t) })
+		err = cli.Emit(cmd, invitationTokenJSON{t.String(), cli.TimeText(t.Expires.UnixMilli())}, func(w io.Writer) { fmt.Fprintln(w, t) })
 		if err != nil {
 			return err
 		}
 		for _, change := range o.describeReplacement(nil) {
-			note(cmd, "%s", change)
+			cli.Note(cmd, "%s", change)
 		}
-		note(cmd, "waiting at %s for node %s of %s until %s; on the new node's machine, run:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
-			t.Address, o.terms.Name, o.terms.Institution, timeText(t.Expires.UnixMilli()))
+		cli.Note(cmd, "waiting at %s for node %s of %s until %s; on the new node's machine, run:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
+			t.Address, o.terms.Name, o.terms.Institution, cli.TimeText(t.Expires.UnixMilli()))
 		joined, err := invitation.Wait(cmd.Context())
 		if err != nil && cmd.Context().Err() != nil {
 			return problem.Errorf("canceled: no node was accepted; if a node was joining, invite it again with --replace")
@@ -107,10 +109,10 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 			return err
 		}
 		if !joined.Confirmed {
-			note(cmd, "node %s is registered but did not confirm that it saved its files; if \"node join\" failed, invite the node again with --replace", o.terms.Name)
+			cli.Note(cmd, "node %s is registered but did not confirm that it saved its files; if \"node join\" failed, invite the node again with --replace", o.terms.Name)
 		}
-		return emit(cmd, acceptedNodeJSON{o.terms.Name, joined.Node.String(), joined.Confirmed}, func(w io.Writer) {
-			printf(w, "%s has joined as node %s\n", o.terms.Name, joined.Node)
+		return cli.Emit(cmd, acceptedNodeJSON{o.terms.Name, joined.Node.String(), joined.Confirmed}, func(w io.Writer) {
+			cli.Printf(w, "%s has joined as node %s\n", o.terms.Name, joined.Node)
 		})
 	})
 }
@@ -118,7 +120,7 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 // openInvitation validates the options against the network and starts listening for the new node.
 func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*enrol.Invitation, error) {
 	o.ca = cmp.Or(o.ca, c.Profile().CA)
-	authority, err := readAuthority(o.ca, o.caKey)
+	authority, err := shared.ReadAuthority(o.ca, o.caKey)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +129,7 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 		return nil, err
 	}
 	hub.Replace = o.replace
-	reporter, err := reporterIfKnown(cmd, c, o.terms.Institution)
+	reporter, err := shared.ReporterIfKnown(cmd, c, o.terms.Institution)
 	if err != nil {
 		return nil, err
 	}
@@ -158,8 +160,8 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	invitation, err := enrol.Open(enrol.Offer{Terms: o.terms, Network: network, Inviter: c.Profile().Institution,
 		Authority: authority, Registrar: hub, Listener: listener, Advertise: o.advertise, TTL: o.ttl,
 		Approve: func(ctx context.Context, r enrol.Request) error { return confirmJoinRequest(ctx, cmd, *o, r) },
-		Issued:  func(cert []byte) { saveCertificateCopy(cmd, o.ca, cert) },
-		Notice:  func(err error) { note(cmd, "an attempt to join failed: %v", err) }})
+		Issued:  func(cert []byte) { shared.SaveCertificateCopy(cmd, o.ca, cert) },
+		Notice:  func(err error) { cli.Note(cmd, "an attempt to join failed: %v", err) }})
 	if err != nil {
 		listener.Close()
 		return nil, err
@@ -185,25 +187,25 @@ func (o *inviteOptions) describeReplacement(r *enrol.Request) []string {
 	if old == nil {
 		return nil
 	}
-	hadVote, voteText := old.Suffrage == risk.Voter.String(), tr("neither node is a voter")
+	hadVote, voteText := old.Suffrage == risk.Voter.String(), cli.Tr("neither node is a voter")
 	switch {
 	case hadVote && o.voter:
-		voteText = tr("the new node will also be a voter")
+		voteText = cli.Tr("the new node will also be a voter")
 	case hadVote:
-		voteText = tr("the old node was a voter, but the new node will NOT be")
+		voteText = cli.Tr("the old node was a voter, but the new node will NOT be")
 	case o.voter:
-		voteText = tr("the old node was not a voter, but the new node will be")
+		voteText = cli.Tr("the old node was not a voter, but the new node will be")
 	}
-	list := []string{tr("the existing node %s will be permanently replaced; %s", old.Name, voteText)}
+	list := []string{cli.Tr("the existing node %s will be permanently replaced; %s", old.Name, voteText)}
 	if old.Institution != o.terms.Institution {
-		list = append(list, tr("the node's institution changes from %s to %s", old.Institution, o.terms.Institution))
+		list = append(list, cli.Tr("the node's institution changes from %s to %s", old.Institution, o.terms.Institution))
 	}
 	if r == nil {
 		return list
 	}
 	for _, address := range []struct{ name, before, now string }{{"raft", old.Raft, r.Raft}, {"api", old.Api, r.API}, {"http", old.Http, r.HTTP}} {
 		if address.before != address.now {
-			list = append(list, tr("the old %s address was %q", address.name, address.before))
+			list = append(list, cli.Tr("the old %s address was %q", address.name, address.before))
 		}
 	}
 	return list
@@ -214,19 +216,19 @@ func (o *inviteOptions) describeReplacement(r *enrol.Request) []string {
 // answers, the goroutine that reads the answer leaks. That is harmless, because the program is about
 // to exit.
 func confirmJoinRequest(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.Request) error {
-	note(cmd, "%s asks to join as %s of %s:\n  raft %q\n  api  %q\n  http %q\n  log key %x",
+	cli.Note(cmd, "%s asks to join as %s of %s:\n  raft %q\n  api  %q\n  http %q\n  log key %x",
 		r.From, o.terms.Name, o.terms.Institution, r.Raft, r.API, r.HTTP, r.LogKey.Bytes)
 	for _, change := range o.describeReplacement(&r) {
-		note(cmd, "  %s", change)
+		cli.Note(cmd, "  %s", change)
 	}
 	// The log key is the new node's public key for signing its ledger. Both operators see it.
-	question := tr("Does the new node's operator see the same log key, and are these addresses correct?")
+	question := cli.Tr("Does the new node's operator see the same log key, and are these addresses correct?")
 	if o.replaced != nil {
-		question = tr("Does the new node's operator see the same log key, are these addresses correct, and should the old node be replaced?")
+		question = cli.Tr("Does the new node's operator see the same log key, are these addresses correct, and should the old node be replaced?")
 	}
 	answer := make(chan error, 1)
 	go func() {
-		answer <- confirm(cmd, o.yes, "%s", question)
+		answer <- cli.Confirm(cmd, o.yes, "%s", question)
 	}()
 	select {
 	case err := <-answer:

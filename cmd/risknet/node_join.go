@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node"
@@ -38,7 +39,7 @@ must be able to reach these addresses.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if _, err := risk.ParseID(reporter); reporter != "" && err != nil {
-				return usagef("reporter: %v; use your institution's reporting id from \"risknet institution list\"", err)
+				return cli.Usagef("reporter: %v; use your institution's reporting id from \"risknet institution list\"", err)
 			}
 			if token == "-" { // unlike arguments, stdin is hidden from other local users
 				token, _ = bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
@@ -48,18 +49,18 @@ must be able to reach these addresses.`,
 			}
 			o.Tune = func(cfg *node.Config) { cfg.Reporter = reporter }
 			o.Waiting = func(t enrol.Terms, key risk.PublicKey) {
-				note(cmd, "asking to join as %s of %s; the hub's operator should see the same log key:\n  %x", t.Name, t.Institution, key.Bytes)
+				cli.Note(cmd, "asking to join as %s of %s; the hub's operator should see the same log key:\n  %x", t.Name, t.Institution, key.Bytes)
 			}
 			e, err := enrol.Join(cmd.Context(), o)
 			if err != nil {
 				return err
 			}
 			if e.Reporter.IsZero() {
-				note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live", e.Institution, e.Config)
+				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live", e.Institution, e.Config)
 			}
 			out := joinResultJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n", out.Name, out.Network, out.Config, out.LogKey)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n", out.Name, out.Network, out.Config, out.LogKey)
 			})
 		},
 	}

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/enrol"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -42,7 +43,7 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 	_ = cmd.MarkFlagRequired("node")
 	cmd.MarkFlagsOneRequired("raft", "api", "http")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			network, err := c.Network(cmd.Context())
 			if err != nil {
 				return err
@@ -64,8 +65,8 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 				return err
 			}
 			out := movedNodeJSON{Name: record.Name, Raft: record.Raft, API: record.API, HTTP: record.HTTP, Size: receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
 			})
 		})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/node"
 )
 
@@ -18,13 +19,13 @@ writes a configuration file with the real values.`,
 	example := cmd.Flags().Bool("example", false, "print the example configuration file (required)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*example {
-			return usagef("example: is missing; run risknet node config --example")
+			return cli.Usagef("example: is missing; run risknet node config --example")
 		}
-		note(cmd, "the values for name, id, network, addresses and files are placeholders: replace them with your own")
+		cli.Note(cmd, "the values for name, id, network, addresses and files are placeholders: replace them with your own")
 		out := struct {
 			YAML string `json:"yaml"`
 		}{node.ExampleConfig}
-		return emit(cmd, out, func(w io.Writer) { fmt.Fprint(w, out.YAML) })
+		return cli.Emit(cmd, out, func(w io.Writer) { fmt.Fprint(w, out.YAML) })
 	}
 	return cmd
 }

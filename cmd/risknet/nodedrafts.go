@@ -11,21 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
-
-// A draft is a command that still needs signatures. It is stored in a file or on one of the hub's
-// nodes. The name of a draft on a node begins with nodeDraftPrefix.
-const nodeDraftPrefix = "node:"
-
-func isNodeDraft(file string) bool { return strings.HasPrefix(file, nodeDraftPrefix) }
-
-// nodeDraftName returns the name of a draft on a node. The id is a hash, shortened to 12 digits for
-// easy typing. In the unlikely event of a collision, findDraft returns an error.
-func nodeDraftName(id string) string { return nodeDraftPrefix + id[:12] }
 
 func readDraft(file string) (*client.CommandDraft, error) {
 	text, err := os.ReadFile(file)
@@ -39,19 +30,9 @@ func readDraft(file string) (*client.CommandDraft, error) {
 	return d, nil
 }
 
-// openNodeDrafts opens the draft store on the hub's node. It requires one of the hub's signing
-// keys.
-func openNodeDrafts(cmd *cobra.Command, c *client.Client, keyFiles []string) (*client.DraftStore, error) {
-	keys, err := signingKeys(c.Profile(), keyFiles)
-	if err != nil {
-		return nil, err
-	}
-	return c.DraftStore(cmd.Context(), keys[0])
-}
-
 // fetch reads a draft from the node.
 func (d *openedDraft) fetch(cmd *cobra.Command, keyFiles []string) (err error) {
-	if d.draftStore, err = openNodeDrafts(cmd, d.client, keyFiles); err != nil {
+	if d.draftStore, err = cli.OpenNodeDrafts(cmd, d.client, keyFiles); err != nil {
 		return err
 	}
 	stored, err := findDraft(cmd, d.draftStore, d.file)
@@ -71,7 +52,7 @@ func findDraft(cmd *cobra.Command, nodeDrafts *client.DraftStore, name string) (
 	if err != nil {
 		return client.StoredDraft{}, err
 	}
-	prefix := strings.TrimPrefix(name, nodeDraftPrefix)
+	prefix := strings.TrimPrefix(name, cli.NodeDraftPrefix)
 	drafts = slices.DeleteFunc(drafts, func(d client.StoredDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
 	if len(drafts) != 1 {
 		return client.StoredDraft{}, problem.Errorf("draft: the node has %s with the name %s; see risknet draft list", i18n.Count(len(drafts), "draft"), name)
@@ -117,8 +98,8 @@ Each draft has a name of the form node:ID. You can pass this name instead of a f
 JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 		Example: "  risknet --profile bea.yaml draft list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
-				nodeDrafts, err := openNodeDrafts(cmd, c, nil)
+			return cli.WithNode(cmd, func(c *client.Client) error {
+				nodeDrafts, err := cli.OpenNodeDrafts(cmd, c, nil)
 				if err != nil {
 					return err
 				}
@@ -132,38 +113,38 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 					out = append(out, row)
 					text := strings.Join(row.localDescriptions, ", ")
 					if row.Error != "" {
-						text = inLocale(row.Error, problem.ChineseAlone(stored.Err))
+						text = cli.InLocale(row.Error, problem.ChineseAlone(stored.Err))
 					}
-					rows = append(rows, table.Row{row.File, text, strings.Join(row.MissingSigners, ", "), row.EndsAt, oneLine(row.Comment)})
+					rows = append(rows, table.Row{row.File, text, strings.Join(row.MissingSigners, ", "), row.EndsAt, cli.OneLine(row.Comment)})
 				}
-				return emit(cmd, out, func(w io.Writer) {
+				return cli.Emit(cmd, out, func(w io.Writer) {
 					if len(rows) == 0 {
-						fmt.Fprintln(w, tr("no drafts"))
+						fmt.Fprintln(w, cli.Tr("no drafts"))
 						return
 					}
-					printTable(w, columns("draft", "command", "to be signed by", "until", "comment"), rows)
+					cli.PrintTable(w, cli.Columns("draft", "command", "to be signed by", "until", "comment"), rows)
 				})
 			})
 		}}
 }
 
 func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
-	row := nodeDraftJSON{File: nodeDraftName(stored.ID), Descriptions: []string{}, SignedBy: []string{}, MissingSigners: []string{}}
+	row := nodeDraftJSON{File: cli.NodeDraftName(stored.ID), Descriptions: []string{}, SignedBy: []string{}, MissingSigners: []string{}}
 	if stored.Err != nil {
 		row.Error = stored.Err.Error()
 		return row
 	}
 	signed, missing := stored.Draft.Signers()
-	row.SignedBy, row.MissingSigners = idTexts(signed), idTexts(missing)
+	row.SignedBy, row.MissingSigners = cli.IDTexts(signed), cli.IDTexts(missing)
 	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips institution names from the comment
-	row.EndsAt = timeText(stored.Draft.EndsAt().UnixMilli())
+	row.EndsAt = cli.TimeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
 	var kinds []risk.CommandKind
 	for _, command := range commands {
 		if kind := command.Params.Kind(); !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 			row.Descriptions = append(row.Descriptions, kind.Description())
-			row.localDescriptions = append(row.localDescriptions, inLocale(kind.Description(), kind.DescriptionInChinese()))
+			row.localDescriptions = append(row.localDescriptions, cli.InLocale(kind.Description(), kind.DescriptionInChinese()))
 		}
 	}
 	return row
@@ -175,11 +156,11 @@ func newDraftRemoveCommand() *cobra.Command {
 copy, that copy can still be signed and sent.`,
 		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !isNodeDraft(args[0]) {
-				return usagef("draft: %q is not a name of the form node:ID; if the draft is in a file, delete that file instead", args[0])
+			if !cli.IsNodeDraft(args[0]) {
+				return cli.Usagef("draft: %q is not a name of the form node:ID; if the draft is in a file, delete that file instead", args[0])
 			}
-			return withNode(cmd, func(c *client.Client) error {
-				nodeDrafts, err := openNodeDrafts(cmd, c, nil)
+			return cli.WithNode(cmd, func(c *client.Client) error {
+				nodeDrafts, err := cli.OpenNodeDrafts(cmd, c, nil)
 				if err != nil {
 					return err
 				}
@@ -190,8 +171,8 @@ copy, that copy can still be signed and sent.`,
 				if err != nil {
 					return err
 				}
-				out := map[string]string{"removed": nodeDraftName(stored.ID)}
-				return emit(cmd, out, func(w io.Writer) { printf(w, "{draft}removed %s\n", out["removed"]) })
+				out := map[string]string{"removed": cli.NodeDraftName(stored.ID)}
+				return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "{draft}removed %s\n", out["removed"]) })
 			})
 		}}
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -80,35 +82,35 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 func (out *rejoinJSON) print(w io.Writer) {
 	lost := i18n.Count(out.Commands, "command")
 	if own := len(out.OwnCommands); own == 1 {
-		printf(w, "%s has %s that the network has lost. Of these, 1 is from your institution.\n", out.Node, lost)
+		cli.Printf(w, "%s has %s that the network has lost. Of these, 1 is from your institution.\n", out.Node, lost)
 	} else {
-		printf(w, "%s has %s that the network has lost. Of these, %s are from your institution.\n", out.Node, lost, formatCount(own))
+		cli.Printf(w, "%s has %s that the network has lost. Of these, %s are from your institution.\n", out.Node, lost, cli.FormatCount(own))
 	}
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
 			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.ItemCount, g.LiftCount})
 		}
-		printColumns(w, 5, columns("day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"), rows)
+		cli.PrintColumns(w, 5, cli.Columns("day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"), rows)
 	}
 	for _, o := range out.Others {
 		since := o.Since.Format(time.RFC3339)
-		origin := tr("%s are from institution %s, starting at %s.", formatCount(o.Commands), o.Reporter, since)
+		origin := cli.Tr("%s are from institution %s, starting at %s.", cli.FormatCount(o.Commands), o.Reporter, since)
 		if o.Commands == 1 {
-			origin = tr("1 is from institution %s, starting at %s.", o.Reporter, since)
+			origin = cli.Tr("1 is from institution %s, starting at %s.", o.Reporter, since)
 		}
-		printf(w, "%s That institution must resend the reports it has made since then. The hub knows its real name.\n", origin)
+		cli.Printf(w, "%s That institution must resend the reports it has made since then. The hub knows its real name.\n", origin)
 	}
 	if !out.Done {
-		fmt.Fprintln(w, tr("Nothing was changed. Add --yes to move the data aside and join the network again."))
+		fmt.Fprintln(w, cli.Tr("Nothing was changed. Add --yes to move the data aside and join the network again."))
 		return
 	}
-	printf(w, "The old data is in %s. Start the node now.\n", out.SavedDir)
+	cli.Printf(w, "The old data is in %s. Start the node now.\n", out.SavedDir)
 	if out.MissingCommandsFile != "" {
-		printf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
+		cli.Printf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
 	}
 	for _, file := range out.EarlierFiles {
-		printf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n", filepath.Base(file), file)
+		cli.Printf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n", filepath.Base(file), file)
 	}
 }
 
@@ -169,7 +171,7 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 					return err
 				}
 			}
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		},
 	}
 	cmd.Flags().StringVar(&configPath, "config", "", "the node's configuration file (required)")
@@ -188,37 +190,21 @@ It skips reports that you lifted afterwards. Sending a file twice changes nothin
 		Example: "  risknet list republish /var/lib/risknet/data/unreported-1798037721006.ndjson",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			lostCommands, err := readMissingCommands(args[0])
+			lostCommands, err := shared.ReadMissingCommands(args[0])
 			if err != nil {
 				return err
 			}
-			return withAuthor(cmd, func(_ *client.Client, author *client.Author) error {
+			return cli.WithAuthor(cmd, func(_ *client.Client, author *client.Author) error {
 				result, err := republish(cmd.Context(), author, lostCommands)
 				if err != nil {
 					return err
 				}
-				return emit(cmd, result, func(w io.Writer) {
-					printf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n", formatCount(result.Accepted), formatCount(result.Refused), formatCount(result.Ended), formatCount(result.NotSendable))
+				return cli.Emit(cmd, result, func(w io.Writer) {
+					cli.Printf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n", cli.FormatCount(result.Accepted), cli.FormatCount(result.Refused), cli.FormatCount(result.Ended), cli.FormatCount(result.NotSendable))
 				})
 			})
 		},
 	}
-}
-
-func readMissingCommands(path string) ([]client.LostCommand, error) {
-	commands, err := node.ReadMissingCommands(path)
-	if err != nil {
-		return nil, err
-	}
-	lostCommands := make([]client.LostCommand, len(commands))
-	for i, c := range commands {
-		signed, err := risk.DecodeSigned(c.Signed)
-		if err != nil {
-			return nil, fmt.Errorf("%s: command %d: %w", path, i+1, err)
-		}
-		lostCommands[i] = client.LostCommand{Leaf: c.Leaf, Signed: signed}
-	}
-	return lostCommands, nil
 }
 
 func republish(ctx context.Context, author *client.Author, lostCommands []client.LostCommand) (*client.RepublishResult, error) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
@@ -77,19 +78,19 @@ func mentionsRefund(state string) bool {
 // reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
 func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, remaining int) error {
-	noteTableWarnings(cmd, s.unknown.Describe(tr("orders with these unrecognised states are treated as paid")))
+	cli.NoteTableWarnings(cmd, s.unknown.Describe(cli.Tr("orders with these unrecognised states are treated as paid")))
 	if len(s.leftOut) == 0 {
 		return nil
 	}
 	var numbers []string
 	for _, line := range slices.Sorted(maps.Keys(s.leftOut)) {
-		if len(numbers) == maxShownErrors {
+		if len(numbers) == cli.MaxShownErrors {
 			numbers = append(numbers, "…")
 			break
 		}
 		numbers = append(numbers, strconv.Itoa(line))
 	}
-	note(cmd, "%s left out as failed, closed or refunded: line %s", i18n.Count(len(s.leftOut), "order"), strings.Join(numbers, ", "))
+	cli.Note(cmd, "%s left out as failed, closed or refunded: line %s", i18n.Count(len(s.leftOut), "order"), strings.Join(numbers, ", "))
 	if remaining == 0 {
 		return problem.Errorf("file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
 	}

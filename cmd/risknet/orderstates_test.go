@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 )
 
 func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
@@ -39,7 +41,7 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 		}
 		compare("hold ask", heldOrders, notes, err)
 
-		escrowOptions := &escrowAddOptions{path: filepath.Join(t.TempDir(), "orders.csv"), paidBy: "other", currency: "CNY", table: &tableFlags{}}
+		escrowOptions := &escrowAddOptions{path: filepath.Join(t.TempDir(), "orders.csv"), paidBy: "other", currency: "CNY", table: &cli.TableFlags{}}
 		if err := os.WriteFile(escrowOptions.path, []byte(c.table), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/partner"
@@ -20,17 +22,17 @@ import (
 )
 
 func newWarningCommand() *cobra.Command {
-	return newCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
+	return cli.NewCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
 		withFlagForField(newWarningSendCommand(), "words", "note"), withFlagForField(newWarningListCommand(), "states", "state"),
 		newWarningSeenCommand(), withFlagForField(newWarningDoneCommand(), "words", "note"))
 }
 
 func warningStateText(w *apiv1.OrderWarning) string {
 	state := strings.ReplaceAll(w.State, "_", " ")
-	state = termBeside(state, fields.WarningStates.Text(w.State).Chinese())
+	state = cli.TermBeside(state, fields.WarningStates.Text(w.State).Chinese())
 	for _, r := range risk.HandlingResults() {
 		if w.State == partner.Confirmed && uint32(r.Code) == w.Result {
-			return tr("{warning}%s: %s", state, inLocale(r.English, r.Chinese))
+			return cli.Tr("{warning}%s: %s", state, cli.InLocale(r.English, r.Chinese))
 		}
 	}
 	return state
@@ -43,30 +45,30 @@ func warningEndText(w *apiv1.OrderWarning) string {
 	case w.EndedAtMs == 0:
 		return ""
 	case w.State == partner.Confirmed || w.State == partner.NotConfirmed:
-		return tr(", settled at %s", localTimeIfSet(w.EndedAtMs))
+		return cli.Tr(", settled at %s", localTimeIfSet(w.EndedAtMs))
 	}
-	return tr(", the deadline to answer was %s", localTimeIfSet(w.EndedAtMs))
+	return cli.Tr(", the deadline to answer was %s", localTimeIfSet(w.EndedAtMs))
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
-	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, warningDirections.translate(direction(w.Received)), w.Partner, warningStateText(w), warningEndText(w))
-	printf(out, "  orders %s\n  why: %s\n", oneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
+	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, cli.WarningDirections.Translate(direction(w.Received)), w.Partner, warningStateText(w), warningEndText(w))
+	cli.Printf(out, "  orders %s\n  why: %s\n", cli.OneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
 	if w.AnswerWords != "" {
-		printf(out, "  answer: %s\n", oneLine(w.AnswerWords))
+		cli.Printf(out, "  answer: %s\n", cli.OneLine(w.AnswerWords))
 	}
 	if w.Waits != "" { // Waits says why delivery is delayed
-		printf(out, "  not delivered yet: %s\n", oneLine(w.Waits))
+		cli.Printf(out, "  not delivered yet: %s\n", cli.OneLine(w.Waits))
 	}
 }
 
 // changeWarning sends a request about a warning, and prints the warning that the node returns.
 func changeWarning(cmd *cobra.Command, call func(*client.Client) (*apiv1.OrderWarning, error)) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		w, err := call(c)
 		if err != nil {
 			return err
 		}
-		return emit(cmd, fields.Warning.Object(w), func(out io.Writer) { printWarning(out, w) })
+		return cli.Emit(cmd, fields.Warning.Object(w), func(out io.Writer) { printWarning(out, w) })
 	})
 }
 
@@ -78,15 +80,15 @@ money, use "risknet hold ask".`,
 		Example: "  risknet warning send 4200002817202612 4200002817202613 --partner member-2 --code 12 --note 'goods that nobody sells at this price'", Args: cobra.MinimumNArgs(1)}
 	code := addCodeFlags(cmd)
 	addFormFlags(cmd, fields.WarningRequestForm)
-	requireFlags(cmd, "partner", "code")
+	cli.RequireFlags(cmd, "partner", "code")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		riskTypes, err := newRiskTypeReader(cmd)
+		riskTypes, err := cli.NewRiskTypeReader(cmd)
 		if err != nil {
 			return err
 		}
 		texts, req := readFormFlags(cmd, fields.WarningRequestForm), &apiv1.SendWarningRequest{Orders: args}
-		texts["code"] = code.text
-		if err := cmp.Or(riskTypes.replaceName(texts), fields.WarningRequestForm.Read(req, texts)); err != nil {
+		texts["code"] = code.Text
+		if err := cmp.Or(riskTypes.ReplaceName(texts), fields.WarningRequestForm.Read(req, texts)); err != nil {
 			return problem.Usage.Wrap(err)
 		}
 		return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
@@ -112,7 +114,7 @@ a warning id or an order number.`,
 	cmd.Flags().StringSliceVar(&req.States, "state", nil, "show only warnings in this `state`: "+strings.Join(partner.WarningStates, ", "))
 	cmd.Flags().Uint64Var(&req.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last warning in the JSON output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			if *received != *sent {
 				req.Direction = direction(*received)
 			}
@@ -134,7 +136,7 @@ a warning id or an order number.`,
 			if idOrOrder != "" && len(matches) == 0 {
 				return problem.Errorf("id: %q is not the id or order number of any matching warning; see risknet warning list", idOrOrder)
 			}
-			return emit(cmd, fields.Warning.Objects(matches), func(out io.Writer) {
+			return cli.Emit(cmd, fields.Warning.Objects(matches), func(out io.Writer) {
 				if idOrOrder == "" {
 					printWarnings(out, matches)
 					return
@@ -166,15 +168,15 @@ func findWarnings(ctx context.Context, c *client.Client, req *apiv1.ListWarnings
 
 func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 	if len(warnings) == 0 {
-		fmt.Fprintln(w, tr("no warnings found"))
+		fmt.Fprintln(w, cli.Tr("no warnings found"))
 		return
 	}
 	var rows []table.Row
 	for _, warning := range warnings {
-		rows = append(rows, table.Row{warning.Id, warningDirections.translate(direction(warning.Received)), warning.Partner, oneLine(strings.Join(warning.Orders, ", ")), warningStateText(warning)})
+		rows = append(rows, table.Row{warning.Id, cli.WarningDirections.Translate(direction(warning.Received)), warning.Partner, cli.OneLine(strings.Join(warning.Orders, ", ")), warningStateText(warning)})
 	}
-	header := slices.Concat(columns("id"), table.Row{""}, columns("partner", "orders", "state"))
-	printTable(w, header, rows)
+	header := slices.Concat(cli.Columns("id"), table.Row{""}, cli.Columns("partner", "orders", "state"))
+	cli.PrintTable(w, header, rows)
 }
 
 // findWarningID resolves text, a warning id or an order number, to the id of a received warning. If
@@ -186,7 +188,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 		return "", err
 	}
 	switch {
-	case len(matches) == 0 && isPartnerMessageID(text):
+	case len(matches) == 0 && shared.IsPartnerMessageID(text):
 		return text, nil // looks like an id; the node may still know how that warning ended
 	case len(matches) == 0:
 		return "", problem.Errorf("id: %q is not the id or order number of any warning that you have received; see risknet warning list", text)
@@ -202,7 +204,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 }
 
 func newWarningSeenCommand() *cobra.Command {
-	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the sender of a warning that you are looking into it", Example: "  risknet warning seen " + exampleHoldID, Args: cobra.ExactArgs(1),
+	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the sender of a warning that you are looking into it", Example: "  risknet warning seen " + shared.ExampleHoldID, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 				id, err := findWarningID(cmd.Context(), c, args[0])
@@ -219,14 +221,14 @@ func newWarningDoneCommand() *cobra.Command {
 		Long: `Close a warning that you have received, and tell its sender what action you took. Specify the action
 with --result; "risknet codes" lists the numbers under handling results. If you found nothing wrong,
 use --not-confirmed instead.`,
-		Example: "  risknet warning done " + exampleHoldID + " --result 3\n  risknet warning done " + exampleHoldID + " --not-confirmed", Args: cobra.ExactArgs(1)}
+		Example: "  risknet warning done " + shared.ExampleHoldID + " --result 3\n  risknet warning done " + shared.ExampleHoldID + " --not-confirmed", Args: cobra.ExactArgs(1)}
 	req := &apiv1.AnswerWarningRequest{}
 	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the action that you took, as a `number` from \"risknet codes\", such as 3 (settlement suspended)")
 	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "answer that you found nothing wrong with the orders")
 	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *notConfirmed == (req.Result != 0) {
-			return usagef("result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
+			return cli.Usagef("result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
 		}
 		if err := validateNote(req.Words); err != nil {
 			return err
@@ -247,9 +249,9 @@ use --not-confirmed instead.`,
 // warningReasonText returns the risk type of a warning, and its sender's note.
 func warningReasonText(w *apiv1.OrderWarning) string {
 	riskType, _ := risk.RiskTypeOf(uint16(w.Code))
-	text := strings.TrimSpace(fmt.Sprintf("%d %s", w.Code, inLocale(riskType.English, riskType.Chinese)))
+	text := strings.TrimSpace(fmt.Sprintf("%d %s", w.Code, cli.InLocale(riskType.English, riskType.Chinese)))
 	if w.Words == "" {
 		return text
 	}
-	return tr("{warning}%s: %s", text, oneLine(w.Words))
+	return cli.Tr("{warning}%s: %s", text, cli.OneLine(w.Words))
 }

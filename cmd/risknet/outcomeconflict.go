@@ -6,7 +6,6 @@ import (
 	"io"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -28,7 +27,7 @@ type indexedOutcome struct {
 // indexOutcomes indexes the whole file before any outcome is sent.
 func (o *outcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex, error) {
 	outcomes := outcomeConflictIndex{}
-	rows, err := o.table.openQuietly(file, o.openRows)
+	rows, err := o.table.OpenQuietly(file, o.openRows)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 )
 
 func TestContradictingOutcomesAreBothRefused(t *testing.T) {
@@ -38,7 +40,7 @@ func TestContradictingOutcomesAreBothRefused(t *testing.T) {
 func refusedLines(t *testing.T, file, standardInput string) string {
 	t.Helper()
 	cmd := &cobra.Command{}
-	o := outcomeOptions{file: file, table: addTableFlags(cmd, tableFormatsHelp)}
+	o := outcomeOptions{file: file, table: cli.AddTableFlags(cmd, cli.TableFormatsHelp)}
 	cmd.SetContext(t.Context())
 	cmd.SetIn(strings.NewReader(standardInput))
 	cmd.SetErr(io.Discard)

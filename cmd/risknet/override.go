@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -17,7 +18,7 @@ import (
 )
 
 func newOverrideCommand() *cobra.Command {
-	return newCommandGroup("override", "Manage exceptions: your own advice for an identifier, on your nodes only",
+	return cli.NewCommandGroup("override", "Manage exceptions: your own advice for an identifier, on your nodes only",
 		newOverridePutCommand(), newOverrideRemoveCommand(), newOverrideListCommand())
 }
 
@@ -47,7 +48,7 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 			continue
 		}
 		if comparedCount == maxComparedOverrides {
-			note(cmd, "only the first %d \"allow\" exceptions were checked for withdrawn listings", comparedCount)
+			cli.Note(cmd, "only the first %d \"allow\" exceptions were checked for withdrawn listings", comparedCount)
 			break
 		}
 		comparedCount++
@@ -60,11 +61,11 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 			return err
 		}
 		if at := client.LastWithdrawalTime(listings); at > 0 {
-			out[i].ListingWithdrawnAt, unneeded = timeText(at), unneeded+1
+			out[i].ListingWithdrawnAt, unneeded = cli.TimeText(at), unneeded+1
 		}
 	}
 	if unneeded > 0 {
-		note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove", i18n.Count(unneeded, "exception"))
+		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove", i18n.Count(unneeded, "exception"))
 	}
 	return nil
 }
@@ -76,7 +77,7 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 	}
 	out, ended := []overrideJSON{}, 0
 	for _, o := range list {
-		row := overrideJSON{Kind: o.Kind, Tokens: []string{}, Advice: o.Advice, ExpiresAt: timeText(o.ExpiresAtMs), Comment: o.Comment, Reporter: o.Reporter}
+		row := overrideJSON{Kind: o.Kind, Tokens: []string{}, Advice: o.Advice, ExpiresAt: cli.TimeText(o.ExpiresAtMs), Comment: o.Comment, Reporter: o.Reporter}
 		if o.Scope != nil {
 			row.Scope = risk.Scope{Family: risk.Family(o.Scope.Family), Length: uint8(o.Scope.Length)}.String()
 		}
@@ -89,27 +90,27 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 		out = append(out, row)
 	}
 	if ended > 0 {
-		note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", i18n.Count(ended, "exception"))
+		cli.Note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", i18n.Count(ended, "exception"))
 	}
 	if err := markUnneededOverrides(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
-		note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
+		cli.Note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
 	}
-	return emit(cmd, out, func(w io.Writer) { printOverrides(w, out) })
+	return cli.Emit(cmd, out, func(w io.Writer) { printOverrides(w, out) })
 }
 
 func printOverrides(w io.Writer, list []overrideJSON) {
 	var lines []table.Row
 	for _, o := range list {
-		advice := adviceText(o.Advice)
+		advice := cli.AdviceText(o.Advice)
 		switch {
 		case o.EpochClosed:
-			advice = tr("no effect (was %s)", o.Advice)
+			advice = cli.Tr("no effect (was %s)", o.Advice)
 		case o.ListingWithdrawnAt != "":
-			advice = tr("%s (listing taken back)", advice)
+			advice = cli.Tr("%s (listing taken back)", advice)
 		}
-		lines = append(lines, table.Row{glossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
+		lines = append(lines, table.Row{cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
 	}
-	printTable(w, columns("kind", "token", "advice", "expires", "comment"), lines)
+	cli.PrintTable(w, cli.Columns("kind", "token", "advice", "expires", "comment"), lines)
 }
 
 func newOverridePutCommand() *cobra.Command {
@@ -122,16 +123,16 @@ All nodes of your institution receive the exception within seconds. A node that 
 it when it comes back. Other institutions never receive it.`,
 		Example: "  risknet override put --kind ip --advice allow --expires 24h --comment 'our own office' 203.0.113.9\n" +
 			"  risknet override put --kind ip --advice deny --expires 30d --comment 'fraud ring, case 17' 198.51.100.0/24", Args: cobra.ExactArgs(1)}
-	kindName := kindFlag(cmd, "kind of the identifier")
+	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	adviceName := cmd.Flags().String("advice", "", "advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
-	expires := periodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
+	expires := cli.PeriodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in the answers to checks")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
 	_ = cmd.MarkFlagRequired("kind")
 	_ = cmd.MarkFlagRequired("advice")
 	_ = cmd.MarkFlagRequired("comment")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		kind, err := parseKind(*kindName)
+		kind, err := cli.ParseKind(*kindName)
 		if err != nil {
 			return err
 		}
@@ -140,9 +141,9 @@ it when it comes back. Other institutions never receive it.`,
 			return problem.Usage.Wrap(err)
 		}
 		if *expires <= 0 {
-			return usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
+			return cli.Usagef("expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			list, err := c.PutOverride(cmd.Context(), client.Exception{Kind: kind, Value: args[0], Advice: advice,
 				Until: wallclock.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *allowBroad})
 			if err != nil {
@@ -164,7 +165,7 @@ shows them and asks for confirmation first, because their comments are not store
 If you still need one of these exceptions, add it again with "risknet override put".`,
 		Example: "  risknet override remove --kind ip 203.0.113.9\n" +
 			"  risknet override remove --closed --yes"}
-	kindName := kindFlag(cmd, "kind of the identifier")
+	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	closed := cmd.Flags().Bool("closed", false, "remove all exceptions that stopped working because their token key was closed")
 	yes := cmd.Flags().Bool("yes", false, "with --closed: do not ask for confirmation")
 	cmd.MarkFlagsMutuallyExclusive("kind", "closed")
@@ -178,11 +179,11 @@ If you still need one of these exceptions, add it again with "risknet override p
 		if *closed {
 			return removeOverridesOfClosedEpochs(cmd, *yes)
 		}
-		kind, err := parseKind(*kindName)
+		kind, err := cli.ParseKind(*kindName)
 		if err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			list, ended, err := c.EndOverride(cmd.Context(), kind, args[0])
 			if err != nil {
 				return err
@@ -198,16 +199,16 @@ If you still need one of these exceptions, add it again with "risknet override p
 
 // removeOverridesOfClosedEpochs removes the exceptions whose token key has been closed.
 func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		ended, err := c.EndedOverrides(cmd.Context())
 		if err != nil {
 			return err
 		}
 		for _, o := range ended {
-			note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s", o.Kind, o.Tokens[0].Token, o.Advice, timeText(o.ExpiresAtMs), oneLine(o.Comment))
+			cli.Note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s", o.Kind, o.Tokens[0].Token, o.Advice, cli.TimeText(o.ExpiresAtMs), cli.OneLine(o.Comment))
 		}
 		if len(ended) > 0 {
-			if err := confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", i18n.Count(len(ended), "exception")); err != nil {
+			if err := cli.Confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", i18n.Count(len(ended), "exception")); err != nil {
 				return err
 			}
 		}
@@ -215,7 +216,7 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 		if err != nil {
 			return err
 		}
-		note(cmd, "{exceptions}removed: %s", i18n.Count(removed, "exception"))
+		cli.Note(cmd, "{exceptions}removed: %s", i18n.Count(removed, "exception"))
 		list, err := c.Overrides(cmd.Context())
 		if err != nil {
 			return err
@@ -227,7 +228,7 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 func newOverrideListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List the exceptions of your institution", Example: "  risknet override list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Overrides(cmd.Context())
 				if err != nil {
 					return err

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -75,8 +76,8 @@ func (n *partnerNames) find(text string) (string, error) {
 // once per institution.
 func (n *partnerNames) warnIfPartnerLeft(cmd *cobra.Command, institution string) {
 	if stage := n.departures[institution]; stage != "" {
-		text := explain.DepartureWarning(oneLine(institution), stage)
-		note(cmd, "warning: %s", text)
+		text := explain.DepartureWarning(cli.OneLine(institution), stage)
+		cli.Note(cmd, "warning: %s", text)
 		delete(n.departures, institution)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/fields"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -15,7 +16,7 @@ import (
 )
 
 func newPartnerCommand() *cobra.Command {
-	return newCommandGroup("partner", "Show statistics on other institutions' holds and warnings, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
+	return cli.NewCommandGroup("partner", "Show statistics on other institutions' holds and warnings, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
 }
 
 type partnerJSON struct {
@@ -58,7 +59,7 @@ func newPartnerJSON(p *apiv1.Partner) partnerJSON {
 	}
 	out := partnerJSON{Institution: p.Institution, Received: newRecord(p.Received), Sent: newRecord(p.Sent), Accepted: []autoApprovalLimitJSON{}, Departure: p.Departure}
 	for _, a := range p.Acceptances {
-		out.Accepted = append(out.Accepted, autoApprovalLimitJSON{a.Currency, a.Amount, a.Hours, a.By, timeText(a.AtMs)})
+		out.Accepted = append(out.Accepted, autoApprovalLimitJSON{a.Currency, a.Amount, a.Hours, a.By, cli.TimeText(a.AtMs)})
 	}
 	return out
 }
@@ -66,7 +67,7 @@ func newPartnerJSON(p *apiv1.Partner) partnerJSON {
 func (p partnerJSON) acceptanceText() string {
 	var texts []string
 	for _, a := range p.Accepted {
-		texts = append(texts, tr("up to %s for %s", partner.Amount(a.Amount, a.Currency), i18n.Count(int(a.Hours), "hour")))
+		texts = append(texts, cli.Tr("up to %s for %s", partner.Amount(a.Amount, a.Currency), i18n.Count(int(a.Hours), "hour")))
 	}
 	return strings.Join(texts, ", ")
 }
@@ -86,7 +87,7 @@ result:
   withdrawn     the requesting institution withdrew its request
   expired       the hold ran out before the money was released or returned`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				partners, err := c.Partners(cmd.Context())
 				if err != nil {
 					return err
@@ -95,7 +96,7 @@ result:
 				for _, p := range partners {
 					list = append(list, newPartnerJSON(p))
 				}
-				return emit(cmd, list, func(w io.Writer) { printPartners(w, list) })
+				return cli.Emit(cmd, list, func(w io.Writer) { printPartners(w, list) })
 			})
 		}}
 }
@@ -104,36 +105,36 @@ func printPartners(w io.Writer, list []partnerJSON) {
 	for _, p := range list {
 		title := p.Institution
 		if p.Departure != "" {
-			title += " (" + glossedStages.inLocale(p.Departure) + ")"
+			title += " (" + cli.GlossedStages.InLocale(p.Departure) + ")"
 		}
-		printf(w, "%s\n  received: %s\n", title, p.Received)
+		cli.Printf(w, "%s\n  received: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {
-			printf(w, "  holds allowed automatically: %s\n", text)
+			cli.Printf(w, "  holds allowed automatically: %s\n", text)
 		}
-		printf(w, "  sent:     %s\n", p.Sent)
+		cli.Printf(w, "  sent:     %s\n", p.Sent)
 	}
 }
 
 // String summarizes the holds and warnings by outcome.
 func (r partnerStatisticsJSON) String() string {
 	if r.Holds+r.Warnings == 0 {
-		return tr("nothing yet")
+		return cli.Tr("nothing yet")
 	}
 	withCounts := func(total string, countsAndFormats ...any) string {
 		var texts []string
 		for i := 0; i < len(countsAndFormats); i += 2 {
 			if n := countsAndFormats[i].(uint32); n > 0 {
-				texts = append(texts, tr(countsAndFormats[i+1].(string), n))
+				texts = append(texts, cli.Tr(countsAndFormats[i+1].(string), n))
 			}
 		}
 		if len(texts) == 0 {
 			return total
 		}
-		return tr("{partner}%s (%s)", total, strings.Join(texts, ", "))
+		return cli.Tr("{partner}%s (%s)", total, strings.Join(texts, ", "))
 	}
 	var texts []string
 	if r.Holds > 0 {
-		texts = append(texts, withCounts(tr("%s", i18n.Count(int(r.Holds), "hold")), r.Open, "{partner}%d open", r.Right, "{partner}%d right", r.Wrong, "{partner}%d wrong", r.NotTheirs, "{partner}%d not theirs", r.TooLate, "{partner}%d too late",
+		texts = append(texts, withCounts(cli.Tr("%s", i18n.Count(int(r.Holds), "hold")), r.Open, "{partner}%d open", r.Right, "{partner}%d right", r.Wrong, "{partner}%d wrong", r.NotTheirs, "{partner}%d not theirs", r.TooLate, "{partner}%d too late",
 			r.Unanswered, "{partner}%d unanswered", r.Withdrawn, "{partner}%d withdrawn", r.Expired, "{partner}%d expired"))
 	}
 	if r.Warnings > 0 {
@@ -154,7 +155,7 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 	amount := addAmountFlags(cmd, "amount", "maximum amount of an automatically approved hold")
 	addFormFlags(cmd, fields.AcceptanceForm)
 	none := cmd.Flags().Bool("none", false, "turn off automatic approval for this institution and currency")
-	requireFlags(cmd, "currency")
+	cli.RequireFlags(cmd, "currency")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		texts, in := readFormFlags(cmd, fields.AcceptanceForm), &apiv1.SetAcceptanceRequest{}
 		texts["partner"] = args[0]
@@ -166,9 +167,9 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 				return err
 			}
 		} else if *amount != (amountFlags{}) {
-			return usagef("none: --none cannot be combined with an amount; remove one of the flags")
+			return cli.Usagef("none: --none cannot be combined with an amount; remove one of the flags")
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {
 				return err
 			}
@@ -177,28 +178,22 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 				return err
 			}
 			out := newPartnerJSON(p)
-			return emit(cmd, out, func(w io.Writer) {
+			return cli.Emit(cmd, out, func(w io.Writer) {
 				if len(out.Accepted) == 0 {
-					printf(w, "each hold from %s now needs a person's approval\n", out.Institution)
+					cli.Printf(w, "each hold from %s now needs a person's approval\n", out.Institution)
 					return
 				}
-				printf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())
+				cli.Printf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())
 			})
 		})
 	}
 	return cmd
 }
 
-func requireFlags(cmd *cobra.Command, names ...string) {
-	for _, name := range names {
-		_ = cmd.MarkFlagRequired(name)
-	}
-}
-
 // orderWarningCountText counts warnings about orders, which Chinese does not call by the word for other warnings.
 func orderWarningCountText(n uint32) string {
 	if n == 1 {
-		return tr("{order warning}1 warning")
+		return cli.Tr("{order warning}1 warning")
 	}
-	return tr("{order warning}%s warnings", formatCount(int(n)))
+	return cli.Tr("{order warning}%s warnings", cli.FormatCount(int(n)))
 }

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/node"
@@ -18,9 +19,9 @@ import (
 )
 
 func newPermitCommand() *cobra.Command {
-	return newCommandGroup("permit", "Manage which acquirers may offer payment products, such as App payment",
+	return cli.NewCommandGroup("permit", "Manage which acquirers may offer payment products, such as App payment",
 		newPermitAskCommand(), newPermitGrantCommand(), newPermitRefuseCommand(), newPermitRevokeCommand(), newPermitListCommand(), newPermitCheckCommand(),
-		withDraftFlag(newPermitProductCommand()))
+		cli.WithDraftFlag(newPermitProductCommand()))
 }
 
 // permitJSON is an acquirer's permission to offer a payment product to its merchants.
@@ -71,7 +72,7 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 	product := cmd.Flags().String("product", "", "show only the product with this `id`, such as app")
 	acquirer := cmd.Flags().String("acquirer", "", "show only the acquirer with this institution `code` or registered name")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			var code string
 			var err error
 			if *acquirer != "" {
@@ -92,14 +93,14 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 			}
 			requests, err := loadPendingRequests(cmd, c)
 			if err != nil {
-				note(cmd, "warning: failed to load pending requests: %v", err)
+				cli.Note(cmd, "warning: failed to load pending requests: %v", err)
 			}
 			for _, request := range requests {
 				if (*product == "" || request.Product == *product) && (code == "" || request.Acquirer == code) {
 					out.Waiting = append(out.Waiting, newPendingRequestJSON(&request))
 				}
 			}
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		})
 	}
 	return cmd
@@ -118,7 +119,7 @@ func loadPendingRequests(cmd *cobra.Command, c *client.Client) ([]client.Waiting
 }
 
 func newPermitJSON(p *apiv1.Permit) permitJSON {
-	out := permitJSON{Product: p.Product, Acquirer: p.Acquirer, Names: p.Names, State: p.State, Since: timeText(p.SinceMs), Until: timeText(p.UntilMs), Reason: p.Reason, NextStep: p.WayOut}
+	out := permitJSON{Product: p.Product, Acquirer: p.Acquirer, Names: p.Names, State: p.State, Since: cli.TimeText(p.SinceMs), Until: cli.TimeText(p.UntilMs), Reason: p.Reason, NextStep: p.WayOut}
 	if p.UntilMs != 0 {
 		out.lastDay = client.LastDay(p.UntilMs)
 	}
@@ -126,7 +127,7 @@ func newPermitJSON(p *apiv1.Permit) permitJSON {
 }
 
 func newPendingRequestJSON(request *client.WaitingPermit) pendingRequestJSON {
-	out := pendingRequestJSON{Product: request.Product, Acquirer: request.Acquirer, From: request.Institution, At: timeText(request.At)}
+	out := pendingRequestJSON{Product: request.Product, Acquirer: request.Acquirer, From: request.Institution, At: cli.TimeText(request.At)}
 	if request.Err != nil {
 		out.Error = request.Err.Error()
 	}
@@ -136,19 +137,19 @@ func newPendingRequestJSON(request *client.WaitingPermit) pendingRequestJSON {
 func (out *permitsJSON) print(w io.Writer) {
 	var rows []table.Row
 	for _, p := range out.Permits {
-		rows = append(rows, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), permitStateNames.plainLabel(p.State), p.lastDay, p.Reason})
+		rows = append(rows, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), cli.PermitStateNames.PlainLabel(p.State), p.lastDay, p.Reason})
 	}
 	if len(rows) > 0 {
-		printTable(w, columns("product", "acquirer", "state", "until", "reason"), rows)
+		cli.PrintTable(w, cli.Columns("product", "acquirer", "state", "until", "reason"), rows)
 	} else {
-		fmt.Fprintln(w, tr("no permits found"))
+		fmt.Fprintln(w, cli.Tr("no permits found"))
 	}
 	for _, item := range out.Waiting {
 		if item.Error != "" {
-			printf(w, "waiting: unreadable request from %s: %s\n", oneLine(item.From), item.Error)
+			cli.Printf(w, "waiting: unreadable request from %s: %s\n", cli.OneLine(item.From), item.Error)
 			continue
 		}
-		printf(w, "waiting: %s asks for %s for acquirer %s (%s)\n", oneLine(item.From), item.Product, item.Acquirer, item.At)
+		cli.Printf(w, "waiting: %s asks for %s for acquirer %s (%s)\n", cli.OneLine(item.From), item.Product, item.Acquirer, item.At)
 	}
 }
 
@@ -183,7 +184,7 @@ JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the re
 		Example: "  risknet permit ask --product app --acquirer 0102", Args: cobra.NoArgs}
 	products, acquirers := addPermitFlags(cmd, false)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			code, err := findAcquirer(cmd, c, (*acquirers)[0])
 			if err != nil {
 				return err
@@ -192,8 +193,8 @@ JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the re
 			if err != nil {
 				return err
 			}
-			return emit(cmd, sentPermitRequestJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
-				printf(w, "the request is stored on the hub's node %s; to see the decision, run risknet permit list --acquirer %s\n", nodeName, code)
+			return cli.Emit(cmd, sentPermitRequestJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
+				cli.Printf(w, "the request is stored on the hub's node %s; to see the decision, run risknet permit list --acquirer %s\n", nodeName, code)
 			})
 		})
 	}
@@ -215,7 +216,7 @@ func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers 
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		for name, list := range map[string][]string{"product": *products, "acquirer": *acquirers} {
 			if len(list) == 0 || !allowSeveral && len(list) > 1 {
-				return usagef("%s: specify one value", name)
+				return cli.Usagef("%s: specify one value", name)
 			}
 		}
 		if previousPreRun != nil {
@@ -243,7 +244,7 @@ type permitChangeJSON struct {
 // applyPermitChange applies the same change to every combination of product and acquirer. It sends a
 // single command, so the changes are atomic.
 func applyPermitChange(cmd *cobra.Command, products, acquirers []string, template risk.PermitChange) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var changes []risk.PermitChange
 		for _, name := range acquirers {
 			code, err := findAcquirer(cmd, c, name)
@@ -257,7 +258,7 @@ func applyPermitChange(cmd *cobra.Command, products, acquirers []string, templat
 			}
 		}
 		if len(changes) > risk.MaxPermitChanges {
-			return usagef("acquirer: these products and acquirers add up to %d changes; the limit is %d per command", len(changes), risk.MaxPermitChanges)
+			return cli.Usagef("acquirer: these products and acquirers add up to %d changes; the limit is %d per command", len(changes), risk.MaxPermitChanges)
 		}
 		return sendPermits(cmd, c, signer, changes)
 	})
@@ -270,34 +271,34 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 		return err
 	}
 	if err != nil {
-		note(cmd, "warning: %v", err)
+		cli.Note(cmd, "warning: %v", err)
 	}
 	for _, change := range shortened {
-		note(cmd, "warning: the %s permit for acquirer %s was valid until %s and now ends earlier; if that was a mistake, grant the permit again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
+		cli.Note(cmd, "warning: the %s permit for acquirer %s was valid until %s and now ends earlier; if that was a mistake, grant the permit again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
 	}
 	out := permitChangesJSON{Size: receipt.Leaf + 1}
 	for _, item := range changes {
-		row := permitChangeJSON{Product: item.Product, Acquirer: item.Acquirer, Act: item.Act.String(), Until: timeText(item.Until)}
+		row := permitChangeJSON{Product: item.Product, Acquirer: item.Acquirer, Act: item.Act.String(), Until: cli.TimeText(item.Until)}
 		if item.Reason != 0 {
 			row.Reason = item.Reason.String()
 			row.NextStep, _ = item.Reason.NextStep()
 		}
 		out.Changes = append(out.Changes, row)
 	}
-	return emit(cmd, out, func(w io.Writer) {
+	return cli.Emit(cmd, out, func(w io.Writer) {
 		for i := range out.Changes {
 			item := &out.Changes[i]
 			nextStep := ""
 			if reason := changes[i].Reason; reason != 0 {
-				nextStep = inLocale(reason.NextStep())
+				nextStep = cli.InLocale(reason.NextStep())
 			}
 			switch changes[i].Act {
 			case risk.GrantPermit:
-				printf(w, "granted %s to acquirer %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
+				cli.Printf(w, "granted %s to acquirer %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
 			case risk.RefusePermit:
-				printf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
+				cli.Printf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
 			default:
-				printf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
+				cli.Printf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
 			}
 		}
 	})
@@ -336,9 +337,9 @@ JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 	until := cmd.Flags().String("until", "", "last `date` on which the permission is valid, or the time when it ends; at most three years from now (required)")
 	_ = cmd.MarkFlagRequired("until")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		end, err := client.ParseUntil(resolveFutureTime(*until, wallclock.Now()))
+		end, err := client.ParseUntil(cli.ResolveFutureTime(*until, wallclock.Now()))
 		if err != nil {
-			return usagef("until: %v", err)
+			return cli.Usagef("until: %v", err)
 		}
 		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.GrantPermit, Until: end})
 	}
@@ -397,7 +398,7 @@ acquirer what to do next.`,
 		if err != nil {
 			return problem.Usage.Wrap(err)
 		}
-		if err := confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
+		if err := cli.Confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
 			return err
 		}
 		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RevokePermit, Reason: parsedReason})
@@ -420,7 +421,7 @@ JSON: {"id","name","name_zh","size"}.`,
 	_ = cmd.MarkFlagRequired("name")
 	_ = cmd.MarkFlagRequired("name-zh")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			receipt, err := signer.Do(cmd.Context(), &risk.SetProducts{Products: []risk.Product{{ID: args[0], Name: *name, Chinese: *chinese}}}, nil, nil)
 			if err != nil {
 				return err
@@ -429,7 +430,7 @@ JSON: {"id","name","name_zh","size"}.`,
 				productJSON
 				Size uint64 `json:"size"`
 			}{productJSON{args[0], *name, *chinese}, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "acquirers can now apply for %s\n", out.ID) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "acquirers can now apply for %s\n", out.ID) })
 		})
 	}
 	return cmd

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -44,26 +45,26 @@ revoked, expired or listed (the merchant has been reported).`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		kind, value, _ := strings.Cut(*subject, "=")
 		if strings.TrimPrefix(kind, "payee.") != risk.KindMerchant.String() || value == "" {
-			return usagef("subject: %q is not a merchant; write merchant=0102/4711, where 0102 is the acquirer's code", *subject)
+			return cli.Usagef("subject: %q is not a merchant; write merchant=0102/4711, where 0102 is the acquirer's code", *subject)
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			answer, err := c.CheckPermit(cmd.Context(), *product, value, *minSize)
 			if err != nil {
 				return err
 			}
-			out := permitCheckJSON{answer.Allowed, *product, answer.Reason, answer.Text, answer.WayOut, answer.Acquirer, timeText(answer.UntilMs), answer.Advice, answer.Size}
-			return emit(cmd, out, func(w io.Writer) {
-				text := inLocale(out.Text, answer.TextZh)
+			out := permitCheckJSON{answer.Allowed, *product, answer.Reason, answer.Text, answer.WayOut, answer.Acquirer, cli.TimeText(answer.UntilMs), answer.Advice, answer.Size}
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				text := cli.InLocale(out.Text, answer.TextZh)
 				if out.Until != "" { // show the date in the local time zone
 					text = strings.ReplaceAll(text, out.Until, client.LastDay(answer.UntilMs))
 				}
 				if out.Allowed {
-					printf(w, "{permit}yes: %s\n", text)
+					cli.Printf(w, "{permit}yes: %s\n", text)
 				} else {
-					printf(w, "{permit}no: %s\n", text)
+					cli.Printf(w, "{permit}no: %s\n", text)
 				}
 				if out.NextStep != "" {
-					printf(w, "next step: %s\n", inLocale(out.NextStep, answer.WayOutZh))
+					cli.Printf(w, "next step: %s\n", cli.InLocale(out.NextStep, answer.WayOutZh))
 				}
 			})
 		})

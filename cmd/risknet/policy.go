@@ -8,13 +8,14 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
 func newPolicyCommand() *cobra.Command {
-	return newCommandGroup("policy", "Show or change the policy that determines how much nodes trust fraud reports", newPolicyShowCommand(), newPolicyTryCommand(), withDraftFlag(newPolicySetCommand()), newPolicyRollbackCommand())
+	return cli.NewCommandGroup("policy", "Show or change the policy that determines how much nodes trust fraud reports", newPolicyShowCommand(), newPolicyTryCommand(), cli.WithDraftFlag(newPolicySetCommand()), newPolicyRollbackCommand())
 }
 
 func newPolicyShowCommand() *cobra.Command {
@@ -25,13 +26,13 @@ subject, and the strictest advice that these reports can lead to. Version 0 is t
 To change the policy, save the output to a file, edit it, and pass it to "risknet policy set".`,
 		Example: "  risknet policy show > policy.yaml", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				policy, err := c.Policy(cmd.Context())
 				if err != nil {
 					return err
 				}
 				out := client.WritePolicy(policy)
-				return emit(cmd, out, func(w io.Writer) { _ = yaml.NewEncoder(w).Encode(out) })
+				return cli.Emit(cmd, out, func(w io.Writer) { _ = yaml.NewEncoder(w).Encode(out) })
 			})
 		}}
 }
@@ -61,7 +62,7 @@ network protocol 8 or later.`,
 		if err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			active, err := c.Policy(cmd.Context())
 			if err != nil {
 				return err
@@ -71,7 +72,7 @@ network protocol 8 or later.`,
 			}
 			printPolicyChanges(cmd, active, policy)
 			signer.AttachTrial(previewPolicy(cmd, policy))
-			if err := confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version); err != nil {
+			if err := cli.Confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.SetPolicy{Policy: *policy}, nil, nil)
@@ -79,7 +80,7 @@ network protocol 8 or later.`,
 				return err
 			}
 			out := activatedPolicyJSON{policy.Version, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "policy %d is in force\n", out.Version) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "policy %d is in force\n", out.Version) })
 		})
 	}
 	return cmd
@@ -103,7 +104,7 @@ func validatePolicy(active, next *risk.Policy, file string) error {
 
 // readPolicy reads a policy from a file and increments its version.
 func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error) {
-	file, _, _, err := openInput(cmd, name)
+	file, _, _, err := cli.OpenInput(cmd, name)
 	if err != nil {
 		return nil, problem.Errorf("%w, such as one from risknet policy show > policy.yaml", err)
 	}
@@ -119,11 +120,11 @@ func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error
 func printPolicyChanges(cmd *cobra.Command, active, next *risk.Policy) {
 	changes := explain.PolicyChanges(active, next)
 	if len(changes) == 0 {
-		note(cmd, "the settings are the same as in policy %d, which is in force", active.Version)
+		cli.Note(cmd, "the settings are the same as in policy %d, which is in force", active.Version)
 		return
 	}
-	note(cmd, "compared with policy %d, which is in force:", active.Version)
+	cli.Note(cmd, "compared with policy %d, which is in force:", active.Version)
 	for _, change := range changes {
-		note(cmd, "  %s", change)
+		cli.Note(cmd, "  %s", change)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -36,8 +37,8 @@ and "size" is the number of ledger entries after the change.`,
 	from := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			if err := requireProtocol(cmd, c, firstProtocolWithPolicyRollback, "restore the earlier settings with risknet policy set"); err != nil {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			if err := cli.RequireProtocol(cmd, c, firstProtocolWithPolicyRollback, "restore the earlier settings with risknet policy set"); err != nil {
 				return err
 			}
 			active, previous, err := c.Policies(cmd.Context())
@@ -48,7 +49,7 @@ and "size" is the number of ledger entries after the change.`,
 				return err
 			}
 			printPolicyChanges(cmd, active, &previous.Policy)
-			if err := confirm(cmd, *yes, "Roll back from policy %d to policy %d on every node?", active.Version, previous.Policy.Version); err != nil {
+			if err := cli.Confirm(cmd, *yes, "Roll back from policy %d to policy %d on every node?", active.Version, previous.Policy.Version); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RollbackPolicy{From: active.Version}, nil, nil)
@@ -56,8 +57,8 @@ and "size" is the number of ledger entries after the change.`,
 				return err
 			}
 			out := policyRollbackJSON{active.Version + 1, active.Version, previous.Policy.Version, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.RestoredVersion, out.RolledBackVersion)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.RestoredVersion, out.RolledBackVersion)
 			})
 		})
 	}

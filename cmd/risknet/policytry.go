@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -46,7 +47,7 @@ JSON: the same as for "risknet rules try". The field "unknown" counts the paymen
 			return err
 		}
 		req.Policy = policy.Encode()
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			active, err := c.Policy(cmd.Context())
 			if err != nil {
 				return err
@@ -57,7 +58,7 @@ JSON: the same as for "risknet rules try". The field "unknown" counts the paymen
 				return err
 			}
 			out := newTrialJSON(result)
-			return emit(cmd, out, func(w io.Writer) { out.print(w) })
+			return cli.Emit(cmd, out, func(w io.Writer) { out.print(w) })
 		})
 	}
 	return cmd

@@ -11,14 +11,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
 
 func newProtectCommand() *cobra.Command {
-	return newCommandGroup("protect", "Protect important accounts and other identifiers from being blocked by reports",
-		withDraftFlag(newProtectAddCommand()), withDraftFlag(newProtectEndCommand()), newProtectListCommand())
+	return cli.NewCommandGroup("protect", "Protect important accounts and other identifiers from being blocked by reports",
+		cli.WithDraftFlag(newProtectAddCommand()), cli.WithDraftFlag(newProtectEndCommand()), newProtectListCommand())
 }
 
 type addedProtectionJSON struct {
@@ -37,8 +38,8 @@ Only the hub can do this. The command needs the network's required number of hub
 with a minimum of two. A protection expires after a year at most.`,
 		Example: "  risknet --profile hub.yaml protect add --kind merchant --expires 90d --covers 'salaries of a hospital' --comment 'approved by A and B, 2026-17' acq/4711",
 		Args:    cobra.ExactArgs(1)}
-	kindName := kindFlag(cmd, "kind of the identifier")
-	expires := periodFlag(cmd, "expires", 90*24*time.Hour, "how long the protection lasts, such as 90d; at most 366d")
+	kindName := cli.KindFlag(cmd, "kind of the identifier")
+	expires := cli.PeriodFlag(cmd, "expires", 90*24*time.Hour, "how long the protection lasts, such as 90d; at most 366d")
 	covers := cmd.Flags().String("covers", "", "what is protected, as free text, such as \"salaries of a hospital\"")
 	comment := cmd.Flags().String("comment", "", "reason for the protection, and who approved it")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before protecting a very broad value, such as a large IP range or a top-level domain")
@@ -46,16 +47,16 @@ with a minimum of two. A protection expires after a year at most.`,
 		_ = cmd.MarkFlagRequired(name)
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		kind, err := parseKind(*kindName)
+		kind, err := cli.ParseKind(*kindName)
 		if err != nil {
 			return err
 		}
 		if subject, err := token.Normalise(kind, args[0]); err == nil && subject.Scope.Broad() {
-			if err := confirm(cmd, *yes, "%s is very broad, and reports could no longer block anybody within it. Protect all of it?", args[0]); err != nil {
+			if err := cli.Confirm(cmd, *yes, "%s is very broad, and reports could no longer block anybody within it. Protect all of it?", args[0]); err != nil {
 				return err
 			}
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			keys, err := c.FreshKeyring(cmd.Context())
 			if err != nil {
 				return err
@@ -66,8 +67,8 @@ with a minimum of two. A protection expires after a year at most.`,
 			if err != nil {
 				return err
 			}
-			out := addedProtectionJSON{id, timeText(until.UnixMilli()), receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
+			out := addedProtectionJSON{id, cli.TimeText(until.UnixMilli()), receipt.Leaf + 1}
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
 		})
 	}
 	return cmd
@@ -82,7 +83,7 @@ func newProtectEndCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 			receipt, err := client.Unprotect(cmd.Context(), signer, *text, ids...)
 			if err != nil {
 				return err
@@ -91,7 +92,7 @@ func newProtectEndCommand() *cobra.Command {
 				Ended []string `json:"ended"`
 				Size  uint64   `json:"size"`
 			}{args, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { printf(w, "{protection}ended %s\n", strings.Join(args, ", ")) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "{protection}ended %s\n", strings.Join(args, ", ")) })
 		})
 	}
 	return cmd
@@ -114,7 +115,7 @@ func newProtectListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List all protections, including those that have ended",
 		Example: "  risknet protect list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Protections(cmd.Context())
 				if err != nil {
 					return err
@@ -122,15 +123,15 @@ func newProtectListCommand() *cobra.Command {
 				out, lines := []protectionJSON{}, []table.Row{}
 				for _, p := range list {
 					row := protectionJSON{ID: p.Id, Kind: p.Kind, Token: fmt.Sprintf("%x", p.Token), Active: p.Active, Covers: p.Covers,
-						Comment: p.Comment, Since: timeText(p.SinceMs), ExpiresAt: timeText(p.ExpiresAtMs), EndedAt: timeText(p.EndedAtMs)}
+						Comment: p.Comment, Since: cli.TimeText(p.SinceMs), ExpiresAt: cli.TimeText(p.ExpiresAtMs), EndedAt: cli.TimeText(p.EndedAtMs)}
 					if s := p.GetScope(); s.GetFamily() != 0 {
 						row.Scope = risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String()
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.ID, glossedKind(row.Kind), row.Token, protectionActiveNames.translate(strconv.FormatBool(row.Active)), row.Covers, row.Comment, row.ExpiresAt})
+					lines = append(lines, table.Row{row.ID, cli.GlossedKind(row.Kind), row.Token, cli.ProtectionActiveNames.Translate(strconv.FormatBool(row.Active)), row.Covers, row.Comment, row.ExpiresAt})
 				}
-				return emit(cmd, out, func(w io.Writer) {
-					printTable(w, columns("id", "kind", "token", "active", "covers", "comment", "expires"), lines)
+				return cli.Emit(cmd, out, func(w io.Writer) {
+					cli.PrintTable(w, cli.Columns("id", "kind", "token", "active", "covers", "comment", "expires"), lines)
 				})
 			})
 		}}

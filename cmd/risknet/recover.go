@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 )
@@ -78,7 +79,7 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 		LastTerm: info.Last.Term, LastIndex: info.Last.Index, LogTerm: info.Log.Term, LogIndex: info.Log.Index, StateTerm: info.State.Term,
 		NodesAsked: info.Asked.Nodes, NodesAnswered: info.Asked.Answered, NodesRefused: info.Asked.Refused, IsNetworkRunning: info.Asked.Live,
 		ProvenExtraData: newMissingLedgerDataJSON(&info.MissingData), ClaimedExtraData: newMissingLedgerDataJSON(&info.ClaimedData), MoveCommand: moveCommand(name, info)}
-	return emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
+	return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
 const afterRecoveryInstructions = `Start this node now. Do not start the other former voters yet: with their old data, they could form a
@@ -87,44 +88,44 @@ second network. While this node is up, run this command on each of them before s
 The command moves the "state" and "raft" directories aside. Other files, such as your exceptions, stay in place.`
 
 func (out *recoverJSON) print(w io.Writer, name string, done bool) {
-	position := tr("entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)",
+	position := cli.Tr("entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)",
 		out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)
-	next := tr("Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes.")
+	next := cli.Tr("Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes.")
 	if done {
-		printf(w, "%s continues as the only voter (server %s) from %s\n", name, out.Server, position)
-		next = tr(afterRecoveryInstructions)
+		cli.Printf(w, "%s continues as the only voter (server %s) from %s\n", name, out.Server, position)
+		next = cli.Tr(afterRecoveryInstructions)
 	} else {
-		printf(w, "%s would continue as the only voter from %s\n", name, position)
+		cli.Printf(w, "%s would continue as the only voter from %s\n", name, position)
 	}
-	printf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
+	cli.Printf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n", cli.FormatCount(out.Listings), out.Size, out.Root[:16])
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.MoveCommand != "" {
-		printf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
+		cli.Printf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
 	}
 	if m := out.ClaimedExtraData; m != nil {
-		printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
+		cli.Printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
 	}
 	if m := out.ProvenExtraData; m != nil && done {
-		printf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
-			formatCount(m.Leaves), cmp.Or(m.Since, tr("an unknown time")), m.Node, m.Institution)
+		cli.Printf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
+			cli.FormatCount(m.Leaves), cmp.Or(m.Since, cli.Tr("an unknown time")), m.Node, m.Institution)
 	} else if !done && (m != nil || out.IsNetworkRunning || out.NodesRefused > 0) { // --yes alone is refused
-		next = tr("Nothing was changed.")
+		next = cli.Tr("Nothing was changed.")
 	}
 	fmt.Fprintln(w, next)
 }
 
 func (out *recoverJSON) otherNodesText() string {
 	if out.NodesAsked == 0 {
-		return tr("There are no other known nodes to ask. Check manually that the network is no longer running.")
+		return cli.Tr("There are no other known nodes to ask. Check manually that the network is no longer running.")
 	}
-	result := tr("none of them is a leader with a majority of the voters.")
+	result := cli.Tr("none of them is a leader with a majority of the voters.")
 	if out.NodesRefused > 0 {
-		result = tr("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.NodesRefused)
+		result = cli.Tr("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.NodesRefused)
 	}
 	if out.IsNetworkRunning {
-		result = tr("a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again.")
+		result = cli.Tr("a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again.")
 	}
-	return tr("Of %d other known nodes, %d answered; %s", out.NodesAsked, out.NodesAnswered, result)
+	return cli.Tr("Of %d other known nodes, %d answered; %s", out.NodesAsked, out.NodesAnswered, result)
 }
 
 // missingRecoverFlagError explains which flag is still needed after a run without --yes.
@@ -137,12 +138,12 @@ func missingRecoverFlagError(info *node.RecoverInfo, o node.RecoverOptions) erro
 	}
 	finding := i18n.Textf("no running node has proved that it has more data than this node")
 	if m := &info.MissingData; m.Node != "" {
-		finding = i18n.Textf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
+		finding = i18n.Textf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, cli.FormatCount(m.Size), cli.FormatCount(m.Leaves))
 	}
 	if o.FetchFrom != "" {
-		return usagef("yes: is missing, so nothing was changed: %s. Add --yes to copy the data from %s and then recover", finding, o.FetchFrom)
+		return cli.Usagef("yes: is missing, so nothing was changed: %s. Add --yes to copy the data from %s and then recover", finding, o.FetchFrom)
 	}
-	return usagef("yes: is missing, so nothing was changed: %s. Add --yes to give up any data that only other nodes have", finding)
+	return cli.Usagef("yes: is missing, so nothing was changed: %s. Add --yes to give up any data that only other nodes have", finding)
 }
 
 func newClusterRecoverCommand() *cobra.Command {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/replay"
 )
@@ -61,7 +62,7 @@ type simulationOptions struct {
 	replay.Options
 	columns     []string
 	plot        string
-	delay, life *durationValue
+	delay, life *cli.DurationValue
 }
 
 func newReplayCommand() *cobra.Command {
@@ -88,8 +89,8 @@ give the same results on every machine.`,
 		Args:    cobra.MinimumNArgs(1)}
 	flags := cmd.Flags()
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
-	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
-	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
+	o.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
+	o.life = cli.PeriodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
@@ -146,10 +147,10 @@ func (o *simulationOptions) run(cmd *cobra.Command, paths []string) error {
 		if err := result.Plot(o.plot); err != nil {
 			return fmt.Errorf("plot: %w", err)
 		}
-		note(cmd, "wrote the chart to %s", o.plot)
+		cli.Note(cmd, "wrote the chart to %s", o.plot)
 	}
 	out := simulationOf(result, o.Options, time.Since(start))
-	return emit(cmd, out, func(w io.Writer) { printSimulation(w, out) })
+	return cli.Emit(cmd, out, func(w io.Writer) { printSimulation(w, out) })
 }
 
 // replayColumns parses the --column flags. It accepts the usual NAME=FIELD and, for backward compatibility,
@@ -160,7 +161,7 @@ func replayColumns(flags []string) (map[string]string, error) {
 	for _, column := range flags {
 		field, name, ok := strings.Cut(column, "=")
 		if !ok {
-			return nil, usagef("column: %q is not in the form NAME=FIELD, such as at=time", column)
+			return nil, cli.Usagef("column: %q is not in the form NAME=FIELD, such as at=time", column)
 		}
 		if !slices.Contains(fields, field) {
 			if c, err := client.ParseColumn(column); err == nil && slices.Contains(fields, c.Field) {
@@ -173,13 +174,13 @@ func replayColumns(flags []string) (map[string]string, error) {
 }
 
 func printSimulation(w io.Writer, out simulationJSON) {
-	printf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
+	cli.Printf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
 	scenarios := slices.Sorted(maps.Keys(out.Scenarios))
-	header := columns("policy", "frauds caught", "good payments stopped")
+	header := cli.Columns("policy", "frauds caught", "good payments stopped")
 	for _, s := range scenarios {
-		header = append(header, tr("scenario %s (%d)", s, out.Scenarios[s]))
+		header = append(header, cli.Tr("scenario %s (%d)", s, out.Scenarios[s]))
 	}
-	header = append(header, columns("first stop after")...)
+	header = append(header, cli.Columns("first stop after")...)
 	var lines []table.Row
 	for _, name := range replay.Policies() {
 		t := out.ByPolicy[name]
@@ -187,7 +188,7 @@ func printSimulation(w io.Writer, out simulationJSON) {
 		for _, s := range scenarios {
 			line = append(line, t.Scenarios[s])
 		}
-		lines = append(lines, append(line, tr("%.0f h", t.ProtectedAfterHours)))
+		lines = append(lines, append(line, cli.Tr("%.0f h", t.ProtectedAfterHours)))
 	}
-	printTable(w, header, lines)
+	cli.PrintTable(w, header, lines)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/figures/workbook"
 	"github.com/risknet/risknet/internal/durable"
@@ -25,7 +26,7 @@ import (
 )
 
 func newReportCommand() *cobra.Command {
-	return newCommandGroup("report", "Submit daily payment totals, and create monthly reports", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
+	return cli.NewCommandGroup("report", "Submit daily payment totals, and create monthly reports", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
 }
 
 // reportCloseOptions holds the flags of `risknet report close`. An institution closes a day by
@@ -33,7 +34,7 @@ func newReportCommand() *cobra.Command {
 type reportCloseOptions struct {
 	files           []string
 	emptyDays       []string // days on which there was no payment
-	table           *tableFlags
+	table           *cli.TableFlags
 	rail            string // clearing network, such as unionpay or netsunion
 	amounts         string
 	currency        string
@@ -82,7 +83,7 @@ as a refund or a reversal. Days begin at midnight in this machine's time zone (T
 		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
-	o.table = addTableFlags(cmd, tableFormatsHelp)
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the files: fen or yuan")
 	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not specify one")
 	f.StringVar(&o.rail, "rail", "", "clearing network to use for rows that do not specify one, such as unionpay")
@@ -91,7 +92,7 @@ as a refund or a reversal. Days begin at midnight in this machine's time zone (T
 	f.StringSliceVar(&o.emptyDays, "none", nil, "close this `date` as a day without payments, such as 2026-10-01; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.files)+len(o.emptyDays) == 0 {
-			return usagef("file: no file was specified; use --file for a file of payments, or --none DATE for a day without payments")
+			return cli.Usagef("file: no file was specified; use --file for a file of payments, or --none DATE for a day without payments")
 		}
 		return o.run(cmd)
 	}
@@ -112,20 +113,20 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 	}
 	out.Read, out.Duplicates, out.Declined, out.Refunds = settlement.Read, settlement.Book.Twice, settlement.Declined, settlement.Refunds
 	if len(out.Faults) > 0 {
-		_ = emit(cmd, out, out.print)
+		_ = cli.Emit(cmd, out, out.print)
 		return problem.Errorf("file: %s cannot be read, so no day was closed; correct the file", i18n.Count(len(out.Faults), "row"))
 	}
-	noteTableWarnings(cmd, settlement.WarningTexts())
+	cli.NoteTableWarnings(cmd, settlement.WarningTexts())
 	days, err := o.addEmptyDays(settlement.Book.Days())
 	if err != nil {
 		return err
 	}
 	if o.dryRun {
 		out.Days = o.compareWithClosed(cmd, settlement, days)
-		return emit(cmd, out, out.print)
+		return cli.Emit(cmd, out, out.print)
 	}
-	return withNode(cmd, func(c *client.Client) error {
-		noteDayZone(cmd, c, settlement, o.table)
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		cli.NoteDayZone(cmd, c, settlement, o.table)
 		signer, err := o.newSigner(cmd, c) // fail before any day is closed
 		if err != nil {
 			return err
@@ -142,7 +143,7 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 		if err != nil {
 			return problem.Errorf("the days are closed, but their hashes are not in the ledger: %w; run the command again", err)
 		}
-		if err := emit(cmd, out, out.print); err != nil {
+		if err := cli.Emit(cmd, out, out.print); err != nil {
 			return err
 		}
 		for _, day := range out.Days {
@@ -173,15 +174,15 @@ func canonicalizeWalletNames(cmd *cobra.Command, c *client.Client, days []figure
 
 func noteWalletWarning(cmd *cobra.Command, namer *client.WalletNamer) {
 	if warning := namer.WarningText(); warning.String() != "" {
-		note(cmd, "warning: %s", warning)
+		cli.Note(cmd, "warning: %s", warning)
 	}
 }
 
 // compareWithClosed returns what closing each day would change. If no node answers, it returns only
 // the totals from the files.
 func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, settlement *client.SettlementReader, days []figures.Day) []client.CloseDayResult {
-	c, err := dial(cmd)
-	noteDayZone(cmd, c, settlement, o.table)
+	c, err := cli.Dial(cmd)
+	cli.NoteDayZone(cmd, c, settlement, o.table)
 	if err == nil {
 		defer c.Close()
 		err = canonicalizeWalletNames(cmd, c, days)
@@ -192,7 +193,7 @@ func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, settlement *c
 			return closings
 		}
 	}
-	note(cmd, "failed to compare the totals with previously closed days: %v", err)
+	cli.Note(cmd, "failed to compare the totals with previously closed days: %v", err)
 	out := []client.CloseDayResult{}
 	for i := range days {
 		out = append(out, client.CloseDayResult{Date: days[i].Date, Payments: days[i].Payments(), Amounts: days[i].Amounts(), AmountsBefore: []figures.Sum{}, State: "not compared"})
@@ -208,7 +209,7 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 		return nil, err
 	}
 	if minProtocol := risk.KindCloseDays.Protocol(); network.Protocol < minProtocol {
-		note(cmd, "the hashes of closed days will not be recorded in the ledger: that requires protocol %d, but the network uses protocol %d", minProtocol, network.Protocol)
+		cli.Note(cmd, "the hashes of closed days will not be recorded in the ledger: that requires protocol %d, but the network uses protocol %d", minProtocol, network.Protocol)
 		return nil, nil
 	}
 	signer, err := client.NewAuthor(cmd.Context(), c)
@@ -226,11 +227,11 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, error) {
 	for _, date := range o.emptyDays {
 		if _, err := time.Parse(time.DateOnly, date); err != nil {
-			return nil, usagef("none: %q is not a date like 2026-10-01", date)
+			return nil, cli.Usagef("none: %q is not a date like 2026-10-01", date)
 		}
 		index, exists := slices.BinarySearchFunc(days, date, func(d figures.Day, date string) int { return strings.Compare(d.Date, date) })
 		if exists {
-			return nil, usagef("none: the files contain payments for %s; remove that date from --none", date)
+			return nil, cli.Usagef("none: the files contain payments for %s; remove that date from --none", date)
 		}
 		days = slices.Insert(days, index, figures.Day{Date: date})
 	}
@@ -241,7 +242,7 @@ func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 	settlement := &client.SettlementReader{Several: len(o.files) > 1}
 	var ok bool
 	if settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
-		return nil, usagef("currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
+		return nil, cli.Usagef("currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
 	}
 	var err error
 	if settlement.Amounts, err = client.ParseAmountUnit(o.amounts); err != nil {
@@ -256,30 +257,30 @@ func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 }
 
 func (o *reportCloseOptions) addFile(cmd *cobra.Command, settlement *client.SettlementReader, path string) error {
-	file, _, _, err := openInput(cmd, path)
+	file, _, _, err := cli.OpenInput(cmd, path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	rows, err := o.table.open(cmd, file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	rows, err := o.table.Open(cmd, file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		return client.NewRowReader(in, client.SettlementRowOptions(options))
 	})
 	if err != nil {
 		return err
 	}
 	err = settlement.ReadPayments(rows)
-	noteSkippedRows(cmd, rows)
-	noteZone(cmd, nil, rows.AssumedZone())
+	cli.NoteSkippedRows(cmd, rows)
+	cli.NoteZone(cmd, nil, rows.AssumedZone())
 	return err
 }
 
 func printRowFaults(w io.Writer, faults []rowFaultJSON) {
 	const maxShown = 20
 	for _, f := range faults[:min(len(faults), maxShown)] {
-		fmt.Fprintf(w, "%s:%d: %s\n", f.File, f.Line, inLocale(f.Error, f.chinese))
+		fmt.Fprintf(w, "%s:%d: %s\n", f.File, f.Line, cli.InLocale(f.Error, f.chinese))
 	}
 	if omitted := len(faults) - maxShown; omitted > 0 {
-		printf(w, "… and %s more\n", i18n.Count(omitted, "row"))
+		cli.Printf(w, "… and %s more\n", i18n.Count(omitted, "row"))
 	}
 }
 
@@ -287,30 +288,30 @@ func (j *closedDaysJSON) print(w io.Writer) {
 	printRowFaults(w, j.Faults)
 	var rows []table.Row
 	for _, day := range j.Days {
-		state := closedDayStates.plainLabel(day.State)
+		state := cli.ClosedDayStates.PlainLabel(day.State)
 		if day.Version > 1 {
-			state += tr(", version %d", day.Version)
+			state += cli.Tr(", version %d", day.Version)
 		}
 		if day.State == "differs" || strings.HasSuffix(day.State, "corrected") {
-			state += tr(" (before: count %s, amount %s)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
+			state += cli.Tr(" (before: count %s, amount %s)", cli.FormatCount(int(day.Before)), sumsText(day.AmountsBefore))
 		}
 		if day.StoredWithoutWalletNames {
-			state += tr(" (closed without wallet names; --correct adds them)")
+			state += cli.Tr(" (closed without wallet names; --correct adds them)")
 		}
-		rows = append(rows, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
+		rows = append(rows, table.Row{day.Date, cli.FormatCount(int(day.Payments)), sumsText(day.Amounts), state})
 	}
 	if len(rows) > 0 {
-		printTable(w, append(columns("day", "payments", "amount"), ""), rows)
+		cli.PrintTable(w, append(cli.Columns("day", "payments", "amount"), ""), rows)
 	}
-	printf(w, "{day totals}%s read", i18n.Count(j.Read, "row"))
+	cli.Printf(w, "{day totals}%s read", i18n.Count(j.Read, "row"))
 	if j.Duplicates > 0 {
-		printf(w, "{day totals}, %s left out", i18n.Count(j.Duplicates, "duplicate"))
+		cli.Printf(w, "{day totals}, %s left out", i18n.Count(j.Duplicates, "duplicate"))
 	}
 	if j.Declined > 0 {
-		printf(w, "{day totals}, %s declined", formatCount(j.Declined))
+		cli.Printf(w, "{day totals}, %s declined", cli.FormatCount(j.Declined))
 	}
 	if j.Refunds > 0 {
-		printf(w, "{day totals}, %s left out", i18n.Count(j.Refunds, "refund"))
+		cli.Printf(w, "{day totals}, %s left out", i18n.Count(j.Refunds, "refund"))
 	}
 	fmt.Fprintln(w)
 }
@@ -349,14 +350,14 @@ variable LANG. If neither selects a language, the default is Chinese.`,
 			return problem.Usage.Wrap(err)
 		}
 		if *file != "" && !slices.Contains([]string{".html", ".xlsx", ".csv"}, filepath.Ext(*file)) {
-			return usagef("out: %s must end with .html, .xlsx or .csv", *file)
+			return cli.Usagef("out: %s must end with .html, .xlsx or .csv", *file)
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			month, err := client.BuildMonthReport(cmd.Context(), c, args[0], wallclock.Now())
 			if err != nil {
 				return err
 			}
-			institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
+			institutionNames, err := client.LoadOpenings(cli.InstitutionNamesFile(cmd))
 			if err == nil {
 				err = client.AddMembersWithoutFigures(cmd.Context(), c, month, institutionNames, wallclock.Now())
 			}
@@ -368,13 +369,13 @@ variable LANG. If neither selects a language, the default is Chinese.`,
 			}
 			// month.Known holds the risk statistics.
 			if month.Known, err = client.RiskStatistics(cmd.Context(), c, args[0]); err != nil {
-				note(cmd, "failed to load the month's statistics on checks, listings and complaints: %v", err)
+				cli.Note(cmd, "failed to load the month's statistics on checks, listings and complaints: %v", err)
 				month.Known = []figures.RiskStatistic{}
 			}
 			if *file != "" {
 				return writeMonth(cmd, month, lang, *file)
 			}
-			return emit(cmd, month, func(w io.Writer) { printMonth(w, month, lang) })
+			return cli.Emit(cmd, month, func(w io.Writer) { printMonth(w, month, lang) })
 		})
 	}
 	return cmd
@@ -387,14 +388,14 @@ func reportLanguage(langFlag, path string) (figures.Language, error) {
 	switch langFlag {
 	case "":
 		locale, _, _ := strings.Cut(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG"), "C"), ".")
-		if isChineseLocale() || path != "" && filepath.Ext(path) != ".csv" && (locale == "C" || locale == "POSIX") {
+		if cli.IsChineseLocale() || path != "" && filepath.Ext(path) != ".csv" && (locale == "C" || locale == "POSIX") {
 			return figures.Chinese, nil
 		}
 		return figures.English, nil
 	case "en", "zh":
 		return figures.Language(langFlag), nil
 	}
-	return "", usagef("lang: %q is not known; use en or zh", langFlag)
+	return "", cli.Usagef("lang: %q is not known; use en or zh", langFlag)
 }
 
 func writeMonth(cmd *cobra.Command, month *figures.Month, lang figures.Language, path string) error {
@@ -414,7 +415,7 @@ func writeMonth(cmd *cobra.Command, month *figures.Month, lang figures.Language,
 	if err != nil {
 		return fmt.Errorf("out: %w", err)
 	}
-	note(cmd, "written to %s", path)
+	cli.Note(cmd, "written to %s", path)
 	return nil
 }
 
@@ -432,7 +433,7 @@ func printMonth(w io.Writer, month *figures.Month, lang figures.Language) {
 		for _, cells := range t.Rows {
 			rows = append(rows, newTableRow(cells))
 		}
-		printColumns(w, t.Texts, newTableRow(t.Head), rows)
+		cli.PrintColumns(w, t.Texts, newTableRow(t.Head), rows)
 		if t.Note != "" {
 			fmt.Fprintln(w, t.Note)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/figures"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -52,14 +53,14 @@ wallet_name and currency. They have the same meaning as in "risknet report close
 		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "`file` of totals, with one row for each combination of rail and channel, and one for each foreign wallet (required)")
-	o.table = addTableFlags(cmd, tableFormatsHelp)
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	f.StringVar(&o.totals.Launched, "launched", "", "the first `date` that the totals include (required)")
 	f.StringVar(&o.totals.Until, "until", "", "the last `date` that the totals include (required)")
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the file: fen or yuan")
 	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not specify one")
 	f.BoolVar(&o.correct, "correct", false, "replace the totals that were entered before")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the totals without submitting them")
-	requireFlags(cmd, "file", "launched", "until")
+	cli.RequireFlags(cmd, "file", "launched", "until")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return o.enter(cmd) }
 	return cmd
 }
@@ -76,18 +77,18 @@ func (o *reportEarlierOptions) readTotals(cmd *cobra.Command) ([]rowFaultJSON, e
 	}
 	rowErrs := []rowFaultJSON{}
 	settlement.Reject = func(line int, err error) { rowErrs = append(rowErrs, newRowFault(o.file, line, err)) }
-	file, _, _, err := openInput(cmd, o.file)
+	file, _, _, err := cli.OpenInput(cmd, o.file)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	rows, err := o.table.open(cmd, file, newEarlierTotalsReader)
+	rows, err := o.table.Open(cmd, file, newEarlierTotalsReader)
 	if err != nil {
 		return nil, err
 	}
 	o.totals.Figures, err = settlement.ReadTotals(rows)
-	noteSkippedRows(cmd, rows)
-	noteTableWarnings(cmd, settlement.WarningTexts())
+	cli.NoteSkippedRows(cmd, rows)
+	cli.NoteTableWarnings(cmd, settlement.WarningTexts())
 	return rowErrs, err
 }
 
@@ -101,10 +102,10 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 	}
 	out := &earlierTotalsJSON{State: "not entered", Launched: o.totals.Launched, Until: o.totals.Until, Amounts: []figures.Sum{}, Figures: []figures.Figure{}, Faults: rowErrs}
 	if len(rowErrs) > 0 {
-		_ = emit(cmd, out, func(w io.Writer) { printRowFaults(w, rowErrs) })
+		_ = cli.Emit(cmd, out, func(w io.Writer) { printRowFaults(w, rowErrs) })
 		return problem.Errorf("file: %s cannot be read, so nothing was entered; correct the file", i18n.Count(len(rowErrs), "row"))
 	}
-	return withAuthor(cmd, func(c *client.Client, author *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, author *client.Author) error {
 		namer, err := client.NewWalletNamer(cmd.Context(), c)
 		if err != nil {
 			return err
@@ -123,7 +124,7 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 			out.State = "would be " + out.State
 		}
 		if err == nil {
-			err = emit(cmd, out, out.print)
+			err = cli.Emit(cmd, out, out.print)
 		}
 		if err == nil && out.State == "differs" && !o.dryRun {
 			err = problem.Errorf("file: different totals are already on record, so nothing was changed; to replace them, add --correct")
@@ -135,14 +136,14 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 func (j *earlierTotalsJSON) print(w io.Writer) {
 	describe := func(launched, until string, list []figures.Figure) string {
 		sums := figures.Day{Figures: list}
-		return tr("%s of %s, from %s to %s", i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
+		return cli.Tr("%s of %s, from %s to %s", i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
 	}
-	state := closedDayStates.plainLabel(j.State)
+	state := cli.ClosedDayStates.PlainLabel(j.State)
 	if j.Version > 1 && j.State != "differs" {
-		state += tr(", version %d", j.Version)
+		state += cli.Tr(", version %d", j.Version)
 	}
 	fmt.Fprintf(w, "%s: %s\n", state, describe(j.Launched, j.Until, j.Figures))
 	if b := j.before; b != nil && (b.Version != j.Version || j.State == "differs") {
-		printf(w, "{day totals}before: %s\n", describe(b.Launched, b.Until, b.Figures))
+		cli.Printf(w, "{day totals}before: %s\n", describe(b.Launched, b.Until, b.Figures))
 	}
 }

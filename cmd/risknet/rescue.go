@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
@@ -89,7 +90,7 @@ func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 		}
 		keys = append(keys, key)
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		rescue, err := client.NewRescue(cmd.Context(), c, keys)
 		if err != nil {
 			return err
@@ -132,13 +133,13 @@ func showRescue(cmd *cobra.Command, file string, rescue *client.Rescue, instruct
 		return err
 	}
 	out := rescueJSON{File: file, Code: code, Missing: append([]string{}, rescue.MissingSigners()...)}
-	return emit(cmd, out, func(w io.Writer) {
-		printf(w, "{rescue}code: %s\n", out.Code)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "{rescue}code: %s\n", out.Code)
 		if len(out.Missing) == 0 {
-			fmt.Fprintln(w, tr("All required nodes have signed. The hub can now submit the request with --send."))
+			fmt.Fprintln(w, cli.Tr("All required nodes have signed. The hub can now submit the request with --send."))
 			return
 		}
-		printf(w, "{rescue}%s: %s\n", instruction, strings.Join(out.Missing, ", "))
+		cli.Printf(w, "{rescue}%s: %s\n", instruction, strings.Join(out.Missing, ", "))
 	})
 }
 
@@ -166,7 +167,7 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(cmd, o.yes, "The hub requests %d new keys to replace all %d of its current keys. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
+	if err := cli.Confirm(cmd, o.yes, "The hub requests %d new keys to replace all %d of its current keys. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
 		return err
 	}
 	if err := writeRescue(o.agree, rescue, 0); err != nil {
@@ -197,7 +198,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 			return fmt.Errorf("send: %s: %w", file, err)
 		}
 	}
-	return withNode(cmd, func(c *client.Client) error {
+	return cli.WithNode(cmd, func(c *client.Client) error {
 		code, err := rescue.Code()
 		if err != nil {
 			return err
@@ -206,19 +207,19 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 			if err != nil {
 				return err
 			}
-			return emit(cmd, rescueJSON{Code: code, Missing: []string{}}, func(w io.Writer) {
-				fmt.Fprintln(w, tr("The hub already has these keys, so there is nothing to do"))
+			return cli.Emit(cmd, rescueJSON{Code: code, Missing: []string{}}, func(w io.Writer) {
+				fmt.Fprintln(w, cli.Tr("The hub already has these keys, so there is nothing to do"))
 			})
 		}
-		if writesDraft(cmd) {
+		if cli.WritesDraft(cmd) {
 			return o.writeDraft(cmd, c, rescue, keys)
 		}
 		receipt, err := rescue.Send(cmd.Context(), c, keys)
 		if err != nil {
 			return fmt.Errorf("send: %w", err)
 		}
-		return emit(cmd, rescueJSON{Code: code, Missing: []string{}, Size: receipt.Leaf + 1}, func(w io.Writer) {
-			printf(w, "The hub has %d new keys, and all its old keys are retired.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
+		return cli.Emit(cmd, rescueJSON{Code: code, Missing: []string{}, Size: receipt.Leaf + 1}, func(w io.Writer) {
+			cli.Printf(w, "The hub has %d new keys, and all its old keys are retired.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
 		})
 	})
 }
@@ -238,7 +239,7 @@ func (o *rescueOptions) writeDraft(cmd *cobra.Command, c *client.Client, rescue 
 		}
 		keyIDs = append(keyIDs, key.ID())
 	}
-	cosigners, err := chooseCosigners(cmd, (&client.Author{Keys: keys}).KeyIDs(), keyIDs, nil, int(network.Threshold))
+	cosigners, err := cli.ChooseCosigners(cmd, (&client.Author{Keys: keys}).KeyIDs(), keyIDs, nil, int(network.Threshold))
 	if err != nil {
 		return err
 	}

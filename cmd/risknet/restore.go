@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
@@ -38,7 +39,7 @@ twice as much free disk space as the size of the state.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case verifyOnly && ownOnly:
-				return usagef("own-only: --verify always verifies the whole backup; leave out one of the two flags")
+				return cli.Usagef("own-only: --verify always verifies the whole backup; leave out one of the two flags")
 			case verifyOnly:
 				out, err := verifyBackup(cmd, args[0], scratchDir)
 				if err != nil {
@@ -47,7 +48,7 @@ twice as much free disk space as the size of the state.`,
 				out.LockAway = filesToLockAway
 				return out.emit(cmd, "verified")
 			case configFile == "":
-				return usagef("config: is missing; name the configuration file of the node to restore")
+				return cli.Usagef("config: is missing; name the configuration file of the node to restore")
 			}
 			return restoreBackup(cmd, configFile, args[0], node.RestoreOptions{OwnOnly: ownOnly})
 		},
@@ -81,7 +82,7 @@ func verifyBackup(cmd *cobra.Command, path, scratchDir string) (backupJSON, erro
 // noteNewerBackups says so if the command has passed over the newest backups of a folder.
 func noteNewerBackups(cmd *cobra.Command, folder, chosen string) {
 	if newer := backup.ListNewer(folder, chosen); len(newer) > 0 {
-		note(cmd, "passed over %s made after the node had lost its data; for the changes since that loss, also restore %s with --own-only",
+		cli.Note(cmd, "passed over %s made after the node had lost its data; for the changes since that loss, also restore %s with --own-only",
 			i18n.Count(len(newer), "newer backup"), newer[len(newer)-1])
 	}
 }
@@ -133,7 +134,7 @@ func restoreBackup(cmd *cobra.Command, configFile, path string, options node.Res
 		return err
 	}
 	if out.OwnData != nil {
-		note(cmd, "start the node: it merges the own data, and makes an inbox entry that you must close")
+		cli.Note(cmd, "start the node: it merges the own data, and makes an inbox entry that you must close")
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/rules"
 )
@@ -29,7 +30,7 @@ func warningsOf(program *rules.Program) []warningJSON {
 // noteWarnings prints warnings with their file positions.
 func noteWarnings(cmd *cobra.Command, file string, warnings []warningJSON) {
 	for _, w := range warnings {
-		note(cmd, "%s:%d: warning: %s", file, w.Line, w.warning)
+		cli.Note(cmd, "%s:%d: warning: %s", file, w.Line, w.warning)
 	}
 }
 
@@ -37,7 +38,7 @@ func noteWarnings(cmd *cobra.Command, file string, warnings []warningJSON) {
 // new set replaces the active set entirely, so any rule that it omits is reported as removed.
 func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32, source []byte) []string {
 	if activeVersion == 0 {
-		note(cmd, "no rule set is in force now")
+		cli.Note(cmd, "no rule set is in force now")
 		return []string{}
 	}
 	newSet, err := rules.Parse(source)
@@ -46,26 +47,26 @@ func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32,
 	}
 	activeSource, err := c.RuleSource(cmd.Context(), activeVersion)
 	if err != nil {
-		note(cmd, "cannot show which rules would be removed: failed to read the active rule set %d: %v", activeVersion, err)
+		cli.Note(cmd, "cannot show which rules would be removed: failed to read the active rule set %d: %v", activeVersion, err)
 		return []string{}
 	}
 	activeSet, err := rules.Parse(activeSource)
 	if err != nil {
-		note(cmd, "cannot show which rules would be removed: the active rule set %d requires a newer version of risknet", activeVersion)
+		cli.Note(cmd, "cannot show which rules would be removed: the active rule set %d requires a newer version of risknet", activeVersion)
 		return []string{}
 	}
 	summary := explain.Summary(activeSet, newSet)
 	changes := explain.Strings(summary)
 	if len(changes) == 0 {
-		note(cmd, "the rules are the same as in rule set %d, which is in force", activeVersion)
+		cli.Note(cmd, "the rules are the same as in rule set %d, which is in force", activeVersion)
 		return changes
 	}
-	note(cmd, "compared with rule set %d, which is in force:", activeVersion)
+	cli.Note(cmd, "compared with rule set %d, which is in force:", activeVersion)
 	for _, change := range summary {
-		note(cmd, "  %s", change)
+		cli.Note(cmd, "  %s", change)
 	}
 	if diff := explain.Compare(activeSet, newSet); len(diff.Removed) > 0 && len(diff.Added) > 0 {
-		note(cmd, "to add rules without removing the existing ones, use risknet rules add")
+		cli.Note(cmd, "to add rules without removing the existing ones, use risknet rules add")
 	}
 	return changes
 }

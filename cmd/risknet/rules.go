@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
@@ -17,9 +18,9 @@ import (
 )
 
 func newRulesCommand() *cobra.Command {
-	return newCommandGroup("rules", "Write, test, publish and activate the rules that nodes apply to payments",
-		newRulesLintCommand(), newRulesTestCommand(), withDraftFlag(newRulesPublishCommand()), withDraftFlag(newRulesAddCommand()),
-		withDraftFlag(newRulesActivateCommand()), withDraftFlag(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(),
+	return cli.NewCommandGroup("rules", "Write, test, publish and activate the rules that nodes apply to payments",
+		newRulesLintCommand(), newRulesTestCommand(), cli.WithDraftFlag(newRulesPublishCommand()), cli.WithDraftFlag(newRulesAddCommand()),
+		cli.WithDraftFlag(newRulesActivateCommand()), cli.WithDraftFlag(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(),
 		newRulesDiffCommand(), newRulesFactsCommand(), newRulesTryCommand(), newRulesHitsCommand(), newRulesAskedCommand())
 }
 
@@ -62,7 +63,7 @@ func noteProblems(cmd *cobra.Command, err error, path string) error {
 		return err
 	}
 	for _, p := range problems {
-		note(cmd, "%v", p)
+		cli.Note(cmd, "%v", p)
 	}
 	return problem.Errorf("rules: %s has %s; fix the errors above and try again", path, i18n.Count(len(problems), "problem"))
 }
@@ -114,7 +115,7 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 			warnings += len(result.Warnings)
 			noteWarnings(cmd, path, result.Warnings)
 		}
-		if err := emit(cmd, out, func(w io.Writer) { printLint(w, out) }); err != nil {
+		if err := cli.Emit(cmd, out, func(w io.Writer) { printLint(w, out) }); err != nil {
 			return err
 		}
 		if failed > 0 {
@@ -156,21 +157,21 @@ func hintIfPartialRuleSet(cmd *cobra.Command, path string) {
 		return
 	}
 	if _, err := rules.Merge(industry.Source, source); err == nil {
-		note(cmd, "%s contains additional rules, not a complete rule set; to try them on past payments together with the active set, run: risknet rules try %s", path, path)
+		cli.Note(cmd, "%s contains additional rules, not a complete rule set; to try them on past payments together with the active set, run: risknet rules try %s", path, path)
 	}
 }
 
 func printLint(w io.Writer, out []lintJSON) {
 	for _, file := range out {
 		for _, p := range file.Problems {
-			printf(w, "%s:%s\n", file.File, p.problem)
+			cli.Printf(w, "%s:%s\n", file.File, p.problem)
 		}
 		if file.OK {
 			warningText := "" // goes last, because scripts match "no problem"
 			if n := len(file.Warnings); n > 0 {
-				warningText = tr("{lint}, but %s", i18n.Count(n, "warning"))
+				warningText = cli.Tr("{lint}, but %s", i18n.Count(n, "warning"))
 			}
-			printf(w, "%s: %s, no problem%s\n", file.File, i18n.Count(file.Rules, "rule"), warningText)
+			cli.Printf(w, "%s: %s, no problem%s\n", file.File, i18n.Count(file.Rules, "rule"), warningText)
 		}
 	}
 }
@@ -214,7 +215,7 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 					}
 				}
 			}
-			if err := emit(cmd, out, func(w io.Writer) { printTests(w, out) }); err != nil {
+			if err := cli.Emit(cmd, out, func(w io.Writer) { printTests(w, out) }); err != nil {
 				return err
 			}
 			if failed > 0 {
@@ -264,7 +265,7 @@ func printTests(w io.Writer, out []testJSON) {
 			passed++
 			continue
 		}
-		printf(w, "FAIL line %d: %s\n  %s\n", t.Line, t.Name, strings.ReplaceAll(tr("%s", t.diffText), "\n", "\n  "))
+		cli.Printf(w, "FAIL line %d: %s\n  %s\n", t.Line, t.Name, strings.ReplaceAll(cli.Tr("%s", t.diffText), "\n", "\n  "))
 	}
-	printf(w, "%d of %s passed\n", passed, i18n.Count(len(out), "test"))
+	cli.Printf(w, "%d of %s passed\n", passed, i18n.Count(len(out), "test"))
 }

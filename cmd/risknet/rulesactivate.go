@@ -12,6 +12,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -43,7 +44,7 @@ protocol 8 or later.`,
 	stopLimit := addStopLimitFlag(cmd)
 	addTrialFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sets, err := c.RuleSets(cmd.Context())
 			if err != nil {
 				return err
@@ -52,12 +53,12 @@ protocol 8 or later.`,
 			if err != nil {
 				return err
 			}
-			if *stopLimit != percentage(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
+			if *stopLimit != cli.Percentage(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
 				params := &risk.SetRulesStage{Version: version, Stage: risk.RulesEverywhere, StopLimitPPM: uint32(*stopLimit)}
 				return changeRulesStage(cmd, c, signer, sets, params, *yes)
 			}
 			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)
-			question := tr("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
+			question := cli.Tr("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
 			if err := confirmRules(cmd, c, sets, *yes, question); err != nil {
 				return err
 			}
@@ -69,8 +70,8 @@ protocol 8 or later.`,
 				noteRulesOff(cmd, current)
 			}
 			out := activationJSON{Version: version, Before: sets.Active, Ended: endedRolloutVersion(sets, version), Size: receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "rule set %d is in force\n", version)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "rule set %d is in force\n", version)
 				printEndedRollout(w, out.Ended)
 			})
 		})
@@ -81,15 +82,15 @@ protocol 8 or later.`,
 // previewRules shows the effect of a published rule set: its warnings, its differences from the
 // active set, and a trial on the last day's payments. It returns the trial, or nil if the set
 // cannot be read.
-func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, version uint32, stopLimit percentage) *client.DraftTrial {
+func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, version uint32, stopLimit cli.Percentage) *client.DraftTrial {
 	source, err := c.RuleSource(cmd.Context(), version)
 	if err != nil {
 		return nil
 	}
 	if program, err := rules.Compile(source); err == nil {
-		noteWarnings(cmd, tr("rule set %d", version), warningsOf(program))
+		noteWarnings(cmd, cli.Tr("rule set %d", version), warningsOf(program))
 		for _, warning := range explain.ReenabledRuleWarnings(sets, version, program.Rules()) {
-			note(cmd, "warning: %s", warning)
+			cli.Note(cmd, "warning: %s", warning)
 		}
 	}
 	noteRuleChanges(cmd, c, sets.Active, source)

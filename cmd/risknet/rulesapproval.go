@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -11,7 +12,7 @@ import (
 // verifyKeysToActivate returns an error if the user has too few keys to activate a new rule set.
 // Call it before publishing, or the set would be published and then fail to activate.
 func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.Author, ruleSetText []byte) error {
-	if writesDraft(cmd) {
+	if cli.WritesDraft(cmd) {
 		return nil
 	}
 	network, err := c.Network(cmd.Context())

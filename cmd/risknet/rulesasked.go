@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
@@ -21,18 +23,18 @@ import (
 // hubQuestionJSON is a query from the hub (the network's administrator) about this institution's
 // payments, with the answer that the institution's nodes gave.
 type hubQuestionJSON struct {
-	At         string             `json:"at"`
-	Key        string             `json:"key"` // id of the hub key that signed the query
-	Node       string             `json:"node"`
-	AnsweredBy string             `json:"answered_by"`
-	From       string             `json:"from"`
-	To         string             `json:"to"`
-	Hash       string             `json:"hash,omitempty"` // hash of the rule set or policy under trial
-	Source     string             `json:"source,omitempty"`
-	Policy     *client.PolicyText `json:"policy,omitempty"`
-	Trial      *trialJSON         `json:"trial,omitempty"` // answer to a trial of a rule set or policy
-	Hits       *ruleMatchesJSON   `json:"hits,omitempty"`
-	Refusals   []refusalsJSON     `json:"refusals,omitempty"` // answer to the hub's daily query about refused payments
+	At         string                `json:"at"`
+	Key        string                `json:"key"` // id of the hub key that signed the query
+	Node       string                `json:"node"`
+	AnsweredBy string                `json:"answered_by"`
+	From       string                `json:"from"`
+	To         string                `json:"to"`
+	Hash       string                `json:"hash,omitempty"` // hash of the rule set or policy under trial
+	Source     string                `json:"source,omitempty"`
+	Policy     *client.PolicyText    `json:"policy,omitempty"`
+	Trial      *trialJSON            `json:"trial,omitempty"` // answer to a trial of a rule set or policy
+	Hits       *ruleMatchesJSON      `json:"hits,omitempty"`
+	Refusals   []shared.RefusalsJSON `json:"refusals,omitempty"` // answer to the hub's daily query about refused payments
 }
 
 func newRulesAskedCommand() *cobra.Command {
@@ -52,28 +54,28 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 	limit := cmd.Flags().Uint32("limit", 20, "number of queries to show, newest first, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > 100 {
-			return usagef("limit: must be 1 to 100")
+			return cli.Usagef("limit: must be 1 to 100")
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			result, err := c.HubQuestions(cmd.Context(), *limit)
 			if err != nil {
 				return err
 			}
 			if len(result.Unreachable) > 0 {
-				note(cmd, "%s cannot be reached, so the questions recorded there are not shown", strings.Join(result.Unreachable, ", "))
+				cli.Note(cmd, "%s cannot be reached, so the questions recorded there are not shown", strings.Join(result.Unreachable, ", "))
 			}
 			out, rows, cache := []hubQuestionJSON{}, []table.Row{}, ruleSetCache{cmd: cmd, c: c}
 			for _, q := range result.Questions {
 				question := newHubQuestionJSON(q)
 				out = append(out, question)
-				rows = append(rows, table.Row{localTime(q.AtMs), question.Key, question.questionText(&cache), question.answerText()})
+				rows = append(rows, table.Row{cli.LocalTime(q.AtMs), question.Key, question.questionText(&cache), question.answerText()})
 			}
-			return emit(cmd, out, func(w io.Writer) {
+			return cli.Emit(cmd, out, func(w io.Writer) {
 				if len(rows) == 0 {
 					fmt.Fprintln(w, noQuestionsText(cmd, c))
 					return
 				}
-				printTable(w, columns("time", "hub key", "question", "answer"), rows)
+				cli.PrintTable(w, cli.Columns("time", "hub key", "question", "answer"), rows)
 			})
 		})
 	}
@@ -81,7 +83,7 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 }
 
 func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
-	out := hubQuestionJSON{At: timeText(q.AtMs), Key: q.Key, Node: q.Node, AnsweredBy: q.AnsweredBy, From: timeText(q.FromMs), To: timeText(q.ToMs), Source: string(q.Source)}
+	out := hubQuestionJSON{At: cli.TimeText(q.AtMs), Key: q.Key, Node: q.Node, AnsweredBy: q.AnsweredBy, From: cli.TimeText(q.FromMs), To: cli.TimeText(q.ToMs), Source: string(q.Source)}
 	if len(q.Hash) > 0 {
 		out.Hash = fmt.Sprintf("%x", q.Hash)
 	}
@@ -95,7 +97,7 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 		out.Hits = newRuleMatchesJSON(hits)
 	}
 	if refusals := q.Answer.GetRefusals(); refusals != nil {
-		out.Refusals = newRefusalsList(refusals.Refusals)
+		out.Refusals = shared.NewRefusalsList(refusals.Refusals)
 	}
 	return out
 }
@@ -104,9 +106,9 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 // the hub, the text explains that only members receive queries.
 func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 	if network, err := c.Network(cmd.Context()); err == nil && network.Hub != "" && c.Profile().Reporter == network.Hub {
-		return tr("only members receive the hub's questions; to see them, a member must run this command with its own profile")
+		return cli.Tr("only members receive the hub's questions; to see them, a member must run this command with its own profile")
 	}
-	return tr("the hub has asked no questions")
+	return cli.Tr("the hub has asked no questions")
 }
 
 // questionText describes the query. For a trial of a rule set, it also lists the rules that were
@@ -114,18 +116,18 @@ func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	if q.Trial == nil {
 		if q.Refusals != nil {
-			return tr("daily question about the outcomes of refused payments")
+			return cli.Tr("daily question about the outcomes of refused payments")
 		}
-		return tr("how often rules matched, since %s", q.From)
+		return cli.Tr("how often rules matched, since %s", q.From)
 	}
 	if q.Policy != nil {
-		return tr("trial of policy version %d on payments since %s", q.Policy.Version, q.From)
+		return cli.Tr("trial of policy version %d on payments since %s", q.Policy.Version, q.From)
 	}
 	set, err := rules.Parse([]byte(q.Source))
 	if err != nil {
-		return tr("trial of %s on payments since %s", q.Hash[:12], q.From)
+		return cli.Tr("trial of %s on payments since %s", q.Hash[:12], q.From)
 	}
-	text := tr("trial of %s (%s) on payments since %s", oneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
+	text := cli.Tr("trial of %s (%s) on payments since %s", cli.OneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
 	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
 		text += describeAddedOrChangedRules(oldSet, set)
 	}
@@ -149,14 +151,14 @@ func describeAddedOrChangedRules(oldSet, set *rules.Set) (text string) {
 		if count++; count > maxNewRules {
 			continue
 		}
-		condition := []rune(oneLine(r.When))
+		condition := []rune(cli.OneLine(r.When))
 		if len(condition) > maxConditionLength {
 			condition = append(condition[:maxConditionLength], '…')
 		}
-		text += tr("\n  %s: %s when\n    %s", r.ID, ruleAdviceText(r.Advice.String()), string(condition))
+		text += cli.Tr("\n  %s: %s when\n    %s", r.ID, ruleAdviceText(r.Advice.String()), string(condition))
 	}
 	if count > maxNewRules {
-		text += tr("\n  and %d more", count-maxNewRules)
+		text += cli.Tr("\n  and %d more", count-maxNewRules)
 	}
 	return text
 }
@@ -185,13 +187,13 @@ func (s *ruleSetCache) get(version uint32) *rules.Set {
 
 func (q *hubQuestionJSON) answerText() string {
 	if q.Trial != nil {
-		return tr("%s", explain.NewlyStopped(q.Trial.result))
+		return cli.Tr("%s", explain.NewlyStopped(q.Trial.result))
 	}
 	if q.Hits == nil {
 		if q.Refusals != nil {
-			return refusalsAnswerText(q.Refusals)
+			return shared.RefusalsAnswerText(q.Refusals)
 		}
 		return ""
 	}
-	return tr("%s payments, and counts for %s", q.Hits.Payments, i18n.Count(len(q.Hits.Rules), "rule"))
+	return cli.Tr("%s payments, and counts for %s", q.Hits.Payments, i18n.Count(len(q.Hits.Rules), "rule"))
 }

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -66,9 +67,9 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && args[0] != "off" && args[0] != "on" {
-			return usagef("brake: unknown argument %q; use off or on, or omit the argument to see the state", args[0])
+			return cli.Usagef("brake: unknown argument %q; use off or on, or omit the argument to see the state", args[0])
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			status, err := c.Brake(cmd.Context())
 			if err != nil {
 				return err
@@ -79,67 +80,67 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 				}
 			}
 			out := newBrakeJSON(status)
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		})
 	}
 	return cmd
 }
 
 func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus, off, yes bool) (*apiv1.BrakeStatus, error) {
-	question := tr("Turn the brake back on for rule set %d on all your institution's nodes?", status.RulesVersion)
+	question := cli.Tr("Turn the brake back on for rule set %d on all your institution's nodes?", status.RulesVersion)
 	if off {
-		question = tr("Apply all rules of rule set %d at all your nodes, however many payments they stop?", status.RulesVersion)
+		question = cli.Tr("Apply all rules of rule set %d at all your nodes, however many payments they stop?", status.RulesVersion)
 	}
-	if err := confirm(cmd, yes, "%s", question); err != nil {
+	if err := cli.Confirm(cmd, yes, "%s", question); err != nil {
 		return nil, err
 	}
 	return c.SwitchBrake(cmd.Context(), status.RulesVersion, off)
 }
 
 func newBrakeJSON(status *apiv1.BrakeStatus) *brakeJSON {
-	out := &brakeJSON{RulesVersion: status.RulesVersion, State: status.State, Since: timeText(status.SinceMs), Until: timeText(status.UntilMs), FormerVersion: status.FormerVersion,
+	out := &brakeJSON{RulesVersion: status.RulesVersion, State: status.State, Since: cli.TimeText(status.SinceMs), Until: cli.TimeText(status.UntilMs), FormerVersion: status.FormerVersion,
 		MayStop: float64(status.MayStop) / 10_000, Payments: status.Payments, Stopped: status.Stopped, NoKnownPayers: status.NoPayers, Rules: []brakeRuleJSON{}, OtherNodes: []brakedNodeJSON{}}
 	for _, r := range status.Rules {
-		out.Rules = append(out.Rules, brakeRuleJSON{r.Rule, r.Stopped, timeText(r.BrakedAtMs)})
+		out.Rules = append(out.Rules, brakeRuleJSON{r.Rule, r.Stopped, cli.TimeText(r.BrakedAtMs)})
 	}
 	for _, n := range status.OtherNodes {
-		out.OtherNodes = append(out.OtherNodes, brakedNodeJSON{n.Node, n.Rules, timeText(n.AtMs)})
+		out.OtherNodes = append(out.OtherNodes, brakedNodeJSON{n.Node, n.Rules, cli.TimeText(n.AtMs)})
 	}
 	return out
 }
 
 func (brake *brakeJSON) print(w io.Writer) {
 	if brake.RulesVersion == 0 {
-		fmt.Fprintln(w, tr("no rule set is in force"))
+		fmt.Fprintln(w, cli.Tr("no rule set is in force"))
 		return
 	}
 	switch brake.State {
 	case "watching":
-		printf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
+		cli.Printf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
 	case "off":
-		printf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
+		cli.Printf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
 	case "over":
-		printf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
+		cli.Printf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
 	default:
-		printf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
+		cli.Printf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
 		return
 	}
 	if brake.NoKnownPayers {
-		fmt.Fprintln(w, tr("this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment"))
+		fmt.Fprintln(w, cli.Tr("this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment"))
 	}
-	printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n", i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
+	cli.Printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n", i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, cli.FormatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
-		status := tr("as published")
+		status := cli.Tr("as published")
 		if r.BrakedSince != "" {
-			status = tr("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
+			status = cli.Tr("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
 		}
-		rows = append(rows, table.Row{r.Rule, formatCount(r.Stopped), status})
+		rows = append(rows, table.Row{r.Rule, cli.FormatCount(r.Stopped), status})
 	}
 	if len(rows) > 0 {
-		printTable(w, columns("rule", "payers stopped", "runs"), rows)
+		cli.PrintTable(w, cli.Columns("rule", "payers stopped", "runs"), rows)
 	}
 	for _, n := range brake.OtherNodes {
-		printf(w, "%s reverted these rules to rule set %d at %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
+		cli.Printf(w, "%s reverted these rules to rule set %d at %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
 	}
 }

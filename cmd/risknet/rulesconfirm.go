@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -16,7 +17,7 @@ func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsRes
 	if yes {
 		return nil
 	}
-	if err := confirm(cmd, false, "%s", question); err != nil {
+	if err := cli.Confirm(cmd, false, "%s", question); err != nil {
 		return err
 	}
 	current, err := c.RuleSets(cmd.Context())

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
@@ -49,7 +50,7 @@ version number of a published set. If you pass only A, the command compares the 
 				}
 			}
 			out := diffSets(sets[0], sets[1])
-			return emit(cmd, out, func(w io.Writer) { printDiff(w, out) })
+			return cli.Emit(cmd, out, func(w io.Writer) { printDiff(w, out) })
 		}}
 }
 
@@ -60,7 +61,7 @@ func readRulesFromFileOrVersion(cmd *cobra.Command, name string) ([]byte, error)
 	if name != "" && err != nil {
 		return ruleSource(name)
 	}
-	c, err := dial(cmd)
+	c, err := cli.Dial(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +95,7 @@ func diffSets(before, after *rules.Set) diffJSON {
 
 func printDiff(w io.Writer, out diffJSON) {
 	for _, line := range out.summary {
-		printf(w, "%s\n", line)
+		cli.Printf(w, "%s\n", line)
 	}
 	if len(out.Summary) > 0 && len(out.Removed)+len(out.Added)+len(out.Changed) > 0 {
 		fmt.Fprintln(w)
@@ -109,6 +110,6 @@ func printDiff(w io.Writer, out diffJSON) {
 		fmt.Fprintf(w, "~ %s: %s\n    - %s\n    + %s\n", c.Rule, c.Field, c.Before, c.After)
 	}
 	if len(out.Removed)+len(out.Added)+len(out.Changed) == 0 {
-		fmt.Fprintln(w, tr("the rules are the same"))
+		fmt.Fprintln(w, cli.Tr("the rules are the same"))
 	}
 }

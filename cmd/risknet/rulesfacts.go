@@ -9,6 +9,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
@@ -48,9 +49,9 @@ payment.channel to see that fact, and its possible values if it has a fixed set 
 			}
 		}
 		if len(out) == 0 {
-			return usagef("name: unknown fact %q; run risknet rules facts to list all facts", prefix)
+			return cli.Usagef("name: unknown fact %q; run risknet rules facts to list all facts", prefix)
 		}
-		return emit(cmd, out, func(w io.Writer) {
+		return cli.Emit(cmd, out, func(w io.Writer) {
 			if prefix == "" {
 				printFactGroups(w, len(out))
 				return
@@ -62,16 +63,16 @@ payment.channel to see that fact, and its possible values if it has a fixed set 
 }
 
 // factColumns returns the header of a table of facts, which has their meanings in both languages.
-func factColumns() table.Row { return append(columns("fact", "type", "meaning"), "中文") }
+func factColumns() table.Row { return append(cli.Columns("fact", "type", "meaning"), "中文") }
 
 func printFacts(w io.Writer, facts []factJSON) {
 	var rows []table.Row
 	for _, f := range facts {
 		rows = append(rows, table.Row{f.Name, f.Type, f.EN, f.ZH})
 	}
-	printTable(w, factColumns(), rows)
+	cli.PrintTable(w, factColumns(), rows)
 	if len(facts) == 1 && len(facts[0].Values) > 0 {
-		printf(w, "{facts}values: %s\n", strings.Join(facts[0].Values, ", "))
+		cli.Printf(w, "{facts}values: %s\n", strings.Join(facts[0].Values, ", "))
 	}
 }
 
@@ -95,25 +96,25 @@ func printFactGroups(w io.Writer, factCount int) {
 			rows = append(rows, table.Row{name, g.Type, g.Doc, g.Chinese})
 		}
 		fmt.Fprintln(w, heading)
-		printTable(w, factColumns(), rows)
+		cli.PrintTable(w, factColumns(), rows)
 		fmt.Fprintln(w)
 		groups = groups[n:]
 	}
-	printf(w, "WINDOW is %s. There are %s in all.\nRun \"risknet rules facts NAME\" to see a subject's facts or a fact's possible values.\n",
+	cli.Printf(w, "WINDOW is %s. There are %s in all.\nRun \"risknet rules facts NAME\" to see a subject's facts or a fact's possible values.\n",
 		strings.Join(rules.WindowNames[:], ", "), i18n.Count(factCount, "fact"))
 }
 
 func factHeading(g rules.FactGroup) string {
 	if len(g.Subjects) == 0 {
 		if strings.Contains(g.Name, ".") {
-			return tr("{facts}The payment")
+			return cli.Tr("{facts}The payment")
 		}
-		return tr("Values of advice, for use in comparisons")
+		return cli.Tr("Values of advice, for use in comparisons")
 	}
 	isKind := func(subject string) bool { _, err := risk.ParseKind(subject); return err == nil }
 	firstKind := slices.IndexFunc(g.Subjects, isKind)
 	if firstKind < 0 {
-		return tr("SUBJECT is %s", strings.Join(g.Subjects, ", "))
+		return cli.Tr("SUBJECT is %s", strings.Join(g.Subjects, ", "))
 	}
-	return tr("SUBJECT is %s, or an identifier kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
+	return cli.Tr("SUBJECT is %s, or an identifier kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
 }

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 )
 
@@ -35,29 +36,29 @@ type historyJSON struct {
 func (h *historyJSON) addActiveDetails(sets *apiv1.RuleSetsResponse) {
 	h.MayStop = float64(sets.MayStop) / 10_000
 	if sets.ActiveSinceMs != 0 {
-		h.Since = timeText(sets.ActiveSinceMs)
+		h.Since = cli.TimeText(sets.ActiveSinceMs)
 	}
 	for _, o := range sets.Off {
-		h.Off = append(h.Off, ruleOffJSON{Rule: o.Rule, Version: h.Version, Until: timeText(o.UntilMs)})
+		h.Off = append(h.Off, ruleOffJSON{Rule: o.Rule, Version: h.Version, Until: cli.TimeText(o.UntilMs)})
 	}
 }
 
 func (h *historyJSON) addStageDetails(s *apiv1.StagedRules) {
-	h.Stage, h.StageSince, h.Institutions, h.MayStop = s.Stage, timeText(s.SinceMs), s.Institutions, float64(s.MayStop)/10_000
+	h.Stage, h.StageSince, h.Institutions, h.MayStop = s.Stage, cli.TimeText(s.SinceMs), s.Institutions, float64(s.MayStop)/10_000
 }
 
 func newRulesHistoryCommand() *cobra.Command {
 	return &cobra.Command{Use: "history", Short: "List all published rule sets",
 		Example: "  risknet rules history -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withNode(cmd, func(c *client.Client) error {
+			return cli.WithNode(cmd, func(c *client.Client) error {
 				sets, err := c.RuleSets(cmd.Context())
 				if err != nil {
 					return err
 				}
 				out, rows := []historyJSON{}, []table.Row{}
 				for _, set := range sets.RuleSets {
-					row := historyJSON{Version: set.Version, State: set.State, Author: set.Author, PublishedAt: timeText(set.PublishedAtMs), Hash: fmt.Sprintf("%x", set.Hash)}
+					row := historyJSON{Version: set.Version, State: set.State, Author: set.Author, PublishedAt: cli.TimeText(set.PublishedAtMs), Hash: fmt.Sprintf("%x", set.Hash)}
 					if set.Version == sets.Active {
 						row.addActiveDetails(sets)
 					}
@@ -65,17 +66,17 @@ func newRulesHistoryCommand() *cobra.Command {
 						row.addStageDetails(sets.Staged)
 					}
 					out = append(out, row)
-					state := glossed(colourize(row.State), ruleSetStatesInChinese[row.State])
-					rows = append(rows, table.Row{row.Version, tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
+					state := cli.Glossed(cli.Colourize(row.State), ruleSetStatesInChinese[row.State])
+					rows = append(rows, table.Row{row.Version, cli.Tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
 				}
-				return emit(cmd, out, func(w io.Writer) {
-					printTable(w, columns("version", "state", "author", "published", "hash"), rows)
+				return cli.Emit(cmd, out, func(w io.Writer) {
+					cli.PrintTable(w, cli.Columns("version", "state", "author", "published", "hash"), rows)
 					if sets.Staged != nil {
-						printf(w, "{stage}rule set %d is %s\n", sets.Staged.Version, explain.Stage(sets.Staged))
+						cli.Printf(w, "{stage}rule set %d is %s\n", sets.Staged.Version, explain.Stage(sets.Staged))
 					}
 					for _, h := range out {
 						for _, o := range h.Off {
-							printf(w, "rule %s of rule set %d is off until %s\n", o.Rule, o.Version, o.Until)
+							cli.Printf(w, "rule %s of rule set %d is off until %s\n", o.Rule, o.Version, o.Until)
 						}
 					}
 				})

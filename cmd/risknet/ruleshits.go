@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -19,13 +21,13 @@ import (
 )
 
 type ruleMatchesJSON struct {
-	coverageJSON
+	shared.CoverageJSON
 	InForce uint32        `json:"in_force"`
 	Rules   []ruleHitJSON `json:"rules"`
 	Staged  []ruleHitJSON `json:"staged,omitempty"` // for the set being rolled out, as "RULE@VERSION"
 
-	Refusals []refusalsJSON       `json:"refusals,omitempty"`
-	Network  *networkRefusalsJSON `json:"network_refusals,omitempty"`
+	Refusals []shared.RefusalsJSON       `json:"refusals,omitempty"`
+	Network  *shared.NetworkRefusalsJSON `json:"network_refusals,omitempty"`
 }
 
 type ruleHitJSON struct {
@@ -76,21 +78,21 @@ For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules
 		if req.Seconds, err = parseWithinFlag(*within); err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			result, err := c.AskHits(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
 			out := newRuleMatchesJSON(result)
 			out.countRefusals(cmd, c)
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		})
 	}
 	return cmd
 }
 
 func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
-	out := &ruleMatchesJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Rules: []ruleHitJSON{}}
+	out := &ruleMatchesJSON{CoverageJSON: shared.NewCoverageJSON(r.Reach), InForce: r.Version, Rules: []ruleHitJSON{}}
 	for _, rule := range r.Rules {
 		list := &out.Rules
 		if strings.Contains(rule.Rule, "@") {
@@ -102,7 +104,7 @@ func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
 }
 
 func (h *ruleMatchesJSON) print(w io.Writer) {
-	h.coverageJSON.print(w)
+	h.CoverageJSON.Print(w)
 	var rows []table.Row
 	var rulesWithFewHits, rulesWithoutHits []string
 	for _, r := range h.Rules {
@@ -110,7 +112,7 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 			rows = append(rows, append(tallyRow(r.Rule, &r.Live), adviceCountsText(r.ByAdvice)))
 		}
 		if r.Shadow.Payments > 0 {
-			rows = append(rows, append(tallyRow(tr("%s (shadow)", r.Rule), &r.Shadow), ""))
+			rows = append(rows, append(tallyRow(cli.Tr("%s (shadow)", r.Rule), &r.Shadow), ""))
 		}
 		switch {
 		case r.Live.Payments+r.Shadow.Payments > 0:
@@ -122,18 +124,18 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 	}
 	if len(rows) > 0 {
 		slices.SortStableFunc(rows, func(a, b table.Row) int {
-			return int(int64(b[1].(countJSON).Payments) - int64(a[1].(countJSON).Payments))
+			return int(int64(b[1].(shared.CountJSON).Payments) - int64(a[1].(shared.CountJSON).Payments))
 		})
-		printTable(w, append(tallyHeader(tr("{column}rule")), columns("advised")...), rows)
+		cli.PrintTable(w, append(tallyHeader(cli.Tr("{column}rule")), cli.Columns("advised")...), rows)
 	}
 	if len(rulesWithFewHits) > 0 {
-		printf(w, "matched few payments or none: %s\n", strings.Join(rulesWithFewHits, ", "))
+		cli.Printf(w, "matched few payments or none: %s\n", strings.Join(rulesWithFewHits, ", "))
 	}
 	if len(rulesWithoutHits) > 0 {
-		printf(w, "matched no payments: %s\n", strings.Join(rulesWithoutHits, ", "))
+		cli.Printf(w, "matched no payments: %s\n", strings.Join(rulesWithoutHits, ", "))
 	}
 	if len(rulesWithFewHits) > 0 {
-		printf(w, "%s\n", explain.ExplanationOfFew)
+		cli.Printf(w, "%s\n", explain.ExplanationOfFew)
 	}
 	h.printStaged(w)
 	h.printRefusals(w)
@@ -151,16 +153,16 @@ func (h *ruleMatchesJSON) printStaged(w io.Writer) {
 			if h.Rules[index].Mode == rules.Shadow.String() {
 				activeTally = &h.Rules[index].Shadow
 			}
-			rows = append(rows, tallyRow(tr("%s, rule set %d", id, h.InForce), activeTally))
+			rows = append(rows, tallyRow(cli.Tr("%s, rule set %d", id, h.InForce), activeTally))
 		}
-		rows = append(rows, tallyRow(tr("%s, rule set %s in shadow", id, version), &r.Shadow))
+		rows = append(rows, tallyRow(cli.Tr("%s, rule set %s in shadow", id, version), &r.Shadow))
 		if r.Live.Payments+uint64(r.Live.Few) > 0 {
-			rows = append(rows, tallyRow(tr("%s, rule set %s in force", id, version), &r.Live))
+			rows = append(rows, tallyRow(cli.Tr("%s, rule set %s in force", id, version), &r.Live))
 		}
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		printTable(w, tallyHeader(tr("{column}new or changed")), rows)
+		cli.PrintTable(w, tallyHeader(cli.Tr("{column}new or changed")), rows)
 	}
 }
 
@@ -171,5 +173,5 @@ func adviceCountsText(tallies []tallyJSON) string {
 			parts = append(parts, i18n.Textf("%s %s", ruleAdviceText(t.Name), t.String()))
 		}
 	}
-	return tr("%s", parts)
+	return cli.Tr("%s", parts)
 }

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -45,9 +46,9 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case *turnOn && cmd.Flags().Changed("hours"):
-			return usagef("hours: cannot be used with --end; omit one of the two flags")
+			return cli.Usagef("hours: cannot be used with --end; omit one of the two flags")
 		case *hours < 1 || *hours > maxOffHours:
-			return usagef("hours: must be 1 to %d; to turn off a rule for longer, publish a new rule set (risknet rules publish)", maxOffHours)
+			return cli.Usagef("hours: must be 1 to %d; to turn off a rule for longer, publish a new rule set (risknet rules publish)", maxOffHours)
 		}
 		duration := time.Duration(*hours) * time.Hour
 		if *turnOn {
@@ -55,14 +56,14 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 		}
 		return switchRule(cmd, args[0], duration, *yes)
 	}
-	return withDraftFlag(cmd)
+	return cli.WithDraftFlag(cmd)
 }
 
 // switchRule turns a rule off for the given duration, or back on if the duration is zero.
 func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		// Turning off rules was added in the same protocol version as two-person approval.
-		if err := requireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
+		if err := cli.RequireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
 			return err
 		}
 		sets, err := c.RuleSets(cmd.Context())
@@ -72,16 +73,16 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 		if sets.Active == 0 {
 			return problem.Errorf("rules: no rule set is in force")
 		}
-		question := tr("Turn rule %s on again, on every node?", id)
+		question := cli.Tr("Turn rule %s on again, on every node?", id)
 		if duration > 0 {
 			rule, err := explain.RuleInForce(cmd.Context(), c, sets.Active, id)
 			if err != nil {
 				return err
 			}
-			note(cmd, "{rules off}rule %s advises %s when %s", id, ruleAdviceText(rule.Advice.String()), oneLine(rule.When))
-			question = tr("Turn rule %s off for %s, on every node?", id, i18n.Count(int(duration.Hours()), "hour"))
+			cli.Note(cmd, "{rules off}rule %s advises %s when %s", id, ruleAdviceText(rule.Advice.String()), cli.OneLine(rule.When))
+			question = cli.Tr("Turn rule %s off for %s, on every node?", id, i18n.Count(int(duration.Hours()), "hour"))
 		}
-		if err := confirm(cmd, yes, "%s", question); err != nil {
+		if err := cli.Confirm(cmd, yes, "%s", question); err != nil {
 			return err
 		}
 		if _, err := client.TurnRuleOff(cmd.Context(), signer, sets.Active, id, duration); err != nil {
@@ -92,14 +93,14 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 		}
 		out := ruleOffJSON{Rule: id, Version: sets.Active}
 		if index := slices.IndexFunc(sets.Off, func(o *apiv1.RuleOff) bool { return o.Rule == id }); index >= 0 {
-			out.Until = timeText(sets.Off[index].UntilMs)
+			out.Until = cli.TimeText(sets.Off[index].UntilMs)
 		}
-		return emit(cmd, out, func(w io.Writer) {
+		return cli.Emit(cmd, out, func(w io.Writer) {
 			if out.Until == "" {
-				printf(w, "rule %s is on\n", id)
+				cli.Printf(w, "rule %s is on\n", id)
 				return
 			}
-			printf(w, "rule %s is off until %s\n", id, out.Until)
+			cli.Printf(w, "rule %s is off until %s\n", id, out.Until)
 		})
 	})
 }
@@ -108,6 +109,6 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 // off from an earlier period in which the set was active.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
-		note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, timeText(rule.UntilMs), rule.Rule)
+		cli.Note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, cli.TimeText(rule.UntilMs), rule.Rule)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -55,13 +56,13 @@ Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
-			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), activeVersion, trial)
+			warnAboveStopLimit(cmd, cli.Percentage(risk.DefaultStopLimit), activeVersion, trial)
 		}
 		set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(out.Rules, "rule"))
 		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
 			return err
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			signer.AttachTrial(trial)
 			if *activate {
 				if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {
@@ -77,7 +78,7 @@ Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 				}
 				out.State = "active"
 			}
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		})
 	}
 	return cmd
@@ -86,8 +87,8 @@ Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 // validateDraftFlag rejects --draft without --activate. A draft collects a second signature, and
 // only activation needs one.
 func validateDraftFlag(cmd *cobra.Command, activate bool) error {
-	if writesDraft(cmd) && !activate {
-		return usagef("draft: publishing needs only one signature, so no draft is needed; omit --draft, or add --activate to draft the activation")
+	if cli.WritesDraft(cmd) && !activate {
+		return cli.Usagef("draft: publishing needs only one signature, so no draft is needed; omit --draft, or add --activate to draft the activation")
 	}
 	return nil
 }
@@ -96,11 +97,11 @@ func validateDraftFlag(cmd *cobra.Command, activate bool) error {
 func confirmRulesPublication(cmd *cobra.Command, yes, activate bool, set i18n.Text) error {
 	switch {
 	case !activate:
-		return confirm(cmd, yes, "Publish %s to the whole network?", set)
-	case writesDraft(cmd):
-		return confirm(cmd, yes, "Publish %s to the whole network, and draft the command that puts it in force?", set)
+		return cli.Confirm(cmd, yes, "Publish %s to the whole network?", set)
+	case cli.WritesDraft(cmd):
+		return cli.Confirm(cmd, yes, "Publish %s to the whole network, and draft the command that puts it in force?", set)
 	}
-	return confirm(cmd, yes, "Publish %s to the whole network, and put it in force at once?", set)
+	return cli.Confirm(cmd, yes, "Publish %s to the whole network, and put it in force at once?", set)
 }
 
 // publishRuleSet publishes a set immediately, even with --draft. Only the activation goes into the
@@ -108,15 +109,15 @@ func confirmRulesPublication(cmd *cobra.Command, yes, activate bool, set i18n.Te
 func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) (uint32, error) {
 	// WithoutDraft returns a signer that sends the command instead of drafting it.
 	version, err := c.PublishRules(cmd.Context(), signer.WithoutDraft(), source)
-	if err == nil && writesDraft(cmd) {
-		note(cmd, "rule set %d is published, but not in force yet", version)
+	if err == nil && cli.WritesDraft(cmd) {
+		cli.Note(cmd, "rule set %d is published, but not in force yet", version)
 	}
 	return version, err
 }
 
 func (p publicationJSON) print(w io.Writer) {
-	state := glossed(p.State, ruleSetStatesInChinese[p.State])
-	printf(w, "rule set %d is %s (%s)\n", p.Version, state, i18n.Count(p.Rules, "rule"))
+	state := cli.Glossed(p.State, ruleSetStatesInChinese[p.State])
+	cli.Printf(w, "rule set %d is %s (%s)\n", p.Version, state, i18n.Count(p.Rules, "rule"))
 }
 
 // activeRulesTimeout limits how long the command waits to read the active rule set before it shows
@@ -126,7 +127,7 @@ const activeRulesTimeout = 10 * time.Second
 // noteChangesFromActive prints how source differs from the active set. It returns the active
 // version and the differences, or zero and no differences if no node answers.
 func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uint32, summary []string) {
-	c, err := dial(cmd)
+	c, err := cli.Dial(cmd)
 	if err != nil {
 		return 0, []string{}
 	}
@@ -135,7 +136,7 @@ func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uin
 	defer cancel()
 	sets, err := c.RuleSets(ctx)
 	if err != nil {
-		note(cmd, "failed to read the active rule set, so rules that would be removed are not shown: %v", err)
+		cli.Note(cmd, "failed to read the active rule set, so rules that would be removed are not shown: %v", err)
 		return 0, []string{}
 	}
 	return sets.Active, noteRuleChanges(cmd, c, sets.Active, source)
@@ -179,16 +180,16 @@ of the last 24 hours.`,
 		}
 		source := []byte(out.Source)
 		if *dryRun {
-			return emit(cmd, out, func(w io.Writer) { _, _ = w.Write(source) })
+			return cli.Emit(cmd, out, func(w io.Writer) { _, _ = w.Write(source) })
 		}
 		if out.Source = ""; len(out.Added)+len(out.Replaced) == 0 {
 			out.Version, out.State = out.Before, "active"
-			return emit(cmd, out, func(w io.Writer) { printf(w, "rule set %d has these rules already\n", out.Before) })
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "rule set %d has these rules already\n", out.Before) })
 		}
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
 		if *activate {
-			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), out.Before, trial)
+			warnAboveStopLimit(cmd, cli.Percentage(risk.DefaultStopLimit), out.Before, trial)
 		}
 		set := i18n.Textf("the combined set with %s", i18n.Count(out.Rules, "rule"))
 		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
@@ -197,7 +198,7 @@ of the last 24 hours.`,
 		if err := publishMerged(cmd, &out, source, *activate, trial); err != nil {
 			return err
 		}
-		return emit(cmd, out, out.print)
+		return cli.Emit(cmd, out, out.print)
 	}
 	return cmd
 }
@@ -212,7 +213,7 @@ func readRulesToAdd(cmd *cobra.Command, path string) ([]byte, error) {
 // mergeWithActive adds rules to the active set. It prints the changes and any new warnings.
 func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRulesJSON, error) {
 	out := mergedRulesJSON{publicationJSON: publicationJSON{State: "merged", Warnings: []warningJSON{}, Summary: []string{}}, Added: []string{}, Replaced: []string{}}
-	c, err := dial(cmd)
+	c, err := cli.Dial(cmd)
 	if err != nil {
 		return out, err
 	}
@@ -246,11 +247,11 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	for _, warning := range after.Warnings() {
 		if !slices.ContainsFunc(oldWarnings, func(o rules.Warning) bool { return o.Rule == warning.Rule && o.Text == warning.Text }) {
 			out.Warnings = append(out.Warnings, newWarningJSON(warning))
-			note(cmd, "warning: %s", warning)
+			cli.Note(cmd, "warning: %s", warning)
 		}
 	}
 	if len(out.Replaced) > 0 {
-		note(cmd, "%s in the active set would be replaced: %s", i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
+		cli.Note(cmd, "%s in the active set would be replaced: %s", i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
 	}
 	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
 	return out, nil
@@ -259,7 +260,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 // publishMerged publishes the merged set. It fails if the active set changed since the merge,
 // because that change would be lost.
 func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, activate bool, trial *client.DraftTrial) error {
-	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		signer.AttachTrial(trial)
 		sets, err := c.RuleSets(cmd.Context())
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
-	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -41,17 +41,17 @@ with protocol 4 or older do not have this safeguard.`,
 		if len(args) > 0 {
 			n, err := strconv.ParseUint(args[0], 10, 32)
 			if err != nil || n == 0 {
-				return usagef("version: %q is not the number of a rule set; run risknet rules history to list the versions", args[0])
+				return cli.Usagef("version: %q is not the number of a rule set; run risknet rules history to list the versions", args[0])
 			}
 			toVersion = uint32(n)
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			replaced, err := versionToRollBack(cmd, c, *fromVersion, toVersion)
 			if err != nil {
 				return err
 			}
 			if !*yes {
-				if err := confirm(cmd, false, "%s", rollbackQuestion(cmd, c, replaced, toVersion)); err != nil {
+				if err := cli.Confirm(cmd, false, "%s", rollbackQuestion(cmd, c, replaced, toVersion)); err != nil {
 					return err
 				}
 			}
@@ -64,8 +64,8 @@ with protocol 4 or older do not have this safeguard.`,
 			}
 			noteRulesOff(cmd, sets)
 			out := activationJSON{Version: sets.Active, Before: replaced}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "rule set %d is in force, %d was rolled back\n", sets.Active, replaced)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "rule set %d is in force, %d was rolled back\n", sets.Active, replaced)
 			})
 		})
 	}
@@ -92,14 +92,14 @@ func versionToRollBack(cmd *cobra.Command, c *client.Client, fromVersion, toVers
 // prints what the rollback would change.
 func rollbackQuestion(cmd *cobra.Command, c *client.Client, fromVersion, toVersion uint32) string {
 	if toVersion == 0 {
-		return tr("Roll back rule set %d and restore the previous set on every node?", fromVersion)
+		return cli.Tr("Roll back rule set %d and restore the previous set on every node?", fromVersion)
 	}
 	if sets, err := c.RuleSets(cmd.Context()); err == nil && sets.Active == fromVersion {
 		if source, err := c.RuleSource(cmd.Context(), toVersion); err == nil {
 			noteRuleChanges(cmd, c, fromVersion, source)
 		}
 	}
-	return tr("Restore rule set %d in place of %d on every node?", toVersion, fromVersion)
+	return cli.Tr("Restore rule set %d in place of %d on every node?", toVersion, fromVersion)
 }
 
 // rollBack replaces the rule set fromVersion with toVersion. If toVersion is zero, it restores the
@@ -110,7 +110,7 @@ func rollBack(cmd *cobra.Command, c *client.Client, signer *client.Author, fromV
 		_, err := signer.Do(cmd.Context(), &risk.RollbackRules{From: fromVersion}, nil, nil)
 		return err
 	}
-	if err := requireProtocol(cmd, c, firstProtocolWithApproval, "use risknet rules activate %d", toVersion); err != nil {
+	if err := cli.RequireProtocol(cmd, c, firstProtocolWithApproval, "use risknet rules activate %d", toVersion); err != nil {
 		return err
 	}
 	_, err := client.RestoreRules(cmd.Context(), signer, fromVersion, toVersion)
@@ -127,14 +127,4 @@ func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now
 	}
 	return problem.Errorf("rules: rule set %d was rolled back %s ago, and %d is in force; nothing was done. To roll back %d too, run: risknet rules rollback --from %d",
 		sets.TookBack, max(0, elapsed).Round(time.Second), sets.Active, sets.Active, sets.Active)
-}
-
-// requireProtocol returns an error if the network's protocol is older than minProtocol. The error
-// includes alternative, a format of the catalogue that offers another way.
-func requireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, alternative string, args ...any) error {
-	network, err := c.Network(cmd.Context())
-	if err != nil || network.Protocol >= minProtocol {
-		return err
-	}
-	return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)", minProtocol, network.Protocol, i18n.Textf(alternative, args...))
 }

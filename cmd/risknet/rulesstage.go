@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -52,7 +53,7 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 	addTrialFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if _, err := strconv.ParseUint(args[0], 10, 32); err != nil {
-			return usagef("version: %q must be the number of a rule set; write the number first, as in risknet rules stage 3 shadow", args[0])
+			return cli.Usagef("version: %q must be the number of a rule set; write the number first, as in risknet rules stage 3 shadow", args[0])
 		}
 		params, err := parseStage(args[1:])
 		if err != nil {
@@ -62,9 +63,9 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 		case params.Stage == risk.RulesAtSomeInstitutions || params.Stage == risk.RulesEverywhere:
 			params.StopLimitPPM = uint32(*stopLimit)
 		case cmd.Flags().Changed("may-stop"):
-			return usagef("may-stop: this flag applies only to stages that put the set in force; omit it for the stage %s", args[1])
+			return cli.Usagef("may-stop: this flag applies only to stages that put the set in force; omit it for the stage %s", args[1])
 		}
-		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sets, err := c.RuleSets(cmd.Context())
 			if err != nil {
 				return err
@@ -85,7 +86,7 @@ func parseStage(words []string) (*risk.SetRulesStage, error) {
 	for _, word := range words {
 		if stage, ok := stages[strings.ToLower(word)]; ok {
 			if len(words) > 1 {
-				return nil, usagef("stage: %s cannot be combined with another stage or an institution name", word)
+				return nil, cli.Usagef("stage: %s cannot be combined with another stage or an institution name", word)
 			}
 			return &risk.SetRulesStage{Stage: stage}, nil
 		}
@@ -97,7 +98,7 @@ func parseStage(words []string) (*risk.SetRulesStage, error) {
 
 // changeRulesStage asks for confirmation and moves a rule set to a rollout stage.
 func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage, yes bool) error {
-	if err := requireProtocol(cmd, c, firstProtocolWithStages, "use risknet rules activate %d without --may-stop", params.Version); err != nil {
+	if err := cli.RequireProtocol(cmd, c, firstProtocolWithStages, "use risknet rules activate %d without --may-stop", params.Version); err != nil {
 		return err
 	}
 	if err := verifyInstitutions(cmd, c, params.Institutions); err != nil {
@@ -121,7 +122,7 @@ func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Autho
 			noteRulesOff(cmd, current)
 		}
 	}
-	return emit(cmd, out, out.print)
+	return cli.Emit(cmd, out, out.print)
 }
 
 // verifyInstitutions returns an error if any of the named institutions has no node. Such a name is
@@ -152,21 +153,21 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 // stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
 // set at any institution, stageQuestion first prints what would change.
 func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage) (string, error) {
-	stopLimit, warning := percentage(params.StopLimitPPM), endedRolloutWarning(sets, params.Version)
+	stopLimit, warning := cli.Percentage(params.StopLimitPPM), endedRolloutWarning(sets, params.Version)
 	switch {
 	case params.Stage == risk.RulesNotStaged:
-		return tr("Stop running rule set %d, on every node?", params.Version), nil
+		return cli.Tr("Stop running rule set %d, on every node?", params.Version), nil
 	case params.Stage == risk.RulesInShadow:
-		return tr("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
+		return cli.Tr("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
 	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
 		return "", problem.Errorf("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
 	case params.Version == sets.Active:
-		return tr("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+		return cli.Tr("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
 	}
 	trial := previewRules(cmd, c, signer, sets, params.Version, stopLimit)
-	question := tr("Put rule set %d in force on every node, in place of %d?", params.Version, sets.Active)
+	question := cli.Tr("Put rule set %d in force on every node, in place of %d?", params.Version, sets.Active)
 	if params.Stage == risk.RulesAtSomeInstitutions {
-		question = tr("Put rule set %d in force at %s, in place of %d?", params.Version, strings.Join(params.Institutions, ", "), sets.Active)
+		question = cli.Tr("Put rule set %d in force at %s, in place of %d?", params.Version, strings.Join(params.Institutions, ", "), sets.Active)
 	}
 	return question + warning + stopLimitText(stopLimit, sets.Active, trial), nil
 }
@@ -174,13 +175,13 @@ func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, 
 func (s ruleStageJSON) print(w io.Writer) {
 	switch s.Stage {
 	case risk.RulesNotStaged.String():
-		printf(w, "rule set %d is not running on any node; %d is in force\n", s.Version, s.InForce)
+		cli.Printf(w, "rule set %d is not running on any node; %d is in force\n", s.Version, s.InForce)
 	case risk.RulesInShadow.String():
-		printf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
+		cli.Printf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
 	case risk.RulesAtSomeInstitutions.String():
-		printf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n", s.Version, strings.Join(s.Institutions, ", "), s.InForce)
+		cli.Printf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n", s.Version, strings.Join(s.Institutions, ", "), s.InForce)
 	default:
-		printf(w, "rule set %d is in force\n", s.Version)
+		cli.Printf(w, "rule set %d is in force\n", s.Version)
 	}
 	printEndedRollout(w, s.Ended)
 }
@@ -198,13 +199,13 @@ func endedRolloutVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint3
 // otherwise.
 func endedRolloutWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
 	if displaced := endedRolloutVersion(sets, nextVersion); displaced != 0 {
-		return tr(" This ends the rollout of rule set %d.", displaced)
+		return cli.Tr(" This ends the rollout of rule set %d.", displaced)
 	}
 	return ""
 }
 
 func printEndedRollout(w io.Writer, displaced uint32) {
 	if displaced != 0 {
-		printf(w, "this ended the rollout of rule set %d\n", displaced)
+		cli.Printf(w, "this ended the rollout of rule set %d\n", displaced)
 	}
 }

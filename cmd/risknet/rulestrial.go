@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
@@ -52,24 +53,24 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	var text i18n.Text
 	switch {
 	case err != nil:
-		text = i18n.Textf("not tried: %s", i18n.Pair(oneLine(err.Error()), oneLine(problem.ChineseAlone(err))))
+		text = i18n.Textf("not tried: %s", i18n.Pair(cli.OneLine(err.Error()), cli.OneLine(problem.ChineseAlone(err))))
 	case trial.Payments.Payments > 0:
 		text = explain.Trial(trial.result)
 		if stopped, ok := explain.StoppedShare(trial.result); ok {
 			out.Stopped = &stopped
 		}
 	case len(trial.Missing) > 0:
-		text = i18n.Textf("not tried: %s %s", oneLine(trial.Missing[0].Name), oneLine(trial.Missing[0].Why))
+		text = i18n.Textf("not tried: %s %s", cli.OneLine(trial.Missing[0].Name), cli.OneLine(trial.Missing[0].Why))
 	default:
 		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
 	}
 	out.Text = text.String()
-	note(cmd, "trial: %s", text)
+	cli.Note(cmd, "trial: %s", text)
 	return out
 }
 
 func requestTrial(ctx context.Context, cmd *cobra.Command, req *apiv1.TryRulesRequest) (*trialJSON, error) {
-	c, err := dial(cmd)
+	c, err := cli.Dial(cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/rules"
 )
@@ -60,13 +61,13 @@ a count for each outcome, and the lists by_rule, by_advice, by_channel and by_am
 		if req.Source, err = readTrialSource(cmd, args[0]); err != nil {
 			return err
 		}
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			result, err := c.AskTrial(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
 			out := newTrialJSON(result)
-			return emit(cmd, out, func(w io.Writer) { out.print(w) })
+			return cli.Emit(cmd, out, func(w io.Writer) { out.print(w) })
 		})
 	}
 	return cmd
@@ -104,17 +105,17 @@ func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
 // comes from an unset shell variable.
 func parseTrialPeriod(since, until string, now time.Time) (start, end int64, err error) {
 	if since == "" {
-		return 0, 0, usagef("since: the value is empty; specify a time such as 7d, or omit the flag to use the last 24 hours")
+		return 0, 0, cli.Usagef("since: the value is empty; specify a time such as 7d, or omit the flag to use the last 24 hours")
 	}
-	if start, end, err = parsePastPeriodWithEndFlag("until", since, until, now); err == nil && start > now.UnixMilli() {
-		err = usagef("since: %s is in the future; specify a time in the past", since)
+	if start, end, err = cli.ParsePastPeriodWithEndFlag("until", since, until, now); err == nil && start > now.UnixMilli() {
+		err = cli.Usagef("since: %s is in the future; specify a time in the past", since)
 	}
 	return start, end, err
 }
 
 func parseWithinFlag(d time.Duration) (uint32, error) {
 	if d < time.Second || d > 10*time.Minute {
-		return 0, usagef("within: must be 1s to 10m")
+		return 0, cli.Usagef("within: must be 1s to 10m")
 	}
 	return uint32(d / time.Second), nil
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -48,7 +48,7 @@ only after the draft is sent.`,
 }
 
 func newDraftCommand() *cobra.Command {
-	return newCommandGroup("draft", "Manage drafts: commands that wait for the signatures of several people", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
+	return cli.NewCommandGroup("draft", "Manage drafts: commands that wait for the signatures of several people", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
 }
 
 func newDraftShowCommand() *cobra.Command {
@@ -62,7 +62,7 @@ func newDraftShowCommand() *cobra.Command {
 			return err
 		}
 		defer opened.client.Close()
-		return emit(cmd, opened.out, opened.out.print)
+		return cli.Emit(cmd, opened.out, opened.out.print)
 	}
 	return cmd
 }
@@ -79,9 +79,9 @@ func newDraftSendCommand() *cobra.Command {
 		}
 		defer opened.client.Close()
 		if _, missing := opened.draft.Signers(); len(missing) > 0 {
-			return problem.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy", opened.file, strings.Join(idTexts(missing), ", "))
+			return problem.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy", opened.file, strings.Join(cli.IDTexts(missing), ", "))
 		}
-		if err := opened.confirm(cmd, o.yes, tr("Send it?")); err != nil {
+		if err := opened.confirm(cmd, o.yes, cli.Tr("Send it?")); err != nil {
 			return err
 		}
 		return opened.send(cmd)
@@ -107,15 +107,15 @@ type openedDraft struct {
 }
 
 type draftJSON struct {
-	File     string              `json:"file"`
-	Author   string              `json:"author"`
-	Comment  string              `json:"comment,omitempty"` // the author's comment; not covered by any signature
-	Commands []commandEffectJSON `json:"commands"`
-	SignedBy []string            `json:"signed_by"`
-	ToSign   []string            `json:"to_sign"`
-	EndsAt   string              `json:"ends_at"`
-	Size     uint64              `json:"size,omitempty"` // ledger size after the draft was sent
-	Outcomes []itemOutcomeJSON   `json:"outcomes,omitempty"`
+	File     string                  `json:"file"`
+	Author   string                  `json:"author"`
+	Comment  string                  `json:"comment,omitempty"` // the author's comment; not covered by any signature
+	Commands []cli.CommandEffectJSON `json:"commands"`
+	SignedBy []string                `json:"signed_by"`
+	ToSign   []string                `json:"to_sign"`
+	EndsAt   string                  `json:"ends_at"`
+	Size     uint64                  `json:"size,omitempty"` // ledger size after the draft was sent
+	Outcomes []itemOutcomeJSON       `json:"outcomes,omitempty"`
 
 	author i18n.Text
 }
@@ -130,15 +130,15 @@ type itemOutcomeJSON struct {
 func (o *signOptions) openDraft(cmd *cobra.Command, file string) (*openedDraft, error) {
 	opened := &openedDraft{file: file}
 	var err error
-	if !isNodeDraft(file) { // report a bad file even if no node answers
+	if !cli.IsNodeDraft(file) { // report a bad file even if no node answers
 		if opened.draft, err = readDraft(file); err != nil {
 			return nil, err
 		}
 	}
-	if opened.client, err = dial(cmd); err != nil {
+	if opened.client, err = cli.Dial(cmd); err != nil {
 		return nil, err
 	}
-	if isNodeDraft(file) {
+	if cli.IsNodeDraft(file) {
 		err = opened.fetch(cmd, o.keys)
 	}
 	if err == nil {
@@ -162,14 +162,14 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	if err != nil {
 		return fmt.Errorf("network: %w", err)
 	}
-	if err := verifyNetwork(d.client, &client.Author{Network: id}); err != nil {
+	if err := cli.VerifyNetwork(d.client, &client.Author{Network: id}); err != nil {
 		return err
 	}
-	expectedSubjects, err := parseSubjects(cmd, d.client, subjects)
+	expectedSubjects, err := cli.ParseSubjects(cmd, d.client, subjects)
 	if err != nil {
 		return err
 	}
-	explainer, err := newExplainer(cmd, d.client, expectedSubjects)
+	explainer, err := cli.NewExplainer(cmd, d.client, expectedSubjects)
 	if err != nil {
 		return err
 	}
@@ -180,34 +180,34 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	signed, missing := d.draft.Signers()
 	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // removes the institution names appended to the comment
 	author := explainer.NameInstitution(d.draft.Author())
-	d.out = draftJSON{File: d.file, Author: author.String(), author: author, Comment: comment, Commands: []commandEffectJSON{},
-		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
+	d.out = draftJSON{File: d.file, Author: author.String(), author: author, Comment: comment, Commands: []cli.CommandEffectJSON{},
+		SignedBy: cli.IDTexts(signed), ToSign: cli.IDTexts(missing), EndsAt: cli.TimeText(d.draft.EndsAt().UnixMilli())}
 	for i := range effects {
-		d.out.Commands = append(d.out.Commands, newCommandEffectJSON(&effects[i]))
+		d.out.Commands = append(d.out.Commands, cli.NewCommandEffectJSON(&effects[i]))
 	}
 	return explainer.VerifyExpectedSubjects()
 }
 
 func (d *draftJSON) print(w io.Writer) {
-	printf(w, "%s, on behalf of %s:\n", d.File, d.author)
+	cli.Printf(w, "%s, on behalf of %s:\n", d.File, d.author)
 	for _, effect := range d.Commands {
-		effect.print(w)
+		effect.Print(w)
 	}
 	if d.Comment != "" {
-		printf(w, "author's comment (not signed): %q\n", oneLine(d.Comment))
+		cli.Printf(w, "author's comment (not signed): %q\n", cli.OneLine(d.Comment))
 	}
-	printf(w, "signed by key %s\n", strings.Join(d.SignedBy, ", "))
+	cli.Printf(w, "signed by key %s\n", strings.Join(d.SignedBy, ", "))
 	if len(d.ToSign) > 0 {
-		printf(w, "to be signed by key %s, until %s\n", strings.Join(d.ToSign, ", "), d.EndsAt)
+		cli.Printf(w, "to be signed by key %s, until %s\n", strings.Join(d.ToSign, ", "), d.EndsAt)
 	}
 }
 
 // confirm shows the user the effects of the draft, and asks whether to go on.
 func (d *openedDraft) confirm(cmd *cobra.Command, yes bool, question string) error {
-	if format, _ := formatOf(cmd); format == "human" {
+	if format, _ := cli.FormatOf(cmd); format == "human" {
 		d.out.print(cmd.OutOrStdout())
 	}
-	return confirm(cmd, yes, "%s", question)
+	return cli.Confirm(cmd, yes, "%s", question)
 }
 
 func (o *signOptions) sign(cmd *cobra.Command, file string) error {
@@ -216,7 +216,7 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 		return err
 	}
 	defer opened.client.Close()
-	keys, err := signingKeys(opened.client.Profile(), o.keys)
+	keys, err := cli.SigningKeys(opened.client.Profile(), o.keys)
 	if err != nil {
 		return err
 	}
@@ -233,9 +233,9 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 			return problem.Errorf("draft: %s is signed with this key already; %s", file, next)
 		}
 	}
-	question := tr("Sign it?")
+	question := cli.Tr("Sign it?")
 	if o.send {
-		question = tr("Sign and send it?")
+		question = cli.Tr("Sign and send it?")
 	}
 	if err := opened.confirm(cmd, o.yes, question); err != nil {
 		return err
@@ -247,11 +247,11 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 		return err
 	}
 	signed, missing := opened.draft.Signers()
-	opened.out.SignedBy, opened.out.ToSign = idTexts(signed), idTexts(missing)
+	opened.out.SignedBy, opened.out.ToSign = cli.IDTexts(signed), cli.IDTexts(missing)
 	if o.send && len(missing) == 0 {
 		return opened.send(cmd)
 	}
-	return emit(cmd, opened.out, func(w io.Writer) { printf(w, "signed %s; %s\n", file, opened.nextStep()) })
+	return cli.Emit(cmd, opened.out, func(w io.Writer) { cli.Printf(w, "signed %s; %s\n", file, opened.nextStep()) })
 }
 
 // nextStep says which keys still need to sign the draft, or that it is ready to send.
@@ -262,29 +262,12 @@ func (d *openedDraft) nextStep() i18n.Text {
 	return i18n.Textf("all have signed; any signer can now send it: risknet draft send %s", d.file)
 }
 
-// signingKeys reads the keys from the files. If no files are given, it reads the keys of the
-// profile.
-func signingKeys(profile *client.Profile, files []string) (keys []ed25519.PrivateKey, err error) {
-	if len(files) == 0 {
-		_, keys, err = profile.Signers()
-		return keys, err
-	}
-	for _, file := range files {
-		key, err := client.LoadSigningKey(file)
-		if err != nil {
-			return nil, fmt.Errorf("key: %w", err)
-		}
-		keys = append(keys, key)
-	}
-	return keys, nil
-}
-
 func (d *openedDraft) send(cmd *cobra.Command) error {
 	sender, err := client.NewCosigner(d.client)
 	if err != nil {
 		return err
 	}
-	enableRetries(cmd, sender)
+	cli.EnableRetries(cmd, sender)
 	receipts, err := d.draft.Send(cmd.Context(), sender)
 	if sentErr, ok := errors.AsType[*client.SentBeforeError](err); ok {
 		return fmt.Errorf("draft: %s %w", d.file, sentErr)
@@ -294,7 +277,7 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 	}
 	if d.draftStore != nil {
 		if err := d.draftStore.Remove(cmd.Context(), d.draft.ID().String()); err != nil {
-			note(cmd, "the draft was sent, but could not be removed from the node: %v", err)
+			cli.Note(cmd, "the draft was sent, but could not be removed from the node: %v", err)
 		}
 	}
 	refusedCount := 0
@@ -307,8 +290,8 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 			}
 		}
 	}
-	err = emit(cmd, d.out, func(w io.Writer) {
-		printf(w, "done (ledger size %d)\n", d.out.Size)
+	err = cli.Emit(cmd, d.out, func(w io.Writer) {
+		cli.Printf(w, "done (ledger size %d)\n", d.out.Size)
 		for _, o := range d.out.Outcomes {
 			fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s %s %s", o.ID, o.Status, o.Refusal), " "))
 		}

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/tables"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
@@ -22,7 +24,7 @@ import (
 
 // tableReader describes how a command reads tables, with a valid example.
 type tableReader struct {
-	openRows     tableOpener
+	openRows     cli.TableOpener
 	acceptsLists bool // the command also accepts plain lists of identifiers
 	table        []string
 }
@@ -31,7 +33,7 @@ type tableReader struct {
 var tableReaders = func() map[string]tableReader {
 	payments := []string{"订单号,商户号,付款手机号,交易金额(元),币种,渠道名", "K-101,0102/7101,13800138101,58.00,CNY,app", "K-102,0102/7102,,60.50,CNY,qr"}
 	merchants := []string{"商户号,备注,风险类型,负责人", "0102/7101,虚假交易,12,王", "0102/7102,套现商户,2,李"}
-	check := tableReader{(&checkOptions{}).openRows, true, payments}
+	check := tableReader{(&shared.CheckOptions{}).OpenRows, true, payments}
 	watch := tableReader{func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 		return client.SubjectRows(in, risk.KindMerchant, o)
 	}, true, merchants}
@@ -76,11 +78,11 @@ func TestTableReadersIsComplete(t *testing.T) {
 
 // read reads a table as the command would. It returns each row's cells by field, and the standard
 // error output.
-func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string, notes string, err error) {
+func (r *tableReader) read(text string, f cli.TableFlags) (rows []map[string]string, notes string, err error) {
 	cmd, out := &cobra.Command{}, &bytes.Buffer{}
 	cmd.SetErr(out)
-	f.acceptsLists = r.acceptsLists
-	reader, err := f.open(cmd, strings.NewReader(text), r.openRows)
+	f.AcceptsLists = r.acceptsLists
+	reader, err := f.Open(cmd, strings.NewReader(text), r.openRows)
 	if err != nil {
 		return nil, "", err
 	}
@@ -88,7 +90,7 @@ func (r *tableReader) read(text string, f tableFlags) (rows []map[string]string,
 	for {
 		row, err := reader.Next()
 		if errors.Is(err, io.EOF) {
-			noteSkippedRows(cmd, reader)
+			cli.NoteSkippedRows(cmd, reader)
 			return rows, out.String(), nil
 		}
 		if err != nil || row.Fault != "" { // Fault is the error message for an invalid row
@@ -116,13 +118,13 @@ func equalRows(a, b []map[string]string) bool {
 
 func TestTablesAreReadInAllForms(t *testing.T) {
 	for path, command := range tableReaders {
-		want, _, err := command.read(strings.Join(command.table, "\n")+"\n", tableFlags{})
+		want, _, err := command.read(strings.Join(command.table, "\n")+"\n", cli.TableFlags{})
 		if err != nil || len(want) != 2 {
 			t.Errorf("%s: %d rows, %v", path, len(want), err)
 			continue
 		}
 		for name, text := range tables.AllFormats(t, command.table) {
-			rows, notes, err := command.read(text, tableFlags{})
+			rows, notes, err := command.read(text, cli.TableFlags{})
 			if err != nil || !equalRows(rows, want) {
 				t.Errorf("%s, %s: %v, %v\nwant %v", path, name, rows, err, want)
 			}
@@ -138,7 +140,7 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 func TestHiddenRowsAreReported(t *testing.T) {
 	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet escrow add", "risknet decision outcome"}
 	for path, command := range tableReaders {
-		rows, notes, err := command.read(tables.FilteredWorkbook(t, command.table), tableFlags{})
+		rows, notes, err := command.read(tables.FilteredWorkbook(t, command.table), cli.TableFlags{})
 		switch {
 		case slices.Contains(refusingCommands, path) && (err == nil || !strings.Contains(err.Error(), "has hidden rows (1)")):
 			t.Errorf("%s: got %v, %v; want an error about hidden rows", path, rows, err)
@@ -155,16 +157,16 @@ func TestSuggestedColumnFlagsKeepOtherColumns(t *testing.T) {
 	flagPattern := regexp.MustCompile(`--column '([^']+)'`)
 	for path, command := range tableReaders {
 		text := strings.Join(command.table, "\n") + "\n"
-		rowsBefore, notes, err := command.read(text, tableFlags{})
+		rowsBefore, notes, err := command.read(text, cli.TableFlags{})
 		match := unusedPattern.FindStringSubmatch(notes)
 		if err != nil || match == nil {
 			t.Errorf("%s: %q, %v", path, notes, err)
 			continue
 		}
 		for _, field := range []string{"note", "channel", "phone", "payer.phone", "transaction_type"} {
-			flags := tableFlags{columns: []string{match[1] + "=" + field}}
+			flags := cli.TableFlags{Columns: []string{match[1] + "=" + field}}
 			for _, flag := range flagPattern.FindAllStringSubmatch(notes, -1) {
-				flags.columns = append(flags.columns, flag[1])
+				flags.Columns = append(flags.Columns, flag[1])
 			}
 			rowsAfter, _, err := command.read(text, flags)
 			if err != nil {
@@ -173,7 +175,7 @@ func TestSuggestedColumnFlagsKeepOtherColumns(t *testing.T) {
 			for i, cells := range rowsBefore {
 				for name, cell := range cells {
 					if name != field && rowsAfter[i][name] != cell {
-						t.Errorf("%s with %q: %s was %q and is %q", path, flags.columns, name, cell, rowsAfter[i][name])
+						t.Errorf("%s with %q: %s was %q and is %q", path, flags.Columns, name, cell, rowsAfter[i][name])
 					}
 				}
 			}

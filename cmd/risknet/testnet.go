@@ -8,6 +8,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -31,7 +32,7 @@ func newTestnetCommand() *cobra.Command {
 	} {
 		verbs = append(verbs, newTestnetFaultCommand(fault.verb, fault.short, fault.inject))
 	}
-	return newCommandGroup("testnet", "Run a whole network on this machine, for tests", verbs...)
+	return cli.NewCommandGroup("testnet", "Run a whole network on this machine, for tests", verbs...)
 }
 
 func newTestnetUpCommand() *cobra.Command {
@@ -46,7 +47,7 @@ func newTestnetUpCommand() *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			if o.Protocol < 1 || o.Protocol > risk.ProtocolVersion {
-				return usagef("protocol: there is no protocol %d; specify a version from 1 to %d", o.Protocol, risk.ProtocolVersion)
+				return cli.Usagef("protocol: there is no protocol %d; specify a version from 1 to %d", o.Protocol, risk.ProtocolVersion)
 			}
 			if o.Now = time.Now(); o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
 				o.Rules = industry.Source
@@ -59,10 +60,10 @@ func newTestnetUpCommand() *cobra.Command {
 				return err
 			}
 			if len(p.Nodes) == 1 {
-				note(cmd, "1 node is ready; profiles are in %s/profiles", p.Dir)
+				cli.Note(cmd, "1 node is ready; profiles are in %s/profiles", p.Dir)
 				return nil
 			}
-			note(cmd, "%s are ready; profiles are in %s/profiles", i18n.Count(len(p.Nodes), "node"), p.Dir)
+			cli.Note(cmd, "%s are ready; profiles are in %s/profiles", i18n.Count(len(p.Nodes), "node"), p.Dir)
 			return nil
 		},
 	}
@@ -111,8 +112,8 @@ func newTestnetAddCommand() *cobra.Command {
 				return err
 			}
 			out := addedTestNodeJSON{a.Node.Name, a.Node.Institution, a.Node.API, a.Node.HTTP, a.Node.Config, a.Profile}
-			return emit(cmd, out, func(w io.Writer) {
-				printf(w, "%s of %s has joined and is ready at %s\nprofile: %s\n", out.Name, out.Institution, out.API, out.Profile)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "%s of %s has joined and is ready at %s\nprofile: %s\n", out.Name, out.Institution, out.API, out.Profile)
 			})
 		},
 	}
@@ -203,12 +204,12 @@ func restartTestNodes(ctx context.Context, p *testnet.Processes, name string) er
 var processStatesInChinese = map[string]string{"ready": "就绪", "not ready": "未就绪", "paused": "已暂停", "down": "已停止"}
 
 func printProcesses(cmd *cobra.Command, list []testnet.ProcessStatus) error {
-	return emit(cmd, list, func(w io.Writer) {
+	return cli.Emit(cmd, list, func(w io.Writer) {
 		var lines []table.Row
 		for _, p := range list {
-			state := glossed(p.State, processStatesInChinese[p.State])
-			lines = append(lines, table.Row{p.Name, p.PID, tr("%s", state), p.Note})
+			state := cli.Glossed(p.State, processStatesInChinese[p.State])
+			lines = append(lines, table.Row{p.Name, p.PID, cli.Tr("%s", state), p.Note})
 		}
-		printTable(w, columns("name", "pid", "state", "note"), lines)
+		cli.PrintTable(w, cli.Columns("name", "pid", "state", "note"), lines)
 	})
 }

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/testnet"
 )
@@ -30,12 +28,12 @@ new time too.`,
 		Example: "  risknet testnet later --dir /tmp/net --by 25h",
 		Args:    cobra.NoArgs,
 	}
-	duration := durationFlag(cmd, "by", 0, "how far to move the clock forward, such as 25h or 3d (required)")
+	duration := cli.DurationFlag(cmd, "by", 0, "how far to move the clock forward, such as 25h or 3d (required)")
 	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
-	requireFlags(cmd, "dir", "by")
+	cli.RequireFlags(cmd, "dir", "by")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *duration <= 0 {
-			return usagef("by: must be more than 0, such as 25h or 3d")
+			return cli.Usagef("by: must be more than 0, such as 25h or 3d")
 		}
 		plan, err := testnet.Load(dir)
 		if err != nil {
@@ -47,23 +45,11 @@ new time too.`,
 			return err
 		}
 		now := wallclock.Now()
-		return emit(cmd, map[string]string{"now": now.Format(time.RFC3339)}, func(w io.Writer) {
-			if isTerminal(os.Stdout) { // scripts written for earlier releases expect no output
-				printf(w, "the network's time is now %s\n", now.Format("2006-01-02 15:04"))
+		return cli.Emit(cmd, map[string]string{"now": now.Format(time.RFC3339)}, func(w io.Writer) {
+			if cli.IsTerminal(os.Stdout) { // scripts written for earlier releases expect no output
+				cli.Printf(w, "the network's time is now %s\n", now.Format("2006-01-02 15:04"))
 			}
 		})
 	}
 	return cmd
-}
-
-// followTestClock makes this process use the clock of the profile's network, if that is a test
-// network whose clock was set ahead. It does nothing for commands that start networks or nodes.
-// They need no profile, and one set in the environment may belong to another network.
-func followTestClock(cmd *cobra.Command) error {
-	profile, _ := cmd.Flags().GetString("profile")
-	path := cmd.CommandPath()
-	if profile == "" || slices.ContainsFunc([]string{"testnet", "demo", "node run"}, func(name string) bool { return strings.HasPrefix(path, "risknet "+name) }) {
-		return nil
-	}
-	return wallclock.Follow(filepath.Dir(profile))
 }

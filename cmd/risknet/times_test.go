@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 	"time"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 )
 
 func TestReportFlagsAcceptAllFormsOfTime(t *testing.T) {
@@ -13,7 +15,7 @@ func TestReportFlagsAcceptAllFormsOfTime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	report, err := reportTemplate(cmd, "ip")
+	report, err := shared.ReportTemplate(cmd, "ip")
 	if err != nil {
 		t.Fatal(err)
 	}

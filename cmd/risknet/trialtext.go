@@ -11,49 +11,23 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/explain"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
-// coverageJSON describes which past payments a trial or `rules hits` examined. A trial replays past
-// payments against a rule set.
-type coverageJSON struct {
-	From             string                  `json:"from"`
-	To               string                  `json:"to"`
-	Payments         countJSON               `json:"payments"`
-	LeftOut          uint64                  `json:"left_out"` // checks that a node failed to store
-	Institutions     uint32                  `json:"institutions"`
-	QuietMembers     uint32                  `json:"quiet,omitempty"` // members with few or no payments
-	Missing          []missingRespondentJSON `json:"missing"`
-	WhyShortened     string                  `json:"cut,omitempty"` // empty if the whole period was examined
-	OutcomesTimedOut bool                    `json:"outcomes_cut,omitempty"`
-
-	reach *apiv1.Reach
-}
-
-type missingRespondentJSON struct {
-	Name string `json:"name"`
-	Why  string `json:"why"`
-}
-
-// countJSON is a number of payments. For privacy, a member institution reports the word "few"
-// instead of a small count. Few is the number of members that did so.
-type countJSON struct {
-	Payments uint64 `json:"payments"`
-	Few      uint32 `json:"few,omitempty"`
-}
-
 // tallyJSON counts a group of payments, such as all payments stopped by one rule, with a breakdown
 // by outcome.
 type tallyJSON struct {
 	Name string `json:"name,omitempty"`
-	countJSON
-	Approved       countJSON `json:"approved"`
-	Declined       countJSON `json:"declined"`
-	ChargedBack    countJSON `json:"charged_back"`
-	ConfirmedFraud countJSON `json:"confirmed_fraud"`
-	ConfirmedGood  countJSON `json:"confirmed_good"`
+	shared.CountJSON
+	Approved       shared.CountJSON `json:"approved"`
+	Declined       shared.CountJSON `json:"declined"`
+	ChargedBack    shared.CountJSON `json:"charged_back"`
+	ConfirmedFraud shared.CountJSON `json:"confirmed_fraud"`
+	ConfirmedGood  shared.CountJSON `json:"confirmed_good"`
 }
 
 type changedPaymentsJSON struct {
@@ -78,23 +52,21 @@ type trialExampleJSON struct {
 }
 
 type trialJSON struct {
-	coverageJSON
+	shared.CoverageJSON
 	InForce          uint32              `json:"in_force"` // version of the active rule set
 	Hash             string              `json:"hash"`
-	CurrentlyAllowed countJSON           `json:"passing"`           // payments that the active set lets through
+	CurrentlyAllowed shared.CountJSON    `json:"passing"`           // payments that the active set lets through
 	Stopped          changedPaymentsJSON `json:"stopped"`           // payments that only the new set stops
 	NewlyAllowed     changedPaymentsJSON `json:"released"`          // payments that only the active set stops
 	MissingCounters  []tallyJSON         `json:"blind"`             // per rule: payments for which counters were missing
-	Unknown          *countJSON          `json:"unknown,omitempty"` // for `policy try`: payments without a result
+	Unknown          *shared.CountJSON   `json:"unknown,omitempty"` // for `policy try`: payments without a result
 	Examples         []trialExampleJSON  `json:"examples"`
 
 	result *apiv1.TrialResult
 }
 
-func newCountJSON(c *apiv1.Count) countJSON { return countJSON{c.GetPayments(), c.GetFew()} }
-
 func newTallyJSON(t *apiv1.Tally) tallyJSON {
-	return tallyJSON{t.GetName(), newCountJSON(t.GetAll()), newCountJSON(t.GetApproved()), newCountJSON(t.GetDeclined()), newCountJSON(t.GetChargedBack()), newCountJSON(t.GetConfirmedFraud()), newCountJSON(t.GetConfirmedGood())}
+	return tallyJSON{t.GetName(), shared.NewCountJSON(t.GetAll()), shared.NewCountJSON(t.GetApproved()), shared.NewCountJSON(t.GetDeclined()), shared.NewCountJSON(t.GetChargedBack()), shared.NewCountJSON(t.GetConfirmedFraud()), shared.NewCountJSON(t.GetConfirmedGood())}
 }
 
 // sortedTallies converts tallies and sorts them, largest first.
@@ -111,69 +83,49 @@ func newChangeJSON(c *apiv1.Change) changedPaymentsJSON {
 	return changedPaymentsJSON{newTallyJSON(c.GetAll()), sortedTallies(c.GetByRule()), sortedTallies(c.GetByAdvice()), sortedTallies(c.GetByChannel()), sortedTallies(c.GetByAmount())}
 }
 
-func newCoverageJSON(r *apiv1.Reach) coverageJSON {
-	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: newCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), QuietMembers: r.GetQuiet(), Missing: []missingRespondentJSON{}, WhyShortened: r.GetCut(), OutcomesTimedOut: r.GetOutcomesCut(), reach: r}
-	for _, m := range r.GetMissing() {
-		out.Missing = append(out.Missing, missingRespondentJSON{m.Name, m.Why})
-	}
-	return out
-}
-
 func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
-	out := &trialJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), CurrentlyAllowed: newCountJSON(r.Passing),
+	out := &trialJSON{CoverageJSON: shared.NewCoverageJSON(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), CurrentlyAllowed: shared.NewCountJSON(r.Passing),
 		Stopped: newChangeJSON(r.Stopped), NewlyAllowed: newChangeJSON(r.Released), MissingCounters: sortedTallies(r.Blind), Examples: []trialExampleJSON{}, result: r}
 	if r.Unknown != nil {
-		out.Unknown = new(newCountJSON(r.Unknown))
+		out.Unknown = new(shared.NewCountJSON(r.Unknown))
 	}
 	for _, e := range r.Examples {
-		out.Examples = append(out.Examples, trialExampleJSON{e.DecisionId, e.TransactionId, timeText(e.AtMs), e.Amount, e.Currency, e.Advice, append([]string{}, e.Rules...), e.Outcome, e.AtMs})
+		out.Examples = append(out.Examples, trialExampleJSON{e.DecisionId, e.TransactionId, cli.TimeText(e.AtMs), e.Amount, e.Currency, e.Advice, append([]string{}, e.Rules...), e.Outcome, e.AtMs})
 	}
 	return out
-}
-
-// String returns the number, or "few" if members reported only small counts.
-func (c countJSON) String() string {
-	return tr("%s", explain.Payments(&apiv1.Count{Payments: c.Payments, Few: c.Few}))
-}
-
-func (r *coverageJSON) print(w io.Writer) {
-	printf(w, "%s\n", explain.TrialCoverage(r.reach))
-	for _, gap := range explain.Gaps(r.reach) {
-		printf(w, "%s\n", gap)
-	}
 }
 
 func (t *trialJSON) print(w io.Writer) {
-	t.coverageJSON.print(w)
+	t.CoverageJSON.Print(w)
 	if t.Institutions == 0 {
 		return
 	}
-	printf(w, "%s\n", explain.NewlyStopped(t.result))
-	printf(w, "%s\n", explain.NewlyAllowed(t.result))
+	cli.Printf(w, "%s\n", explain.NewlyStopped(t.result))
+	cli.Printf(w, "%s\n", explain.NewlyAllowed(t.result))
 	if unknown := explain.UnknownPayments(t.result); unknown.String() != "" {
-		printf(w, "%s\n", unknown)
+		cli.Printf(w, "%s\n", unknown)
 	}
 	for _, tally := range t.MissingCounters {
 		if tally.Payments == 0 {
 			continue
 		}
-		printf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.countJSON)
+		cli.Printf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.CountJSON)
 	}
-	t.Stopped.printBreakdown(w, tr("{column}would stop"))
-	t.NewlyAllowed.printBreakdown(w, tr("{column}would let through"))
+	t.Stopped.printBreakdown(w, cli.Tr("{column}would stop"))
+	t.NewlyAllowed.printBreakdown(w, cli.Tr("{column}would let through"))
 	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.NewlyAllowed.Few > 0 {
-		printf(w, "%s\n", explain.ExplanationOfFew)
+		cli.Printf(w, "%s\n", explain.ExplanationOfFew)
 	}
 	if len(t.Examples) == 0 {
 		return
 	}
-	fmt.Fprintln(w, tr("\nexamples of payments that would be stopped:"))
+	fmt.Fprintln(w, cli.Tr("\nexamples of payments that would be stopped:"))
 	var rows []table.Row
 	for _, e := range t.Examples {
-		outcome := glossed(e.Outcome, trialOutcomesInChinese[e.Outcome])
-		rows = append(rows, table.Row{localTime(e.atMs), adviceText(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), tr("%s", outcome), e.Decision})
+		outcome := cli.Glossed(e.Outcome, trialOutcomesInChinese[e.Outcome])
+		rows = append(rows, table.Row{cli.LocalTime(e.atMs), cli.AdviceText(e.Advice), cli.OneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), cli.Tr("%s", outcome), e.Decision})
 	}
-	printTable(w, columns("time", "advice", "transaction", "amount", "rules", "outcome", "id"), rows)
+	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "rules", "outcome", "id"), rows)
 }
 
 // printBreakdown prints payment counts by rule, advice, channel and amount. It omits rows whose
@@ -187,33 +139,33 @@ func (c *changedPaymentsJSON) printBreakdown(w io.Writer, title string) {
 			}
 		}
 	}
-	addRows(c.ByRule, func(name string) string { return tr("{trial}rule %s", name) })
-	addRows(c.ByAdvice, func(name string) string { return tr("{trial}advice %s", ruleAdviceText(name)) })
-	addRows(c.ByChannel, func(name string) string { return tr("{trial}channel %s", name) })
-	addRows(c.ByAmount, func(name string) string { return tr("{trial}amount %s", name) })
+	addRows(c.ByRule, func(name string) string { return cli.Tr("{trial}rule %s", name) })
+	addRows(c.ByAdvice, func(name string) string { return cli.Tr("{trial}advice %s", ruleAdviceText(name)) })
+	addRows(c.ByChannel, func(name string) string { return cli.Tr("{trial}channel %s", name) })
+	addRows(c.ByAmount, func(name string) string { return cli.Tr("{trial}amount %s", name) })
 	if len(rows) > 0 {
 		fmt.Fprintln(w)
-		printTable(w, tallyHeader(title), rows)
+		cli.PrintTable(w, tallyHeader(title), rows)
 	}
 }
 
 func tallyHeader(title string) table.Row {
-	return append(table.Row{title}, columns("payments", "confirmed fraud", "charged back", "confirmed good", "approved", "declined")...)
+	return append(table.Row{title}, cli.Columns("payments", "confirmed fraud", "charged back", "confirmed good", "approved", "declined")...)
 }
 
 func tallyRow(name string, t *tallyJSON) table.Row {
-	return table.Row{name, t.countJSON, t.ConfirmedFraud, t.ChargedBack, t.ConfirmedGood, t.Approved, t.Declined}
+	return table.Row{name, t.CountJSON, t.ConfirmedFraud, t.ChargedBack, t.ConfirmedGood, t.Approved, t.Declined}
 }
 
 var trialOutcomesInChinese = map[string]string{
 	"approved": "批准", "declined": "未通过", "charged_back": "拒付", "confirmed_fraud": "确认欺诈", "confirmed_good": "确认正常",
 }
 
-// ruleAdviceText is like adviceText, but without colour.
+// ruleAdviceText is like cli.AdviceText, but without colour.
 func ruleAdviceText(name string) i18n.Text {
 	advice, err := risk.ParseAdvice(name)
 	if err != nil {
-		return glossed(name, "")
+		return cli.Glossed(name, "")
 	}
-	return glossed(name, advice.Chinese())
+	return cli.Glossed(name, advice.Chinese())
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/wallclock"
 )
@@ -43,10 +44,10 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 	now := wallclock.Now()
 	for i, item := range plan.Imports {
 		if remaining := len(plan.Imports) - i; i == maxImportLines-1 && remaining > 1 {
-			printf(w, "and %s more imports and reports, the last one at %s\n", formatCount(remaining), timeWithZone(plan.Imports[len(plan.Imports)-1].At))
+			cli.Printf(w, "and %s more imports and reports, the last one at %s\n", cli.FormatCount(remaining), cli.TimeWithZone(plan.Imports[len(plan.Imports)-1].At))
 			return
 		}
-		printf(w, "%s, %s ago: changed %s\n", timeWithZone(item.At), shortDuration(now.Sub(item.At)), i18n.Count(item.ChangedReports, "listing"))
+		cli.Printf(w, "%s, %s ago: changed %s\n", cli.TimeWithZone(item.At), shortDuration(now.Sub(item.At)), i18n.Count(item.ChangedReports, "listing"))
 	}
 }
 
@@ -62,45 +63,42 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 			text += " --reporter " + plan.Reporter.String()
 		}
 		if i == 0 {
-			printf(w, "first run: %s\n", text)
+			cli.Printf(w, "first run: %s\n", text)
 		} else {
-			printf(w, "{undo}then: %s\n", text)
+			cli.Printf(w, "{undo}then: %s\n", text)
 		}
 	}
 	switch {
 	case plan.RepeatedReports == 1:
-		printf(w, "1 of these listings was reported again by another import, at %s; if that import was correct, repeat it after the undo\n", timeWithZone(plan.LastRepeatedAt))
+		cli.Printf(w, "1 of these listings was reported again by another import, at %s; if that import was correct, repeat it after the undo\n", cli.TimeWithZone(plan.LastRepeatedAt))
 	case plan.RepeatedReports > 1:
-		printf(w, "%s of these listings were reported again by another import, at %s; if that import was correct, repeat it after the undo\n", formatCount(plan.RepeatedReports), timeWithZone(plan.LastRepeatedAt))
+		cli.Printf(w, "%s of these listings were reported again by another import, at %s; if that import was correct, repeat it after the undo\n", cli.FormatCount(plan.RepeatedReports), cli.TimeWithZone(plan.LastRepeatedAt))
 	}
 	if o.shouldEndAsErrors || o.isAbuse {
-		fmt.Fprintln(w, tr("counts each of the new listings as an error of its reporter"))
+		fmt.Fprintln(w, cli.Tr("counts each of the new listings as an error of its reporter"))
 	}
 	if o.shouldEndAsErrors || o.isAbuse && plan.IsEstimate { // an estimate knows only the cost of a plain undo
 		return
 	}
 	if plan.PrecisionAfter < plan.Precision {
-		printf(w, "lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", plan.Precision, plan.PrecisionAfter)
+		cli.Printf(w, "lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", plan.Precision, plan.PrecisionAfter)
 	}
 	if plan.PrecisionAfter < plan.Precision && !plan.IsEstimate {
-		printf(w, "%s of the reporter's listings would then stop no payment any more\n", formatCount(plan.Silenced))
+		cli.Printf(w, "%s of the reporter's listings would then stop no payment any more\n", cli.FormatCount(plan.Silenced))
 	}
 }
-
-// timeWithZone formats a time with its zone, in a form that --since accepts.
-func timeWithZone(t time.Time) string { return t.Format("2006-01-02 15:04:05-07:00") }
 
 // shortDuration formats a duration as a whole number of seconds, minutes, hours or days.
 func shortDuration(d time.Duration) string {
 	switch {
 	case d < 2*time.Minute:
-		return tr("%d s", int(d.Seconds()))
+		return cli.Tr("%d s", int(d.Seconds()))
 	case d < 2*time.Hour:
-		return tr("%d min", int(d.Minutes()))
+		return cli.Tr("%d min", int(d.Minutes()))
 	case d < 48*time.Hour:
-		return tr("%d h", int(d.Hours()))
+		return cli.Tr("%d h", int(d.Hours()))
 	}
-	return tr("%d days", int(d.Hours()/24))
+	return cli.Tr("%d days", int(d.Hours()/24))
 }
 
 // unansweredText describes n changes that were sent, but were still unacknowledged when the command
@@ -109,5 +107,5 @@ func unansweredText(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return tr(", and %s more sent but not confirmed", formatCount(n))
+	return cli.Tr(", and %s more sent but not confirmed", cli.FormatCount(n))
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -75,23 +77,23 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 		printSuspensionPlan(w, plan)
 	case o.resume:
 		if n := plan.Suspended(); n > 0 {
-			printf(w, "brings %s back into force\n", i18n.Count(n, "suspended listing"))
+			cli.Printf(w, "brings %s back into force\n", i18n.Count(n, "suspended listing"))
 		}
 		if n := plan.SuspendedOtherwise(); n > 0 {
-			printf(w, "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)\n", i18n.Count(n, "listing"))
+			cli.Printf(w, "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)\n", i18n.Count(n, "listing"))
 		}
 	default:
 		o.printPlannedReversals(w, plan)
 	}
 	if n := plan.AlreadyUndone; n > 0 {
-		printf(w, "skips %s that an earlier undo already reverted\n", i18n.Count(n, "listing"))
+		cli.Printf(w, "skips %s that an earlier undo already reverted\n", i18n.Count(n, "listing"))
 	}
 	for _, row := range unchangedReasons {
 		if n := plan.UnchangedByReason[row.reason]; n > 0 {
-			fmt.Fprintln(w, tr(row.format, i18n.Count(n, "listing")))
+			fmt.Fprintln(w, cli.Tr(row.format, i18n.Count(n, "listing")))
 		}
 	}
-	printRefusals(w, tr("cannot undo %s: %s\n"), plan.Refusals)
+	printRefusals(w, cli.Tr("cannot undo %s: %s\n"), plan.Refusals)
 	if !o.suspend && !o.resume {
 		o.printHints(w, plan)
 	}
@@ -99,31 +101,31 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 
 func printSuspensionPlan(w io.Writer, plan *client.UndoPlan) {
 	if n := plan.InForce(); n > 0 {
-		printf(w, "{undo}suspends %s\n", i18n.Count(n, "listing"))
+		cli.Printf(w, "{undo}suspends %s\n", i18n.Count(n, "listing"))
 	}
 	if n := plan.RevisedListings.Total(); n > 0 {
-		printf(w, "the import has revised %s: a suspension takes all their effect until the import is undone\n", i18n.Count(n, "older listing"))
+		cli.Printf(w, "the import has revised %s: a suspension takes all their effect until the import is undone\n", i18n.Count(n, "older listing"))
 	}
 	if n := plan.LiftedListings.Total(); n > 0 {
-		printf(w, "the import has lifted %s: only an undo puts them back\n", i18n.Count(n, "listing"))
+		cli.Printf(w, "the import has lifted %s: only an undo puts them back\n", i18n.Count(n, "listing"))
 	}
 }
 
 func (o *undoOptions) printPlannedReversals(w io.Writer, plan *client.UndoPlan) {
 	if n := plan.NewListings.Total(); n > 0 {
-		printf(w, "{undo}ends %s%s\n", i18n.Count(n, "new listing"), codesText(plan.NewListings))
+		cli.Printf(w, "{undo}ends %s%s\n", i18n.Count(n, "new listing"), codesText(plan.NewListings))
 	}
 	if o.shouldEndAsErrors {
 		return
 	}
 	if n := plan.RevisedListings.Total(); n > 0 {
-		printf(w, "restores the earlier contents of %s%s\n", i18n.Count(n, "listing"), codesText(plan.RevisedListings))
+		cli.Printf(w, "restores the earlier contents of %s%s\n", i18n.Count(n, "listing"), codesText(plan.RevisedListings))
 	}
 	if n := plan.LiftedListings.Total(); n > 0 {
-		printf(w, "puts %s back in force%s\n", i18n.Count(n, "lifted listing"), codesText(plan.LiftedListings))
+		cli.Printf(w, "puts %s back in force%s\n", i18n.Count(n, "lifted listing"), codesText(plan.LiftedListings))
 	}
 	if n := plan.EndedByEarlierUndo(); o.isAbuse && n > 0 {
-		printf(w, "marks %s from an earlier undo as abuse\n", i18n.Count(n, "listing"))
+		cli.Printf(w, "marks %s from an earlier undo as abuse\n", i18n.Count(n, "listing"))
 	}
 }
 
@@ -139,29 +141,29 @@ func codesText(counts client.CodeCount) string {
 	})
 	for _, code := range codes {
 		name, _ := risk.RiskTypeOf(code)
-		text := strings.TrimSpace(tr("code %02d %s", code, inLocale(name.English, name.Chinese)))
+		text := strings.TrimSpace(cli.Tr("code %02d %s", code, cli.InLocale(name.English, name.Chinese)))
 		if len(counts) > 1 {
-			text = formatCount(counts[code]) + " " + text
+			text = cli.FormatCount(counts[code]) + " " + text
 		}
 		parts = append(parts, text)
 	}
 	if len(parts) == 0 {
 		return ""
 	}
-	return tr("{undo codes} (%s)", parts)
+	return cli.Tr("{undo codes} (%s)", parts)
 }
 
 func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 	switch {
 	case o.suspend:
-		printf(w, "%s suspended", formatCount(result.Ended))
+		cli.Printf(w, "%s suspended", cli.FormatCount(result.Ended))
 	case o.resume:
-		printf(w, "%s in force again", formatCount(result.Ended))
+		cli.Printf(w, "%s in force again", cli.FormatCount(result.Ended))
 	default:
-		printf(w, "%s ended, %s restored, %s in force again", formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Reinstated))
+		cli.Printf(w, "%s ended, %s restored, %s in force again", cli.FormatCount(result.Ended), cli.FormatCount(result.Restored), cli.FormatCount(result.Reinstated))
 	}
-	printf(w, " (ledger size %d)\n", result.LedgerSize)
-	printRefusals(w, tr("%s skipped: %s\n"), result.Refusals)
+	cli.Printf(w, " (ledger size %d)\n", result.LedgerSize)
+	printRefusals(w, cli.Tr("%s skipped: %s\n"), result.Refusals)
 	printListingsToReportAgain(w, result.Refusals)
 }
 
@@ -173,49 +175,19 @@ func translateUndoError(err error) error {
 	case !ok:
 		return err
 	case !unchangedErr.Since.IsZero():
-		return problem.Errorf("{nothing changed since}%[1]w", err, unchangedErr.Reporter, timeWithZone(unchangedErr.Since))
+		return problem.Errorf("{nothing changed since}%[1]w", err, unchangedErr.Reporter, cli.TimeWithZone(unchangedErr.Since))
 	case !unchangedErr.OtherReporter.IsZero():
 		return problem.Errorf("{changed by another reporter}%[1]w", err, unchangedErr.From, unchangedErr.To, unchangedErr.OtherReporter)
 	}
 	return problem.Errorf("{nothing changed in range}%[1]w", err, unchangedErr.Reporter, unchangedErr.From, unchangedErr.To)
 }
 
-// importUndoJSON has the ledger range of an import, under the key of the command that works.
-type importUndoJSON struct {
-	Undo         string `json:"undo,omitempty"`           // argument for `risknet list undo`
-	UndoAsErrors string `json:"undo_as_errors,omitempty"` // the same, if it needs --as-errors
-}
-
-func newImportUndoJSON(result client.ImportResult) importUndoJSON {
-	switch {
-	case result.UndoCommand() == "":
-		return importUndoJSON{}
-	case result.LacksUndo:
-		return importUndoJSON{UndoAsErrors: result.LedgerRange()}
-	}
-	return importUndoJSON{Undo: result.LedgerRange()}
-}
-
-// printUndoCommand prints the command that undoes an import, as far as the protocol allows.
-func printUndoCommand(w io.Writer, result client.ImportResult) {
-	command := result.UndoCommand()
-	switch {
-	case !result.CanUndo:
-	case !result.LacksUndo:
-		printf(w, "to take this back: %s\n", command)
-	case command == "":
-		printf(w, "this cannot be undone, because the network's protocol is below %d; to correct it, import the right data\n", client.UndoProtocol)
-	default:
-		printf(w, "this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n", client.UndoProtocol, command)
-	}
-}
-
-// noteUndoCommand is like printUndoCommand, but writes to standard error. It is used after an
+// noteUndoCommand is like shared.PrintUndoCommand, but writes to standard error. It is used after an
 // interrupted import.
 func noteUndoCommand(cmd *cobra.Command, result client.ImportResult) {
 	noteListedBefore(cmd, result)
 	if result.UndoCommand() != "" && !result.CoversInterruptedRuns {
-		note(cmd, "keep the following command, because the undo command of the next run will not cover this run")
+		cli.Note(cmd, "keep the following command, because the undo command of the next run will not cover this run")
 	}
-	printUndoCommand(cmd.ErrOrStderr(), result)
+	shared.PrintUndoCommand(cmd.ErrOrStderr(), result)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -37,7 +38,7 @@ func printRefusals(w io.Writer, format string, refusals []client.UndoRefusal) {
 		if !ok {
 			text = i18n.Textf("%s", reason.String())
 		}
-		fmt.Fprintf(w, format, formatCount(counts[reason]), tr("%s", text))
+		fmt.Fprintf(w, format, cli.FormatCount(counts[reason]), cli.Tr("%s", text))
 	}
 }
 
@@ -56,12 +57,12 @@ func printListingsToReportAgain(w io.Writer, refusals []client.UndoRefusal) {
 	if len(ids) == 0 {
 		return
 	}
-	fmt.Fprintln(w, tr("report these listings again, for example by importing the previous file:"))
+	fmt.Fprintln(w, cli.Tr("report these listings again, for example by importing the previous file:"))
 	for line := range slices.Chunk(ids[:min(len(ids), maxPrintedListings)], 10) {
 		fmt.Fprintln(w, " ", strings.Join(line, " "))
 	}
 	if more := len(ids) - maxPrintedListings; more > 0 {
-		printf(w, "  and %s more; -o json lists all\n", formatCount(more))
+		cli.Printf(w, "  and %s more; -o json lists all\n", cli.FormatCount(more))
 	}
 }
 
@@ -77,5 +78,5 @@ func incompleteUndoError(predicted, all []client.UndoRefusal) error {
 	if n <= 0 {
 		return nil
 	}
-	return problem.Errorf("range: %s of its listings stay as they are; the output says why, and what to do", formatCount(n))
+	return problem.Errorf("range: %s of its listings stay as they are; the output says why, and what to do", cli.FormatCount(n))
 }

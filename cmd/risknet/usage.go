@@ -10,59 +10,38 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/rules"
 )
 
-// usagef returns an error in the command line. It makes the program exit with status 2.
-func usagef(format string, args ...any) error { return problem.Usage.Errorf(format, args...) }
-
 // flagError rewrites cobra's flag errors as usage errors that tell the user how to proceed.
 func flagError(cmd *cobra.Command, err error) error {
 	if invalidErr, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalidErr.GetFlag() != nil {
 		switch invalidErr.GetFlag().Value.(type) {
-		case *durationValue, *periodValue, *percentage:
-			return usagef("%s: %w; see %s --help", invalidErr.GetFlag().Name, errors.Unwrap(invalidErr), cmd.CommandPath())
+		case *cli.DurationValue, *cli.PeriodValue, *cli.Percentage:
+			return cli.Usagef("%s: %w; see %s --help", invalidErr.GetFlag().Name, errors.Unwrap(invalidErr), cmd.CommandPath())
 		}
 		switch invalidErr.GetFlag().Value.Type() {
 		case "int", "int64", "uint16", "uint32", "uint64":
 			if name := invalidErr.GetFlag().Name; cmd.Flags().Lookup(name+"-decimal") != nil && !errors.Is(err, strconv.ErrRange) {
-				return usagef("%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal", name, invalidErr.GetValue())
+				return cli.Usagef("%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal", name, invalidErr.GetValue())
 			}
 			name, value := invalidErr.GetFlag().Name, invalidErr.GetValue()
 			if errors.Is(err, strconv.ErrRange) {
-				return usagef("%s: must be a smaller number, and is %q; see %s --help", name, value, cmd.CommandPath())
+				return cli.Usagef("%s: must be a smaller number, and is %q; see %s --help", name, value, cmd.CommandPath())
 			}
-			return usagef("%s: must be a whole number, and is %q; see %s --help", name, value, cmd.CommandPath())
+			return cli.Usagef("%s: must be a whole number, and is %q; see %s --help", name, value, cmd.CommandPath())
 		}
 	}
 	if unknownErr, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		return usagef("%[1]v; see %[2]s --help", err, cmd.CommandPath(), unknownErr.GetSpecifiedName())
+		return cli.Usagef("%[1]v; see %[2]s --help", err, cmd.CommandPath(), unknownErr.GetSpecifiedName())
 	}
 	if valueErr, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
-		return usagef("{usage}%[1]v; see %[2]s --help", err, cmd.CommandPath(), valueErr.GetSpecifiedName())
+		return cli.Usagef("{usage}%[1]v; see %[2]s --help", err, cmd.CommandPath(), valueErr.GetSpecifiedName())
 	}
-	return usagef("%v; see %s --help", err, cmd.CommandPath())
-}
-
-// missingFlagsError returns an error that lists the missing required flags, if any. It replaces
-// cobra's message.
-func missingFlagsError(cmd *cobra.Command) error {
-	var missing []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if required := f.Annotations[cobra.BashCompOneRequiredFlag]; len(required) > 0 && required[0] == "true" && !f.Changed {
-			missing = append(missing, f.Name)
-		}
-	})
-	switch len(missing) {
-	case 0:
-		return nil
-	case 1:
-		return usagef("%[1]s: is missing; name it with --%[1]s", missing[0], cmd.CommandPath())
-	}
-	return usagef("%[1]s: are missing; name them with --%[2]s",
-		strings.Join(missing, ", "), i18n.Pair(strings.Join(missing, " and --"), strings.Join(missing, " 和 --")), cmd.CommandPath())
+	return cli.Usagef("%v; see %s --help", err, cmd.CommandPath())
 }
 
 // exclusiveFlagsError returns an error if mutually exclusive flags are set. It replaces cobra's
@@ -77,7 +56,7 @@ func exclusiveFlagsError(cmd *cobra.Command) (err error) {
 				}
 			}
 			if len(used) > 1 {
-				err = usagef("%s: cannot be used together; give only one of them", strings.Join(used, ", "))
+				err = cli.Usagef("%s: cannot be used together; give only one of them", strings.Join(used, ", "))
 			}
 		}
 	})
@@ -94,7 +73,7 @@ func missingChoiceError(cmd *cobra.Command) (err error) {
 				continue
 			}
 			last := len(names) - 1
-			err = usagef("%[1]s: one of them is required; add --%[2]s or --%[3]s",
+			err = cli.Usagef("%[1]s: one of them is required; add --%[2]s or --%[3]s",
 				strings.Join(names, ", "), i18n.Pair(strings.Join(names[:last], ", --"), strings.Join(names[:last], "、--")), names[last], cmd.CommandPath())
 		}
 	})
@@ -129,16 +108,16 @@ func argumentCountError(cmd *cobra.Command, args []string, validate cobra.Positi
 		switch {
 		case validate(cmd, args[:count]) != nil:
 		case count == 0:
-			return usagef("%q is not expected here; usage: %s", surplus, usage)
+			return cli.Usagef("%q is not expected here; usage: %s", surplus, usage)
 		default:
-			return usagef("%[1]q is not expected here, because the command takes at most %[2]s; usage: %[3]s",
+			return cli.Usagef("%[1]q is not expected here, because the command takes at most %[2]s; usage: %[3]s",
 				surplus, i18n.Count(count, "argument"), usage)
 		}
 	}
 	if names := requiredArguments(cmd.Use); len(args) < len(names) {
-		return usagef("the argument %s is missing; usage: %s", names[len(args)], usage)
+		return cli.Usagef("the argument %s is missing; usage: %s", names[len(args)], usage)
 	}
-	return usagef("an argument is missing; usage: %s", usage)
+	return cli.Usagef("an argument is missing; usage: %s", usage)
 }
 
 // flagOrOptionalPart matches the parts of a usage line that are not required arguments: a flag
@@ -167,14 +146,8 @@ func unknownCommandError(root *cobra.Command, err error) error {
 	word, _ := strconv.Unquote(quoted)
 	suggestion := rules.Suggest(word, names)
 	if suggestion == "" {
-		return usagef("%s is not a command; see risknet --help", quoted)
+		return cli.Usagef("%s is not a command; see risknet --help", quoted)
 	}
 	_, name, _ := strings.Cut(suggestion, "did you mean ")
-	return usagef("%[1]s is not a command%[2]s", quoted, suggestion, strings.Trim(name, `"?`))
-}
-
-// lacksUnit reports whether a duration is a bare number without a unit such as h or d.
-func lacksUnit(text string) bool {
-	_, err := strconv.ParseUint(text, 10, 64)
-	return err == nil && text != "0"
+	return cli.Usagef("%[1]s is not a command%[2]s", quoted, suggestion, strings.Trim(name, `"?`))
 }

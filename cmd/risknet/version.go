@@ -1,85 +1,22 @@
 package main
 
 import (
-	_ "embed"
 	"fmt"
 	"io"
-	"regexp"
 	"runtime"
 	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/mod/module"
-	"golang.org/x/mod/semver"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/risk"
 )
-
-// versionFile is the content of version.txt. In a source archive, `git archive` fills in the
-// commit's time, hash and tag (see .gitattributes). In a clone, the file holds only placeholders.
-//
-//go:embed version.txt
-var versionFile string
 
 // version returns the version of the source, the version of Go, and the newest protocol that the
 // program supports.
 func version() string {
-	return fmt.Sprintf("%s %s, protocol %d", sourceVersion(), runtime.Version(), risk.ProtocolVersion)
-}
-
-// sourceVersion returns the module version. Go records the version when it builds from a clone or a
-// downloaded module. In a build from a source archive, the version comes from version.txt.
-func sourceVersion() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	source := info.Main.Version
-	if source == "" || source == "(devel)" {
-		if source = archivedVersion(versionFile); source == "" {
-			source = "(devel)"
-		}
-	}
-	return source
-}
-
-// commitsAfterTag matches the suffix that `git describe` appends for an untagged commit.
-var commitsAfterTag = regexp.MustCompile(`-\d+-g[0-9a-f]+$`)
-
-// archivedVersion returns the version that Go would assign to the archived commit.
-func archivedVersion(text string) string {
-	commit, ok := parseGitArchiveVersion(text)
-	if !ok {
-		return ""
-	}
-	lastTag := commitsAfterTag.ReplaceAllString(commit.tag, "")
-	if !semver.IsValid(lastTag) {
-		lastTag = ""
-	}
-	if lastTag != "" && lastTag == commit.tag {
-		return commit.tag
-	}
-	return module.PseudoVersion(semver.Major(lastTag), lastTag, commit.time, commit.hash[:12])
-}
-
-// An archivedCommit is the commit from which a source archive was created.
-type archivedCommit struct {
-	time time.Time
-	hash string
-	tag  string // output of `git describe`; may be empty
-}
-
-// parseGitArchiveVersion parses version.txt: the commit time in Unix seconds, the hash and an
-// optional tag description. It returns false if the file still holds placeholders.
-func parseGitArchiveVersion(text string) (archivedCommit, bool) {
-	var seconds int64
-	var commit archivedCommit
-	if n, _ := fmt.Sscan(text, &seconds, &commit.hash, &commit.tag); n < 2 || len(commit.hash) < 12 {
-		return archivedCommit{}, false
-	}
-	commit.time = time.Unix(seconds, 0).UTC()
-	return commit, true
+	return fmt.Sprintf("%s %s, protocol %d", cli.SourceVersion(), runtime.Version(), risk.ProtocolVersion)
 }
 
 type versionJSON struct {
@@ -103,15 +40,15 @@ if the build did not record it, for example after "go install".`,
 		Example: "  risknet version\n  risknet version -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := describeProgram()
-			return emit(cmd, out, out.print)
+			return cli.Emit(cmd, out, out.print)
 		},
 	}
 }
 
 func describeProgram() versionJSON {
-	out := versionJSON{Version: sourceVersion(), GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	if commit, ok := parseGitArchiveVersion(versionFile); ok {
-		out.Commit, out.CommittedAt = commit.hash, commit.time.Format(time.RFC3339)
+	out := versionJSON{Version: cli.SourceVersion(), GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	if commit, ok := cli.ParseGitArchiveVersion(cli.VersionFile); ok {
+		out.Commit, out.CommittedAt = commit.Hash, commit.Time.Format(time.RFC3339)
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, setting := range info.Settings {
@@ -130,10 +67,10 @@ func describeProgram() versionJSON {
 }
 
 func (v versionJSON) print(w io.Writer) {
-	printf(w, "{version}version    %s\n", v.Version)
+	cli.Printf(w, "{version}version    %s\n", v.Version)
 	if v.Commit != "" {
-		printf(w, "{version}commit     %s, %s\n", v.Commit, v.CommittedAt)
+		cli.Printf(w, "{version}commit     %s, %s\n", v.Commit, v.CommittedAt)
 	}
-	printf(w, "built with %s for %s\n", v.GoVersion, v.Platform)
-	printf(w, "protocols  %d to %d\n", v.Protocols[0], v.Protocols[len(v.Protocols)-1])
+	cli.Printf(w, "built with %s for %s\n", v.GoVersion, v.Platform)
+	cli.Printf(w, "protocols  %d to %d\n", v.Protocols[0], v.Protocols[len(v.Protocols)-1])
 }

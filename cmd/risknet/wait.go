@@ -9,11 +9,10 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 )
-
-const waitPollInterval = 200 * time.Millisecond
 
 func newClusterWaitCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -30,7 +29,7 @@ status 1.`,
 	voters := cmd.Flags().Int("voters", 0, "also wait until the network has at least this many voting nodes")
 	timeout := cmd.Flags().Duration("timeout", 2*time.Minute, "give up after this time")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withNode(cmd, func(c *client.Client) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
 			defer cancel()
 			list, err := waitForNodes(ctx, c, *names, *voters)
@@ -57,7 +56,7 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 		select {
 		case <-ctx.Done():
 			return nil, problem.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes", i18n.Textf("%s", unmet))
-		case <-time.After(waitPollInterval):
+		case <-time.After(cli.WaitPollInterval):
 		}
 	}
 }
@@ -84,7 +83,7 @@ func unmetWaitConditions(list []*apiv1.StatusRow, names []string, voters int) i1
 		case len(names) > 0 && !slices.Contains(names, r.Name):
 		case r.Role == "down":
 			unmet = append(unmet, i18n.Textf("{wait}%s is down", r.Name))
-		case r.AgeMs > unknownAgeThresholdMs:
+		case r.AgeMs > cli.UnknownAgeThresholdMs:
 			unmet = append(unmet, i18n.Textf("%s has not yet confirmed with a leader that it is up to date", r.Name))
 		case r.Size < size:
 			unmet = append(unmet, i18n.Textf("%s is %d leaves behind", r.Name, size-r.Size))

@@ -53,10 +53,10 @@ func constantText(expr ast.Expr) (string, bool) {
 // with a dot stands for any method or qualified function. A folder before a colon limits a name to it.
 var translatingCalls = map[string][]int{
 	"i18n.Textf": {0}, "problem.Errorf": {0}, "problem.Remedy": {0, 1}, "rpcerror.Errorf": {1},
-	"cmd/risknet:tr": {0}, "cmd/risknet:usagef": {0}, "cmd/risknet:printf": {1},
-	"cmd/risknet:note": {1}, "cmd/risknet:confirm": {2}, "cmd/risknet:requireProtocol": {3},
 	"console:.Translate": {0}, "console:Phrase": {0}, "console:web.Phrase": {0},
 	"console:Errorf": {0}, "console:web.Errorf": {0}, "console:.AddColumn": {0},
+	"cli.Tr": {0}, "cli.Usagef": {0}, "cli.Printf": {1},
+	"cli.Note": {1}, "cli.Confirm": {2}, "cli.RequireProtocol": {3},
 	"console:newMenuEntry": {0}, "console:addSource": {0},
 	"explain:.addEffect": {0}, "explain:add": {0}, "explain:addChange": {1},
 	"rules:c.errorAt": {2}, "rules:reader.errorAt": {1}, "rules:.addProblem": {2}, "rules:.requiredField": {3},
@@ -84,6 +84,9 @@ func (s *source) addCall(folder, place string, call *ast.CallExpr) {
 	if strings.HasPrefix(name, "problem.") && strings.HasSuffix(name, ".Errorf") {
 		name = "problem.Errorf"
 	}
+	if _, isUnqualified := call.Fun.(*ast.Ident); isUnqualified && folder == "cmd/risknet/internal/cli" {
+		name = "cli." + name
+	}
 	indexes := slices.Concat(translatingCalls[name], translatingCalls[folder+":"+name])
 	if selector, isSelector := call.Fun.(*ast.SelectorExpr); isSelector {
 		indexes = append(indexes, translatingCalls[folder+":."+selector.Sel.Name]...)
@@ -92,7 +95,7 @@ func (s *source) addCall(folder, place string, call *ast.CallExpr) {
 	switch {
 	case name == "i18n.Count":
 		context, indexes = countContext, []int{1}
-	case name == "columns" && folder == "cmd/risknet":
+	case name == "cli.Columns":
 		context = "column"
 		for i := range call.Args {
 			indexes = append(indexes, i)
@@ -196,7 +199,7 @@ func TestCatalogueHasExactlyTheTextsOfTheSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, entry := range entries {
-		if entry.Context != "help" && !s.literals[entry.Key] { // cmd/risknet tests the help
+		if entry.Context != "help" && !s.literals[entry.Key] { // cmd/risknet/internal/root tests the help
 			t.Errorf("%s: unused: %q", entry.Place, entry.English)
 		}
 	}

@@ -101,7 +101,6 @@ var rooms = map[string][]string{
 	"testnet/bugs":           {},
 	"testnet/chaos":          {"api/v1", "risk", "token", "rules/industry", "node", "client", "testnet", "fault"},
 	"testnet/frozen":         {"api/v1", "risk", "client", "internal/frozensums"},
-	"cmd/risknet":            {"internal/alarmtext", "internal/tally", "api/v1", "escrow", "audit", "console", "explain", "fields", "figures", "figures/workbook", "ledger", "risk", "token", "rules", "rules/industry", "node", "client", "client/listfile", "enrol", "partner", "testnet", "replay", "settings", "internal/durable", "internal/wallclock", "internal/ownwrites", "internal/backup"},
 	"bench/compare":          {"api/v1", "client", "risk"},
 	"bench/peers":            {"risk", "check", "client"},
 	"bench/growth":           {"consensus", "node"},
@@ -113,6 +112,11 @@ var rooms = map[string][]string{
 	"examples/go":            {"ask"},
 	"examples/iso8583":       {"ask"},
 	"":                       {},
+
+	// The command line. Its nouns import the kit (cli) and shared, and never each other.
+	"cmd/risknet":                 {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "audit", "client", "client/listfile", "console", "enrol", "escrow", "explain", "fields", "figures", "figures/workbook", "internal/alarmtext", "internal/backup", "internal/durable", "internal/ownwrites", "internal/tally", "internal/wallclock", "ledger", "node", "partner", "replay", "risk", "rules", "rules/industry", "settings", "testnet", "token"},
+	"cmd/risknet/internal/cli":    {"api/v1", "client", "client/listfile", "explain", "fields", "internal/wallclock", "risk", "rules"},
+	"cmd/risknet/internal/shared": {"cmd/risknet/internal/cli", "api/v1", "audit", "client", "client/listfile", "console", "explain", "internal/durable", "internal/wallclock", "node", "partner", "risk", "rules"},
 
 	"internal/alarmtext":  {},
 	"internal/await":      {},
@@ -292,9 +296,37 @@ func TestRoomsImportOnlyWhatTheTableAllows(t *testing.T) {
 				t.Errorf("%s: package %q may not import %q", s.path, s.packageDir, other)
 			}
 			for library, owners := range libraries {
-				if strings.HasPrefix(path, library) && !slices.Contains(owners, s.packageDir) && !s.test {
+				if strings.HasPrefix(path, library) && !slices.Contains(owners, libraryUser(s.packageDir, library)) && !s.test {
 					t.Errorf("%s: only %v import %s", s.path, owners, library)
 				}
+			}
+		}
+	}
+}
+
+// libraryUser returns the name under which a package is listed in libraries. All packages of the
+// command line use cobra, so they are listed as one.
+func libraryUser(packageDir, library string) string {
+	if library == "github.com/spf13/cobra" && strings.HasPrefix(packageDir, commandPackages) {
+		return "cmd/risknet"
+	}
+	return packageDir
+}
+
+const commandPackages = "cmd/risknet/internal/"
+
+// Code that two nouns need belongs in cli or shared. This also holds for their tests.
+func TestNoNounOfTheCommandLineImportsAnother(t *testing.T) {
+	for _, s := range sources(t) {
+		importer, isCommandPackage := strings.CutPrefix(s.packageDir, commandPackages)
+		if !isCommandPackage || importer == "root" {
+			continue
+		}
+		for _, spec := range s.file.Imports {
+			path, _ := strconv.Unquote(spec.Path.Value)
+			imported, isCommandPackage := strings.CutPrefix(path, module+commandPackages)
+			if isCommandPackage && imported != "cli" && imported != "shared" {
+				t.Errorf("%s: imports %s; move the code that both need to cli or shared", s.path, imported)
 			}
 		}
 	}

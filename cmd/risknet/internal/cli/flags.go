@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+)
+
+// Percentage is a share of all payments, stored in millionths. As a flag value, it is written like
+// "3%".
+type Percentage uint32
+
+func (p *Percentage) String() string { return explain.FormatMillionths(uint32(*p)) }
+func (p *Percentage) Type() string   { return "percent" }
+
+func (p *Percentage) Set(text string) error {
+	number, hasPercent := strings.CutSuffix(norm.NFKC.String(text), "%") // NFKC converts full-width characters
+	integer, decimals, _ := strings.Cut(number, ".")
+	millionths, err := strconv.ParseUint(integer+(decimals + "0000")[:4], 10, 32)
+	if !hasPercent || err != nil || len(decimals) > 4 || millionths == 0 || millionths > 1_000_000 {
+		return problem.Errorf("must be above %s and at most %s, with up to 4 decimals, such as %s", "0%", "100%", "3%")
+	}
+	*p = Percentage(millionths)
+	return nil
+}
+
+// KindFlag adds the flag --kind, with shell completion. A kind is a type of identifier, such as
+// card or phone.
+func KindFlag(cmd *cobra.Command, usage string) *string {
+	var names []string
+	for _, kind := range risk.AllKinds() {
+		names = append(names, kind.String())
+	}
+	value := cmd.Flags().String("kind", "", usage+": "+strings.Join(names, ", "))
+	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
+	return value
+}
+
+func ParseKind(text string) (risk.Kind, error) {
+	if text == "" {
+		return 0, Usagef("kind: is missing; name it with --kind")
+	}
+	kind, err := risk.ParseKind(text)
+	if err != nil {
+		return 0, problem.Usage.Wrap(err)
+	}
+	return kind, nil
+}
+
+// decimalFlag wraps an integer flag so that it accepts leading zeros, as in the code 08 or the
+// amount 000000050000. By default, pflag would parse these as octal.
+type decimalFlag struct{ pflag.Value }
+
+func (d decimalFlag) Set(text string) error {
+	digits := strings.TrimLeft(text, "0")
+	if digits == "" || strings.Trim(digits, "0123456789") != "" { // zero, or a number in another notation
+		return d.Value.Set(text)
+	}
+	return d.Value.Set(digits)
+}
+
+// WrapIntegerFlags wraps every integer flag of cmd and its subcommands in a decimalFlag.
+func WrapIntegerFlags(cmd *cobra.Command) {
+	wrap := func(f *pflag.Flag) {
+		if typeName := f.Value.Type(); strings.HasPrefix(typeName, "int") || strings.HasPrefix(typeName, "uint") {
+			f.Value = decimalFlag{f.Value}
+		}
+	}
+	cmd.LocalFlags().VisitAll(wrap)
+	for _, child := range cmd.Commands() {
+		WrapIntegerFlags(child)
+	}
+}

@@ -1,0 +1,42 @@
+package shared
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/i18n"
+)
+
+// NoteMissingDecisions explains why a list of decisions may be incomplete.
+func NoteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
+	if len(page.Unreachable) > 0 {
+		cli.Note(cmd, "%s cannot be reached, so its answers are not included", strings.Join(page.Unreachable, ", "))
+	}
+	if page.LeftOut > 0 {
+		cli.Note(cmd, "%s in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
+			i18n.Count(int(page.LeftOut), "answer"))
+	}
+	if retentionText := decisionRetentionText(page); showRetention && retentionText != "" {
+		cli.Note(cmd, "%s", retentionText)
+	}
+}
+
+// decisionRetentionText is page.KeptSince in the user's language. Stored "allow" answers go back to
+// AllowedFromMs, and stricter answers to AdvisedFromMs.
+func decisionRetentionText(page *apiv1.ListDecisionsResponse) string {
+	allowedFrom, advisedFrom := cli.LocalTime(page.AllowedFromMs), cli.LocalTime(page.AdvisedFromMs)
+	switch {
+	case page.AllowedFromMs > 0 && page.AdvisedFromMs > 0:
+		return cli.Tr("stored allow answers go back to %s, and all other answers to %s", allowedFrom, advisedFrom)
+	case page.AllowedFromMs > 0:
+		return cli.Tr("stored allow answers go back to %s; no other answers have been removed", allowedFrom)
+	case page.AdvisedFromMs > 0:
+		return cli.Tr("stored answers other than allow go back to %s", advisedFrom)
+	case page.KeptFromMs > 0:
+		return cli.Tr("stored answers go back to %s", cli.LocalTime(page.KeptFromMs))
+	}
+	return ""
+}
