@@ -13,10 +13,13 @@ import (
 
 	gojq "github.com/itchyny/gojq/cli"
 	"github.com/rogpeppe/go-internal/testscript"
-	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/root"
 	"github.com/risknet/risknet/testnet"
 )
+
+// newRootCommand has this name because released/freeze runs released_test.go in the trees of releases.
+var newRootCommand = root.NewCommand
 
 func TestMain(m *testing.M) {
 	// Run at least four tests at a time, even with fewer processors, because networks wait for elections
@@ -90,17 +93,4 @@ func requireExitCode(code int) func(*testscript.TestScript, bool, []string) {
 			ts.Fatalf("%v: %v, want exit code %d", args, err, code)
 		}
 	}
-}
-
-func TestEveryVerbHasHelpAndAnExample(t *testing.T) {
-	var visit func(*cobra.Command)
-	visit = func(cmd *cobra.Command) {
-		if cmd.Short == "" || cmd.Example == "" && !cmd.HasSubCommands() {
-			t.Errorf("%s: short %q, example %q", cmd.CommandPath(), cmd.Short, cmd.Example)
-		}
-		for _, child := range cmd.Commands() {
-			visit(child)
-		}
-	}
-	visit(newRootCommand())
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/risknet/risknet/cmd/risknet/internal/keys"
 	"github.com/risknet/risknet/node"
 )
 
@@ -15,10 +16,10 @@ import (
 // testdata/script. It writes to OUT a certificate for member-1 that was issued DAYS days ago.
 func issueOldCertificate() {
 	days, err := strconv.Atoi(os.Args[1])
-	o := issueOptions{ca: "net/ca.pem", caKey: "net/ca.key", out: os.Args[2],
-		identity: node.Identity{Role: node.RoleMember, Institution: "member-1", Name: "member-1"}}
+	o := keys.IssueOptions{CA: "net/ca.pem", CAKey: "net/ca.key", Out: os.Args[2],
+		Identity: node.Identity{Role: node.RoleMember, Institution: "member-1", Name: "member-1"}}
 	if err == nil {
-		_, err = o.issue(&cobra.Command{}, time.Now().AddDate(0, 0, -days))
+		_, err = o.Issue(&cobra.Command{}, time.Now().AddDate(0, 0, -days))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

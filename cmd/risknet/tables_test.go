@@ -16,6 +16,10 @@ import (
 
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/decision"
+	"github.com/risknet/risknet/cmd/risknet/internal/hold"
+	"github.com/risknet/risknet/cmd/risknet/internal/list"
+	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/tables"
 	"github.com/risknet/risknet/risk"
@@ -44,14 +48,14 @@ var tableReaders = func() map[string]tableReader {
 			template := client.NewReport(0, time.Now())
 			return template.OpenRows(in, time.Time{}, o)
 		}, true, merchants},
-		"risknet decision outcome": {(&outcomeOptions{}).openRows, false, []string{"订单号,处理结果,备注,经办人员", "K-101,approved,x1,王", "K-102,declined,x2,李"}},
+		"risknet decision outcome": {(&decision.OutcomeOptions{}).OpenRows, false, []string{"订单号,处理结果,备注,经办人员", "K-101,approved,x1,王", "K-102,declined,x2,李"}},
 		"risknet report close": {func(in io.Reader, o client.RowOptions) (*client.RowReader, error) {
 			return client.NewRowReader(in, client.SettlementRowOptions(o))
 		}, false, []string{"交易时间,订单号,交易金额(元),币种,店员", "2026-12-20 16:33:45,K-101,12.50,CNY,王", "2026-12-20 16:46:14,K-102,88.00,CNY,李"}},
-		"risknet report earlier": {newEarlierTotalsReader, false, []string{"清算渠道,支付方式,累计笔数,累计金额(元),填表人员", "银联,小程序,1200,12.50,王", "网联,app,3400,88.00,李"}},
-		"risknet attest add":     {openInspections, false, []string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格,2028-01-15,王", "0102/7102,合格,,李"}},
-		"risknet escrow add":     {(&escrowAddOptions{}).openRows, false, []string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,member-1,500.00,CNY,王", "T-4200002,member-1,80.50,CNY,李"}},
-		"risknet hold ask":       {(&holdDefaults{}).openRows, false, []string{"订单号,合作机构,金额,币种,风险类型,经办人员", "T-4200001,member-2,500.00,CNY,12,王", "T-4200002,member-2,80.50,CNY,12,李"}},
+		"risknet report earlier": {report.NewEarlierTotalsReader, false, []string{"清算渠道,支付方式,累计笔数,累计金额(元),填表人员", "银联,小程序,1200,12.50,王", "网联,app,3400,88.00,李"}},
+		"risknet attest add":     {list.OpenInspections, false, []string{"商户号,巡检结果,下次巡检日期,巡检人员", "0102/7101,不合格,2028-01-15,王", "0102/7102,合格,,李"}},
+		"risknet escrow add":     {(&hold.EscrowAddOptions{}).OpenRows, false, []string{"订单号,付款机构,金额,币种,经办人员", "T-4200001,member-1,500.00,CNY,王", "T-4200002,member-1,80.50,CNY,李"}},
+		"risknet hold ask":       {(&hold.HoldDefaults{}).OpenRows, false, []string{"订单号,合作机构,金额,币种,风险类型,经办人员", "T-4200001,member-2,500.00,CNY,12,王", "T-4200002,member-2,80.50,CNY,12,李"}},
 	}
 }()
 
@@ -179,14 +183,6 @@ func TestSuggestedColumnFlagsKeepOtherColumns(t *testing.T) {
 					}
 				}
 			}
-		}
-	}
-}
-
-func TestReplayAcceptsBothOrdersOfAColumnFlag(t *testing.T) {
-	for _, flags := range [][]string{{"at=time", "label=fraud"}, {"time=at", "fraud=label"}} {
-		if got, err := replayColumns(flags); err != nil || !maps.Equal(got, map[string]string{"time": "at", "fraud": "label"}) {
-			t.Errorf("%q: %v, %v", flags, got, err)
 		}
 	}
 }

@@ -1,0 +1,419 @@
+// Package audit has the commands of "risknet audit".
+package audit
+
+import (
+	"crypto/tls"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/audit"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+func NewAuditCommand() *cobra.Command {
+	return cli.NewCommandGroup("audit", "Verify the ledger without trusting a node",
+		newAuditVerifyCommand(), newAuditProveCommand(), newAuditReplayCommand(), newAuditMonitorCommand(),
+		newAuditEvidenceCommand(), newAuditTailCommand(), newAuditMessagesCommand())
+}
+
+// auditor audits the ledger, which is the signed history of all commands in the network. It reads
+// the ledger from the node in the user's profile.
+type auditor struct {
+	*audit.Session
+	log *audit.Log
+	tls *tls.Config // replaces Session.TLS after the CA is renewed
+}
+
+func openAudit(cmd *cobra.Command) (*auditor, error) {
+	session, err := shared.OpenAuditSession(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return &auditor{session, session.Log, session.TLS}, nil
+}
+
+// options returns the options for an audit, and a function that ends the progress display. The
+// display counts the ledger entries (leaves) that were applied. If withBodies is true, the audit
+// also fetches the contents of listings, which it needs to answer payment checks.
+func (a *auditor) options(cmd *cobra.Command, withBodies bool) (audit.Options, func()) {
+	audit.LimitMemory()
+	progress := cli.NewMeter(cmd, "leaves", 0)
+	return audit.Options{Network: a.Network, Bodies: withBodies, Progress: func(done, total uint64) { progress.Update(int(done)) }}, progress.Finish
+}
+
+// nodeStateJSON is the result of comparing one node's stored records with the ledger.
+type nodeStateJSON struct {
+	Name    string `json:"name"`
+	Size    uint64 `json:"size"`
+	Records uint64 `json:"records"`
+	OK      bool   `json:"ok"`
+	Error   string `json:"error,omitempty"`
+
+	cause error
+}
+
+// verifiedJSON is the output of "audit verify".
+type verifiedJSON struct {
+	Size           uint64          `json:"size"`
+	Root           string          `json:"root"`
+	Entries        uint64          `json:"entries"`          // number of entries verified in this run
+	EarlierEntries uint64          `json:"before,omitempty"` // number verified by earlier runs with --keep
+	OK             bool            `json:"ok"`
+	Network        string          `json:"network,omitempty"`
+	SignedBy       string          `json:"signed_by,omitempty"`
+	Cosigned       []string        `json:"cosigned_by,omitempty"`
+	Error          string          `json:"error,omitempty"`
+	BadLeaf        *uint64         `json:"bad_leaf,omitempty"`
+	BadTile        string          `json:"bad_tile,omitempty"`
+	BadRecord      string          `json:"bad_record,omitempty"`
+	BadNode        string          `json:"bad_node,omitempty"`
+	Nodes          []nodeStateJSON `json:"nodes,omitempty"`
+}
+
+// recordError marks the audit as failed. If err is the first error, recordError also stores its
+// text and identifies the faulty ledger entry, tile (block of hashes) or record.
+func (v *verifiedJSON) recordError(err error) {
+	v.OK = false
+	if v.Error != "" || err == nil {
+		return
+	}
+	v.Error = err.Error()
+	if bad, ok := errors.AsType[*audit.BadLeaf](err); ok {
+		v.BadLeaf = &bad.Leaf
+	}
+	if bad, ok := errors.AsType[*audit.BadTile](err); ok {
+		v.BadTile = bad.Tile.Path()
+	}
+	if bad, ok := errors.AsType[*audit.BadRecord](err); ok {
+		v.BadRecord = hex.EncodeToString(bad.Key)
+	}
+}
+
+// verifyOptions holds the flags of "audit verify".
+type verifyOptions struct {
+	verifyNodeData bool   // also verify each node's stored records
+	checkpointFile string // file for the verified checkpoint
+	stateDir       string // directory for the saved progress
+	fromStart      bool   // discard the saved progress
+}
+
+func newAuditVerifyCommand() *cobra.Command {
+	var o verifyOptions
+	cmd := &cobra.Command{Use: "verify [--keep DIR] [--state] [--save FILE]", Short: "Verify the whole ledger, and optionally the data that each node stores",
+		Long: `Verify the ledger, which is the signed history of all commands in the network. The audit downloads
+the ledger from the node in your profile, and runs every command again on this machine. It verifies
+the signatures, the result of each command, and all hashes. With --state, it also downloads the data
+that each node stores, and verifies that the data matches the ledger.
+
+The audit does not trust the node. It trusts only the settings "network" and "log_key" in your
+profile. If anything is wrong, the exit code is 1, and the output names the first wrong leaf (ledger
+entry), tile (block of hashes) or stored record.
+
+With --keep, the audit saves its progress in a directory. The next run with that directory verifies
+that the old entries are unchanged, and then verifies only the new entries. This is faster, and finds
+the same errors as a full run. The directory takes less than 100 bytes per listing, and contains
+neither identifiers nor their hashes.
+
+The audit detects accidental damage to the directory. But anyone with write access can forge the
+result of an audit, so protect the directory as carefully as the profile. Run a full audit with
+--from-start after you upgrade risknet, and before you report any tampering.`,
+		Example: "  risknet --profile auditor.yaml audit verify --state\n  risknet --profile auditor.yaml audit verify --keep /var/lib/audit\n" +
+			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json",
+		Args: cobra.NoArgs}
+	flags := cmd.Flags()
+	flags.BoolVar(&o.verifyNodeData, "state", false, "also verify that the data stored on each node matches the ledger")
+	flags.StringVar(&o.checkpointFile, "save", "", "save a checkpoint (the ledger's signed size and hash) to this `file`, for use with \"risknet audit prove --since\"")
+	flags.StringVar(&o.stateDir, "keep", "", "save progress in this `directory`, and continue from the progress that an earlier run saved there")
+	flags.BoolVar(&o.fromStart, "from-start", false, "verify the whole ledger again, and replace the progress saved in the --keep directory")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		a, err := openAudit(cmd)
+		if err != nil {
+			return err
+		}
+		defer a.log.Close()
+		return a.verify(cmd, o)
+	}
+	return cmd
+}
+
+func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
+	ctx := cmd.Context()
+	if err := errors.Join(validateOutputFile("save", flags.checkpointFile), validateDirectory("keep", flags.stateDir)); err != nil {
+		return err
+	}
+	options, endProgress := a.options(cmd, false /* withBodies */)
+	options.Keep, options.Anew = flags.stateDir, flags.fromStart // Anew discards the saved progress
+	// The Passed callback ends the progress display once the ledger has been verified.
+	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.verifyNodeData, Passed: endProgress})
+	if result == nil {
+		endProgress()
+		return err
+	}
+	checkpoint, report := result.Signed, result.Report
+	out := verifiedJSON{Size: checkpoint.Size, Root: hex.EncodeToString(checkpoint.Root[:])}
+	if report == nil {
+		endProgress()
+		out.recordError(err)
+		return errors.Join(printVerified(cmd, out), flags.addFromStartHint(err))
+	}
+	out.Entries, out.EarlierEntries, out.OK, out.Network, out.SignedBy = report.Entries, report.Before, err == nil, report.Network.String(), report.SignedBy
+	for _, cosigner := range report.Cosigners {
+		out.Cosigned = append(out.Cosigned, cosigner.Node)
+	}
+	err = errors.Join(err, out.addNodes(result.Nodes))
+	if flags.checkpointFile != "" && err == nil {
+		if err = os.WriteFile(flags.checkpointFile, checkpoint.Note, 0o644); err != nil {
+			err = fmt.Errorf("save: %w", err)
+		}
+	}
+	return errors.Join(printVerified(cmd, out), err)
+}
+
+// addFromStartHint wraps an audit error. If damage in the --keep directory could be the cause, it adds the
+// advice to run again with --from-start.
+func (v *verifyOptions) addFromStartHint(err error) error {
+	_, isSavedStateError := errors.AsType[*audit.SavedStateError](err)
+	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
+	switch {
+	case isSavedStateError:
+		return problem.Errorf("keep: %w; verify the whole ledger again with --from-start", err)
+	case isBadLeaf && v.stateDir != "" && !v.fromStart:
+		return problem.Errorf("audit: %w; damaged files in %s could also cause this error, so run again with --from-start before you report tampering", err, v.stateDir)
+	}
+	return fmt.Errorf("audit: %w", err)
+}
+
+// addNodes adds each node's result to the output. It returns the joined errors of all nodes that
+// failed verification.
+func (v *verifiedJSON) addNodes(nodes []audit.NodeReport) (err error) {
+	for _, n := range nodes {
+		row := nodeStateJSON{Name: n.Name, Size: n.Size, Records: n.Records, OK: n.Err == nil}
+		if n.Err != nil {
+			row.Error, row.cause = n.Err.Error(), n.Err
+			if v.OK {
+				v.BadNode = n.Name
+			}
+			v.recordError(n.Err)
+			err = errors.Join(err, problem.Errorf("audit: node %s: %w", n.Name, n.Err))
+		}
+		v.Nodes = append(v.Nodes, row)
+	}
+	return err
+}
+
+func printVerified(cmd *cobra.Command, out verifiedJSON) error {
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		if out.Entries+out.EarlierEntries > 0 {
+			if out.EarlierEntries > 0 {
+				cli.Printf(w, "the %s previously verified entries are unchanged\n", cli.FormatCount(int(out.EarlierEntries)))
+			}
+			cli.Printf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", cli.FormatCount(int(out.Entries)), out.Root, out.SignedBy)
+			if len(out.Cosigned) > 0 {
+				cli.Printf(w, ", cosigned by %s", strings.Join(out.Cosigned, ", "))
+			}
+			fmt.Fprintln(w)
+		}
+		lines := []table.Row{}
+		for _, n := range out.Nodes {
+			verdict := cli.Tr("matches the ledger")
+			if !n.OK {
+				verdict = cli.Tr("%v", n.cause)
+			}
+			lines = append(lines, table.Row{n.Name, n.Size, n.Records, verdict})
+		}
+		if len(lines) > 0 {
+			cli.PrintTable(w, cli.Columns("node", "size", "records", "state"), lines)
+		}
+	})
+}
+
+// leafJSON is one ledger entry in the output of "audit tail".
+type leafJSON struct {
+	Leaf     uint64         `json:"leaf"`
+	At       string         `json:"at"`
+	Kind     string         `json:"kind"`
+	Author   string         `json:"author"`
+	Command  string         `json:"command"`
+	Result   string         `json:"result"`
+	Items    int            `json:"items"`
+	Outcomes map[string]int `json:"outcomes,omitempty"` // number of items with each result
+	Proposer string         `json:"proposer"`           // the Raft leader at the time
+	About    string         `json:"about,omitempty"`    // what the command affects, such as an institution or a node
+	Why      string         `json:"why,omitempty"`      // the author's comment
+	Sealed   bool           `json:"sealed,omitempty"`   // the profile cannot decrypt the complaint's text
+}
+
+func newAuditTailCommand() *cobra.Command {
+	var filter audit.Filter
+	var author string
+	var from, last uint64
+	var follow bool
+	cmd := &cobra.Command{Use: "tail [--follow]", Short: "Print the entries of the ledger, oldest first",
+		Example: "  risknet --profile auditor.yaml audit tail --last 20\n  risknet --profile auditor.yaml audit tail --follow --kind listings --refused -o ndjson",
+		Args:    cobra.NoArgs}
+	flags := cmd.Flags()
+	flags.Uint64Var(&from, "from", 0, "start at the ledger entry (`leaf`) with this number")
+	flags.Uint64Var(&last, "last", 0, "start this many entries before the end of the ledger")
+	flags.BoolVarP(&follow, "follow", "f", false, "keep printing new entries until interrupted")
+	flags.StringVar(&author, "author", "", "show only commands sent by the institution with this reporting `id`")
+	flags.StringVar(&filter.Kind, "kind", "", "show only commands of this kind, such as listings or add_key")
+	flags.BoolVar(&filter.Refused, "refused", false, "show only commands that the network refused in whole or in part")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if author != "" {
+			id, err := risk.ParseID(author)
+			if err != nil {
+				return cli.Usagef("author: %v; copy a reporting id from the output of `risknet audit tail`", err)
+			}
+			filter.Author = id
+		}
+		if filter.Kind != "" {
+			warnOfUnknownCommandKind(cmd, filter.Kind)
+		}
+		if from > 0 && last > 0 {
+			cli.Note(cmd, "warning: from: is ignored because of --last; use only one of the two flags")
+		}
+		a, err := openAudit(cmd)
+		if err != nil {
+			return err
+		}
+		defer a.log.Close()
+		if last > 0 || from > 0 && !follow {
+			signed, err := a.log.Checkpoint(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if last > 0 {
+				from = signed.Size - min(last, signed.Size)
+			} else if from > signed.Size { // a script that polls for new entries passes the size itself
+				cli.Note(cmd, "warning: from: %d is beyond the end of the ledger, which has %d entries", from, signed.Size)
+			}
+		}
+		return tailLedger(cmd, a, from, follow, filter)
+	}
+	return cmd
+}
+
+func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter audit.Filter) error {
+	format, _ := cli.FormatOf(cmd)
+	out := cli.NewRowWriter(cmd)
+	err := audit.Tail(cmd.Context(), a.log, from, follow, filter, func(entry *audit.Line) error {
+		result := "accepted"
+		if entry.Refusal != "" {
+			result = entry.Refusal
+		}
+		row := leafJSON{entry.Leaf, entry.At.UTC().Format(time.RFC3339Nano), entry.Kind, entry.Author.String(), entry.Command.String(), result, entry.Items, entry.Outcomes, entry.Proposer.String(), entry.About, entry.Why, entry.Sealed}
+		if format != "human" {
+			return errors.Join(out.Write(row), out.Flush(follow))
+		}
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf, entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind, entry.Author, leafResultText(entry.Refusal), leafDetails(entry))
+		return err
+	})
+	if format == "human" {
+		return err
+	}
+	return errors.Join(err, out.Finish(err))
+}
+
+// leafDetails returns the end of an entry's line in the text output. It shows the subject of the
+// command ([audit.Line.About]), the number of items with each result, and the author's comment.
+func leafDetails(entry *audit.Line) string {
+	var parts []string
+	if entry.About != "" {
+		parts = append(parts, cli.OneLine(entry.About))
+	}
+	for _, c := range entry.Counts() {
+		parts = append(parts, fmt.Sprintf("%d %s", c.Items, strings.ReplaceAll(c.Status, "_", " ")))
+	}
+	text := ""
+	if len(parts) > 0 {
+		text = ": " + strings.Join(parts, ", ")
+	}
+	reason := cli.OneLine(entry.Why)
+	if entry.Sealed {
+		reason = strings.TrimPrefix(reason+"; "+cli.Tr("sealed"), "; ")
+	}
+	if reason != "" {
+		text += " (" + reason + ")"
+	}
+	return text
+}
+
+// leafResultText says whether the network accepted the command of a ledger entry.
+func leafResultText(refusal string) string {
+	if refusal == "" {
+		return cli.Tr("{leaf}accepted")
+	}
+	return cli.Tr("{refused leaf}%s", refusal)
+}
+
+// validateOutputFile returns an error if the file that a flag names cannot be created at that path.
+// An audit may take an hour, so commands call it before they start. An empty path is valid.
+func validateOutputFile(flag, path string) error {
+	if path == "" {
+		return nil
+	}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return problem.Errorf("%s: %s is a directory; specify a file name", flag, path)
+	}
+	dir := filepath.Dir(path)
+	switch info, err := os.Stat(dir); {
+	case errors.Is(err, fs.ErrNotExist):
+		return problem.Errorf("%s: the directory %s does not exist; create it, or choose another", flag, dir)
+	case err != nil:
+		return problem.Errorf("%s: %w; choose another directory", flag, err)
+	case !info.IsDir():
+		return notDirectoryError(flag, dir)
+	}
+	return nil
+}
+
+// validateDirectory returns an error if a file is in the way of the directory that a flag names. The
+// directory need not exist yet. An empty path is valid.
+func validateDirectory(flag, path string) error {
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
+			return nil
+		} else if err == nil {
+			return notDirectoryError(flag, path)
+		}
+	}
+	return nil
+}
+
+func notDirectoryError(flag, path string) error {
+	return problem.Errorf("%s: %s is a file, not a directory; choose a directory", flag, path)
+}
+
+// warnOfUnknownCommandKind warns if no kind of command has the name. This is not an error, because
+// released versions accept any name.
+func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
+	var names []string
+	for number := range 256 {
+		if kind := risk.CommandKind(number); kind.Protocol() > 0 {
+			if kind.String() == name {
+				return
+			}
+			names = append(names, kind.String())
+		}
+	}
+	if hint := rules.Suggest(name, names); hint != "" {
+		cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
+		return
+	}
+	cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches; use one of %s",
+		name, strings.Join(names, ", "))
+}

@@ -1,0 +1,129 @@
+package decision
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+)
+
+// printCheckAnswer prints the answer to a check as text.
+func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
+	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", cli.AdviceText(answer.Advice), reportersText(answer),
+		cli.Tr("rules"), answer.RulesVersion, cli.Tr("size"), answer.Size, cli.Tr("root"), answer.Root,
+		cli.Tr("age"), cli.AgeText(answer.AgeMS))
+	printSettlement(w, answer.AnswerSettlement)
+	if answer.Enforced != nil { // the field is either absent or false
+		fmt.Fprintln(w, cli.Tr("for information only: your institution is not live"))
+	}
+	if answer.Stale {
+		fmt.Fprintln(w, cli.Tr("this node has lost contact with the other nodes; its data may be out of date"))
+	}
+	if answer.OtherInstitution != "" {
+		cli.Printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n", answer.OtherInstitution)
+	}
+	if len(answer.BrakedRules) > 0 { // rules reverted for stopping too many payments
+		cli.Printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
+	}
+	printReasons(w, answer.Reasons)
+	for _, weight := range answer.Weights {
+		fmt.Fprintf(w, "%s %d: %s\n", cli.Tr("subject"), weight.Subject+1, cli.InLocale(weight.Text, weightInChinese(&weight)))
+	}
+	printAppealInstructions(w, answer.Reasons)
+	for _, t := range answer.Trace {
+		cli.Printf(w, "rule %s: %t (cost %d) %s\n", t.Rule, t.Value, t.Cost, t.Error)
+	}
+}
+
+// printSettlement prints the advice on paying out to the payee, and the warning for the payer.
+func printSettlement(w io.Writer, s apiv1.AnswerSettlement) {
+	if s.Settlement != "" {
+		until := s.SettlementUntil
+		if end, err := time.Parse(time.RFC3339, until); err == nil {
+			until = cli.LocalTime(end.UnixMilli())
+		}
+		text := explain.Settlement(s.Settlement, until)
+		cli.Printf(w, "settlement: %s (%s)\n", cli.AdviceText(s.Settlement), text)
+	}
+	if s.PayerWarning != "" {
+		cli.Printf(w, "warning for the payer: %s\n", cli.InLocale(s.PayerWarning, s.PayerWarningZH))
+	}
+}
+
+func reportersText(answer apiv1.Answer) string {
+	if !answer.Listed {
+		return cli.Tr("not listed")
+	}
+	return cli.Tr("reported by %s", i18n.Count(int(answer.Reporters), "institution"))
+}
+
+func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
+	if len(reasons) == 0 {
+		return
+	}
+	var rows []table.Row
+	var codes []uint32
+	for _, r := range reasons {
+		name := r.Rule
+		if name == "" {
+			name = r.Listing
+		}
+		rows = append(rows, table.Row{name, r.Code, r.Level, cli.AdviceText(r.Advice), cli.InLocale(r.Text, r.TextZH) + shared.MatchedText(r.Matched)})
+		codes = append(codes, r.Code)
+	}
+	cli.PrintTable(w, cli.Columns("reason", "code", "level", "advice", "text"), rows)
+	shared.ExplainCodes(w, codes...)
+}
+
+// weightInChinese describes in Chinese how credible the reports about a subject are. Older nodes do
+// not send this text, so it is then built from the other fields of weight.
+func weightInChinese(weight *apiv1.AnswerWeight) string {
+	strictestAdvice, err := risk.ParseAdvice(weight.AtMost)
+	if weight.TextZH != "" || err != nil {
+		return weight.TextZH
+	}
+	// Origins counts the independent sources of the reports. Named means that only a name is known.
+	riskWeight := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority, Named: weight.NameOnly,
+		ReviewDue: weight.ReviewDue, AtMost: strictestAdvice, Policy: weight.Policy}
+	return riskWeight.Chinese()
+}
+
+// printAppealInstructions prints how a listed subject can appeal. Instructions shared by several
+// listings are printed once.
+func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
+	// The API calls the appeal instructions an "exit".
+	listingsByAppeal := map[apiv1.AnswerExit][]string{}
+	var appeals []apiv1.AnswerExit
+	for _, r := range reasons {
+		if r.Exit == nil {
+			continue
+		}
+		if listingsByAppeal[*r.Exit] == nil {
+			appeals = append(appeals, *r.Exit)
+		}
+		listingsByAppeal[*r.Exit] = append(listingsByAppeal[*r.Exit], r.Listing)
+	}
+	for _, appeal := range appeals {
+		listings := listingsByAppeal[appeal]
+		if cli.IsChineseLocale() {
+			appeal = client.ExitInChinese(appeal)
+		}
+		if len(listings) == 1 {
+			cli.Printf(w, "how to appeal listing %s: %s\n", listings[0], appeal.How)
+		} else {
+			cli.Printf(w, "how to appeal listings %s: %s\n", strings.Join(listings, ", "), appeal.How)
+		}
+		cli.Printf(w, "  documents: %s\n  contact: %s\n  answered within %s\n",
+			appeal.Papers, appeal.Whom, i18n.Count(int(appeal.Days), "day"))
+	}
+}

@@ -1,0 +1,78 @@
+package decision
+
+import (
+	"io"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/wallclock"
+)
+
+type paymentCountsJSON struct {
+	Hours    []hourlyPaymentCountJSON `json:"hours"`
+	KeptFrom string                   `json:"kept_from"`
+}
+
+type hourlyPaymentCountJSON struct {
+	At              string `json:"at"`
+	Payments        uint64 `json:"payments"`
+	Allow           uint64 `json:"allow"`
+	Observe         uint64 `json:"observe"`
+	StepUp          uint64 `json:"step_up"`
+	Limit           uint64 `json:"limit"`
+	DelaySettlement uint64 `json:"delay_settlement"`
+	HoldFunds       uint64 `json:"hold_funds"`
+	Deny            uint64 `json:"deny"`
+}
+
+func newDecisionCountCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "count", Short: "Count the payments checked in each hour, by advice",
+		Long: `Shows how many payments your nodes checked in each hour, and how many got each advice. Hours without
+payments are omitted. Nodes keep these counts for a year.
+
+JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
+"hold_funds","deny"}],"kept_from"}. With -o ndjson, each hour is printed on its own line.`,
+		Example: "  risknet decision count\n  risknet decision count --since 30d -o json", Args: cobra.NoArgs}
+	since := cmd.Flags().String("since", "24h", "count payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		from, _, err := cli.ParsePastPeriod(*since, "", wallclock.Now())
+		if err != nil {
+			return err
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			counts, err := c.CountPayments(cmd.Context(), time.UnixMilli(from).Truncate(time.Hour))
+			if err != nil {
+				return err
+			}
+			return emitCounts(cmd, counts)
+		})
+	}
+	return cmd
+}
+
+func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
+	out, total := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: cli.TimeText(counts.SinceMs)}, uint64(0)
+	for _, h := range counts.Hours {
+		total += h.Payments()
+		out.Hours = append(out.Hours, hourlyPaymentCountJSON{cli.TimeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
+	}
+	if format, _ := cli.FormatOf(cmd); format == "ndjson" {
+		return cli.Emit(cmd, out.Hours, nil)
+	}
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		var rows []table.Row
+		for i, h := range out.Hours {
+			rows = append(rows, table.Row{cli.LocalTime(counts.Hours[i].AtMs), cli.FormatCount(h.Payments), cli.FormatCount(h.Allow), cli.FormatCount(h.Observe), cli.FormatCount(h.StepUp), cli.FormatCount(h.Limit), cli.FormatCount(h.DelaySettlement), cli.FormatCount(h.HoldFunds), cli.FormatCount(h.Deny)})
+		}
+		if len(rows) > 0 {
+			cli.PrintColumns(w, 1, cli.Columns("hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
+		}
+		cli.Printf(w, "%s\n", i18n.Count(int(total), "payment"))
+	})
+}

@@ -1,0 +1,298 @@
+// Package decision has the commands about payments: "risknet check", "decision", "inbox" and "alerts".
+package decision
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/rules"
+)
+
+func NewDecisionCommand() *cobra.Command {
+	return cli.NewCommandGroup("decision", "Review past payment checks, and record how the payments turned out",
+		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newReportCleanPlacesCommand())
+}
+
+type decisionJSON struct {
+	ID              string               `json:"id"`
+	At              string               `json:"at"`
+	Institution     string               `json:"institution"`
+	Program         string               `json:"program"`
+	Node            string               `json:"node"`
+	Payment         checkedPaymentJSON   `json:"payment"`
+	Subjects        []subjectRoleJSON    `json:"subjects"`
+	Answer          apiv1.Answer         `json:"answer"`
+	Facts           []factsJSON          `json:"facts"`
+	Outcomes        []outcomeJSON        `json:"outcomes"`
+	SimilarRefusals *shared.RefusalsJSON `json:"refusals_like_this,omitempty"` // set only by `decision show`
+}
+
+type checkedPaymentJSON struct {
+	TransactionID string `json:"transaction_id,omitempty"`
+	Time          string `json:"time,omitempty"`
+	Amount        int64  `json:"amount,omitempty"`
+	Currency      string `json:"currency,omitempty"`
+	MCC           string `json:"mcc,omitempty"`
+	Channel       string `json:"channel,omitempty"`
+	Scene         string `json:"scene,omitempty"`
+	Country       string `json:"country,omitempty"`
+	PayerCountry  string `json:"payer_country,omitempty"`
+	Phase         string `json:"phase,omitempty"`
+	Purpose       string `json:"purpose,omitempty"`
+}
+
+type subjectRoleJSON struct {
+	Kind string `json:"kind"`
+	Role string `json:"role"`
+}
+
+// factsJSON holds the inputs (facts) that the rules read about one subject of a payment. The keys
+// are the names used in rules, such as count_1h.
+type factsJSON struct {
+	About string         `json:"about"`
+	Facts map[string]any `json:"facts"`
+}
+
+type outcomeJSON struct {
+	Result string `json:"result"`
+	At     string `json:"at"`
+	Note   string `json:"note,omitempty"`
+}
+
+func newDecisionJSON(d *apiv1.Decision) decisionJSON {
+	p := d.Payment
+	out := decisionJSON{ID: d.Id, At: cli.TimeText(d.AtMs), Institution: d.Institution, Program: d.Program, Node: d.Node,
+		Payment: checkedPaymentJSON{TransactionID: p.GetTransactionId(), Time: cli.TimeText(p.GetTimeMs()), Amount: p.GetAmount(), Currency: p.GetCurrency(), MCC: p.GetMcc(),
+			Channel: p.GetChannel(), Scene: p.GetScene(), Country: p.GetCountry(), PayerCountry: p.GetPayerCountry(), Phase: p.GetPhase(), Purpose: p.GetPurpose()},
+		Subjects: []subjectRoleJSON{}, Answer: apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})), Facts: []factsJSON{}, Outcomes: []outcomeJSON{}}
+	for _, s := range d.Subjects {
+		out.Subjects = append(out.Subjects, subjectRoleJSON{s.Kind, s.Role})
+	}
+	for _, f := range d.Facts {
+		out.Facts = append(out.Facts, factsJSON{f.About, factsByName(f)})
+	}
+	for _, o := range d.Outcomes {
+		out.Outcomes = append(out.Outcomes, outcomeJSON{o.Result, cli.TimeText(o.AtMs), o.Note})
+	}
+	return out
+}
+
+// factsByName returns the facts as a map. It omits zero values, which rules cannot distinguish from
+// unknown values.
+func factsByName(f *apiv1.Facts) map[string]any {
+	// f.Signs counts recent indications that the payer's card is being misused.
+	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
+		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
+		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments, "habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs}
+	for name, counts := range map[string][]int64{"count_": f.Count, "amount_": f.Amount, "parties_": f.Parties} {
+		for i, n := range counts[:min(len(counts), rules.Windows)] {
+			facts[name+rules.WindowNames[i]] = n
+		}
+	}
+	for name, value := range facts {
+		switch value {
+		case false, "", uint32(0), int64(0):
+			delete(facts, name)
+		}
+	}
+	if len(f.Codes) > 0 {
+		facts["codes"] = f.Codes
+	}
+	return facts
+}
+
+// printDecision prints a stored payment check: the request, the answer and its reasons.
+func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
+	out := newDecisionJSON(d)
+	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs), cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
+	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
+	fmt.Fprintf(w, "%s: %s\n", cli.Tr("asked"), strings.Join(queryText(d), ", "))
+	printCheckAnswer(w, out.Answer)
+	printRules(w, out.Answer, conditions)
+	if len(out.Facts) > 0 {
+		fmt.Fprintln(w, cli.Tr("facts used by the rules, in addition to the payment's fields:"))
+	}
+	for i, f := range out.Facts {
+		text, subjects := factsText(f.Facts), f.About // one line for all subjects with the same facts
+		for _, other := range out.Facts[i+1:] {
+			if factsText(other.Facts) == text {
+				subjects += ", " + other.About
+			}
+		}
+		if !slices.ContainsFunc(out.Facts[:i], func(earlier factsJSON) bool { return factsText(earlier.Facts) == text }) {
+			fmt.Fprintf(w, "  %s: %s\n", subjects, text)
+		}
+	}
+	for _, o := range d.Outcomes {
+		fmt.Fprintf(w, "%s: %s  %s  %s\n", cli.Tr("outcome"), cli.TermFromTable(paymentOutcomeTerms, o.Result), cli.LocalTime(o.AtMs), cli.OneLine(o.Note))
+	}
+}
+
+// queryText formats the payment fields and subjects of the check.
+func queryText(d *apiv1.Decision) (parts []string) {
+	p := d.Payment
+	if p.GetAmount() != 0 {
+		parts = append(parts, client.AmountText(p.Amount, p.Currency))
+	}
+	for _, field := range []struct{ label, value string }{
+		{cli.Tr("{payment}mcc"), p.GetMcc()},
+		{cli.Tr("{payment}channel"), p.GetChannel()},
+		{cli.Tr("{payment}scene"), p.GetScene()},
+		{cli.Tr("{payment}country"), p.GetCountry()},
+		{cli.Tr("{payment}payer country"), p.GetPayerCountry()},
+		{cli.Tr("{payment}phase"), p.GetPhase()},
+	} {
+		if field.value != "" {
+			parts = append(parts, field.label+" "+cli.OneLine(field.value))
+		}
+	}
+	for _, s := range d.Subjects {
+		parts = append(parts, shared.SubjectText(s.Role, s.Kind))
+	}
+	return parts
+}
+
+// printRules prints the condition of each rule that contributed to the answer.
+//
+// It skips answer.BrakedRules. Those rules stopped too many good payments, so the node ran their
+// versions from an earlier rule set, if any. The text in conditions does not apply to them.
+func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
+	for _, r := range answer.Reasons {
+		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) {
+			cli.Printf(w, "rule %s of rule set %d: %s\n", r.Rule, answer.RulesVersion, cli.OneLine(text))
+		}
+	}
+}
+
+func factsText(facts map[string]any) string {
+	var parts []string
+	for name, value := range facts {
+		switch value {
+		case true:
+			parts = append(parts, name)
+		default:
+			parts = append(parts, fmt.Sprint(name, " ", value))
+		}
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, ", ")
+}
+
+// loadRuleConditions returns the conditions of a rule set, keyed by rule id. The map is empty if
+// the set cannot be read.
+func loadRuleConditions(cmd *cobra.Command, c *client.Client, version uint32) map[string]string {
+	conditions := map[string]string{}
+	source, err := c.RuleSource(cmd.Context(), version)
+	if err != nil {
+		return conditions
+	}
+	if set, err := rules.Parse(source); err == nil {
+		for _, r := range set.Rules {
+			conditions[r.ID] = r.When
+		}
+	}
+	return conditions
+}
+
+const decisionIDDigits = 32
+
+func newDecisionShowCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "show ID|--transaction T", Short: "Show why a payment got its advice",
+		Long: `Shows why a payment got its advice: the request, the reasons for the advice, the rules that matched,
+and the values that these rules used.
+
+ID is the decision_id that the check returned. You can also select the payment with --transaction. If
+the payment was checked several times, --transaction shows the newest check in full and lists the
+others.
+
+Nodes do not store identifiers such as card or phone numbers, so the output does not show them.`,
+		Example: "  risknet decision show --transaction T-1\n  risknet decision show 0193f0e2a1b2deadbeef000000000007 -o json", Args: cobra.MaximumNArgs(1)}
+	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if (len(args) == 0) == (*transaction == "") {
+			return cli.Usagef("id: specify either a decision_id or --transaction")
+		}
+		if len(args) == 1 && len(args[0]) != decisionIDDigits {
+			return cli.Usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			var d *apiv1.Decision
+			var olderDecisions []*apiv1.Decision
+			var err error
+			if len(args) == 1 {
+				d, err = c.Decision(cmd.Context(), args[0])
+			} else {
+				d, olderDecisions, err = findPaymentDecisions(cmd, c, *transaction)
+			}
+			if err != nil {
+				return err
+			}
+			out := newDecisionJSON(d)
+			out.SimilarRefusals = shared.CountSimilarRefusals(cmd, c, d)
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				shared.AddReporterNames(cmd, c, d.Answer.GetReasons())
+				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
+				out.SimilarRefusals.Print(w)
+				if len(olderDecisions) > 0 {
+					fmt.Fprintln(w, cli.Tr("other checks of the same payment:"))
+					printDecisions(w, olderDecisions)
+				}
+			})
+		})
+	}
+	return cmd
+}
+
+// findPaymentDecisions returns the newest decision about a payment, followed by the older ones.
+func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction string) (*apiv1.Decision, []*apiv1.Decision, error) {
+	var decisions []*apiv1.Decision
+	var lastPage *apiv1.ListDecisionsResponse
+	_, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{TransactionId: transaction, Limit: 100}, func(page *apiv1.ListDecisionsResponse) error {
+		decisions, lastPage = append(decisions, page.Decisions...), page
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	shared.NoteMissingDecisions(cmd, lastPage, len(decisions) == 0)
+	if len(decisions) == 0 {
+		return nil, nil, problem.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
+	}
+	return decisions[0], decisions[1:], nil
+}
+
+// printDecisions prints one line for each decision.
+func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
+	var rows []table.Row
+	for _, d := range decisions {
+		var reasons []string
+		for _, r := range d.Answer.GetReasons() {
+			reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
+		}
+		authorization := cli.TermFromTable(paymentOutcomeTerms, d.Authorization().GetResult())
+		finding := cli.TermFromTable(paymentOutcomeTerms, d.LastFinding().GetResult())
+		outcome := strings.TrimSpace(authorization + " " + finding)
+		amount := ""
+		if d.Payment.GetAmount() != 0 {
+			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
+		}
+		rows = append(rows, table.Row{cli.LocalTime(d.AtMs), cli.AdviceText(d.Answer.GetAdvice()), cli.OneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
+	}
+	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"), rows)
+}
+
+var paymentOutcomeTerms = map[string]string{
+	"approved": "批准", "declined": "未通过", "charged_back": "拒付", "confirmed_fraud": "确认欺诈",
+	"confirmed_good": "确认正常",
+}

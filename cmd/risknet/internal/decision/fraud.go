@@ -1,0 +1,314 @@
+package decision
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+type fraudReportOptions struct {
+	file, since string
+	subjects    []string
+	table       *cli.TableFlags
+	dryRun, yes bool
+}
+
+type fraudSubjectJSON struct {
+	Line           int    `json:"line"`
+	Transaction    string `json:"transaction_id"`
+	ConfirmedAt    string `json:"confirmed_at"`
+	Subject        string `json:"subject"`
+	Report         bool   `json:"report"`         // the subject will be reported
+	WhyNotReported string `json:"left,omitempty"` // why the subject is not reported; empty if it is
+	Cause          string `json:"why,omitempty"`  // for a terminal or shop: the likely cause of the fraud
+	causeInChinese string
+}
+
+type fraudReportJSON struct {
+	Frauds    int                `json:"frauds"`
+	Subjects  []fraudSubjectJSON `json:"subjects"`
+	NotInFile []string           `json:"not_in_file"` // transaction ids of frauds missing from the file
+	Import    *shared.ImportJSON `json:"import,omitempty"`
+}
+
+func newDecisionReportCommand() *cobra.Command {
+	var o fraudReportOptions
+	cmd := &cobra.Command{Use: "report --file PAYMENTS --subject FIELD", Short: "Report the merchants, accounts or terminals involved in your confirmed frauds",
+		Long: `Tells the network which merchants, accounts or other subjects were involved in your confirmed frauds.
+A confirmed fraud is a payment that you have marked as confirmed_fraud with "risknet decision
+outcome".
+
+Your nodes do not store identifiers such as account numbers, so the command reads them from your own
+file of payments. Use the same format as for "risknet check --file", and include a transaction_id
+column. Only the fields that you select with --subject are reported, because the payer is often the
+victim.
+
+For card fraud at a terminal or in a shop, the command uses your stored checks and outcomes to judge
+whether the place is to blame. If so, it reports the place with risk type 44 (stolen cards were used
+there) and evidence tier 2 (established). If the card was stolen elsewhere, it reports the place
+with tier 0 (suspicion). Use --code and --tier to set other values. The payer in such a fraud is
+presumed to be the victim, and is skipped unless you also pass --role.
+
+The command shows what it will report before it sends anything. It skips subjects that you have
+already reported since the fraud was confirmed, so you can run it every night. Flags that describe
+the listing, such as --level and --expires, work as in "risknet list import".`,
+		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
+			"  risknet decision report --file payments.csv --subject payee.merchant --code 12 --dry-run\n" +
+			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes", Args: cobra.NoArgs}
+	f := cmd.Flags()
+	f.StringVar(&o.file, "file", "", "csv, xlsx or ndjson `file` with your payments; - is standard input")
+	f.StringArrayVar(&o.subjects, "subject", nil, "`field` that contains the subject to report, such as payee.merchant; may be repeated")
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
+	f.StringVar(&o.since, "since", "180d", "include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	for _, flag := range shared.ReportFlags {
+		f.String(flag.Name, flag.Value, flag.Usage)
+	}
+	_ = cmd.MarkFlagRequired("file")
+	_ = cmd.MarkFlagRequired("subject")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return reportConfirmedFrauds(cmd, &o) }
+	return cmd
+}
+
+func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
+	template, err := shared.ReportTemplate(cmd, "")
+	if err != nil {
+		return err
+	}
+	if _, _, err := listfile.ParsePeriod(o.since, wallclock.Now()); err != nil { // reject "1m": it could be a month or a minute
+		return cli.TimeError("since", err)
+	}
+	from, _, err := cli.ParsePastTime(o.since, wallclock.Now())
+	if err != nil {
+		return cli.TimeError("since", err)
+	}
+	for _, field := range o.subjects {
+		if role, kind, hasRole := strings.Cut(field, "."); !shared.IsKind(field) && (!hasRole || !shared.IsRole(role) || !shared.IsKind(kind)) {
+			return cli.Usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
+		}
+	}
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		reporter, err := risk.ParseID(c.Profile().Reporter)
+		if err != nil {
+			return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+		}
+		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, UserFields: map[string]bool{}}
+		for _, f := range shared.ReportFlags {
+			finder.UserFields[strings.ReplaceAll(f.Name, "-", "_")] = cmd.Flags().Changed(f.Name)
+		}
+		out, err := findFraudSubjects(cmd, o, finder, time.UnixMilli(from))
+		if err != nil {
+			return err
+		}
+		chosenCount := 0
+		for _, subject := range out.Subjects {
+			if subject.Report {
+				chosenCount++
+			}
+		}
+		output := cmd.OutOrStdout()
+		if format, _ := cli.FormatOf(cmd); format != "human" {
+			output = io.Discard
+		}
+		printFrauds(output, out, chosenCount)
+		if o.dryRun || chosenCount == 0 {
+			return cli.Emit(cmd, out, func(io.Writer) {})
+		}
+		if err := cli.Confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", i18n.Count(chosenCount, "subject"), cli.GlossedLists.Text(template.Item.List.String())); err != nil {
+			return err
+		}
+		return sendFraudSubjects(cmd, template, finder, out)
+	})
+}
+
+// findFraudSubjects returns the subjects of the confirmed frauds in the file. For each subject that
+// will not be reported, the result says why.
+func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
+	file, size, _, err := cli.OpenInput(cmd, o.file)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	progress := cli.NewMeter(cmd, cli.Tr("{progress}payments"), size)
+	defer progress.Finish()
+	rows, err := o.table.Open(cmd, progress.CountBytes(file), (&shared.CheckOptions{}).OpenRows)
+	if err != nil {
+		return nil, err
+	}
+	out := &fraudReportJSON{Subjects: []fraudSubjectJSON{}}
+	var unreachableNodes []string
+	if out.Frauds, unreachableNodes, err = finder.Find(cmd.Context(), from, wallclock.Now()); err != nil {
+		return nil, err
+	}
+	if len(unreachableNodes) > 0 {
+		cli.Note(cmd, "%s cannot be reached; frauds recorded only on that node are missing", strings.Join(unreachableNodes, ", "))
+	}
+	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
+		// f.Left is the reason for leaving the subject out, or empty.
+		out.Subjects = append(out.Subjects, fraudSubjectJSON{f.Line, f.Transaction, cli.TimeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
+	})
+	if finder.Unread > 0 {
+		cli.Note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
+	}
+	out.NotInFile = append([]string{}, finder.Missing()...)
+	return out, err
+}
+
+func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
+	var rows []table.Row
+	for _, subject := range out.Subjects {
+		plan := cli.Tr("to be reported")
+		if subject.WhyNotReported != "" {
+			plan = subject.WhyNotReported
+			if i18n.KeyOf(plan).IsTranslated() { // a reason that names a listing comes as finished English
+				plan = cli.Tr(plan)
+			}
+		}
+		if subject.Cause != "" {
+			plan = cli.Tr("{fraud cause}%s: %s", plan, i18n.Pair(subject.Cause, subject.causeInChinese))
+		}
+		rows = append(rows, table.Row{subject.Line, subject.Transaction, subject.ConfirmedAt, subject.Subject, plan})
+	}
+	if len(rows) > 0 {
+		cli.PrintTable(w, cli.Columns("line", "transaction", "confirmed", "subject", ""), rows)
+	}
+	cli.Printf(w, "%s, %s to be reported\n", i18n.Count(out.Frauds, "confirmed fraud"), i18n.Count(chosenCount, "subject"))
+	if n := len(out.NotInFile); n > 0 {
+		cli.Printf(w, "not in the file: %s\n", strings.Join(out.NotInFile[:min(n, cli.MaxShownErrors)], ", "))
+	}
+}
+
+// fraudSource is the name of the list that receives the subjects of confirmed frauds. The list is
+// separate so that running `list import --sync` on another list does not remove them.
+const fraudSource = "confirmed-frauds"
+
+func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {
+	started := time.Now()
+	rows, err := template.OpenRows(finder.Rows(), started, client.RowOptions{Format: client.FormatNDJSON})
+	if err != nil {
+		return err
+	}
+	var rejectErrs []error
+	importer := &client.Importer{Template: template, Reject: func(r client.Reject) error {
+		rejectErrs = append(rejectErrs, shared.RejectedRecordError(r))
+		return nil
+	}}
+	c, err := shared.PrepareImport(cmd, shared.ImportMode{Yes: true, Format: client.FormatNDJSON}, fraudSource, importer)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	importer.Template.Item.SourceDate = template.Item.SourceDate
+	result, err := importer.Run(cmd.Context(), rows)
+	importSummary := shared.NewImportJSON(result, &shared.RejectsFile{}, time.Since(started))
+	out.Import = &importSummary
+	return errors.Join(cli.Emit(cmd, out, func(w io.Writer) { shared.PrintImport(w, result, &shared.RejectsFile{}, false) }), err, errors.Join(rejectErrs...))
+}
+
+// cleanPlacesJSON is the output of `decision rest`: the listings whose terminals or shops this
+// institution reports as free of fraud.
+//
+// A terminal or shop is listed if stolen cards were used there. Once enough institutions
+// report that later payments there were legitimate, its listings "rest": they stop no payments
+// until the next fraud is reported.
+type cleanPlacesJSON struct {
+	Listings []string `json:"listings"`
+	Statuses []string `json:"statuses"` // "noted" or "unchanged" per listing; empty with --dry-run
+}
+
+func newReportCleanPlacesCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "rest", Short: "Tell the network which listed terminals and shops appear free of fraud again",
+		Long: `Looks at terminals and shops that other institutions have listed because stolen cards were used there
+(risk type 44). If your customers now make legitimate payments at such a place, the command tells the
+network that the place appears clean. It sends nothing about the payments, not even how many.
+
+Once enough institutions have found a place clean, its listings "rest": they no longer stop
+payments, until a new fraud is reported there. The setting "rest" in the network's policy is the
+number of institutions needed.
+
+First record the outcomes of your payments with "risknet decision outcome". The command looks only
+at payments that were stopped at such a place. A payment counts as legitimate in any of these cases:
+
+  - The payer passed an identity check that you recorded with "risknet attest add".
+  - Its outcome is confirmed_good.
+  - It was approved, and nobody disputed it during a waiting period. That period is the time within
+    which you discover 90% of your frauds. This case applies once you know of ten frauds.
+
+In each case, the payer must have made at least ten earlier payments, and this payment must be at
+least half the average amount of those payments.
+
+Run the command every night. Reporting the same place again changes nothing.`,
+		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}
+	dryRun := cmd.Flags().Bool("dry-run", false, "show which listings would be reported as clean, and send nothing")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *dryRun {
+			return cli.WithNode(cmd, func(c *client.Client) error { return reportCleanPlaces(cmd, c, nil) })
+		}
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error { return reportCleanPlaces(cmd, c, signer) })
+	}
+	return cmd
+}
+
+// reportCleanPlaces finds the listed terminals and shops where recent payments were legitimate. If
+// signer is not nil, it reports them to the network.
+func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
+	policy, err := c.Policy(cmd.Context())
+	if err != nil {
+		return err
+	}
+	if policy.RestThreshold == 0 {
+		return problem.Errorf("rest: this setting is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
+	}
+	reporter, err := risk.ParseID(c.Profile().Reporter)
+	if err != nil {
+		return cli.Usagef("reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
+	}
+	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
+	if err != nil {
+		return err
+	}
+	out := cleanPlacesJSON{Listings: []string{}, Statuses: []string{}}
+	for _, id := range ids {
+		out.Listings = append(out.Listings, id.String())
+	}
+	if signer != nil && len(ids) > 0 {
+		receipts, err := client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) {
+			return client.SendFinding(cmd.Context(), signer, risk.FoundClean, batch...)
+		}, func(int) {})
+		if err != nil {
+			return err
+		}
+		for _, outcome := range receipts.Outcomes {
+			out.Statuses = append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
+		}
+	}
+	return cli.Emit(cmd, out, out.print)
+}
+
+func (j *cleanPlacesJSON) print(w io.Writer) {
+	for i, id := range j.Listings {
+		status := cli.Tr("would be reported")
+		if len(j.Statuses) > 0 {
+			status = cli.GlossedFeedback.InLocale(j.Statuses[i])
+		}
+		fmt.Fprintf(w, "%s: %s\n", id, status)
+	}
+	cli.Printf(w, "terminals and shops that appear free of fraud again: %s\n", i18n.Count(len(j.Listings), "listing"))
+}

@@ -1,0 +1,490 @@
+package decision
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+func NewInboxCommand() *cobra.Command {
+	return cli.NewCommandGroup("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
+}
+
+type inboxJSON struct {
+	ID              string   `json:"id"`
+	Cursor          uint64   `json:"cursor"`
+	What            string   `json:"what"` // event type, such as "hold_asked"
+	State           string   `json:"state"`
+	By              string   `json:"by,omitempty"`
+	At              string   `json:"at"`
+	Kind            string   `json:"kind,omitempty"`
+	Value           string   `json:"value,omitempty"` // the identifier, if found in the --names file
+	Listing         string   `json:"listing,omitempty"`
+	Code            uint32   `json:"code,omitempty"`
+	Advice          string   `json:"advice,omitempty"`
+	Complaint       string   `json:"complaint,omitempty"`
+	Due             string   `json:"due,omitempty"`
+	Settlement      string   `json:"settlement,omitempty"`
+	SettlementUntil string   `json:"settlement_until,omitempty"`
+	HoursLeft       uint32   `json:"hours_left,omitempty"`
+	RulesVersion    uint32   `json:"rules_version,omitempty"`
+	Payments        uint32   `json:"payments,omitempty"`
+	TransactionID   string   `json:"transaction_id,omitempty"`
+	Result          string   `json:"result,omitempty"`
+	Outcome         string   `json:"outcome,omitempty"` // how a complaint or a request for a product ended
+	Product         string   `json:"product,omitempty"`
+	Acquirer        string   `json:"acquirer,omitempty"`
+	Partner         string   `json:"partner,omitempty"`
+	Hold            string   `json:"hold,omitempty"`
+	Warning         string   `json:"warning,omitempty"`
+	Order           string   `json:"order,omitempty"`
+	Amount          int64    `json:"amount,omitempty"` // minor units
+	Currency        string   `json:"currency,omitempty"`
+	Count           uint32   `json:"count,omitempty"`
+	ExtensionState  string   `json:"longer,omitempty"` // state of a request to extend a hold
+	Reason          string   `json:"reason,omitempty"` // why a hold was refused or released, or why the entry exists
+	Reporter        string   `json:"reporter,omitempty"`
+	Since           string   `json:"since,omitempty"`
+	CurrentShare    uint32   `json:"share,omitempty"` // stopped payments or a reporter's weight, in hundredths of a percent
+	UsualShare      uint32   `json:"usual_share,omitempty"`
+	ReasonTenths    uint32   `json:"tenths,omitempty"` // how many of ten stopped payments are due to Reason
+	Undo            string   `json:"undo,omitempty"`   // command line that undoes the listings
+	UndoneBy        string   `json:"undone_by,omitempty"`
+	Action          string   `json:"action,omitempty"` // this institution's action on the listing
+	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or that refuse good customers
+
+	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
+	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
+	EndedPurposes []string `json:"ended_purposes,omitempty"` // purposes that were revoked
+
+	Escrow string `json:"escrow,omitempty"`
+
+	Group     string `json:"group,omitempty"` // id of a group of holds
+	GroupSize uint32 `json:"group_size,omitempty"`
+
+	Refusals *shared.RefusalsJSON `json:"refusals,omitempty"` // outcomes of the payments that the rule refused
+	Link     *shared.LinkJSON     `json:"link,omitempty"`     // possible match between a merchant and a case
+
+	Steps []stepJSON       `json:"steps,omitempty"` // steps that cannot both count
+	Loss  *shared.LossJSON `json:"loss,omitempty"`  // own data that a node lacks
+
+	texts []explain.Text
+}
+
+// stepJSON is a step that conflicts with a step at another node of the institution.
+type stepJSON struct {
+	What string `json:"what"`
+	By   string `json:"by,omitempty"`
+	Node string `json:"node,omitempty"`
+	At   string `json:"at"`
+}
+
+func newStepsJSON(steps []*apiv1.ConflictingStep) (list []stepJSON) {
+	for _, step := range steps {
+		list = append(list, stepJSON{What: step.What, By: step.By, Node: step.Node, At: apiv1.FormatMillis(step.AtMs)})
+	}
+	return list
+}
+
+func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSON {
+	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.FormatMillis(e.AtMs), Kind: e.Kind, Value: names.Lookup(e), Listing: e.Listing,
+		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.FormatMillis(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
+		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
+		Partner: e.Partner, Hold: e.Hold, Group: e.Group, GroupSize: e.GroupSize, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, ExtensionState: e.Longer, Reason: e.Reason,
+		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), CurrentShare: e.Share, UsualShare: e.UsualShare, ReasonTenths: e.Tenths, Undo: explain.UndoCommandOf(e),
+		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
+		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
+		Steps: newStepsJSON(e.Steps), Loss: shared.NewLossJSON(e.Loss),
+		Escrow: e.Escrow, Refusals: shared.NewRefusalsJSON(e.Refusals), Link: shared.NewLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
+}
+
+// print writes an entry on one line: the event, its subject and the next step.
+func (j inboxJSON) print(w io.Writer) {
+	var parts []string
+	for _, part := range []string{cli.GlossedKind(j.Kind), j.Value} {
+		if part != "" {
+			parts = append(parts, cli.OneLine(part))
+		}
+	}
+	if j.Listing != "" {
+		parts = append(parts, cli.Tr("{inbox}listing %s", j.Listing))
+	}
+	if j.Advice != "" {
+		parts = append(parts, cli.Tr("checks advise %s", cli.GlossedAction(j.Advice)))
+	}
+	if j.Product != "" {
+		parts = append(parts, cli.Tr("{inbox}%s for acquirer %s", cli.OneLine(j.Product), cli.OneLine(j.Acquirer)))
+	}
+	if j.Partner != "" && j.What != "partner_suspended" && j.What != "partner_exited" { // j.texts already mentions the partner
+		parts = append(parts, j.partnerText())
+	}
+	if j.Outcome != "" && j.Partner == "" && !strings.HasPrefix(j.What, "holds_") {
+		parts = append(parts, cli.Tr("{inbox}outcome %s", cli.GlossedOutcomes.InWords(j.Outcome)))
+	}
+	if j.Payments > 0 {
+		parts = append(parts, cli.Tr("%s", i18n.Count(int(j.Payments), "payment")))
+	}
+	if j.What == "payments_passed" && j.Value == "" && len(j.Listings) > 0 && j.TransactionID != "" { // an example helps to identify the payee
+		parts = append(parts, cli.Tr("{inbox}such as %s", cli.OneLine(j.TransactionID)))
+	}
+	if j.RulesVersion > 0 {
+		parts = append(parts, cli.Tr("{inbox}rule set %d", j.RulesVersion))
+	}
+	if j.Due != "" && (j.What == "complaint_waits" || j.What == "hold_asked") {
+		parts = append(parts, cli.Tr("{inbox}answer by %s", j.Due))
+	}
+	if j.Due != "" && j.What == "complaint_late" {
+		parts = append(parts, cli.Tr("the listing ends at %s", j.Due))
+	}
+	if j.Due != "" && j.What == "hold_ending" {
+		parts = append(parts, cli.Tr("{hold}ends at %s", j.Due))
+	}
+	for _, text := range j.texts {
+		parts = append(parts, cli.Tr("%s", text))
+	}
+	if command := j.nextHoldCommand(); command != "" {
+		parts = append(parts, command)
+	}
+	if j.Link != nil {
+		parts = []string{j.Link.Text()}
+	}
+	if j.Undo != "" {
+		parts = append(parts, cli.Tr("{inbox}to undo: %s", j.Undo))
+	}
+	state := strings.TrimSpace(cli.GlossedEntryStates.InLocale(j.State) + " " + cli.OneLine(j.By) + " " + cli.GlossedFeedback.InLocale(j.Result))
+	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, inboxHeading(j.What), strings.Join(parts, cli.Tr("{inbox}, ")), state, j.ID)
+}
+
+// partnerText describes the partner, the order and the amount of a hold or warning.
+func (j inboxJSON) partnerText() string {
+	switch {
+	case j.What == "partner_resumed":
+		return cli.Tr("%s is no longer suspended", cli.OneLine(j.Partner))
+	case j.What == "holds_not_theirs":
+		return cli.Tr("%s has requested holds on %s not paid by its own customers", j.Partner, i18n.Count(int(j.Count), "order"))
+	case j.Warning != "" && j.Count > 1:
+		return cli.Tr("%s, order %s and %d more", j.Partner, cli.OneLine(j.Order), j.Count-1)
+	case j.Warning != "":
+		return cli.Tr("%s, order %s", j.Partner, cli.OneLine(j.Order))
+	}
+	text := cli.Tr("%s, order %s, %s", j.Partner, cli.OneLine(j.Order), partner.Amount(j.Amount, j.Currency))
+	if j.Group != "" {
+		text = j.Partner + cli.Tr("{inbox}, ") + partner.Amount(j.Amount, j.Currency)
+	}
+	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
+		text += cli.Tr("{inbox}, ") + strings.TrimSpace(cli.GlossedOutcomes.InWords(j.Outcome)+" "+cli.GlossedOutcomes.InWords(j.Reason))
+	}
+	if j.ExtensionState != "" {
+		text += cli.Tr(", extension: %s", cli.GlossedOutcomes.Text(j.ExtensionState))
+	}
+	return text
+}
+
+func newInboxTailCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "tail", Short: "Print the entries of your institution's inbox",
+		Long: `Print the open entries in your institution's inbox. You get an entry, for example, when:
+
+  - one of your merchants is listed, or its listing is suspended or ends
+    (register your merchants with "risknet inbox watch" first)
+  - another institution lifts or suspends one of your listings
+  - a complaint, a request for a hold or a warning needs your answer
+  - the rules change
+  - the payee of an earlier payment is listed
+
+Each merchant has one entry. When something else happens to the merchant, that entry is marked as
+new again.
+
+To resume after an interruption, use --after with the "cursor" field of the last entry that you
+handled. All nodes of your institution have the same entries, but a cursor works only on the node
+that it came from.`,
+		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 17 --follow -o ndjson | ./handle", Args: cobra.NoArgs}
+	after := cmd.Flags().Uint64("after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last entry in the JSON output")
+	follow := cmd.Flags().Bool("follow", false, "keep running and print new entries; retry if the node is unreachable")
+	all := cmd.Flags().Bool("all", false, "also show entries that are done")
+	names := cmd.Flags().String("names", "", "`file` with your customers' identifiers, to show which customer an entry is about; the file is not sent to the node")
+	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers in --names")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			var identifiersByToken client.IdentifiersByToken
+			if *names != "" {
+				customers, err := fileFlags.Read(cmd, c, *names, true)
+				if err != nil {
+					return err
+				}
+				customers.NoteSkippedLines(cmd, *names)
+				identifiersByToken = customers.Identifiers
+			}
+			states := []string{"new", "taken"}
+			if *all {
+				states = nil
+			}
+			return tailInbox(cmd, c, *after, *follow, states, identifiersByToken)
+		})
+	}
+	return cmd
+}
+
+func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.IdentifiersByToken) error {
+	format, err := cli.FormatOf(cmd)
+	if err != nil {
+		return err
+	}
+	out, printedCount := cli.NewRowWriter(cmd), 0
+	handle := func(e *apiv1.InboxEntry) error {
+		printedCount++
+		if format == "human" {
+			newInboxJSON(e, identifiersByToken).print(cmd.OutOrStdout())
+			return nil
+		}
+		return errors.Join(out.Write(newInboxJSON(e, identifiersByToken)), out.Flush(follow))
+	}
+	if follow {
+		if err = c.FollowInbox(cmd.Context(), after, states, handle); cmd.Context().Err() != nil {
+			err = nil
+		}
+	} else {
+		err = c.Inbox(cmd.Context(), after, states, handle)
+	}
+	if format != "human" {
+		return out.Finish(err)
+	}
+	if err == nil && printedCount == 0 {
+		fmt.Fprintln(cmd.OutOrStdout(), cli.Tr("nothing waits for you"))
+	}
+	return err
+}
+
+// addEntryFileFlag adds --file, which reads entry ids from a file.
+func addEntryFileFlag(cmd *cobra.Command) *string {
+	return cmd.Flags().String("file", "", "read entry ids from this `file`, such as the output of \"risknet inbox tail -o ndjson\"; use - for standard input")
+}
+
+func newInboxTakeCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "take ID...", Short: "Assign inbox entries to a person, so that colleagues know who is handling them",
+		Example: "  risknet inbox take complaint-5a386e6b68a2007898b5d3ce4845ae65 --by Li\n  risknet inbox tail -o ndjson | grep payments_passed | risknet inbox take - --by Li"}
+	file := addEntryFileFlag(cmd)
+	person := cmd.Flags().String("by", os.Getenv("USER"), "name of the person who will handle the entries")
+	unassign := cmd.Flags().Bool("back", false, "remove the assignment, so that a colleague can take the entries")
+	anyway := cmd.Flags().Bool("anyway", false, "change an entry even if a colleague has taken it or marked it as done")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		state := "taken"
+		if *unassign {
+			state = "new"
+		}
+		return handleEntries(cmd, args, *file, &apiv1.HandleEntryRequest{State: state, By: *person, Anyway: *anyway}, 0)
+	}
+	return cmd
+}
+
+func newInboxDoneCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "done ID...", Short: "Mark inbox entries as done, and record what action you took",
+		Long: `Mark inbox entries as done. "risknet inbox tail" shows the id of each entry.
+
+If an entry is about another institution's listing, you can report what you did (--action) and what
+you found (--result), as with "risknet feedback". Other institutions see how many institutions
+reported each action and result, but not their names.`,
+		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8"}
+	file := addEntryFileFlag(cmd)
+	action := cmd.Flags().String("action", "", "the action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	result := cmd.Flags().String("result", "", "what you found: \"confirmed\" (the listing is right), \"wrong\", or the `number` of a handling result from \"risknet codes\"")
+	person := cmd.Flags().String("by", "", "name of the person who handled the entries (default: the person they are assigned to)")
+	anyway := cmd.Flags().Bool("anyway", false, "change an entry even if a colleague has taken it, or marked it as done with a different result")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		actionTaken := risk.Advice(0)
+		if *action != "" {
+			var err error
+			if actionTaken, err = risk.ParseAdvice(*action); err != nil {
+				return problem.Usage.Wrap(problem.Rename(err, "advice", "action"))
+			}
+		}
+		return handleEntries(cmd, args, *file, &apiv1.HandleEntryRequest{State: "done", By: *person, Result: *result, Anyway: *anyway}, actionTaken)
+	}
+	return cmd
+}
+
+// handleEntries applies the same request to each entry. It continues after a failure.
+func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.HandleEntryRequest, actionTaken risk.Advice) error {
+	ids, err := cli.ReadIDs(cmd, args, file, "id")
+	if err != nil {
+		return err
+	}
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		entries, errs := []inboxJSON{}, []error{}
+		showProgress, stop := cli.StartProgress(cmd, cli.Tr("{progress}entries"), len(ids))
+		defer stop()
+		for i, idArg := range ids {
+			id := idArg.Text
+			req.Id = id
+			showProgress(i)
+			e, err := client.CloseEntry(cmd.Context(), c, req, actionTaken)
+			switch {
+			case err == nil:
+				entries = append(entries, newInboxJSON(e, nil))
+			case len(ids) == 1:
+				return err
+			default:
+				errs = append(errs, fmt.Errorf("%s: %w", id, err))
+			}
+		}
+		if len(ids) == 1 {
+			return cli.Emit(cmd, entries[0], entries[0].print)
+		}
+		return errors.Join(cli.Emit(cmd, entries, func(w io.Writer) {
+			for _, j := range entries {
+				j.print(w)
+			}
+		}), errors.Join(errs...))
+	})
+}
+
+type watchedSubjectsJSON struct {
+	Watched uint64 `json:"watched"`
+	Kind    string `json:"kind"`
+
+	LinkQuestions []*shared.LinkJSON `json:"questions,omitempty"` // merchants that may belong to a case
+}
+
+func (j *watchedSubjectsJSON) print(w io.Writer) {
+	cli.Printf(w, "%s watched\n", i18n.Count(int(j.Watched), "subject"))
+	for _, line := range shared.LinkQuestionLines(j.LinkQuestions) {
+		fmt.Fprintln(w, line)
+	}
+}
+
+func newInboxWatchCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "watch FILE --kind KIND", Short: "Register your merchants, to get an inbox entry when any of them is listed",
+		Long: `Register your merchants or other customers. You then get an inbox entry when a customer is listed,
+and when its listing is suspended or ends. FILE has one identifier per line or is a table, as for
+"risknet list import".
+
+The file replaces all identifiers of the same kind that you registered before, so pass the complete
+list each time. An empty file changes nothing. A file with an invalid line is refused; to skip such
+lines, use --partial.
+
+Your node receives only hashes of the identifiers, and does not send them to other institutions.
+Register all customers again whenever the network changes its key for hashing identifiers.
+
+A table of merchants can also have a column of credit codes (company registration numbers). If a
+merchant's credit code was reported under a different merchant number, your inbox asks you whether
+it is the same merchant. See "risknet link list --help".`,
+		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
+		Args:    cobra.MaximumNArgs(1)}
+	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers")
+	partial := cmd.Flags().Bool("partial", false, "skip invalid lines, and register the identifiers in the other lines")
+	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the selected --kind; use this flag instead of FILE")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *none == (len(args) == 1) {
+			return cli.Usagef("file: is missing; specify a file of identifiers, or use --none without a file to stop watching this kind")
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			kind, err := fileFlags.KindOrDefault()
+			if err != nil {
+				return err
+			}
+			customers := &shared.CustomerList{}
+			if !*none {
+				if customers, err = fileFlags.Read(cmd, c, args[0], false); err != nil {
+					return err
+				}
+				if customers.ErrorCount > 0 && !*partial {
+					return problem.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct the file, or add --partial to watch the rest",
+						i18n.Count(customers.ErrorCount, "line"), args[0], customers.ErrorSummary())
+				}
+				customers.NoteSkippedLines(cmd, args[0])
+			}
+			n, err := c.WatchTokens(cmd.Context(), kind, customers.Tokens)
+			if err != nil {
+				return err
+			}
+			out := watchedSubjectsJSON{Watched: n, Kind: kind.String()}
+			if kind == risk.KindMerchant {
+				if out.LinkQuestions, err = customers.WatchCreditCodes(cmd, c); err != nil {
+					return err
+				}
+			}
+			return cli.Emit(cmd, out, out.print)
+		})
+	}
+	return cmd
+}
+
+// inboxHeadings has plain headings for the event types whose own name is hard to understand. JSON
+// output always has the event type itself.
+var inboxHeadings = map[string]string{
+	"word_lost_weight":  "reports weigh less",
+	"complaint_passed":  "complaint forwarded",
+	"complaints_passed": "complaints to open",
+	"complaint_moved":   "complaint updated",
+	"products_asked":    "products requested",
+	"product_asked":     "product requested",
+	"hold_longer":       "hold extension",
+	"holds_conceded":    "holds withdrawn",
+	"holds_doubted":     "holds to review",
+	"link_passed":       "link request sent",
+	"rules_braked":      "rules reverted",
+	"members_braked":    "members reverted rules",
+}
+
+// inboxHeading returns the heading of an inbox entry with the given event type.
+func inboxHeading(eventType string) string {
+	heading, ok := inboxHeadings[eventType]
+	if !ok {
+		heading = strings.ReplaceAll(eventType, "_", " ")
+	}
+	return cli.Tr("%s", cli.Glossed(heading, glossedEvents[eventType]))
+}
+
+// glossedEvents is the code table of the event types.
+var glossedEvents = cli.GlossedNames{
+	"subject_listed": "本机构客户被列入名单", "subject_suspended": "本机构客户的名单记录已暂停", "subject_cleared": "本机构客户已解除名单",
+	"report_lifted": "本机构报送的记录已被解除", "report_suspended": "本机构报送的记录已被暂停", "report_resumed": "本机构报送的记录已恢复",
+	"reports_undone": "清算机构已撤回本机构的报送", "word_lost_weight": "本机构报送的权重已降低", "suspension_open": "已暂停的名单记录待处理",
+	"member_takes_back": "机构多次撤回导入", "member_silenced": "机构的名单记录不再拦截交易",
+	"link_asked": "请确认商户是否属于已报送案件", "link_requested": "收单机构申请关联商户", "link_passed": "已申请关联商户",
+	"link_entered": "商户已关联至案件", "link_refused": "商户关联申请已驳回", "link_ended": "商户关联已结束",
+	"complaint_passed": "申诉已提交清算机构", "complaints_passed": "有待受理的申诉", "complaint_waits": "申诉待答复",
+	"complaint_late": "申诉答复已逾期", "complaint_moved": "申诉有新进展", "complaint_ended": "申诉已办结",
+	"products_asked": "有待处理的产品开通申请", "product_asked": "已申请开通产品", "product_decided": "清算机构已处理产品申请",
+	"hold_asked": "合作机构请求止付", "hold_longer": "合作机构请求延长止付", "hold_allowed": "止付已批准，待执行", "hold_withdrawn": "止付请求已撤回",
+	"hold_answered": "止付请求已获答复", "hold_lapsed": "止付请求逾期未获答复", "hold_ended": "止付已结束", "hold_ending": "止付即将到期",
+	"holds_conceded": "止付请求已随申诉撤回", "holds_kept": "凭文书的止付仍保留", "holds_unmatched": "止付未记录商户", "holds_doubted": "止付待复核",
+	"holds_not_theirs": "合作机构请求止付非其客户的订单", "warning_received": "收到风险交易通知", "warning_answered": "风险交易通知已获答复",
+	"escrow_possible": "可对商户实施资金监管", "escrow_decide": "资金监管待人工决定", "escrow_expiring": "受监管商户的名单记录即将到期",
+	"escrow_due": "监管资金待结算或退回", "escrow_suspended": "资金监管已暂停", "escrow_ended": "资金监管已结束", "escrow_needs_merchant": "资金监管须重新录入商户",
+	"payments_passed": "已通过交易的收款方现被列入名单", "payments_can_go_on": "被规则拦截的交易现可继续", "payments_cleared": "已通过交易收款方的名单记录属于误报",
+	"payments_stopped": "被拦截的交易异常增多", "import_hits_payees": "本机构导入的名单中有大量近期收款方", "listings_doubted": "一批新增名单记录可能有误",
+	"exceptions_unneeded": "本机构的部分例外已无必要", "rules_changed": "规则已变更", "rules_braked": "新规则已退回上一版",
+	"members_braked": "新规则集误拦正常交易", "rule_refuses_good_customers": "规则拦截的多为正常客户",
+	"partner_suspended": "合作机构已被暂停", "partner_exited": "合作机构已退出网络", "partner_resumed": "合作机构已恢复",
+	"purposes_changed": "本机构的数据用途已变更", "auditor_key_new": "审计机构启用了新的加密密钥",
+	"data_lost": "节点缺失本机构数据", "data_restored": "本机构数据已从备份恢复", "steps_conflict": "操作相互冲突",
+}
+
+// nextHoldCommand suggests the command to run for an inbox entry about several holds. It returns ""
+// for other entries.
+func (j inboxJSON) nextHoldCommand() string {
+	switch {
+	case j.State == "done":
+	case j.Group != "" && j.What == "hold_asked":
+		return cli.Tr("answer with risknet hold allow|refuse --group %s", j.Group)
+	case j.Group != "":
+		return cli.Tr("see risknet hold list --group %s", j.Group)
+	case j.Complaint != "" && strings.HasPrefix(j.What, "holds_"):
+		return cli.Tr("see risknet hold list --complaint %s", j.Complaint)
+	}
+	return ""
+}

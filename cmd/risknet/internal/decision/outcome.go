@@ -1,0 +1,345 @@
+package decision
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+)
+
+type OutcomeOptions struct {
+	outcome apiv1.PaymentOutcome
+	file    string
+	table   *cli.TableFlags
+}
+
+type outcomesJSON struct {
+	Read       int                      `json:"read"`
+	Recorded   int                      `json:"noted"`
+	LineErrors []shared.FailedCheckJSON `json:"faults"`
+
+	causesByLine map[int]error // the errors of the lines that were not sent
+}
+
+func newDecisionOutcomeCommand() *cobra.Command {
+	var o OutcomeOptions
+	var outcomeTime, paidAt string
+	var subjects []string
+	cmd := &cobra.Command{Use: "outcome [RESULT] --transaction T|--decision ID|--file FILE", Short: "Record how payments turned out, such as approved or confirmed as fraud",
+		Long: `Records the outcome of one payment, or of all payments in a file. RESULT is either the result of the
+authorization (approved, declined) or a later finding (charged_back, confirmed_fraud,
+confirmed_good). A payment can have both: a finding does not replace the authorization result.
+
+The outcome is added to every check of the payment from the last 180 days, on all your nodes.
+Outcomes stay within your institution. Recording the same outcome twice changes nothing, so it is
+safe to run the command again after an interruption.
+
+If several payments share a transaction id, select one with --subject or --transaction-date.
+
+The file can be CSV, XLSX or NDJSON, with these columns:
+
+  transaction_id or decision_id   required
+  result                          required, unless you pass one RESULT for all payments
+  time, note                      optional
+  transaction_date                optional; distinguishes payments that share a transaction id
+  payee.merchant, payer.phone, …  optional; same purpose as transaction_date`,
+		Example: "  risknet decision outcome charged_back --transaction T-1\n" +
+			"  risknet decision outcome confirmed_fraud --transaction 635710 --subject payee.merchant=0102/M-100\n" +
+			"  risknet decision outcome --file outcomes.csv\n" +
+			"  risknet decision outcome charged_back --file chargebacks.csv --column 'Our ref'=transaction_id --column Date=time", Args: cobra.MaximumNArgs(1)}
+	f := cmd.Flags()
+	f.StringVar(&o.outcome.TransactionId, "transaction", "", "transaction id that you sent when you checked the payment")
+	f.StringVar(&o.outcome.DecisionId, "decision", "", "select a single check by its decision_id, instead of using --transaction")
+	f.StringArrayVar(&subjects, "subject", nil, "an identifier from the payment, as `field=value`, such as payee.merchant=0102/M-100; may be repeated")
+	f.StringVar(&paidAt, "transaction-date", "", "the day or `time` at which the payment was made")
+	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")
+	f.StringVar(&o.outcome.Note, "note", "", "a note for your own records; personal numbers in it, such as card numbers, are masked")
+	f.StringVar(&o.file, "file", "", "read outcomes from a csv, xlsx or ndjson `file`; - is standard input")
+	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			if err := client.SetOutcome(&o.outcome, "result", args[0]); err != nil {
+				return problem.Usage.Wrap(err)
+			}
+		}
+		var err error
+		if o.outcome.AtMs, _, err = cli.ParsePastTime(outcomeTime, wallclock.Now()); err != nil {
+			return cli.TimeError("time", err)
+		}
+		if err := cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.RefuseUnusedZone(o.file)); err != nil {
+			return err
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			if o.file != "" {
+				return reportOutcomeFile(cmd, c, &o)
+			}
+			results, err := c.ReportOutcomes(cmd.Context(), []*apiv1.PaymentOutcome{&o.outcome})
+			if err != nil {
+				return err
+			}
+			if results[0].Error != "" {
+				return errors.New(results[0].Error)
+			}
+			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []shared.FailedCheckJSON{}}
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				answers := results[0].Decisions
+				cli.Printf(w, "%s recorded for %s\n", cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
+			})
+		})
+	}
+	return cmd
+}
+
+// readPaymentDetails parses a payment's date and subjects from the flags. They distinguish payments
+// that share a transaction id.
+func (o *OutcomeOptions) readPaymentDetails(subjects []string, paidAt string) error {
+	if err := client.SetOutcome(&o.outcome, "transaction_date", cli.ResolvePastTime(paidAt, wallclock.Now())); err != nil {
+		return problem.Usage.Wrap(err)
+	}
+	for _, text := range subjects {
+		field, value, hasValue := strings.Cut(text, "=")
+		if _, kind, hasRole := strings.Cut(field, "."); !hasValue || value == "" || !shared.IsKind(field) && (!hasRole || !shared.IsKind(kind)) {
+			return cli.Usagef("subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
+		}
+		if err := client.SetOutcome(&o.outcome, field, value); err != nil {
+			return problem.Usage.Wrap(err)
+		}
+		// Unread holds the parse error if the value is not a valid identifier.
+		if subject := o.outcome.Subjects[len(o.outcome.Subjects)-1]; subject.Unread != "" {
+			return cli.Usagef("subject: %s: %s", field, subject.Unread)
+		}
+	}
+	return nil
+}
+
+func (o *OutcomeOptions) validate() error {
+	selectorCount := 0
+	for _, text := range []string{o.outcome.TransactionId, o.outcome.DecisionId, o.file} {
+		if text != "" {
+			selectorCount++
+		}
+	}
+	switch {
+	case selectorCount != 1:
+		return cli.Usagef("transaction: specify exactly one of --transaction, --decision or --file")
+	case o.file == "" && o.outcome.Result == "":
+		return cli.Usagef("result: no outcome was specified; use one of: %s", strings.Join(client.PaymentResults, ", "))
+	}
+	return nil
+}
+
+// reportOutcomeFile reads a file, and sends its outcomes in batches.
+func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) error {
+	rows, outcomeIndex, closeFile, err := openOutcomes(cmd, o)
+	if err != nil {
+		return err
+	}
+	defer closeFile()
+	out := outcomesJSON{LineErrors: []shared.FailedCheckJSON{}, causesByLine: map[int]error{}}
+	var batch []*apiv1.PaymentOutcome
+	var lineNumbers []int // line numbers of the outcomes in batch
+	undatedCount := 0
+	send := func() error {
+		results, err := c.ReportOutcomes(cmd.Context(), batch)
+		for i, r := range results {
+			if r.Error != "" {
+				out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: lineNumbers[i], Error: r.Error})
+			} else {
+				out.Recorded++
+			}
+		}
+		batch, lineNumbers = nil, nil
+		return err
+	}
+	for err == nil {
+		var row client.Row
+		if row, err = rows.Next(); err != nil {
+			break
+		}
+		out.Read++
+		outcome, rowErr := o.readRow(rows.Columns, &row)
+		if rowErr == nil {
+			rowErr = outcomeIndex.findConflict(outcome, row.Line)
+		}
+		if rowErr != nil {
+			out.LineErrors = append(out.LineErrors, shared.FailedCheckJSON{Line: row.Line, Error: rowErr.Error()})
+			out.causesByLine[row.Line] = rowErr
+			continue
+		}
+		if outcome.AtMs == 0 {
+			undatedCount++
+		}
+		if batch, lineNumbers = append(batch, outcome), append(lineNumbers, row.Line); len(batch) == 1_000 {
+			err = send()
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = send()
+	}
+	if err != nil {
+		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, cli.FormatCount(out.Recorded), cli.FormatCount(out.Read))
+	}
+	cli.NoteSkippedRows(cmd, rows)
+	cli.NoteZone(cmd, c, rows.AssumedZone())
+	cli.NoteUndated(cmd, undatedCount, "time")
+	slices.SortFunc(out.LineErrors, func(a, b shared.FailedCheckJSON) int { return a.Line - b.Line })
+	if err := cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
+		return err
+	}
+	return problem.Errorf("file: failed to record %s of %s; see the errors in the output", cli.FormatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
+}
+
+func openOutcomes(cmd *cobra.Command, o *OutcomeOptions) (*client.RowReader, outcomeConflictIndex, func(), error) {
+	file, err := cli.OpenSeekable(cmd, o.file)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	var rows *client.RowReader
+	outcomeIndex, err := o.indexOutcomes(file)
+	if err == nil {
+		rows, err = o.table.Open(cmd, file, o.OpenRows)
+	}
+	if err != nil {
+		_ = file.Close()
+		return nil, nil, nil, err
+	}
+	rows.Peek() // look ahead to detect the order of day and month
+	return rows, outcomeIndex, func() { _ = file.Close() }, nil
+}
+
+// OpenRows opens a reader for a file of outcomes.
+func (o *OutcomeOptions) OpenRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	rows, err := client.NewRowReader(in, client.OutcomeRows(options))
+	if err == nil {
+		err = o.requireColumns(rows)
+	}
+	return rows, err
+}
+
+// requireColumns returns an error if a required column is missing, so that the user gets one error
+// rather than one per line.
+func (o *OutcomeOptions) requireColumns(rows *client.RowReader) error {
+	hasColumn := map[string]bool{}
+	for _, c := range rows.Columns {
+		hasColumn[c.Field] = true
+	}
+	if !hasColumn["transaction_id"] && !hasColumn["decision_id"] {
+		return cli.Usagef("column: no column contains the transaction id; select the column with --column NAME=transaction_id")
+	}
+	if !hasColumn["result"] && o.outcome.Result == "" {
+		return cli.Usagef("column: no column contains the result; select the column with --column NAME=result, or pass one RESULT argument for all payments")
+	}
+	return nil
+}
+
+func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*apiv1.PaymentOutcome, error) {
+	if row.Fault != "" {
+		return nil, errors.New(row.Fault)
+	}
+	outcome := proto.CloneOf(&o.outcome)
+	for i, c := range columns {
+		if err := client.SetOutcome(outcome, c.Field, row.Cells[i]); err != nil {
+			return nil, err
+		}
+	}
+	if outcome.AtMs == 0 && apiv1.IsAuthorizationResult(outcome.Result) {
+		outcome.AtMs = outcome.PaidFromMs
+	}
+	switch {
+	case outcome.DecisionId != "":
+		outcome.TransactionId = "" // the decision id is more precise
+	case outcome.TransactionId == "":
+		return nil, problem.Errorf("transaction_id: the line has neither a transaction id nor a decision_id; fill in one of them")
+	}
+	return outcome, nil
+}
+
+func printOutcomes(w io.Writer, out *outcomesJSON) {
+	cli.Printf(w, "%s read: %s recorded, %s failed\n", cli.FormatCount(out.Read), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors)))
+	for _, f := range out.LineErrors[:min(cli.MaxShownErrors, len(out.LineErrors))] {
+		cli.Printf(w, "  line %d: %s\n", f.Line, cmp.Or(out.causesByLine[f.Line], errors.New(f.Error)))
+	}
+	if omitted := len(out.LineErrors) - cli.MaxShownErrors; omitted > 0 {
+		cli.Printf(w, "  and %s more; use -o json to see all errors\n", cli.FormatCount(omitted))
+	}
+}
+
+// An outcome says how a payment ended, such as approved or charged_back. There are two kinds:
+// authorization outcomes and fraud outcomes. A later outcome replaces an earlier one of the same
+// kind. A file may be sorted in either direction, so only timestamps determine the order. If two
+// lines about a payment conflict and their timestamps are equal or both missing, neither is recorded.
+
+// outcomeConflictIndex indexes the outcomes in a file. The key covers the payment, the time, and whether
+// the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have
+// millions of lines.
+type outcomeConflictIndex map[[16]byte]indexedOutcome
+
+type indexedOutcome struct {
+	result                  string
+	line, contradictingLine int32 // contradictingLine is 0 if there is no conflict
+}
+
+// indexOutcomes indexes the whole file before any outcome is sent.
+func (o *OutcomeOptions) indexOutcomes(file io.ReadSeeker) (outcomeConflictIndex, error) {
+	outcomes := outcomeConflictIndex{}
+	rows, err := o.table.OpenQuietly(file, o.OpenRows)
+	if err != nil {
+		return nil, err
+	}
+	rows.Peek() // look ahead to detect the order of day and month
+	for {
+		row, err := rows.Next()
+		if err != nil {
+			break // the second pass reports the error
+		}
+		if outcome, err := o.readRow(rows.Columns, &row); err == nil {
+			outcomes.add(outcome, row.Line)
+		}
+	}
+	_, err = file.Seek(0, io.SeekStart)
+	return outcomes, err
+}
+
+// add indexes the outcome on a line and returns the entry for its key. Outcomes with different
+// times have different keys, so they never conflict.
+func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, line int) (entry indexedOutcome) {
+	key := fmt.Append(nil, o.DecisionId, "/", o.TransactionId, apiv1.IsAuthorizationResult(o.Result), o.PaidFromMs, "/", o.AtMs)
+	for _, s := range o.Subjects {
+		key = fmt.Append(key, "/", s.Role, s.Kind, s.Value)
+	}
+	hash := sha256.Sum256(key)
+	id := [16]byte(hash[:])
+	entry, exists := outcomes[id]
+	switch {
+	case !exists:
+		entry = indexedOutcome{result: o.Result, line: int32(line)}
+	case entry.result != o.Result && entry.contradictingLine == 0:
+		entry.contradictingLine = int32(line)
+	default:
+		return entry
+	}
+	outcomes[id] = entry
+	return entry
+}
+
+// findConflict returns an error if the outcome conflicts with another line.
+func (outcomes outcomeConflictIndex) findConflict(o *apiv1.PaymentOutcome, line int) error {
+	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
+		return problem.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines", entry.line, entry.contradictingLine)
+	}
+	return nil
+}

@@ -1,0 +1,367 @@
+package hold
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/partner"
+)
+
+// newHoldAnswerCommand returns a command that answers a hold, which is another institution's
+// request to delay the payout for a purchase order. If use ends in "...", the command accepts
+// several holds.
+//
+// addFlags registers the answer's flags. It returns a callback that copies their values into the
+// request once the hold's currency is known.
+func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra.Command, *apiv1.AnswerHoldRequest) (applyFlags func(currency string) error)) *cobra.Command {
+	cmd := &cobra.Command{Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1)}
+	if strings.HasSuffix(use, "...") {
+		cmd.Args = cobra.MinimumNArgs(1)
+	}
+	req := &apiv1.AnswerHoldRequest{}
+	applyFlags := addFlags(cmd, req)
+	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := validateNote(req.Words); err != nil {
+			return err
+		}
+		return callAndPrintHolds(cmd, args, func(c *client.Client, idOrOrder string) (h *apiv1.Hold, err error) {
+			if req.Id, err = findHoldID(cmd.Context(), c, idOrOrder, cmd.Name()); err != nil {
+				return nil, err
+			}
+			hold := &apiv1.Hold{}
+			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error { hold = h; return nil }); err != nil {
+				return nil, err
+			}
+			if err := applyFlags(hold.Currency); err != nil {
+				return nil, err
+			}
+			if h, err = sendHoldAnswer(cmd.Context(), c, hold, req); err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
+				warnIfEscrowAlreadyPaid(cmd, c, h)
+			}
+			return h, err
+		})
+	}
+	return cmd
+}
+
+// warnIfEscrowAlreadyPaid warns if an escrow has already paid the merchant or the buyer for the hold's
+// order. This is not an error, because the money can be recovered from the merchant's balance.
+// Nothing is printed if the escrow cannot be read.
+func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
+	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
+	if err != nil || len(list) == 0 {
+		return
+	}
+	// Excess is the amount that may have been moved twice.
+	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
+		cli.Note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
+			partner.Amount(o.PaidOut, o.Currency), cli.OneLine(o.Order))
+	} else if o.Excess > 0 {
+		cli.Note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", cli.OneLine(o.Order), partner.Amount(o.Excess, o.Currency))
+	}
+}
+
+// answerWithoutFlags returns an addFlags function for an answer that takes no flags.
+func answerWithoutFlags(answer string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
+	return func(_ *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+		return func(string) error { req.Answer = answer; return nil }
+	}
+}
+
+// answerWithReason returns an addFlags function for an answer that takes --reason.
+func answerWithReason(answer string, reasons []string, usage string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
+	return func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+		cmd.Flags().StringVar(&req.Reason, "reason", "", usage+": "+strings.Join(reasons, ", "))
+		_ = cmd.RegisterFlagCompletionFunc("reason", cobra.FixedCompletions(reasons, cobra.ShellCompDirectiveNoFileComp))
+		return answerWithoutFlags(answer)(cmd, req)
+	}
+}
+
+func newHoldAllowCommand() *cobra.Command {
+	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money for an order, or to extend a hold. Give the
+id of the hold or the order number.
+
+This command does not hold the money. Your settlement system learns of the approval from "risknet
+hold watch", holds the money and confirms the hold. If no such system is connected, hold the money
+yourself and then run "risknet hold place".
+
+If you give several holds and one fails, the others are still approved. If one request covers several
+orders of a merchant, use --group to approve all of its pending holds. To approve requests
+automatically, use "risknet partner accept".`, "  risknet hold allow "+shared.ExampleHoldID+"\n  risknet hold allow --group "+shared.ExampleHoldID, answerWithoutFlags(partner.Allow))
+}
+
+func newHoldPlaceCommand() *cobra.Command {
+	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal AMOUNT", "Confirm that the money is held",
+		`Confirm to the requesting institution that you are holding the money for an order. Hold the money in
+your settlement system first, because risknet moves no money.
+
+Give the amount that you are holding, the total amount of the order, and the institution whose
+customer paid the order. That institution must be the one that requested the hold. You cannot hold
+more than was requested or paid.`,
+		"  risknet hold place "+shared.ExampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
+		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
+			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total amount of the order")
+			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
+			until := cmd.Flags().String("until", "", "`date` or time at which the hold ends, if you hold the money for less time than requested")
+			cli.RequireFlags(cmd, "paid-by")
+			return func(currency string) (err error) {
+				req.Answer = partner.Held
+				if *until != "" {
+					if req.UntilMs, err = client.ParseUntil(cli.ResolveFutureTime(*until, wallclock.Now())); err != nil {
+						return cli.Usagef("until: %v", err)
+					}
+				}
+				if req.Amount, err = heldAmount.minorUnits(currency, "amount"); err != nil {
+					return err
+				}
+				req.OrderAmount, err = orderAmount.minorUnits(currency, "order-amount")
+				return err
+			}
+		})
+}
+
+func newHoldRefuseCommand() *cobra.Command {
+	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money for an order, or to extend a hold. --reason is
+required for a hold, and optional for an extension.
+
+If you refused a hold by mistake, you can still hold the money within two hours of the request: run
+"risknet hold allow", then "risknet hold place".`,
+		"  risknet hold refuse "+shared.ExampleHoldID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
+}
+
+func newHoldReleaseCommand() *cobra.Command {
+	return newHoldAnswerCommand("release ID|ORDER --reason REASON", "Confirm that the held money was released to the merchant", `Confirm that you have released the held money to the merchant. This ends the hold. Give one of these
+reasons with --reason:
+
+  delivered   the goods were delivered
+  refunded    the merchant has refunded the payer
+  cleared     the suspicion was cleared
+  court       a court has ordered the release`,
+		"  risknet hold release "+shared.ExampleHoldID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
+}
+
+func newHoldReturnCommand() *cobra.Command {
+	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold. "risknet partner list" then
+counts the request as justified, in its "right" column.
+
+You can also record a return after the hold has expired or was released. The only exception is a hold
+released with the reason "refunded".`,
+		"  risknet hold return "+shared.ExampleHoldID, answerWithoutFlags(partner.Returned))
+}
+
+type noticeJSON struct {
+	Text string `json:"text"`
+}
+
+func newHoldNoticeCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "notice ID|ORDER", Short: "Print a notice for the merchant whose money is held",
+		Long: `Print a notice that you can send to the merchant whose money you are holding. The notice states the
+amount, the end of the hold, the reason, and how to object. It does not name the institution that
+requested the hold.`,
+		Example: "  risknet hold notice " + shared.ExampleHoldID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+	req := &apiv1.GetHoldNoticeRequest{}
+	cmd.Flags().StringVar(&req.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
+	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if req.Language == "" {
+			req.Language = cli.Tr("en")
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			var err error
+			if req.Id, err = findHoldID(cmd.Context(), c, args[0], cmd.Name()); err != nil {
+				return err
+			}
+			text, err := c.HoldNotice(cmd.Context(), req)
+			if err != nil {
+				return problem.Rename(err, "language", "lang")
+			}
+			return cli.Emit(cmd, noticeJSON{text}, func(w io.Writer) { fmt.Fprint(w, text) })
+		})
+	}
+	return cmd
+}
+
+// holdReasonsByAnswer has the values of --reason.
+var holdReasonsByAnswer = map[string][]string{partner.Refused: partner.Refusals, partner.Released: partner.Releases}
+
+// validateHoldReason returns an error if the answer takes a reason, and --reason is not one of its reasons.
+func validateHoldReason(answer, reason string) error {
+	reasons := holdReasonsByAnswer[answer]
+	switch {
+	case reasons == nil, slices.Contains(reasons, reason):
+		return nil
+	case reason == "":
+		return problem.Errorf("reason: is missing; set --reason to one of %s", strings.Join(reasons, ", "))
+	}
+	return problem.Errorf("reason: %q is not known; set --reason to one of %s", reason, strings.Join(reasons, ", "))
+}
+
+// sendHoldAnswer answers a hold. Its errors name flags and commands, where the node names the fields and
+// answers of the API.
+func sendHoldAnswer(ctx context.Context, c *client.Client, hold *apiv1.Hold, req *apiv1.AnswerHoldRequest) (*apiv1.Hold, error) {
+	reasonErr := validateHoldReason(req.Answer, req.Reason)
+	refusesRequest := req.Answer == partner.Refused && hold.State == partner.Asked // refusing an extension needs no reason
+	releasesMoney := req.Answer == partner.Released && fields.IsHeld(hold)
+	if reasonErr != nil && hold.Received && (refusesRequest || releasesMoney) {
+		return nil, reasonErr
+	}
+	answered, err := c.AnswerHold(ctx, req)
+	endsHold := req.Answer == partner.Released || req.Answer == partner.Returned
+	switch field := problem.FieldOf(err); {
+	case field == "reason" && reasonErr != nil: // only the node knows whether an earlier refusal can still be changed
+		return nil, reasonErr
+	case field == "id" && endsHold && hold.Received && hold.State == partner.Asked && !hold.Withdrawn:
+		return nil, problem.Errorf("id: no money is held yet; answer with risknet hold place or risknet hold refuse")
+	}
+	err = problem.Rename(err, "paid_by", "paid-by")
+	err = problem.Rename(err, "order_amount", "order-amount")
+	return answered, problem.Rename(err, "words", "note")
+}
+
+// addGroupFlag adds --group to a command that acts on holds. A group is a set of holds that were
+// requested together for one merchant. If the flag is set, the command calls run with the group's
+// holds and skips its usual action.
+func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
+	id := cmd.Flags().String("group", "", "act on the group of holds with this `id` instead of on individual holds; \"risknet inbox tail\" shows the id")
+	yes := cmd.Flags().Bool("yes", false, "with --group, do not ask for confirmation")
+	validateArgs, runSingle := cmd.Args, cmd.RunE
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if *id == "" {
+			return validateArgs(cmd, args)
+		}
+		if len(args) > 0 {
+			return cli.Usagef("group: specify either --group or individual holds, not both")
+		}
+		return nil
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *id == "" {
+			return runSingle(cmd, args)
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			var group []*apiv1.Hold
+			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Group: *id}, func(h *apiv1.Hold) error {
+				group = append(group, h)
+				return nil
+			}); err != nil {
+				return err
+			}
+			if len(group) == 0 {
+				return problem.Errorf("group: group %q was not found; see risknet inbox tail", *id)
+			}
+			return run(c, group, *yes)
+		})
+	}
+	return cmd
+}
+
+// orderCountAndTotalText returns the count and total amount of holds, which must all be in the same currency.
+func orderCountAndTotalText(holds []*apiv1.Hold) explain.Text {
+	return i18n.Textf("%s totaling %s", i18n.Count(len(holds), "order"), partner.Amount(partner.Sum(holds)))
+}
+
+// withGroupAnswer adds --group to the command that allows or refuses a hold.
+func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
+	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
+		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
+		if answer == partner.Refused {
+			in.Reason = cmd.Flag("reason").Value.String()
+		}
+		if err := cmp.Or(validateNote(in.Words), validateHoldReason(answer, in.Reason)); err != nil {
+			return err
+		}
+		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
+			in.Count = uint32(len(answerable))
+			in.Amount, _ = partner.Sum(answerable)
+			if err := confirmGroupAnswer(cmd, yes, answer, answerable); err != nil {
+				return err
+			}
+		}
+		holds, err := c.AnswerHoldGroup(cmd.Context(), in)
+		if err != nil {
+			return problem.Rename(err, "words", "note")
+		}
+		total := orderCountAndTotalText(holds)
+		return cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+			if answer == partner.Refused {
+				cli.Printf(w, "refused: %s\n", total)
+				return
+			}
+			cli.Printf(w, "allowed: %s; your settlement system must now hold the money and confirm each order\n", total)
+		})
+	})
+}
+
+// withGroupWithdrawal lets `hold withdraw` withdraw the open holds of a group.
+func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
+	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
+		var withdrawable []*apiv1.Hold
+		for _, h := range group {
+			// Longer is the state of a request to extend the hold, or empty if there is none.
+			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
+				withdrawable = append(withdrawable, h)
+			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
+				cli.Note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", cli.OneLine(h.Order), h.Id)
+			}
+		}
+		if len(withdrawable) == 0 {
+			return problem.Errorf("group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
+		}
+		if err := cli.Confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
+			return err
+		}
+		for i, h := range withdrawable {
+			var err error
+			if withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
+				return problem.Errorf("order %s: %w; run the command again for the other orders", cli.OneLine(h.Order), err)
+			}
+		}
+		return cli.Emit(cmd, fields.Hold.Objects(withdrawable), func(w io.Writer) {
+			fmt.Fprintln(w, cli.Tr("withdrawn: %s", orderCountAndTotalText(withdrawable)))
+		})
+	})
+}
+
+// groupsText returns one line for each group. It ignores holds that have ended.
+func groupsText(holds []*apiv1.Hold) string {
+	var ids []string
+	groups := map[string][]*apiv1.Hold{}
+	for _, h := range holds {
+		if h.Group == "" || h.EndedAtMs != 0 {
+			continue
+		}
+		if groups[h.Group] == nil {
+			ids = append(ids, h.Group)
+		}
+		groups[h.Group] = append(groups[h.Group], h)
+	}
+	var text strings.Builder
+	for _, id := range ids {
+		fmt.Fprintln(&text, cli.Tr("one request to %s for %s: group %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
+	}
+	return text.String()
+}
+
+func confirmGroupAnswer(cmd *cobra.Command, yes bool, answer string, holds []*apiv1.Hold) error {
+	asker, total, hours := holds[0].Partner, orderCountAndTotalText(holds), i18n.Count(int(holds[0].Hours), "hour")
+	if answer == partner.Refused {
+		return cli.Confirm(cmd, yes, "refuse the request from %s to hold %s for %s?", asker, total, hours)
+	}
+	return cli.Confirm(cmd, yes, "allow the request from %s to hold %s for %s?", asker, total, hours)
+}

@@ -1,0 +1,552 @@
+package hold
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/fields"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/partner"
+	"github.com/risknet/risknet/risk"
+)
+
+var holdFileHelp = `With --file, you can request holds for many orders at once. The file is CSV, XLSX or NDJSON, and can
+have these columns: ` + fillableColumns(fields.HoldRequestForm) + `.
+Write amounts as decimal numbers, such as 500.00. If a column is missing or a cell is empty, the
+value of the matching flag is used. If any line is invalid, nothing is sent. Orders that the file
+marks as failed, closed or fully refunded are skipped.
+
+If the command is interrupted, run it again with the same file. It skips requests that were already
+sent. However, it sends withdrawn and lapsed requests again. To prevent that, remove their lines
+from the file first.`
+
+// holdFile is a table of purchase orders. For each order, the user asks another institution (the
+// partner) to hold the money rather than pay it out.
+type holdFile struct {
+	path   string
+	table  *cli.TableFlags
+	header []client.Column
+	zone   *time.Location // zone assumed for times that have none; nil if there were no such times
+}
+
+// holdLine pairs a line of the table with its hold request.
+type holdLine struct {
+	number              int
+	request             *apiv1.AskHoldRequest
+	earlierRequests     []*apiv1.Hold // for the same order
+	coveredBy           *apiv1.Hold   // earlier request that makes this line redundant, if any
+	replaced            *apiv1.Hold   // withdrawn or lapsed request that this line repeats, if any
+	ignoredChangedField string        // field whose new value is ignored because of coveredBy
+}
+
+// requestHolds sends the requests of the table, but only if all lines are valid.
+func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *HoldDefaults) error {
+	if merchant := defaults.texts["merchant"]; merchant != "" {
+		if err := client.ValidMerchant(merchant); err != nil {
+			return problem.Usage.Wrap(err)
+		}
+	}
+	lines, err := f.readLines(cmd, defaults)
+	if err != nil {
+		return err
+	}
+	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
+		cli.Note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", i18n.Count(defaults.invalidMerchantCount, "line"))
+	}
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		cli.NoteZone(cmd, c, f.zone)
+		lineErrs, err := f.compareWithSentHolds(cmd, c, lines)
+		if err := errors.Join(err, f.joinLineErrors(lineErrs)); err != nil {
+			return err
+		}
+		return sendHoldRequests(cmd, c, lines)
+	})
+}
+
+func (f *holdFile) name() string {
+	if f.path == "-" {
+		return string(cli.StandardInputName)
+	}
+	return f.path
+}
+
+// joinLineErrors combines the errors of all lines. It returns nil if there are none.
+func (f *holdFile) joinLineErrors(lineErrs []error) error {
+	if len(lineErrs) == 0 {
+		return nil
+	}
+	shown := lineErrs[:min(len(lineErrs), cli.MaxShownErrors)]
+	if omitted := len(lineErrs) - len(shown); omitted > 0 {
+		shown = append(slices.Clone(shown), problem.Errorf("and %d more", omitted))
+	}
+	var english, chinese []string
+	for _, lineErr := range shown {
+		english, chinese = append(english, lineErr.Error()), append(chinese, problem.ChineseAlone(lineErr))
+	}
+	details := i18n.Pair(strings.Join(english, "\n  "), strings.Join(chinese, "\n  "))
+	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s", i18n.Count(len(lineErrs), "line"), cli.InputName(f.name()), details)
+}
+
+func (f *holdFile) readLines(cmd *cobra.Command, defaults *HoldDefaults) (lines []holdLine, err error) {
+	file, _, _, err := cli.OpenInputUpTo(cmd, f.path, cli.MaxBytesInMemory)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	rows, err := f.table.Open(cmd, file, defaults.OpenRows)
+	if err != nil {
+		return nil, err
+	}
+	f.header = rows.Columns
+	rows.Peek() // look ahead to detect the order of day and month
+	var allRows []client.Row
+	for {
+		row, err := rows.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, problem.Errorf("file: line %d: %w", rows.LineOf(row), err)
+		}
+		allRows = append(allRows, row)
+	}
+	cli.NoteSkippedRows(cmd, rows)
+	f.zone = rows.AssumedZone()
+	return f.readRequests(cmd, defaults, allRows)
+}
+
+// readRequests converts rows to hold requests. The error describes the invalid rows.
+func (f *holdFile) readRequests(cmd *cobra.Command, defaults *HoldDefaults, allRows []client.Row) (lines []holdLine, err error) {
+	var lineErrs []error
+	lineByOrder, states := map[[2]string]int{}, orderStateFilter{refundHint: holdRefundHint}
+	for i := range allRows {
+		row := &allRows[i]
+		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
+			cli.Note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
+			break
+		}
+		request, err := defaults.readRequest(f.header, row)
+		if err == nil {
+			key := [2]string{strings.ToLower(request.Partner), request.Order}
+			if previousLine := lineByOrder[key]; previousLine != 0 {
+				err = problem.Errorf("order: line %d has the same order number; correct the number, or remove one of the two lines", previousLine)
+			}
+			lineByOrder[key] = row.Line
+		}
+		if err == nil {
+			err = states.classifyRow(f.header, row, request.Amount, request.Currency)
+		}
+		if err != nil {
+			lineErrs = append(lineErrs, withLineNumber(f.header, row.Line, err))
+		}
+		lines = append(lines, holdLine{number: row.Line, request: request})
+	}
+	if len(lines) == 0 {
+		return nil, problem.Errorf("file: %s has no orders below its header", cli.InputName(f.name()))
+	}
+	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
+		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", cli.InputName(f.name()))
+	}
+	if len(lineErrs) > 0 {
+		return lines, f.joinLineErrors(lineErrs)
+	}
+	lines = slices.DeleteFunc(lines, func(l holdLine) bool { return states.leftOut[l.number] })
+	return lines, states.reportSkippedRows(cmd, f.name(), len(lines))
+}
+
+// orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets
+// keep 15 digits and replace the rest with zeros. The result is true if every digit after the 15th
+// is zero, and the table has at least four such digits. Real numbers meet this condition by chance
+// in at most one file in 10,000.
+func orderNumbersLookRounded(lines []holdLine) bool {
+	const keptDigits, minZeros = 15, 4
+	zeros := 0
+	for _, l := range lines {
+		if len(l.request.Order) <= keptDigits || strings.Trim(l.request.Order, "0123456789") != "" {
+			continue
+		}
+		rest := l.request.Order[keptDigits:]
+		if strings.Trim(rest, "0") != "" {
+			return false
+		}
+		zeros += len(rest)
+	}
+	return zeros >= minZeros
+}
+
+// readRequest builds a request from a table row. Empty or missing cells take their value from the
+// flags.
+func (defaults *HoldDefaults) readRequest(columns []client.Column, row *client.Row) (*apiv1.AskHoldRequest, error) {
+	if _, hasOrder := orderCell(columns, row); !hasOrder && hasTotalWord(row) {
+		return nil, problem.Errorf("order: this line is a total and has no order number; remove totals from the table")
+	}
+	if row.Fault != "" {
+		return nil, row.Err()
+	}
+	texts := fields.Texts{}
+	maps.Copy(texts, defaults.texts)
+	for i, c := range columns {
+		if c.Field == "merchant" && row.Cells[i] != "" && client.ValidMerchant(row.Cells[i]) != nil {
+			defaults.invalidMerchantCount++ // probably a name; ignore it rather than delay the hold
+		} else if row.Cells[i] != "" {
+			texts[c.Field] = row.Cells[i]
+		}
+	}
+	if texts["amount"] == "" && defaults.amount == (amountFlags{}) {
+		return nil, problem.Errorf("amount: no amount was given; enter an amount")
+	}
+	request, err := defaults.buildRequest(texts)
+	if err != nil {
+		return nil, err
+	}
+	if !strings.ContainsAny(request.Order, "0123456789") {
+		return nil, problem.Errorf("order: %q contains no digits; enter the order number, or remove the line if it is a total", request.Order)
+	}
+	return request, fields.ValidHoldRequest(request)
+}
+
+// orderCell returns the order cell of a row, and reports whether it looks like an order number.
+func orderCell(columns []client.Column, row *client.Row) (order string, hasOrder bool) {
+	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "order" })
+	if index >= 0 && index < len(row.Cells) {
+		order = row.Cells[index]
+	}
+	return order, strings.ContainsAny(order, "0123456789") && !client.IsTotal(order)
+}
+
+// hasTotalWord reports whether any cell contains a word such as "sum" or "total".
+func hasTotalWord(row *client.Row) bool {
+	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool { return strings.ContainsRune(",;\t|\"", r) }), client.IsTotal)
+}
+
+// isTotalLine reports whether row, the last of a table, is the sum of the preceding lines. If
+// only one line precedes it, the row could be a second order with a missing order number, so it
+// must also contain a word such as "total".
+func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) bool {
+	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
+	if _, hasOrder := orderCell(columns, row); hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {
+		return false
+	}
+	sum, currency := int64(0), lines[0].request.Currency
+	for _, l := range lines {
+		if l.request.Currency != currency {
+			return false
+		}
+		sum += l.request.Amount
+	}
+	amount, err := client.Money(row.Cells[index], currency)
+	return err == nil && amount == sum
+}
+
+// withLineNumber prefixes err with the line number, and with the column title if that differs from
+// the field name in err.
+func withLineNumber(columns []client.Column, line int, err error) error {
+	field := problem.FieldOf(err)
+	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == field })
+	if field == "" || index < 0 || strings.EqualFold(columns[index].Name, field) {
+		return problem.Errorf("line %d: %w", line, err)
+	}
+	return problem.Errorf("line %d, column %q: %w", line, columns[index].Name, err)
+}
+
+// OpenRows opens a table of orders. A column is optional if a flag supplies its value.
+func (defaults *HoldDefaults) OpenRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
+	columns := fields.HoldRequestForm.Columns()
+	for i, f := range columns {
+		columns[i].Required = f.Required && defaults.texts[f.Name] == "" && (f.Name != "amount" || defaults.amount == (amountFlags{}))
+	}
+	return openOrderRows(in, options, columns, defaults.texts["currency"])
+}
+
+// openOrderRows opens a table of purchase orders, for `hold ask` or `escrow add`. currency is the
+// value of --currency, and may be empty.
+func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.Field, currency string) (*client.RowReader, error) {
+	options.RefusesHiddenRows = true
+	rows, err := client.NewRowReader(in, options.WithFields(slices.Concat(columns, orderStateColumns)))
+	if err != nil {
+		return nil, err
+	}
+	if code, err := client.CurrencyCode(currency); err == nil {
+		if err := rows.RefuseOtherCurrency(code); err != nil {
+			return nil, problem.Usage.Wrap(err)
+		}
+	}
+	rows.SetDefaultUnit(string(client.AmountsYuan))
+	for _, c := range rows.Columns {
+		title := strings.ToLower(c.Name)
+		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
+			return nil, cli.Usagef("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
+		}
+	}
+	return rows, nil
+}
+
+// compareWithSentHolds resolves the partner institution on each line, and compares the line with
+// earlier hold requests for the same order. It returns one error per line that the node would
+// refuse.
+func (f *holdFile) compareWithSentHolds(cmd *cobra.Command, c *client.Client, lines []holdLine) (lineErrs []error, err error) {
+	ctx := cmd.Context()
+	names, err := newPartnerNames(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	earlierHolds, err := readSentHolds(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	for i := range lines {
+		line := &lines[i]
+		name, err := names.find(line.request.Partner)
+		if name == "" && err == nil {
+			err = names.unknownError(line.request.Partner)
+		}
+		if err != nil {
+			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
+			continue
+		}
+		line.request.Partner = name
+		names.warnIfPartnerLeft(cmd, name)
+		if err := line.compareWithRequests(earlierHolds[[2]string{name, line.request.Order}]); err != nil {
+			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
+		}
+	}
+	return lineErrs, nil
+}
+
+// readSentHolds returns the holds that the institution has asked for, by partner and order.
+func readSentHolds(ctx context.Context, c *client.Client) (map[[2]string][]*apiv1.Hold, error) {
+	earlierHolds := map[[2]string][]*apiv1.Hold{}
+	return earlierHolds, c.Holds(ctx, &apiv1.ListHoldsRequest{Direction: "sent"}, func(h *apiv1.Hold) error {
+		key := [2]string{h.Partner, h.Order}
+		earlierHolds[key] = append(earlierHolds[key], h)
+		return nil
+	})
+}
+
+// compareActiveThenNewest ranks the hold requests for one purchase order. The highest-ranked request
+// determines whether a new one is needed.
+//
+// Active requests rank highest. A request is active if it was not withdrawn, and is either
+// unanswered or holding money. Among equals, the newer request ranks higher.
+func compareActiveThenNewest(a, b *apiv1.Hold) int {
+	rank := func(h *apiv1.Hold) int {
+		if !h.Withdrawn && (fields.IsHeld(h) || h.State == partner.Asked) {
+			return 1
+		}
+		return 0
+	}
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.AskedAtMs, b.AskedAtMs))
+}
+
+// compareWithRequests compares a line with the earlier requests for its order. It sets
+// line.coveredBy if the line need not be sent, and returns an error if the line conflicts with an
+// earlier request.
+func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
+	if len(earlierHolds) == 0 {
+		return nil
+	}
+	line.earlierRequests = earlierHolds
+	previous := slices.MaxFunc(earlierHolds, compareActiveThenNewest)
+	field, detail := line.firstDifference(previous)
+	switch {
+	case previous.State == partner.Lapsed, previous.Withdrawn && previous.State != partner.Returned:
+		line.replaced = previous
+	case field == "":
+		line.coveredBy = previous
+	case previous.State == partner.Asked:
+		return problem.Errorf("%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
+			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
+	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
+		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, cli.LocalTime(previous.HeldUntilMs), previous.Id)
+	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
+		return problem.Errorf("reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
+	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
+		line.coveredBy, line.ignoredChangedField = previous, field
+	}
+	return nil
+}
+
+// firstDifference returns the first field in which the line differs from h, and a description of
+// h's value.
+func (line *holdLine) firstDifference(h *apiv1.Hold) (field string, detail i18n.Text) {
+	text, reference := client.MaskRequestText(line.request.Words, line.request.Reference)
+	hours := line.request.Hours
+	if hours == 0 && reference == "" {
+		hours = partner.MaxHoldHours
+	}
+	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // extended with `risknet hold extend`
+	switch {
+	case line.request.Amount != h.Amount || line.request.Currency != h.Currency:
+		return "amount", i18n.Text{}
+	case line.request.Code != h.Code:
+		return "code", i18n.Textf(" because of risk type %d", h.Code)
+	case isExtended:
+	case reference != h.Reference && h.Reference == "":
+		return "reference", i18n.Textf(" without a reference")
+	case reference != h.Reference:
+		return "reference", i18n.Textf("{hold request} with %s", cli.OneLine(h.Reference))
+	case line.request.UntilMs != h.WantedUntilMs:
+		return "until", i18n.Textf("{hold request} until %s", cli.LocalTime(h.WantedUntilMs))
+	case hours != h.Hours && reference == "":
+		return "hours", i18n.Textf("{hold request} for %s", i18n.Count(int(h.Hours), "hour"))
+	}
+	switch {
+	case text == h.Words:
+		return "", i18n.Text{}
+	case h.Words == "":
+		return "note", i18n.Textf(" without a note")
+	}
+	return "note", i18n.Textf(" with a different note")
+}
+
+// sendHoldRequests sends the new requests and prints the state of all requests.
+func sendHoldRequests(cmd *cobra.Command, c *client.Client, lines []holdLine) error {
+	sent := sentHolds{}
+	holds, err := sent.send(cmd, c, lines)
+	noteUnsentFields(cmd, lines)
+	if err == nil {
+		noteMerchantMismatches(cmd, c, lines)
+		err = awaitDelivery(cmd.Context(), c, holds)
+	}
+	text := sent.summary(holds)
+	if format, _ := cli.FormatOf(cmd); format != "human" {
+		cli.Note(cmd, "%s", text)
+	}
+	return errors.Join(cli.Emit(cmd, fields.Hold.Objects(holds), func(w io.Writer) {
+		if len(holds) > 0 {
+			printHolds(w, holds, false)
+		}
+		fmt.Fprint(w, groupsText(holds))
+		fmt.Fprintln(w, text)
+	}), err)
+}
+
+// sentHolds tracks the requests that this command sent.
+type sentHolds struct {
+	requests                                    []*apiv1.Hold
+	replacedWithdrawnCount, replacedLapsedCount int // number of lines that repeat a withdrawn or a lapsed request
+}
+
+// send sends a request for each line, unless an earlier request covers the line. It returns the
+// holds in line order. After an error, the result omits the unsent lines.
+func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine) (holds []*apiv1.Hold, err error) {
+	var unsent []int
+	holds = make([]*apiv1.Hold, len(lines))
+	for i, line := range lines {
+		if holds[i] = line.coveredBy; holds[i] == nil {
+			unsent = append(unsent, i)
+		}
+	}
+	progress, done := cli.NewMeter(cmd, cli.Tr("{progress}holds"), int64(len(lines))), len(lines)-len(unsent)
+	defer progress.Finish()
+	for batch := range slices.Chunk(unsent, partner.MaxGroup) {
+		requests := make([]*apiv1.AskHoldRequest, len(batch))
+		for i, index := range batch {
+			requests[i] = lines[index].request
+		}
+		created, askErr := c.AskHolds(cmd.Context(), requests)
+		for i, h := range created[:min(len(created), len(batch))] {
+			holds[batch[i]] = h
+			s.add(&lines[batch[i]], h)
+		}
+		if askErr != nil {
+			err = problem.Errorf("%w; run the command again to send the remaining lines; the %s already sent will not be repeated", problem.Rename(askErr, "words", "note"), i18n.Count(len(s.requests), "request"))
+			break
+		}
+		done += len(batch)
+		progress.Update(done)
+	}
+	unrecorded := 0
+	for i, h := range holds {
+		if h != nil && lines[i].request.Merchant != "" && len(h.MerchantTokens) == 0 {
+			unrecorded++
+		}
+	}
+	noteUnrecordedMerchants(cmd, unrecorded)
+	return slices.DeleteFunc(holds, func(h *apiv1.Hold) bool { return h == nil }), err
+}
+
+func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
+	switch {
+	case slices.ContainsFunc(line.earlierRequests, func(earlier *apiv1.Hold) bool { return earlier.Id == h.Id }):
+		return
+	case line.replaced != nil && line.replaced.Withdrawn:
+		s.replacedWithdrawnCount++
+	case line.replaced != nil:
+		s.replacedLapsedCount++
+	}
+	s.requests = append(s.requests, h)
+}
+
+// summary returns a sentence with the number of requests in each state.
+func (s *sentHolds) summary(holds []*apiv1.Hold) string {
+	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
+	text := cli.Tr("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))
+	switch {
+	case s.replacedWithdrawnCount == 1:
+		text += cli.Tr(", 1 of them replacing a withdrawn request")
+	case s.replacedWithdrawnCount > 1:
+		text += cli.Tr(", %s of them replacing withdrawn requests", cli.FormatCount(s.replacedWithdrawnCount))
+	}
+	if s.replacedLapsedCount > 0 {
+		text += cli.Tr(", %s of them repeated because the earlier request went unanswered", cli.FormatCount(s.replacedLapsedCount))
+	}
+	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
+		text += cli.Tr(", %s already requested earlier", cli.FormatCount(previousCount))
+	}
+	return text + undeliveredHoldsText(undelivered)
+}
+
+// noteUnsentFields reports changed fields that were not sent because the partner had already
+// answered.
+func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
+	for _, line := range lines {
+		if line.ignoredChangedField != "" {
+			cli.Note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s",
+				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner, line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
+		}
+	}
+}
+
+// noteMerchantMismatches warns about lines whose order already has an open request with a different
+// merchant. The merchant of a request cannot be changed. A wrong merchant matters, because a
+// successful complaint by that merchant would withdraw the hold.
+func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLine) {
+	tokens := map[string][]*apiv1.AskedToken{}
+	var orders []string
+	for _, l := range lines {
+		merchant := l.request.Merchant
+		if merchant == "" || len(l.coveredBy.GetMerchantTokens()) == 0 || l.coveredBy.EndedAtMs != 0 {
+			continue
+		}
+		if tokens[merchant] == nil {
+			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
+			if err != nil {
+				cli.Note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", cli.CauseForNote(err))
+				return
+			}
+			tokens[merchant] = subject.Tokens
+		}
+		// Tokens are keyed hashes. They are comparable only if they share a key (epoch).
+		if recorded := l.coveredBy.MerchantTokens; partner.HaveCommonEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
+			orders = append(orders, l.request.Order)
+		}
+	}
+	if len(orders) > 0 {
+		cli.Note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again", i18n.Count(len(orders), "hold"), cli.OneLine(orders[0]))
+	}
+}

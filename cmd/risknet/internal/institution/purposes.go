@@ -1,0 +1,132 @@
+package institution
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/risk"
+)
+
+type purposesJSON struct {
+	Reporter string `json:"reporter"`
+	Purposes string `json:"purposes"`
+	Before   string `json:"before"`
+	Size     uint64 `json:"size"` // ledger size after the change
+}
+
+type purposesOptions struct {
+	reporter, comment string
+	add, remove       []string
+	yes               bool
+}
+
+func newInstitutionPurposesCommand() *cobra.Command {
+	var o purposesOptions
+	cmd := &cobra.Command{Use: "purposes --reporter INSTITUTION --add PURPOSE|--remove PURPOSE", Short: "Change the purposes for which an institution may use the shared data",
+		Long: `Changes the purposes for which an institution may use the shared data (数据应用规则). The purposes
+are onboarding, transaction_screening, aml and investigation. To see the current purposes, run
+"risknet institution list". The institution gets a message about the change in its inbox.
+
+If you remove a purpose, the institution's nodes immediately refuse checks with that purpose, even
+on connections that are already open. Checks that state no purpose and Redis lookups (SISMEMBER)
+count as transaction_screening. Every institution must keep at least one purpose.
+
+Only the hub can change purposes. A change must be signed with the required number of hub keys
+(usually two). The network must use protocol version 8 or later.
+
+JSON: {"reporter","purposes","before","size"}. "size" is the number of ledger entries after the
+change.`,
+		Example: "  risknet --profile hub.yaml institution purposes --reporter acme-pay --add aml,investigation --comment 'contract 2026/17'\n" +
+			"  risknet --profile hub.yaml institution purposes --reporter 1cf7… --remove onboarding --draft purposes.json", Args: cobra.NoArgs}
+	flags := cmd.Flags()
+	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
+	flags.StringSliceVar(&o.add, "add", nil, "allow these `purposes`, separated by commas")
+	flags.StringSliceVar(&o.remove, "remove", nil, "no longer allow these `purposes`, separated by commas")
+	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation before removing a purpose")
+	cli.RequireFlags(cmd, "reporter")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		added, removed, err := o.parsePurposes()
+		if err != nil {
+			return err
+		}
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			return o.change(cmd, c, signer, added, removed)
+		})
+	}
+	return cmd
+}
+
+func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err error) {
+	if added, err = client.ParsePurposes(o.add); err != nil {
+		return 0, 0, cli.Usagef("add: %v", err)
+	}
+	if removed, err = client.ParsePurposes(o.remove); err != nil {
+		return 0, 0, cli.Usagef("remove: %v", err)
+	}
+	switch {
+	case added|removed == 0:
+		err = cli.Usagef("add: is missing; specify a purpose with --add or --remove, or run \"risknet institution list\" to see the current purposes")
+	case added&removed != 0:
+		err = cli.Usagef("remove: %s is also in --add; a purpose cannot be both added and removed", added&removed)
+	}
+	return added, removed, err
+}
+
+func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *client.Author, added, removed risk.Purpose) error {
+	if err := cli.RequireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are"); err != nil {
+		return err
+	}
+	reporter, err := shared.ResolveReporterID(cmd, c, o.reporter)
+	if err != nil {
+		return err
+	}
+	institution, err := findMember(cmd, c, reporter)
+	if err != nil {
+		return err
+	}
+	params := &risk.SetPurposes{Comment: o.comment}
+	if params.Reporter, err = risk.ParseID(reporter); err != nil {
+		return err
+	}
+	if params.From, err = client.PurposesOf(institution.Institution); err != nil {
+		return err
+	}
+	params.To = (params.From | added) &^ removed
+	if err := client.ValidatePurposes(params, institution.Institution); err != nil {
+		return err
+	}
+	if revoked := params.From &^ params.To; revoked != 0 {
+		if err := cli.Confirm(cmd, o.yes || cli.WritesDraft(cmd), "The nodes of %s will immediately refuse checks for %s. Continue?", institution, revoked); err != nil {
+			return err
+		}
+		noteNodesWithoutReporter(cmd, c, institution.Name)
+	}
+	receipt, err := signer.Do(cmd.Context(), params, nil, nil)
+	if err != nil {
+		return err
+	}
+	out := purposesJSON{reporter, params.To.String(), params.From.String(), receipt.Leaf + 1}
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		cli.Printf(w, "%s may now use the shared data for %s (previously: %s)\n", institution, out.Purposes, out.Before)
+	})
+}
+
+// noteNodesWithoutReporter warns about nodes that do not know their institution's
+// reporting id. Such nodes cannot enforce the institution's permitted purposes. If
+// institution is not empty, only its nodes are considered.
+func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
+	rows, err := c.Status(cmd.Context())
+	if err != nil {
+		cli.Note(cmd, "warning: cannot tell whether all nodes of the institution enforce its purposes: %v", cli.CauseForNote(err))
+	}
+	for _, row := range rows {
+		if row.ReporterMissing && (institution == "" || row.Institution == institution) {
+			cli.Note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; set `reporter` in its node.yaml", cli.OneLine(row.Name), cli.OneLine(row.Institution))
+		}
+	}
+}

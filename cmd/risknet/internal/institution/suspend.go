@@ -1,0 +1,193 @@
+package institution
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+)
+
+func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*shared.Member, error) {
+	if _, err := risk.ParseID(reporter); err != nil {
+		return nil, cli.Usagef("reporter: %v; see institution list", err)
+	}
+	members, err := shared.LoadMembers(cmd, c)
+	if err != nil {
+		return nil, err
+	}
+	index := slices.IndexFunc(members, func(m shared.Member) bool { return m.Reporter == reporter })
+	if index < 0 {
+		return nil, problem.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
+	}
+	return &members[index], nil
+}
+
+func newInstitutionSuspendCommand() *cobra.Command {
+	var o advanceOptions
+	var forGood, yes, revoke bool
+	cmd := &cobra.Command{Use: "suspend --reporter ID", Short: "Suspend an institution",
+		Long: `Suspends an institution. The network then refuses all its reports and other commands, and its nodes
+mark their answers as "unenforced", which tells its systems not to act on them. Only the hub can
+suspend an institution, and the required number of its keys (usually two) must sign. In a terminal,
+the command shows the institution and asks for confirmation.
+
+Other institutions' nodes cannot know that it is suspended, so it can still check and export listings
+there. Only revoking its certificates and removing its nodes closes everything. The command prints the
+commands for that.
+
+To undo a suspension within a day, run "risknet institution advance" and set --to to the previous
+stage. After that day, the institution can only leave the network (--to exited).
+
+If the network's protocol version is below 4, a suspension cannot be undone. So in a terminal, the
+command quarantines a live institution instead, which stops its reports and can be undone. Pass
+--for-good to suspend it anyway.
+
+The command also lists the institution's remaining permits for payment products (see "risknet
+permit"). Pass --revoke-products to revoke these permits.
+
+JSON: {"reporter","stage","size"}.`,
+		Example: "  risknet --profile hub.yaml institution suspend --reporter 1cf7… --comment 'licence withdrawn'\n" +
+			"  risknet --profile hub.yaml institution suspend --reporter 1cf7… --for-good --yes", Args: cobra.NoArgs}
+	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
+	cmd.Flags().StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
+	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend the institution even if the suspension cannot be undone")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the institution's permits for payment products")
+	_ = cmd.MarkFlagRequired("reporter")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if revoke && cli.WritesDraft(cmd) {
+			return cli.Usagef("revoke-products: does not work with --draft; use risknet permit revoke, which needs no second signature")
+		}
+		return cli.WithNode(cmd, func(c *client.Client) error {
+			institution, err := findMember(cmd, c, o.reporter)
+			if err != nil {
+				return err
+			}
+			network, err := c.Network(cmd.Context())
+			if err != nil {
+				return err
+			}
+			canBeUndone := network.Protocol >= firstProtocolWithUndo
+			if o.to, err = confirmSuspensionStage(cmd, institution, forGood, yes, cli.IsTerminal(os.Stdin), canBeUndone); err != nil {
+				return err
+			}
+			if err := o.advance(cmd); err != nil {
+				return err
+			}
+			if err := o.listOrRevokePermits(cmd, revoke); err != nil {
+				return err
+			}
+			if o.to != risk.StageQuarantined.String() {
+				noteRemainingAccess(cmd, institution)
+				if canBeUndone {
+					cli.Note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s", o.reporter, institution.Stage)
+				}
+				return nil
+			}
+			cli.Note(cmd, "%s can no longer send reports", institution)
+			cli.Note(cmd, "to undo the quarantine: risknet institution advance --reporter %s --to live", o.reporter)
+			cli.Note(cmd, "to suspend the institution permanently, wait a day and run: risknet institution suspend --reporter %s --for-good", o.reporter)
+			return nil
+		})
+	}
+	return cmd
+}
+
+// firstProtocolWithUndo is the first protocol in which a suspension can be undone within a day.
+const firstProtocolWithUndo = 4
+
+// confirmSuspensionStage asks for confirmation and returns the institution's new stage.
+//
+// The stage is normally "suspended". However, an old protocol cannot undo a suspension. At a
+// terminal, a live institution is then quarantined instead, unless forGood is true.
+//
+// Without a terminal, confirmation is required only if forGood is true.
+func confirmSuspensionStage(cmd *cobra.Command, institution *shared.Member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
+	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
+	if !forGood && !isInteractive { // scripts always get the suspension they ask for
+		return suspended, nil
+	}
+	nodes := cmp.Or(strings.Join(institution.Nodes, ", "), cli.Tr("{nodes of an institution}none known"))
+	switch {
+	case canBeUndone:
+		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?", institution, cli.GlossedStages.Text(institution.Stage), nodes)
+	case forGood:
+		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?", institution, cli.GlossedStages.Text(institution.Stage), nodes)
+	case isLive:
+		return risk.StageQuarantined.String(), cli.Confirm(cmd, yes, "%s is live (nodes: %s). Once quarantined, it cannot send reports. You can undo the quarantine. Quarantine it?", institution, nodes)
+	case institution.Stage == risk.StageQuarantined.String():
+		return "", problem.Errorf("reporter: %s is already quarantined and cannot send reports; to suspend it permanently, add --for-good", institution)
+	}
+	return suspended, cli.Confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?", institution, cli.GlossedStages.Text(institution.Stage))
+}
+
+// confirmSuspension asks for confirmation if the command would suspend an institution and runs at a
+// terminal.
+func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
+	if o.to != risk.StageSuspended.String() || !cli.IsTerminal(os.Stdin) {
+		return nil
+	}
+	return cli.WithNode(cmd, func(c *client.Client) error {
+		institution, err := findMember(cmd, c, o.reporter)
+		if err != nil {
+			return err
+		}
+		network, err := c.Network(cmd.Context())
+		if err == nil {
+			_, err = confirmSuspensionStage(cmd, institution, true, false, true, network.Protocol >= firstProtocolWithUndo)
+		}
+		return err
+	})
+}
+
+// removeInstitution removes an institution from the network and prints the remaining cleanup tasks.
+func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		institution, err := findMember(cmd, c, o.reporter)
+		if err != nil {
+			return err
+		}
+		if err := cli.Confirm(cmd, !cli.IsTerminal(os.Stdin), "%s is %s. An institution that has left can never return. Remove it from the network?", institution, cli.GlossedStages.Text(institution.Stage)); err != nil {
+			return err
+		}
+		id, err := risk.ParseID(o.reporter)
+		if err != nil {
+			return err
+		}
+		receipt, err := signer.Do(cmd.Context(), &risk.ChangeStage{Reporter: id, To: risk.StageExited, Comment: o.comment}, nil, nil)
+		if err != nil {
+			return err
+		}
+		if status, err := c.NetworkStatus(cmd.Context()); err == nil {
+			shared.NoteWarningsAndCleanup(cmd, c, status.Warnings)
+		}
+		out := stageJSON{o.reporter, risk.StageExited.String(), receipt.Leaf + 1}
+		return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "%s has left\n", institution) })
+	})
+}
+
+// noteRemainingAccess prints the commands that end a suspended institution's access. The suspension
+// alone cannot end it, because other members' nodes do not know the institution's reporting id.
+func noteRemainingAccess(cmd *cobra.Command, institution *shared.Member) {
+	cli.Note(cmd, "%s can still check and export listings at other institutions' nodes, "+
+		"which cannot know its stage", institution)
+	cli.Note(cmd, "only revoking its certificates and removing its nodes closes everything; when you are sure, run:")
+	cli.Note(cmd, "  %s", fmt.Sprintf("risknet ca revoke --institution %s --reason left", cmp.Or(institution.Name, "NAME")))
+	for _, node := range institution.Nodes {
+		cli.Note(cmd, "  %s", "risknet cluster remove --node "+node)
+	}
+	if institution.Name == "" {
+		cli.Note(cmd, "  %s", "risknet cluster remove --node NODE")
+		cli.Note(cmd, "openings.txt does not name the institution; find NAME and each NODE with risknet cluster status")
+	}
+}

@@ -1,0 +1,386 @@
+package list
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/wallclock"
+	"github.com/risknet/risknet/risk"
+)
+
+type undoOptions struct {
+	since, reporter, note                                   string
+	isAbuse, suspend, resume, shouldEndAsErrors, allSources bool
+	dryRun, yes                                             bool
+}
+
+func newListUndoCommand() *cobra.Command {
+	var o undoOptions
+	cmd := &cobra.Command{Use: "undo FROM-TO | undo --since TIME", Short: "Undo an import, or all changes of one reporter since a time",
+		Long: `Undoes changes that your institution has made to listings. FROM-TO is a range of ledger entries,
+such as 51-57. You can copy it from the last line of the output of "risknet list import".
+
+The command ends the listings that you added. It also restores listings that you changed or lifted
+in the last 7 days. If you extended an expiry date, the extension is not undone. A listing that
+was ended by a complaint, by the hub or by an erasure stays ended.
+
+The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
+again. If it cannot undo everything, it does the rest, lists what you have to report again, and fails.
+
+The hub can undo another institution's changes with --reporter. The command must be signed with the
+required number of hub keys (usually two). In an emergency, the hub can add --suspend, which needs
+only one key and suspends the listings at once. The suspension ends with --resume and the same range,
+or when the import is undone.`,
+		Example: "  risknet list undo 51-57\n" +
+			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
+			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
+		Args: cobra.MaximumNArgs(1)}
+	f := cmd.Flags()
+	f.StringVar(&o.since, "since", "", "undo all changes since this `time`, such as 18:00, 2h (two hours ago), 2026-12-31 or 2026-12-31T18:00")
+	f.BoolVar(&o.allSources, "all-sources", false, "undo the imports of all lists in FROM-TO (default: only the first list, so that other imports that ran at the same time are kept)")
+	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporting id or a name")
+	f.BoolVar(&o.isAbuse, "abuse", false, "hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
+	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
+	f.BoolVar(&o.resume, "resume", false, "hub only: bring the listings back into force that --suspend of this range has suspended")
+	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
+	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runUndo(cmd, &o, args) }
+	return cmd
+}
+
+// parseRange parses the ledger range to undo, from the argument or from --since.
+func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.UndoRange, err error) {
+	modeCount := 0
+	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.shouldEndAsErrors} {
+		if isSet {
+			modeCount++
+		}
+	}
+	switch {
+	case modeCount > 1:
+		return r, cli.Usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
+	case o.note != "" && !o.suspend && !o.resume:
+		return r, cli.Usagef("note: this flag works only with --suspend or --resume; omit --note")
+	case (len(args) == 0) == (o.since == ""): // neither or both were given
+		return r, cli.Usagef("range: specify either --since or the FROM-TO range printed by list import")
+	case o.since != "" && o.allSources:
+		return r, cli.Usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
+	}
+	r.AllSources, r.IsAbuse, r.SkipsPreview = o.allSources, o.isAbuse, o.suspend || o.resume
+	if o.since != "" {
+		now := wallclock.Now()
+		millis, _, err := cli.ParsePastTime(o.since, now)
+		switch r.Since = time.UnixMilli(millis); {
+		case err != nil:
+			return r, cli.TimeError("since", err)
+		case r.Since.After(now):
+			return r, cli.Usagef("since: %s is in the future; specify a time in the past", cli.TimeWithZone(r.Since))
+		}
+		cli.Note(cmd, "since %s, %s ago", cli.TimeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
+		return r, nil
+	}
+	from, to, hasDash := strings.Cut(args[0], "-")
+	var parseErrs [2]error
+	r.From, parseErrs[0] = strconv.ParseUint(from, 10, 64)
+	if to != "" { // an interrupted import may print an open-ended range
+		r.To, parseErrs[1] = strconv.ParseUint(to, 10, 64)
+	}
+	if errors.Join(parseErrs[:]...) != nil || !hasDash {
+		return r, cli.Usagef("range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
+	}
+	if to != "" && r.To <= r.From {
+		return r, cli.Usagef("range: %s ends before it begins; list import prints the smaller number first", args[0])
+	}
+	return r, nil
+}
+
+func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
+	undoRange, err := o.parseRange(cmd, args)
+	if err != nil {
+		return err
+	}
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		protocol, err := o.setReporter(cmd, c, signer, &undoRange)
+		if err != nil {
+			return err
+		}
+		progress := cli.NewMeter(cmd, "changes found", 0)
+		plan, err := c.PlanUndo(cmd.Context(), undoRange, progress.Update)
+		progress.Finish()
+		if err != nil {
+			return translateUndoError(err)
+		}
+		if plan.IsEstimate && !undoRange.SkipsPreview && protocol >= client.UndoProtocol {
+			cli.Note(cmd, "the node could not try the undo, so the following is an estimate")
+		}
+		out, changeCount := newUndoJSON(plan), o.countChanges(plan)
+		if o.dryRun {
+			return o.printDryRun(cmd, protocol, plan, out)
+		}
+		o.printPlan(cmd.ErrOrStderr(), plan)
+		if changeCount == 0 {
+			out.applyResult(client.UndoResult{Refusals: plan.Refusals})
+			err := cli.Emit(cmd, out, func(w io.Writer) { printNothingToUndo(w, plan) })
+			return cmp.Or(err, incompleteUndoError(plan.Refusals, plan.Refusals))
+		}
+		if err := o.validateProtocol(protocol, plan); err != nil {
+			return err
+		}
+		if cli.WritesDraft(cmd) {
+			if omitted := plan.FitDraft(); omitted > 0 {
+				cli.Note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", i18n.Count(omitted, "listing"))
+			}
+		}
+		if err := cli.Confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
+			return err
+		}
+		return o.send(cmd, signer, plan, changeCount, out)
+	})
+}
+
+func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *client.UndoPlan, out *undoJSON) error {
+	changeCount := o.countChanges(plan)
+	if err := o.validateProtocol(protocol, plan); err != nil && changeCount > 0 {
+		cli.Note(cmd, "without --dry-run, this command would be refused: %v", err)
+	}
+	if o.suspend || o.resume {
+		out.applyResult(client.UndoResult{Ended: changeCount})
+	} else if o.isAbuse {
+		out.Ended += plan.EndedByEarlierUndo()
+	}
+	out.addRefusals(plan.Refusals)
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		if o.printPlan(w, plan); changeCount == 0 {
+			printNothingToUndo(w, plan)
+		}
+	})
+}
+
+func printNothingToUndo(w io.Writer, plan *client.UndoPlan) {
+	if incompleteUndoError(plan.Refusals, plan.Refusals) == nil {
+		fmt.Fprintln(w, cli.Tr("there is nothing to do"))
+	}
+	printListingsToReportAgain(w, plan.Refusals)
+}
+
+// setReporter determines whose changes to undo, and verifies that the caller may undo them. It
+// returns the network's protocol version.
+func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *client.Author, undoRange *client.UndoRange) (protocol uint32, err error) {
+	network, err := c.Network(cmd.Context())
+	if err != nil {
+		return 0, err
+	}
+	reporterID, err := shared.ResolveReporterID(cmd, c, o.reporter)
+	if err != nil {
+		return 0, err
+	}
+	undoRange.Reporter = signer.Reporter
+	if reporterID != "" {
+		if undoRange.Reporter, err = risk.ParseID(reporterID); err != nil {
+			return 0, cli.Usagef("reporter: %v; see institution list", err)
+		}
+	}
+	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, undoRange.Reporter != signer.Reporter
+	switch {
+	case isOtherReporter && !isHub:
+		return 0, problem.Errorf("reporter: only the hub can undo changes of another institution; ask the hub")
+	case (o.suspend || o.resume) && !isHub:
+		return 0, problem.Errorf("suspend: only the hub suspends and resumes listings; to undo your own changes, omit --suspend and --resume")
+	case o.isAbuse && !isOtherReporter:
+		return 0, cli.Usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
+	}
+	undoRange.ByHub = isHub
+	return network.Protocol, nil
+}
+
+// validateProtocol returns an error if the protocol is too old for undo and --as-errors is not set,
+// or if --as-errors is set although undo is available.
+func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) error {
+	switch isOld := protocol < client.UndoProtocol; {
+	case o.suspend || o.resume || isOld == o.shouldEndAsErrors: // --as-errors is for old protocols only, and required there
+		return nil
+	case !isOld:
+		return cli.Usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
+	}
+	if n := plan.NewListings.Total(); n > 0 {
+		return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol. "+
+			"Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone",
+			protocol, client.UndoProtocol, i18n.Count(n, "new listing"))
+	}
+	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.", protocol, client.UndoProtocol)
+}
+
+// countChanges returns the number of listings that the command changes.
+func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
+	switch {
+	case o.suspend:
+		return plan.InForce()
+	case o.resume:
+		return plan.Suspended()
+	case o.shouldEndAsErrors:
+		return plan.NewListings.Total()
+	case o.isAbuse:
+		return plan.Changes() + plan.EndedByEarlierUndo()
+	}
+	return plan.Changes()
+}
+
+func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *client.UndoPlan, total int, out *undoJSON) error {
+	progress := cli.NewMeter(cmd, "undo", int64(total))
+	undoRun := &client.UndoRun{Sender: signer, Progress: progress.Update}
+	var result client.UndoResult
+	var err error
+	switch {
+	case o.suspend:
+		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemSuspend, o.note)
+	case o.resume:
+		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemResume, o.note)
+	case o.shouldEndAsErrors:
+		result, err = undoRun.EndAsErrors(cmd.Context(), plan)
+	default:
+		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
+	}
+	progress.Finish()
+	if _, isDrafted := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDrafted {
+		cli.Note(cmd, "%s of %s done before the interruption%s; to continue, run: %s", cli.FormatCount(result.Done()), cli.FormatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
+	}
+	if err != nil {
+		return err
+	}
+	out.applyResult(result)
+	err = cli.Emit(cmd, out, func(w io.Writer) { o.printResult(w, &result) })
+	if o.shouldEndAsErrors { // its plan includes listings that have ended already
+		return err
+	}
+	return cmp.Or(err, incompleteUndoError(plan.Refusals, result.Refusals))
+}
+
+// continueCommand returns the command line that resumes an interrupted undo.
+func (o *undoOptions) continueCommand(plan *client.UndoPlan) string {
+	text := client.UndoCommand(plan.From, plan.To)
+	if o.reporter != "" {
+		text += " --reporter " + plan.Reporter.String()
+	}
+	for _, flag := range []struct {
+		isSet bool
+		name  string
+	}{{o.allSources || o.since != "", "all-sources"}, {o.isAbuse, "abuse"}, {o.suspend, "suspend"}, {o.resume, "resume"}, {o.shouldEndAsErrors, "as-errors"}} {
+		if flag.isSet {
+			text += " --" + flag.name
+		}
+	}
+	return text
+}
+
+// undoHintsJSON holds information that the user needs before confirming `list undo`, which reverts
+// imports of listings.
+type undoHintsJSON struct {
+	Imports            []undoneImportJSON `json:"imports"`
+	ImportsToUndoFirst []string           `json:"first"`              // ledger ranges to undo first, newest first
+	RepeatedReports    int                `json:"named_again"`        // listings that another import reported again without changes
+	Silenced           int                `json:"silenced,omitempty"` // listings that would stop no payment any more
+}
+
+type undoneImportJSON struct {
+	Range    string `json:"range"`
+	At       string `json:"at"`
+	Listings int    `json:"listings"`
+}
+
+func newUndoHintsJSON(plan *client.UndoPlan) undoHintsJSON {
+	out := undoHintsJSON{Imports: []undoneImportJSON{}, ImportsToUndoFirst: []string{}, RepeatedReports: plan.RepeatedReports, Silenced: plan.Silenced}
+	for _, entry := range plan.Imports {
+		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", entry.From, entry.To), entry.At.UTC().Format(time.RFC3339), entry.ChangedReports})
+	}
+	for _, entry := range plan.ImportsToUndoFirst {
+		out.ImportsToUndoFirst = append(out.ImportsToUndoFirst, fmt.Sprintf("%d-%d", entry.From, entry.To))
+	}
+	return out
+}
+
+const maxImportLines = 10
+
+// printImports prints the imports whose changes will be undone.
+func printImports(w io.Writer, plan *client.UndoPlan) {
+	now := wallclock.Now()
+	for i, item := range plan.Imports {
+		if remaining := len(plan.Imports) - i; i == maxImportLines-1 && remaining > 1 {
+			cli.Printf(w, "and %s more imports and reports, the last one at %s\n", cli.FormatCount(remaining), cli.TimeWithZone(plan.Imports[len(plan.Imports)-1].At))
+			return
+		}
+		cli.Printf(w, "%s, %s ago: changed %s\n", cli.TimeWithZone(item.At), shortDuration(now.Sub(item.At)), i18n.Count(item.ChangedReports, "listing"))
+	}
+}
+
+// printHints prints the steps to take before and after the undo. It also shows the effect on the
+// reporter's precision, which is the share of its reports that were correct.
+func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
+	for i, item := range plan.ImportsToUndoFirst {
+		if o.shouldEndAsErrors { // the protocol cannot undo the later imports
+			break
+		}
+		text := client.UndoCommand(item.From, item.To)
+		if o.reporter != "" {
+			text += " --reporter " + plan.Reporter.String()
+		}
+		if i == 0 {
+			cli.Printf(w, "first run: %s\n", text)
+		} else {
+			cli.Printf(w, "{undo}then: %s\n", text)
+		}
+	}
+	switch {
+	case plan.RepeatedReports == 1:
+		cli.Printf(w, "1 of these listings was reported again by another import, at %s; if that import was correct, repeat it after the undo\n", cli.TimeWithZone(plan.LastRepeatedAt))
+	case plan.RepeatedReports > 1:
+		cli.Printf(w, "%s of these listings were reported again by another import, at %s; if that import was correct, repeat it after the undo\n", cli.FormatCount(plan.RepeatedReports), cli.TimeWithZone(plan.LastRepeatedAt))
+	}
+	if o.shouldEndAsErrors || o.isAbuse {
+		fmt.Fprintln(w, cli.Tr("counts each of the new listings as an error of its reporter"))
+	}
+	if o.shouldEndAsErrors || o.isAbuse && plan.IsEstimate { // an estimate knows only the cost of a plain undo
+		return
+	}
+	if plan.PrecisionAfter < plan.Precision {
+		cli.Printf(w, "lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", plan.Precision, plan.PrecisionAfter)
+	}
+	if plan.PrecisionAfter < plan.Precision && !plan.IsEstimate {
+		cli.Printf(w, "%s of the reporter's listings would then stop no payment any more\n", cli.FormatCount(plan.Silenced))
+	}
+}
+
+// shortDuration formats a duration as a whole number of seconds, minutes, hours or days.
+func shortDuration(d time.Duration) string {
+	switch {
+	case d < 2*time.Minute:
+		return cli.Tr("%d s", int(d.Seconds()))
+	case d < 2*time.Hour:
+		return cli.Tr("%d min", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return cli.Tr("%d h", int(d.Hours()))
+	}
+	return cli.Tr("%d days", int(d.Hours()/24))
+}
+
+// unansweredText describes n changes that were sent, but were still unacknowledged when the command
+// was interrupted.
+func unansweredText(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return cli.Tr(", and %s more sent but not confirmed", cli.FormatCount(n))
+}

@@ -1,0 +1,140 @@
+package node
+
+import (
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/node"
+)
+
+func newNodeRestoreCommand() *cobra.Command {
+	var configFile, scratchDir string
+	var verifyOnly, ownOnly bool
+	cmd := &cobra.Command{
+		Use:   "restore --config FILE BACKUP",
+		Short: "Restore a backup into the data directory of a stopped node",
+		Long: `Verify a backup, and restore it into the data directory of a stopped node. BACKUP is a file, a folder
+of backups, or one of the .json files in such a folder. Of a folder, the command takes the newest backup
+from before the node lost its data. Run it as the user that runs the node.
+
+With --own-only, it restores only your institution's own data. That is the usual case, because the node
+fetches the shared state from the network. When the node starts, it merges the own data with what it has
+and with what your other nodes have. It raises an alarm until you close its inbox entry.
+
+Without --own-only, the node must have no state. The backup may be out of date, so the restored node
+cannot vote at first. If the network is still running, start the node, and it catches up with the other
+nodes. If the majority of the voting nodes is lost for good, run "risknet cluster recover" next.
+
+With --verify, the command verifies the backup and says what is in it, without restoring it. It unpacks
+the shared state in the --scratch directory, and removes the unpacked files afterwards. This needs about
+twice as much free disk space as the size of the state.`,
+		Example: `  risknet node restore --config /etc/risknet/node.yaml --own-only /backup/n1/
+  risknet node restore --verify /backup/n1/`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case verifyOnly && ownOnly:
+				return cli.Usagef("own-only: --verify always verifies the whole backup; leave out one of the two flags")
+			case verifyOnly:
+				out, err := verifyBackup(cmd, args[0], scratchDir)
+				if err != nil {
+					return err
+				}
+				out.LockAway = filesToLockAway
+				return out.emit(cmd, "verified")
+			case configFile == "":
+				return cli.Usagef("config: is missing; name the configuration file of the node to restore")
+			}
+			return restoreBackup(cmd, configFile, args[0], node.RestoreOptions{OwnOnly: ownOnly})
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&configFile, "config", "", "the node's configuration file (required without --verify)")
+	flags.BoolVar(&ownOnly, "own-only", false, "restore only your own data, and leave the shared state as it is")
+	flags.BoolVar(&verifyOnly, "verify", false, "verify the backup without restoring it")
+	flags.StringVar(&scratchDir, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
+	return cmd
+}
+
+// verifyBackup verifies a backup. It unpacks the state into a temporary directory inside scratchDir.
+func verifyBackup(cmd *cobra.Command, path, scratchDir string) (backupJSON, error) {
+	file, err := backup.OpenChosen(path, 0)
+	if err != nil {
+		return backupJSON{}, err
+	}
+	defer file.Close()
+	info, err := node.VerifyBackup(cmd.Context(), file, scratchDir)
+	if err != nil {
+		return backupJSON{}, err
+	}
+	noteNewerBackups(cmd, path, file.Name())
+	out := newBackupJSON(file.Name(), &info)
+	manifest, err := readManifest(file.Name())
+	out.setOwnData(manifest)
+	return out, err
+}
+
+// noteNewerBackups says so if the command has passed over the newest backups of a folder.
+func noteNewerBackups(cmd *cobra.Command, folder, chosen string) {
+	if newer := backup.ListNewer(folder, chosen); len(newer) > 0 {
+		cli.Note(cmd, "passed over %s made after the node had lost its data; for the changes since that loss, also restore %s with --own-only",
+			i18n.Count(len(newer), "newer backup"), newer[len(newer)-1])
+	}
+}
+
+// readManifest returns nil for a backup that has only the shared state.
+func readManifest(path string) (*backup.Manifest, error) {
+	file, err := backup.OpenChosen(path, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	b, err := backup.Open(file)
+	return b.Manifest, err
+}
+
+func restoreBackup(cmd *cobra.Command, configFile, path string, options node.RestoreOptions) error {
+	cfg, err := node.LoadConfig(configFile)
+	if err != nil {
+		return err
+	}
+	result, err := node.RestoreFrom(cmd.Context(), cfg, path, options)
+	if err != nil {
+		return err
+	}
+	manifest, err := readManifest(result.Path)
+	if err != nil {
+		return err
+	}
+	noteNewerBackups(cmd, path, result.Path)
+	out := newBackupJSON(result.Path, &result.State)
+	if options.OwnOnly {
+		out = backupJSON{File: result.Path, Network: manifest.Network}
+	}
+	switch {
+	case manifest == nil:
+		out.setOwnData(nil)
+	case len(result.Kinds) == 0:
+		out.setLacks(i18n.Textf("own data: those in the backup are of %s, and were not restored", manifest.Institution))
+	default:
+		manifest.Kinds = slices.DeleteFunc(manifest.Kinds, func(kind backup.Kind) bool {
+			return !slices.Contains(result.Kinds, kind.Name)
+		})
+		out.setOwnData(manifest)
+		if manifest.Node != cfg.Name {
+			out.setLacks(i18n.Textf("stored answers, alerts, habits and payers: only a node named %s takes them", manifest.Node))
+		}
+	}
+	if err := out.emit(cmd, "restored"); err != nil {
+		return err
+	}
+	if out.OwnData != nil {
+		cli.Note(cmd, "start the node: it merges the own data, and makes an inbox entry that you must close")
+	}
+	return nil
+}

@@ -1,0 +1,288 @@
+package rules
+
+import (
+	"context"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/rules"
+)
+
+type publicationJSON struct {
+	Version  uint32        `json:"version"`
+	State    string        `json:"state"`
+	Hash     string        `json:"hash"`
+	Rules    int           `json:"rules"`
+	Warnings []warningJSON `json:"warnings"`
+	Summary  []string      `json:"summary"` // differences from the active set
+	Trial    string        `json:"trial,omitempty"`
+}
+
+func newRulesPublishCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "publish FILE", Short: "Upload a rule set to the network, without putting it in force",
+		Long: `Uploads a rule set to the network, where it gets a version number. The set has no effect until you
+put it in force with --activate or "risknet rules activate". It then replaces all previous rules. To
+keep the current rules and add more, use "risknet rules add".
+
+Before it asks for confirmation, the command shows how the set differs from the set in force, and
+how many payments of the last 24 hours it would have stopped.
+
+Pass "starter" as FILE to publish the rule set that comes with risknet.`,
+		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes", Args: cobra.ExactArgs(1)}
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
+	addTrialFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := validateDraftFlag(cmd, *activate); err != nil {
+			return err
+		}
+		program, source, err := compileFile(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		out := publicationJSON{State: "published", Hash: program.Hash().String(), Rules: len(program.Rules()), Warnings: warningsOf(program)}
+		noteWarnings(cmd, args[0], out.Warnings)
+		activeVersion, summary := noteChangesFromActive(cmd, source)
+		out.Summary = summary
+		trial := tryRulesOnLastDay(cmd, source)
+		out.Trial = trial.Text
+		if *activate {
+			warnAboveStopLimit(cmd, cli.Percentage(risk.DefaultStopLimit), activeVersion, trial)
+		}
+		set := i18n.Textf("{rule set}%q with %s", program.Name(), i18n.Count(out.Rules, "rule"))
+		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
+			return err
+		}
+		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+			signer.AttachTrial(trial)
+			if *activate {
+				if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {
+					return err
+				}
+			}
+			if out.Version, err = publishRuleSet(cmd, c, signer, source); err != nil {
+				return err
+			}
+			if *activate {
+				if _, err := client.ActivateRules(cmd.Context(), signer, out.Version); err != nil {
+					return err
+				}
+				out.State = "active"
+			}
+			return cli.Emit(cmd, out, out.print)
+		})
+	}
+	return cmd
+}
+
+// validateDraftFlag rejects --draft without --activate. A draft collects a second signature, and
+// only activation needs one.
+func validateDraftFlag(cmd *cobra.Command, activate bool) error {
+	if cli.WritesDraft(cmd) && !activate {
+		return cli.Usagef("draft: publishing needs only one signature, so no draft is needed; omit --draft, or add --activate to draft the activation")
+	}
+	return nil
+}
+
+// confirmRulesPublication asks whether to publish a set, and says whether it will also be activated.
+func confirmRulesPublication(cmd *cobra.Command, yes, activate bool, set i18n.Text) error {
+	switch {
+	case !activate:
+		return cli.Confirm(cmd, yes, "Publish %s to the whole network?", set)
+	case cli.WritesDraft(cmd):
+		return cli.Confirm(cmd, yes, "Publish %s to the whole network, and draft the command that puts it in force?", set)
+	}
+	return cli.Confirm(cmd, yes, "Publish %s to the whole network, and put it in force at once?", set)
+}
+
+// publishRuleSet publishes a set immediately, even with --draft. Only the activation goes into the
+// draft, and a set must be published before it can be activated.
+func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) (uint32, error) {
+	// WithoutDraft returns a signer that sends the command instead of drafting it.
+	version, err := c.PublishRules(cmd.Context(), signer.WithoutDraft(), source)
+	if err == nil && cli.WritesDraft(cmd) {
+		cli.Note(cmd, "rule set %d is published, but not in force yet", version)
+	}
+	return version, err
+}
+
+func (p publicationJSON) print(w io.Writer) {
+	state := cli.Glossed(p.State, ruleSetStatesInChinese[p.State])
+	cli.Printf(w, "rule set %d is %s (%s)\n", p.Version, state, i18n.Count(p.Rules, "rule"))
+}
+
+// activeRulesTimeout limits how long the command waits to read the active rule set before it shows
+// the prompt.
+const activeRulesTimeout = 10 * time.Second
+
+// noteChangesFromActive prints how source differs from the active set. It returns the active
+// version and the differences, or zero and no differences if no node answers.
+func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uint32, summary []string) {
+	c, err := cli.Dial(cmd)
+	if err != nil {
+		return 0, []string{}
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(cmd.Context(), activeRulesTimeout)
+	defer cancel()
+	sets, err := c.RuleSets(ctx)
+	if err != nil {
+		cli.Note(cmd, "failed to read the active rule set, so rules that would be removed are not shown: %v", err)
+		return 0, []string{}
+	}
+	return sets.Active, noteRuleChanges(cmd, c, sets.Active, source)
+}
+
+type mergedRulesJSON struct {
+	publicationJSON
+	Before   uint32   `json:"before"` // version that the rules were added to
+	Added    []string `json:"added"`
+	Replaced []string `json:"replaced"`
+	Source   string   `json:"source,omitempty"` // full text of the new set; only with --dry-run
+}
+
+func newRulesAddCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "add FILE", Short: "Publish a new rule set made of the current rules and the rules in a file",
+		Long: `Copies the rule set in force, adds the rules in FILE, and publishes the result as a new version. The
+new version has no effect until you put it in force with --activate or "risknet rules activate".
+
+FILE can contain one rule, a list of rules or a whole rule set. Pass - to read standard input. A
+rule in FILE replaces an existing rule with the same id. The settings name, utc_offset and on_error
+are always copied from the set in force.
+
+Before it asks for confirmation, the command shows how the new set would have affected the payments
+of the last 24 hours.`,
+		Example: "  risknet rules add one-rule.yaml --dry-run > rules.yaml\n  risknet rules add one-rule.yaml --activate --yes", Args: cobra.ExactArgs(1)}
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
+	addTrialFlag(cmd)
+	dryRun := cmd.Flags().Bool("dry-run", false, "print the combined rule set without publishing it")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := validateDraftFlag(cmd, *activate || *dryRun); err != nil {
+			return err
+		}
+		addition, err := readRulesToAdd(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		out, err := mergeWithActive(cmd, args[0], addition)
+		if err != nil {
+			return err
+		}
+		source := []byte(out.Source)
+		if *dryRun {
+			return cli.Emit(cmd, out, func(w io.Writer) { _, _ = w.Write(source) })
+		}
+		if out.Source = ""; len(out.Added)+len(out.Replaced) == 0 {
+			out.Version, out.State = out.Before, "active"
+			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "rule set %d has these rules already\n", out.Before) })
+		}
+		trial := tryRulesOnLastDay(cmd, source)
+		out.Trial = trial.Text
+		if *activate {
+			warnAboveStopLimit(cmd, cli.Percentage(risk.DefaultStopLimit), out.Before, trial)
+		}
+		set := i18n.Textf("the combined set with %s", i18n.Count(out.Rules, "rule"))
+		if err := confirmRulesPublication(cmd, *yes, *activate, set); err != nil {
+			return err
+		}
+		if err := publishMerged(cmd, &out, source, *activate, trial); err != nil {
+			return err
+		}
+		return cli.Emit(cmd, out, out.print)
+	}
+	return cmd
+}
+
+func readRulesToAdd(cmd *cobra.Command, path string) ([]byte, error) {
+	if path != "-" {
+		return ruleSource(path)
+	}
+	return io.ReadAll(io.LimitReader(cmd.InOrStdin(), risk.MaxRuleSetBytes+1))
+}
+
+// mergeWithActive adds rules to the active set. It prints the changes and any new warnings.
+func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRulesJSON, error) {
+	out := mergedRulesJSON{publicationJSON: publicationJSON{State: "merged", Warnings: []warningJSON{}, Summary: []string{}}, Added: []string{}, Replaced: []string{}}
+	c, err := cli.Dial(cmd)
+	if err != nil {
+		return out, err
+	}
+	defer c.Close()
+	sets, err := c.RuleSets(cmd.Context())
+	if err != nil {
+		return out, err
+	}
+	if out.Before = sets.Active; out.Before == 0 {
+		return out, problem.Errorf("rules: cannot add rules because no set is in force; publish a complete set with risknet rules publish --activate")
+	}
+	current, err := c.RuleSource(cmd.Context(), out.Before)
+	if err != nil {
+		return out, err
+	}
+	merged, err := rules.Merge(current, addition)
+	if err != nil {
+		return out, noteProblems(cmd, err, path)
+	}
+	before, err := rules.Compile(current)
+	if err != nil {
+		return out, err
+	}
+	after, err := rules.Compile(merged.Source)
+	if err != nil {
+		return out, err
+	}
+	out.Source, out.Hash, out.Rules = string(merged.Source), after.Hash().String(), len(after.Rules())
+	out.Added, out.Replaced = append(out.Added, merged.Added...), append(out.Replaced, merged.Replaced...)
+	oldWarnings := before.Warnings()
+	for _, warning := range after.Warnings() {
+		if !slices.ContainsFunc(oldWarnings, func(o rules.Warning) bool { return o.Rule == warning.Rule && o.Text == warning.Text }) {
+			out.Warnings = append(out.Warnings, newWarningJSON(warning))
+			cli.Note(cmd, "warning: %s", warning)
+		}
+	}
+	if len(out.Replaced) > 0 {
+		cli.Note(cmd, "%s in the active set would be replaced: %s", i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
+	}
+	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
+	return out, nil
+}
+
+// publishMerged publishes the merged set. It fails if the active set changed since the merge,
+// because that change would be lost.
+func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, activate bool, trial *client.DraftTrial) error {
+	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		signer.AttachTrial(trial)
+		sets, err := c.RuleSets(cmd.Context())
+		if err != nil {
+			return err
+		}
+		if sets.Active != out.Before {
+			return problem.Errorf("rules: rule set %d replaced rule set %d while this command was running, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
+		}
+		if activate {
+			if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {
+				return err
+			}
+		}
+		if out.Version, err = publishRuleSet(cmd, c, signer, source); err != nil {
+			return err
+		}
+		if out.State = "published"; activate {
+			if err := c.ReplaceRules(cmd.Context(), signer, out.Version, out.Before); err != nil {
+				return err
+			}
+			out.State = "active"
+		}
+		return nil
+	})
+}

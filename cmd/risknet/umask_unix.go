@@ -1,8 +1,0 @@
-//go:build unix
-
-package main
-
-import "syscall"
-
-// setPrivateUmask makes new files accessible only to their owner.
-func setPrivateUmask() { syscall.Umask(0o077) }
