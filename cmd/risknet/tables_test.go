@@ -69,7 +69,7 @@ func TestTableReadersIsComplete(t *testing.T) {
 			}
 			for _, flag := range []string{"format", "sheet", "zone"} {
 				if cmd.Flags().Lookup(flag) == nil {
-					t.Errorf("%s has no --%s; use addTableFlags", path, flag)
+					t.Errorf("%s has no --%s; use cli.AddTableFlags", path, flag)
 				}
 			}
 		}
