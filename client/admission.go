@@ -98,7 +98,8 @@ func (a *Application) Cosign(key ed25519.PrivateKey, expected Admission) error {
 	case last.Key != ownKey.ID() || last.Reporter != params.Reporter:
 		return problem.Errorf("key: your key is %s, but the application must be signed with %s", ownKey.ID(), last.Key)
 	case params.Role != expected.Role:
-		return problem.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft", params.Role, expected.Role)
+		return problem.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft",
+			params.Role, expected.Role)
 	case params.Commitment != risk.CommitInstitution(a.Salt, params.Reporter, expected.Name):
 		return problem.Errorf("name: the application was not drafted for the name %q; specify the name that the hub used, or ask the hub for a new draft with your exact name", expected.Name)
 	}
@@ -136,7 +137,8 @@ func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt,
 		}
 	}
 	if ownKeyIDs := author.KeyIDs(); !slices.Equal(draftKeyIDs, ownKeyIDs) {
-		return nil, problem.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft", joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
+		return nil, problem.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft",
+			joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
 	}
 	signed := &risk.Signed{Header: a.Header}
 	for _, key := range author.Keys {
@@ -190,7 +192,8 @@ func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, nam
 	}
 	opening := NamedCommitmentOpening{institution, node.Institution}
 	if !slices.ContainsFunc(list, opening.Matches) {
-		return nil, problem.Errorf("node: %s is a node of %s, but %s has applied under another name; specify the applicant's own node and salt", node.Name, node.Institution, institution.Reporter)
+		return nil, problem.Errorf("node: %s is a node of %s, but %s has applied under another name; specify the applicant's own node and salt",
+			node.Name, node.Institution, institution.Reporter)
 	}
 	return node, nil
 }

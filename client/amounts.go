@@ -89,7 +89,8 @@ func splitAmount(number string) (whole, decimals string, ok bool) {
 	}
 	groups := strings.Split(strings.ReplaceAll(number, " ", ","), ",")
 	for i, group := range groups {
-		if !isNumber(group) || len(groups) > 1 && (i == 0 && (len(group) > 3 || group[0] == '0') || i > 0 && len(group) != 3) {
+		if !isNumber(group) ||
+			len(groups) > 1 && (i == 0 && (len(group) > 3 || group[0] == '0') || i > 0 && len(group) != 3) {
 			return "", "", false
 		}
 	}
@@ -127,7 +128,8 @@ func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
 		return nil
 	}
 	if decimals, ok := risk.Decimals(p.Currency); ok && decimals != 2 { // the node refuses an unknown currency
-		return problem.Errorf("amount: %s has %d decimals, but yuan amounts have 2; %s", p.Currency, decimals, useAmountDecimal)
+		return problem.Errorf("amount: %s has %d decimals, but yuan amounts have 2; %s",
+			p.Currency, decimals, useAmountDecimal)
 	}
 	return nil
 }
@@ -248,7 +250,8 @@ func Money(text, currency string) (int64, error) {
 	if err := validateCurrencySymbol(normalised, currency); err != nil {
 		return 0, err
 	}
-	if match := amountWithCurrency.FindStringSubmatch(normalised); match != nil && isCurrency(match[1], currency) && isCurrency(match[3], currency) {
+	match := amountWithCurrency.FindStringSubmatch(normalised)
+	if match != nil && isCurrency(match[1], currency) && isCurrency(match[3], currency) {
 		normalised = match[2]
 	}
 	return risk.ParseAmount(simplifyAmount(listfile.RemoveRoundingError(normalised), currency), currency)
@@ -269,7 +272,9 @@ func simplifyAmount(amount, currency string) string {
 	}
 	decimals, _ := risk.Decimals(currency)
 	whole, fraction, _ := strings.Cut(amount, ".")
-	if len(fraction) <= decimals || strings.Trim(fraction[decimals:], "0") != "" || len(fraction) == 3 && len(whole) <= 3 && whole != "0" && !hasCommas {
+	if len(fraction) <= decimals ||
+		strings.Trim(fraction[decimals:], "0") != "" ||
+		len(fraction) == 3 && len(whole) <= 3 && whole != "0" && !hasCommas {
 		return amount
 	}
 	return strings.TrimSuffix(whole+"."+fraction[:decimals], ".")
@@ -294,7 +299,8 @@ func validateCurrencySymbol(amount, currency string) error {
 // ValidateTitleCurrency returns an error if an amount column's title specifies a different currency.
 func ValidateTitleCurrency(title, currency string) error {
 	if codes := listfile.FindCurrencies(title); len(codes) > 0 && !slices.Contains(codes, currency) {
-		return problem.Errorf("currency: the currency is %s, but the column title %q indicates %s; specify the correct currency", currency, title, strings.Join(codes, ", "))
+		return problem.Errorf("currency: the currency is %s, but the column title %q indicates %s; specify the correct currency",
+			currency, title, strings.Join(codes, ", "))
 	}
 	return nil
 }

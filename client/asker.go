@@ -216,7 +216,9 @@ func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
 // - exceptionSources: the nodes from which the institution's exceptions can be copied.
 //
 // If network is nil, it returns only the address of the client's own node.
-func (c *Client) nodesToAsk(network *apiv1.NetworkResponse, cfg AskerConfig) (addresses, allowedInstitutions []string, exceptionSources []*Client) {
+func (c *Client) nodesToAsk(
+	network *apiv1.NetworkResponse, cfg AskerConfig,
+) (addresses, allowedInstitutions []string, exceptionSources []*Client) {
 	addresses = []string{c.Endpoint()}
 	if network == nil {
 		return addresses, nil, nil
@@ -352,7 +354,8 @@ func (a *Asker) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.nodes, a.hasOtherInstitutions = nodes, a.cfg.OtherInstitutions && len(addresses) > 1
+	a.nodes = nodes
+	a.hasOtherInstitutions = a.cfg.OtherInstitutions && len(addresses) > 1
 	if network != nil {
 		a.ownAddresses = recordedAddresses(network, []string{a.client.institution()}, false)
 	}
@@ -382,7 +385,9 @@ func (a *Asker) fetchKeysAndNodes(ctx context.Context) (keys *Keyring, network *
 
 // callOwnNodes tries call on each of our institution's nodes until one responds. On failure it
 // returns the first node's error.
-func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) (firstErr error) {
+func (a *Asker) callOwnNodes(
+	ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error,
+) (firstErr error) {
 	for _, node := range a.client.trustedNodes(a.ownAddresses) {
 		attemptCtx, cancel := context.WithTimeout(ctx, retryTimeout)
 		address, err := node.attempt(attemptCtx, false, call)
@@ -431,7 +436,8 @@ func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askerTar
 		node := &askerTarget{address: address, index: i}
 		nodes = append(nodes, node)
 		for range a.cfg.Streams {
-			l, config := newLane(a, node), a.client.tls
+			l := newLane(a, node)
+			config := a.client.tls
 			switch {
 			case i == 0: // the configured node is trusted
 			case a.cfg.OtherInstitutions:
@@ -607,7 +613,8 @@ func (a *Asker) hedgeAfter() time.Duration {
 
 // timeUntilLaneReady returns how long it will be until any lane (a stream to a node) is usable again.
 func (a *Asker) timeUntilLaneReady() time.Duration {
-	now, shortest := a.timeSinceStart(), maxOverloadPause
+	now := a.timeSinceStart()
+	shortest := maxOverloadPause
 	for _, node := range a.nodes {
 		for _, l := range node.lanes {
 			shortest = min(shortest, max(0, time.Duration(max(l.pausedUntil.Load(), l.shedUntil.Load()))-now))
@@ -659,7 +666,13 @@ func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, connectio
 	case answer.OtherInstitution == nil:
 		return nil
 	}
-	applier := exceptionApplier{exceptions: s.asker.exceptions.Load(), errorAdvice: s.asker.cfg.NoAnswer, question: s.question, keys: s.keys, buffer: s.call.buffer}
+	applier := exceptionApplier{
+		exceptions:  s.asker.exceptions.Load(),
+		errorAdvice: s.asker.cfg.NoAnswer,
+		question:    s.question,
+		keys:        s.keys,
+		buffer:      s.call.buffer,
+	}
 	err := applier.apply(answer, name)
 	s.call.buffer = applier.buffer
 	return err
@@ -682,12 +695,14 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	}
 	exceptions := a.exceptions
 	if exceptions == nil {
-		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "your institution's exceptions have not been loaded yet", "本机构自定义例外尚未获知")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "your institution's exceptions have not been loaded yet",
+			"本机构自定义例外尚未获知")
 	}
 	if answer.OtherInstitution.OnError == "" && answer.Listed && slices.ContainsFunc(answer.Reasons, isExceptionReason) {
 		// The other institution applied one of its own exceptions. That may have removed listings
 		// from the answer, and we cannot restore them.
-		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "one of that institution's exceptions may have hidden some listings", "该机构的自定义例外替代了名单信息")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "one of that institution's exceptions may have hidden some listings",
+			"该机构的自定义例外替代了名单信息")
 	}
 	if _, err := risk.ParseAdvice(answer.Advice); err != nil {
 		return err
@@ -707,7 +722,9 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 			switch {
 			case exception == nil, exception.reporter != "" && !exception.hasCurrentListing(answer, lookup, int32(i)):
 				continue
-			case exception.reporter == "" && !hasAuthorityListing(answer, int32(i)) && !slices.Contains(replacedSubjects, int32(i)):
+			case exception.reporter == "" &&
+				!hasAuthorityListing(answer, int32(i)) &&
+				!slices.Contains(replacedSubjects, int32(i)):
 				replacedSubjects = append(replacedSubjects, int32(i))
 			}
 			reason := exception.reason(int32(i))
@@ -734,9 +751,14 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule,
 	}
 	// A step_up or limit for the payer normally takes precedence over advice about the payee's money.
 	// It must not replace a stricter errorAdvice, so OfPayer applies such advice to the payer too.
-	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
-		Text:   fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
-		TextZh: "由其他机构的节点作出应答，" + causeZH})
+	answer.Reasons = append(answer.Reasons, &apiv1.Reason{
+		Rule:    rule,
+		Advice:  errorAdvice.String(),
+		Subject: -1,
+		OfPayer: errorAdvice > risk.Limit,
+		Text:    fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
+		TextZh:  "由其他机构的节点作出应答，" + causeZH,
+	})
 	return addReasonsToAdvice(answer, 1)
 }
 
@@ -747,7 +769,14 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 	if text == "" {
 		text = "this institution's own exception"
 	}
-	return &apiv1.Reason{Rule: risk.ReasonOverride, Advice: e.advice.String(), Text: text, TextZh: "本机构自定义例外", Subject: subject, ExpiresAtMs: e.expiresMs}
+	return &apiv1.Reason{
+		Rule:        risk.ReasonOverride,
+		Advice:      e.advice.String(),
+		Text:        text,
+		TextZh:      "本机构自定义例外",
+		Subject:     subject,
+		ExpiresAtMs: e.expiresMs,
+	}
 }
 
 // hasCurrentListing reports whether the exception's listing appears in OtherInstitution.Standing,
@@ -757,11 +786,16 @@ func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *ri
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
 			id, err := risk.ParseItemID(r.Listing)
-			return err == nil && r.Subject == subject && r.Reporter == e.reporter && e.mayBelongToListing(id.Leaf, r.ReportedAtMs)
+			return err == nil &&
+				r.Subject == subject &&
+				r.Reporter == e.reporter &&
+				e.mayBelongToListing(id.Leaf, r.ReportedAtMs)
 		})
 	}
 	return slices.ContainsFunc(answer.OtherInstitution.Standing, func(l *apiv1.StandingListing) bool {
-		return string(l.Token) == string(lookup.Token[:]) && l.Reporter == e.reporter && e.mayBelongToListing(l.ReportedAtLeaf, l.ReportedAtMs)
+		return string(l.Token) == string(lookup.Token[:]) &&
+			l.Reporter == e.reporter &&
+			e.mayBelongToListing(l.ReportedAtLeaf, l.ReportedAtMs)
 	})
 }
 
@@ -795,7 +829,8 @@ func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) err
 			continue
 		}
 		if slices.Contains(subjects, r.Subject) {
-			hasReplaced, r.Advice = true, risk.Allow.String()
+			hasReplaced = true
+			r.Advice = risk.Allow.String()
 		} else {
 			hasOther = true
 		}
@@ -805,7 +840,9 @@ func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) err
 	}
 	for _, w := range answer.Weights {
 		if slices.Contains(subjects, w.Subject) {
-			w.WarnsPayer, w.DelaysSettlement, w.SettlementUntilMs = false, false, 0
+			w.WarnsPayer = false
+			w.DelaysSettlement = false
+			w.SettlementUntilMs = 0
 		}
 	}
 	return recomputeAdviceAndSettlement(answer, risk.Measures{})

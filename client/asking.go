@@ -175,7 +175,8 @@ func (s *pendingCheck) send(ctx context.Context) (sent bool, err error) {
 	if s.refusals == 0 {
 		laneDelay = 0
 	}
-	s.tried, s.pause = 0, min(max(2*s.pause, minRoundPause), maxRoundPause)
+	s.tried = 0
+	s.pause = min(max(2*s.pause, minRoundPause), maxRoundPause)
 	return false, s.wait(ctx, changed, min(s.timeLeft(), max(laneDelay, s.pause)))
 }
 
@@ -201,7 +202,8 @@ func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, maxWait
 // queue was full.
 func (s *pendingCheck) enqueue() (full, ok bool) {
 	entry := attempt{call: s.call, request: s.call.request}
-	hedgeDelay, now := s.asker.hedgeAfter(), s.asker.timeSinceStart()
+	hedgeDelay := s.asker.hedgeAfter()
+	now := s.asker.timeSinceStart()
 	for _, skipSlowLanes := range []bool{hedgeDelay > 0, false} {
 		for _, node := range s.asker.nodes {
 			if s.tried&(1<<node.index) != 0 {
@@ -277,9 +279,12 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 		}
 		return nil, status.Error(codes.ResourceExhausted, answer.Error)
 	case answer.Error != "":
-		return nil, wrapCallError(o.lane.node.address, status.Error(cmp.Or(codes.Code(answer.ErrorCode), codes.InvalidArgument), answer.Error))
+		return nil, wrapCallError(
+			o.lane.node.address, status.Error(cmp.Or(codes.Code(answer.ErrorCode), codes.InvalidArgument), answer.Error),
+		)
 	case answer.Advice == "" || answer.Stale && answer.Advice == risk.Allow.String():
-		return nil, fmt.Errorf("answer from %s: the advice %q is not valid (stale: %t); use the same version for client and node", o.lane.node.address, answer.Advice, answer.Stale)
+		return nil, fmt.Errorf("answer from %s: the advice %q is not valid (stale: %t); use the same version for client and node",
+			o.lane.node.address, answer.Advice, answer.Stale)
 	}
 	if s.asker.hasOtherInstitutions {
 		if err := s.applyOwnExceptions(answer, o.lane); err != nil {
@@ -522,7 +527,8 @@ func (n *askerTarget) pickLane(now time.Duration, avoidLate bool, hedgeDelay tim
 // pauseForLoad stops sending checks on the lane for as long as the node requested. The stream stays open, and
 // the node still answers the checks it has already received.
 func (l *lane) pauseForLoad(delay time.Duration) {
-	now, until := l.asker.timeSinceStart(), l.shedUntil.Load()
+	now := l.asker.timeSinceStart()
+	until := l.shedUntil.Load()
 	if time.Duration(until) <= now { // otherwise another check in the same message already set the pause
 		l.shedUntil.CompareAndSwap(until, int64(now+jitter(delay)))
 	}

@@ -89,7 +89,8 @@ func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, 
 	}
 	receipt, err := a.Send(ctx, signed)
 	if got := len(receipt.GetOutcomes()); err == nil && len(items) > 0 && got != len(items) {
-		return nil, problem.Errorf("receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d items; update the node, and verify the command's effect", receipt.Leaf, got, len(items))
+		return nil, problem.Errorf("receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d items; update the node, and verify the command's effect",
+			receipt.Leaf, got, len(items))
 	}
 	return receipt, err
 }
@@ -120,12 +121,14 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt, error) {
 	request := &apiv1.SubmitRequest{Signed: signed.Encode()}
 	if len(request.Signed) > risk.MaxEntryBytes {
-		return nil, problem.Errorf("command: the command is %d bytes long; at most %d are allowed, so send fewer items", len(request.Signed), risk.MaxEntryBytes)
+		return nil, problem.Errorf("command: the command is %d bytes long; at most %d are allowed, so send fewer items",
+			len(request.Signed), risk.MaxEntryBytes)
 	}
 	if err := a.Outbox.recordSending(signed); err != nil {
 		return nil, err
 	}
-	began, patience := time.Now(), a.Patience
+	began := time.Now()
+	patience := a.Patience
 	if patience == 0 {
 		patience = a.lifetime()
 	}
@@ -273,6 +276,8 @@ func FirstSigners(hubKeys []*apiv1.AuthorKey, ownKeys []risk.ID, threshold int, 
 // [FirstSigners].
 func SortKeys(keys []ed25519.PrivateKey) {
 	slices.SortFunc(keys, func(a, b ed25519.PrivateKey) int {
-		return strings.Compare(publicKey(a.Public().(ed25519.PublicKey)).ID().String(), publicKey(b.Public().(ed25519.PublicKey)).ID().String())
+		idOfA := publicKey(a.Public().(ed25519.PublicKey)).ID()
+		idOfB := publicKey(b.Public().(ed25519.PublicKey)).ID()
+		return strings.Compare(idOfA.String(), idOfB.String())
 	})
 }

@@ -37,14 +37,16 @@ func (r *Report) subjects() ([]token.Subject, error) {
 	var subjects []token.Subject
 	for _, id := range identifiers {
 		singleReport := *r
-		if singleReport.Kind, singleReport.Value = id.kind, id.value; hasWallet && id.kind != risk.KindWallet {
+		singleReport.Kind, singleReport.Value = id.kind, id.value
+		if hasWallet && id.kind != risk.KindWallet {
 			singleReport.chain = "" // the chain belongs to the wallet
 		}
 		s, err := singleReport.subject()
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind && other.Value == s.Value }) {
+		isSame := func(other token.Subject) bool { return other.Kind == s.Kind && other.Value == s.Value }
+		if slices.ContainsFunc(subjects, isSame) {
 			continue
 		}
 		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind }) {
@@ -77,7 +79,8 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	}
 	parts := make([]casePart, len(subjects))
 	for i, s := range subjects {
-		parts[i].subject, parts[i].token = s, run.tokenOf(s)
+		parts[i].subject = s
+		parts[i].token = run.tokenOf(s)
 		parts[i].key = listingKey{parts[i].token.Kind, parts[i].token.Token, report.Item.List, report.Item.Code, report.Item.Origin}
 	}
 	isRepeated := run.recordCase(report, parts)
@@ -199,7 +202,8 @@ func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (rows []Row
 		if suspended && !merged.Suspended {
 			merged = &apiv1.Outcome{Status: merged.Status, Refusal: merged.Refusal, Listing: merged.Listing, Suspended: true}
 		}
-		rows, recordOutcomes = append(rows, c.sourceRows[start]), append(recordOutcomes, merged)
+		rows = append(rows, c.sourceRows[start])
+		recordOutcomes = append(recordOutcomes, merged)
 		start = end
 	}
 	return rows, recordOutcomes
@@ -227,7 +231,9 @@ func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []r
 	return sendItemsWith(ctx, sender, &risk.Listings{}, items, bodies)
 }
 
-func sendItemsWith(ctx context.Context, sender Sender, params *risk.Listings, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+func sendItemsWith(
+	ctx context.Context, sender Sender, params *risk.Listings, items []risk.Item, bodies []risk.Body,
+) (*apiv1.Receipt, error) {
 	receipt, err := sender.Do(ctx, params, items, bodies)
 	if err != nil || len(items) <= safeBatchSize || len(receipt.Outcomes) != len(items) {
 		return receipt, err
@@ -246,7 +252,8 @@ func sendItemsWith(ctx context.Context, sender Sender, params *risk.Listings, it
 		var batchItems []risk.Item
 		var batchBodies []risk.Body
 		for _, i := range retries[:n] {
-			batchItems, batchBodies = append(batchItems, items[i]), append(batchBodies, bodies[i])
+			batchItems = append(batchItems, items[i])
+			batchBodies = append(batchBodies, bodies[i])
 		}
 		retryReceipt, err := sender.Do(ctx, params, batchItems, batchBodies)
 		if err != nil || len(retryReceipt.Outcomes) != n {
@@ -255,7 +262,9 @@ func sendItemsWith(ctx context.Context, sender Sender, params *risk.Listings, it
 		for j, i := range retries[:n] {
 			receipt.Outcomes[i] = retryReceipt.Outcomes[j]
 		}
-		receipt.Leaf, receipt.Visible, retries = retryReceipt.Leaf, retryReceipt.Visible, retries[n:]
+		receipt.Leaf = retryReceipt.Leaf
+		receipt.Visible = retryReceipt.Visible
+		retries = retries[n:]
 	}
 	return receipt, nil
 }
@@ -278,7 +287,8 @@ type existingCases map[string]*existingCase
 func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded bool) (isFirst bool, err error) {
 	entry := c[l.CaseId]
 	if entry == nil {
-		isFirst, entry = true, &existingCase{size: len(l.Identifiers), date: l.SourceDateMs}
+		isFirst = true
+		entry = &existingCase{size: len(l.Identifiers), date: l.SourceDateMs}
 		if entry.listing, err = risk.ParseItemID(l.Id); err != nil {
 			return true, err
 		}
@@ -352,14 +362,17 @@ func (c rehashCandidates) add(l *apiv1.Listing, key listingKey, hasNewerToken bo
 		entry.listing, err = risk.ParseItemID(l.Id)
 		c[l.CaseId] = entry
 	}
-	entry.keys, entry.hasNewerToken = append(entry.keys, key), entry.hasNewerToken || hasNewerToken
+	entry.keys = append(entry.keys, key)
+	entry.hasNewerToken = entry.hasNewerToken || hasNewerToken
 	return err
 }
 
 // findSupersededCases finds the outdated cases whose identifiers have all been relisted under their
 // newest tokens, and returns one listing from each. It adds the keys of the up-to-date cases to
 // listedKeys.
-func (c rehashCandidates) findSupersededCases(newTokens listingMoves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
+func (c rehashCandidates) findSupersededCases(
+	newTokens listingMoves, listedKeys map[listingKey]bool,
+) (endedListings []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
 			if !entry.hasNewerToken {

@@ -128,7 +128,16 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 		defer exceptions.wait()
 		defer cancel()
 	}
-	run := &checkRun{Checker: c, columns: rows.Columns, sameFieldPairs: columnsSharingField(rows.Columns), exceptions: exceptions, hasPayeeColumn: slices.ContainsFunc(rows.Columns, isPayeeColumn), batchesInFileOrder: make(chan *batch, batchWindow), window: batchWindow, lastAnswerAt: time.Now()}
+	run := &checkRun{
+		Checker:            c,
+		columns:            rows.Columns,
+		sameFieldPairs:     columnsSharingField(rows.Columns),
+		exceptions:         exceptions,
+		hasPayeeColumn:     slices.ContainsFunc(rows.Columns, isPayeeColumn),
+		batchesInFileOrder: make(chan *batch, batchWindow),
+		window:             batchWindow,
+		lastAnswerAt:       time.Now(),
+	}
 	run.keys.Store(keys)
 	work := make(chan *batch, batchWindow)
 	var group errgroup.Group
@@ -224,7 +233,8 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	}
 	for _, pair := range run.sameFieldPairs {
 		if a, b := row.Cells[pair[0]], row.Cells[pair[1]]; a != "" && b != "" && a != b {
-			return q, problem.Errorf("%s: found %q in column %q but %q in column %q; fill in only one of these columns", run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
+			return q, problem.Errorf("%s: found %q in column %q but %q in column %q; fill in only one of these columns",
+				run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
 		}
 	}
 	for i, c := range run.columns {
@@ -281,7 +291,9 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 		}
 		keyringOutdated := status.Code(err) == codes.FailedPrecondition
 		nodeBusy := errors.Is(err, errNodeBusy)
-		if !keyringOutdated && !nodeBusy && !retryable(err) || time.Since(run.lastAnswerAt) > limit || !loop.Pause(ctx, wait) {
+		if !keyringOutdated && !nodeBusy && !retryable(err) ||
+			time.Since(run.lastAnswerAt) > limit ||
+			!loop.Pause(ctx, wait) {
 			return wrapCallError(address, err)
 		}
 		if keyringOutdated {
@@ -378,7 +390,8 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 		}
 		restorer.Restore(out)
 		if len(out.Checks) != len(b.questions) {
-			return status.Errorf(codes.Internal, "the node sent %d answers to %d requests; use the same version for client and node", len(out.Checks), len(b.questions))
+			return status.Errorf(codes.Internal, "the node sent %d answers to %d requests; use the same version for client and node",
+				len(out.Checks), len(b.questions))
 		}
 		for _, response := range out.Checks {
 			if codes.Code(response.ErrorCode) != codes.ResourceExhausted {
@@ -393,7 +406,8 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 			answer := &b.answers[b.answerIndex[i]]
 			answer.Response, answer.Error = response, response.Error
 			if err := b.questions[i].unreadableError(); err != nil && response.Error != "" {
-				answer.Response, answer.Error = nil, err.Error()
+				answer.Response = nil
+				answer.Error = err.Error()
 				continue
 			}
 			if err := run.exceptions.apply(stream.Context(), b, i, response); err != nil {
@@ -402,7 +416,8 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 			b.questions[i].addReasonsForDummyValues(response)
 			b.questions[i].addReasonsForUnknownCodes(b.keys, response)
 			if b.lacksPayee[i] && isPaymentAllowed(response) {
-				answer.Response, answer.Error = nil, errNoPayee.Error()
+				answer.Response = nil
+				answer.Error = errNoPayee.Error()
 			}
 		}
 	}
@@ -525,7 +540,8 @@ func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Paymen
 	if i := slices.IndexFunc(run.columns, func(c Column) bool { return c.Field == field }); i >= 0 {
 		title = run.columns[i].Name
 	}
-	amount, currency := payment.GetAmount(), payment.GetCurrency()
+	amount := payment.GetAmount()
+	currency := payment.GetCurrency()
 	if decimal, err := risk.ParseAmount(payment.GetAmountDecimal(), currency); err == nil {
 		amount = decimal
 	}
@@ -580,7 +596,9 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 
 // AskOffline is like [Client.Check], but calls ask instead of a node. keys is the keyring for
 // hashing identifiers. To query old data, pass the keyring that was in use at the time.
-func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (*apiv1.CheckResponse, error) {
+func (q *Question) AskOffline(
+	ctx context.Context, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error),
+) (*apiv1.CheckResponse, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err
 	}

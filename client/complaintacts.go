@@ -26,7 +26,9 @@ func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 // content. The readers are the listing's reporter, the complaint's filer, the hub, the acting
 // institution, any cosigners, and [Sealer.Auditors]. keyless lists the readers that were left out
 // because they have no encryption key.
-func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, content ComplaintContent) (act PreparedAct, keyless []string, err error) {
+func (s *Sealer) PrepareAct(
+	author *Author, c *apiv1.Complaint, answer risk.ComplaintAnswer, content ComplaintContent,
+) (act PreparedAct, keyless []string, err error) {
 	act.ComplaintAnswer = answer
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
 		return act, nil, err
@@ -120,7 +122,9 @@ type HubNode interface {
 //
 // If direct is set, or the caller is the hub, it writes them to the ledger under the caller's own
 // ID. size is then the new ledger size, and any refusals are recorded in list.
-func FileComplaints(ctx context.Context, hub HubNode, author *Author, list []Objection, direct bool) (node string, size uint64, err error) {
+func FileComplaints(
+	ctx context.Context, hub HubNode, author *Author, list []Objection, direct bool,
+) (node string, size uint64, err error) {
 	complaints := AcceptableComplaints(list)
 	switch {
 	case len(complaints) == 0:
@@ -241,7 +245,8 @@ func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 		return problem.Errorf("receipt: the complaint has ended, so you can no longer send papers or cancel it")
 	case act == risk.SendPapers && state != risk.AwaitingDocuments:
 		return problem.Errorf("receipt: the reporter has not asked for papers, so none can be sent; %s",
-			problem.Remedy("to see who must act next and by when, run risknet complaint show --receipt", "the complaint's page shows who must act next and by when"))
+			problem.Remedy("to see who must act next and by when, run risknet complaint show --receipt",
+				"the complaint's page shows who must act next and by when"))
 	}
 	return nil
 }
@@ -257,7 +262,15 @@ func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 
 // PassAct forwards an action to the hub, for a complaint that the hub opened for us. The receipt
 // authorizes the action. PassAct returns the name of the hub node that received the request.
-func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, content ComplaintContent) (node string, err error) {
+func (s *Sealer) PassAct(
+	ctx context.Context,
+	hub HubNode,
+	network risk.Hash,
+	c *apiv1.Complaint,
+	receipt string,
+	act risk.ComplaintAct,
+	content ComplaintContent,
+) (node string, err error) {
 	if err := errors.Join(VerifyReceipt(c, receipt), ValidateForwardedAct(c, act)); err != nil {
 		return "", err
 	}
@@ -292,7 +305,8 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 	}
 	request := &apiv1.PassToHubRequest{}
 	for _, complaint := range r.Complaints {
-		request.Complaints, request.Listings = append(request.Complaints, complaint.ID), append(request.Listings, complaint.Listing)
+		request.Complaints = append(request.Complaints, complaint.ID)
+		request.Listings = append(request.Listings, complaint.Listing)
 	}
 	node, err = c.sendSealedToHub(ctx, network.Hub, text, request)
 	if errors.Is(err, ErrNoHubKey) {
@@ -306,7 +320,9 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 var ErrNoHubKey = problem.Errorf("request: the hub has no sealing key yet, so nothing can be encrypted for it")
 
 // sendSealedToHub encrypts text for the hub, stores it in request, and sends the request.
-func (c *Client) sendSealedToHub(ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest) (node string, err error) {
+func (c *Client) sendSealedToHub(
+	ctx context.Context, hub string, text []byte, request *apiv1.PassToHubRequest,
+) (node string, err error) {
 	keys, _, err := c.SealingKeys(ctx)
 	if err != nil {
 		return "", err
@@ -338,7 +354,9 @@ func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []
 	return c.requestsForwardedToHub(ctx, "", handledIDs)
 }
 
-func (c *Client) requestsForwardedToHub(ctx context.Context, topic string, handledIDs []string) (list []ForwardedRequest, err error) {
+func (c *Client) requestsForwardedToHub(
+	ctx context.Context, topic string, handledIDs []string,
+) (list []ForwardedRequest, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassedToHubResponse, error) {
 		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handledIDs, About: topic})
 	})
@@ -365,8 +383,13 @@ func NewComplaintRequest(network risk.Hash, from string, list []PreparedComplain
 	r := &ComplaintRequest{Version: 1, Network: network.String(), From: from}
 	for i := range list {
 		complaint := &list[i]
-		r.Complaints = append(r.Complaints, ComplaintToOpen{ID: complaint.Complaint.String(), Listing: complaint.Listing.String(), Ground: complaint.Ground.String(),
-			Words: complaint.Words.Data, Salt: complaint.Words.Salt[:]})
+		r.Complaints = append(r.Complaints, ComplaintToOpen{
+			ID:      complaint.Complaint.String(),
+			Listing: complaint.Listing.String(),
+			Ground:  complaint.Ground.String(),
+			Words:   complaint.Words.Data,
+			Salt:    complaint.Words.Salt[:],
+		})
 	}
 	return r
 }
@@ -435,7 +458,8 @@ func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 }
 
 func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
-	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
+	steps := make([]DecryptedStep, len(c.Steps))
+	contentKeys := [][]byte{}
 	for i, step := range slices.Backward(c.Steps) { // newest first, since a share unlocks earlier steps
 		if len(step.Words) == 0 { // the step has no encrypted content
 			continue
@@ -497,7 +521,8 @@ func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body
 		}
 	}
 	slices.SortFunc(share.Keys, bytes.Compare)
-	if share.Keys = slices.CompactFunc(share.Keys, bytes.Equal); len(share.Keys) == 0 {
+	share.Keys = slices.CompactFunc(share.Keys, bytes.Equal)
+	if len(share.Keys) == 0 {
 		return risk.Body{}, ErrNothingToShare
 	}
 	text, err := json.Marshal(share)

@@ -69,7 +69,9 @@ func (c *Client) complaint(ctx context.Context, request *apiv1.GetComplaintReque
 
 // Complaints calls visit for each page of matching complaints, earliest deadline first. It stops at
 // the filter's limit. next is the cursor for resuming, or "" if there are no more complaints.
-func (c *Client) Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error) (next string, err error) {
+func (c *Client) Complaints(
+	ctx context.Context, filter *apiv1.ListComplaintsRequest, visit func(*apiv1.ListComplaintsResponse) error,
+) (next string, err error) {
 	request := proto.CloneOf(filter)
 	fetch := func(after string) (*apiv1.ListComplaintsResponse, error) {
 		request.After = after
@@ -124,7 +126,9 @@ type PreparedComplaint struct {
 
 // Complain opens complaints in one command. The outcomes are in the same order as list.
 func Complain(ctx context.Context, sender Sender, list []PreparedComplaint) (*apiv1.Receipt, error) {
-	params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
+	params := &risk.Complain{}
+	items := []risk.Item{}
+	bodies := []risk.Body{}
 	for i := range list {
 		params.Filings = append(params.Filings, list[i].Filing)
 		items, bodies = appendSealedText(items, bodies, list[i].Words)
@@ -140,7 +144,9 @@ type PreparedAct struct {
 
 // AnswerComplaints sends actions on complaints. The outcomes are in the same order as list.
 func AnswerComplaints(ctx context.Context, sender Sender, list []PreparedAct) (*apiv1.Receipt, error) {
-	params, items, bodies := &risk.AnswerComplaints{}, []risk.Item{}, []risk.Body{}
+	params := &risk.AnswerComplaints{}
+	items := []risk.Item{}
+	bodies := []risk.Body{}
 	for i := range list {
 		params.Answers = append(params.Answers, list[i].ComplaintAnswer)
 		items, bodies = appendSealedText(items, bodies, list[i].Words)
@@ -162,12 +168,14 @@ func ValidateComplaintParty(c *apiv1.Complaint, act risk.ComplaintAct, own, hub 
 	case risk.Concede, risk.ConfirmListing, risk.AskPapers:
 		if own != c.Reporter {
 			return problem.Errorf("only the reporter of the listing can answer; %s",
-				problem.Remedy("if the hub opened the complaint for you, use --receipt with --send-papers or --cancel", "if the hub opened the complaint for you, find it by its receipt number"))
+				problem.Remedy("if the hub opened the complaint for you, use --receipt with --send-papers or --cancel",
+					"if the hub opened the complaint for you, find it by its receipt number"))
 		}
 	case risk.SendPapers, risk.Cancel:
 		if own != hub && (c.Filer == "" || c.Filer == hub) { // a member sees no filer if it is the hub
 			return problem.Errorf("the hub opened this complaint; %s",
-				problem.Remedy("if it did so for you, use --receipt with the receipt number instead of the ID", "if it did so for you, find the complaint by its receipt number"))
+				problem.Remedy("if it did so for you, use --receipt with the receipt number instead of the ID",
+					"if it did so for you, find the complaint by its receipt number"))
 		}
 		if own != c.Filer {
 			return problem.Errorf("only the institution that opened the complaint can send papers or cancel it; check the ID")
@@ -227,7 +235,13 @@ func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID
 	if err != nil {
 		return nil, err
 	}
-	s := &Sealer{Hub: network.Hub, Own: node.Profile().Reporter, Reporters: reporters, Refusals: make([]string, len(listings)), keys: keys}
+	s := &Sealer{
+		Hub:       network.Hub,
+		Own:       node.Profile().Reporter,
+		Reporters: reporters,
+		Refusals:  make([]string, len(listings)),
+		keys:      keys,
+	}
 	if registry, ok := node.(institutionsNode); ok {
 		institutions, err := registry.Institutions(ctx)
 		if err != nil {
@@ -266,10 +280,15 @@ type Objection struct {
 
 // PrepareComplaints prepares one complaint per listing. ids must be the same listings that were
 // passed to [NewSealer]. onMissingKey is called for each reader that has no sealing key.
-func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, content ComplaintContent, onMissingKey func(reporter string)) (list []Objection, err error) {
+func (s *Sealer) PrepareComplaints(
+	ids []risk.ListingID, ground risk.Ground, content ComplaintContent, onMissingKey func(reporter string),
+) (list []Objection, err error) {
 	for i, id := range ids {
 		if s.Refusals[i] != "" {
-			list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}}, Refusal: s.Refusals[i]})
+			list = append(list, Objection{
+				Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}},
+				Refusal:     s.Refusals[i],
+			})
 			continue
 		}
 		receipt, complaint := NewComplaintReceipt()
@@ -280,7 +299,10 @@ func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, con
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: ground}, Words: body}, Receipt: receipt})
+		list = append(list, Objection{
+			Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: ground}, Words: body},
+			Receipt:     receipt,
+		})
 	}
 	return list, nil
 }
@@ -332,7 +354,9 @@ func ReceiptText(digits string) string {
 
 // ParseReceipt parses a receipt, ignoring spaces, dashes and case. It returns the complaint ID.
 func ParseReceipt(text string) (risk.ID, error) {
-	digits := strings.ToLower(strings.NewReplacer("-", "", " ", "", "－", "", "—", "", "–", "", "\u00a0", "", "　", "").Replace(strings.TrimSpace(norm.NFKC.String(text))))
+	digits := strings.ToLower(strings.NewReplacer(
+		"-", "", " ", "", "－", "", "—", "", "–", "", "\u00a0", "", "　", "",
+	).Replace(strings.TrimSpace(norm.NFKC.String(text))))
 	receipt, err := risk.ParseID(digits)
 	if err != nil {
 		return risk.ID{}, problem.Errorf("receipt: the number must have 32 digits (0-9, a-f) in four groups; copy the whole number")
@@ -348,10 +372,13 @@ func AllowedActs(c *apiv1.Complaint, institution, hub string, reporterIsLive boo
 	if err != nil || state.Closed() || institution == "" {
 		return nil
 	}
-	hasAskedForPapers := slices.ContainsFunc(c.Steps, func(s *apiv1.ComplaintStep) bool { return s.Act == risk.AskPapers.String() })
+	hasAskedForPapers := slices.ContainsFunc(c.Steps, func(s *apiv1.ComplaintStep) bool {
+		return s.Act == risk.AskPapers.String()
+	})
 	isUnanswered := state == risk.Open || state == risk.AwaitingDocuments
 	if institution == c.Reporter && reporterIsLive {
-		if acts = append(acts, risk.Concede); isUnanswered {
+		acts = append(acts, risk.Concede)
+		if isUnanswered {
 			acts = append(acts, risk.ConfirmListing)
 		}
 		if state == risk.Open && !hasAskedForPapers && !c.Late {
@@ -380,7 +407,9 @@ type ForwardedRequestSource interface {
 // If handle returns a [CallError], HandleForwardedRequests stops and leaves the request for the next call.
 // Otherwise it removes the request, even if it was unreadable or refused. A failed removal is
 // harmless: the request is handled again, and the network refuses the duplicate complaints.
-func HandleForwardedRequests(ctx context.Context, node ForwardedRequestSource, handle func(*ForwardedRequest) error) (waiting int, err error) {
+func HandleForwardedRequests(
+	ctx context.Context, node ForwardedRequestSource, handle func(*ForwardedRequest) error,
+) (waiting int, err error) {
 	list, err := node.PassedToHub(ctx)
 	if err != nil {
 		return 0, err
@@ -446,7 +475,8 @@ func (s *Sealer) withAuditors(readers []string) []string {
 	}
 	for _, auditor := range s.Auditors {
 		if len(hasKey) > 0 && len(hasKey) < MaxReaders {
-			readers, hasKey[auditor] = append(readers, auditor), true
+			readers = append(readers, auditor)
+			hasKey[auditor] = true
 		}
 	}
 	return readers

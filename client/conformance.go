@@ -76,8 +76,11 @@ func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (lis
 		return 0, err
 	}
 	template := NewReport(0, wallclock.Now())
-	template.Item.List, template.Item.Level, template.Item.Expiry = risk.ListWatch, 3, wallclock.Now().Add(conformanceLifetime).UnixMilli()
-	template.Body.Action, template.Body.Note = risk.Observe, conformanceNote
+	template.Item.List = risk.ListWatch
+	template.Item.Level = 3
+	template.Item.Expiry = wallclock.Now().Add(conformanceLifetime).UnixMilli()
+	template.Body.Action = risk.Observe
+	template.Body.Note = conformanceNote
 	lines, err := template.OpenRows(set.listedAsNDJSON(), wallclock.Now(), RowOptions{Format: FormatNDJSON})
 	if err != nil {
 		return 0, err
@@ -161,9 +164,16 @@ func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conform
 	if err != nil {
 		return nil, err
 	}
-	r := &conformanceRun{ctx: ctx, client: c, report: &Conformance{Network: fmt.Sprintf("%x", network.NetworkId), Node: c.Endpoint(),
-		Protocol: network.Protocol, Vectors: VectorsHash(), Time: wallclock.Now().UTC().Format(time.RFC3339), Size: network.Head.GetSize(),
-		Root: fmt.Sprintf("%x", network.Head.GetRoot()), Failures: []string{}}}
+	r := &conformanceRun{ctx: ctx, client: c, report: &Conformance{
+		Network:  fmt.Sprintf("%x", network.NetworkId),
+		Node:     c.Endpoint(),
+		Protocol: network.Protocol,
+		Vectors:  VectorsHash(),
+		Time:     wallclock.Now().UTC().Format(time.RFC3339),
+		Size:     network.Head.GetSize(),
+		Root:     fmt.Sprintf("%x", network.Head.GetRoot()),
+		Failures: []string{},
+	}}
 	for i := range set.Checks {
 		r.probeChecks(&set.Checks[i])
 	}
@@ -359,7 +369,8 @@ func (v *commandVector) decodeAndVerify() ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case command.Params.Kind().String() != v.Kind || signed.ID().String() != v.ID:
-		return nil, fmt.Errorf("this program wrongly decodes the vector as a %s command with ID %s", command.Params.Kind(), signed.ID())
+		return nil, fmt.Errorf("this program wrongly decodes the vector as a %s command with ID %s",
+			command.Params.Kind(), signed.ID())
 	case !bytes.Equal(encoded, signed.Header) || !bytes.Equal(signed.Encode(), raw):
 		return nil, errors.New("re-encoding the command produces different bytes")
 	}
@@ -403,7 +414,8 @@ func (r *conformanceRun) verifyStage(ctx context.Context, reporter string) error
 	}
 	institutions, _ := r.client.Institutions(ctx) // on error, treat the institution as not live
 	for _, institution := range institutions {
-		if isLive := institution.Stage == risk.StageLive.String() || institution.Stage == risk.StageQuarantined.String(); institution.Reporter == reporter && isLive {
+		isLive := institution.Stage == risk.StageLive.String() || institution.Stage == risk.StageQuarantined.String()
+		if institution.Reporter == reporter && isLive {
 			return nil
 		}
 	}

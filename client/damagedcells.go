@@ -66,7 +66,8 @@ func hasSeveralIdentifiers(kind risk.Kind, cell string) bool {
 	case risk.KindIP, risk.KindDomain, risk.KindEmail, risk.KindPhone, risk.KindCard:
 		return false // two of these are never well-formed
 	}
-	if cell = listfile.NormaliseNumberOrID(cell); !strings.ContainsFunc(cell, isListSeparator) {
+	cell = listfile.NormaliseNumberOrID(cell)
+	if !strings.ContainsFunc(cell, isListSeparator) {
 		return false
 	}
 	switch kind {
@@ -139,7 +140,8 @@ func areIdentifiers(kind risk.Kind, cell string) bool {
 		if !isListSeparator(c) {
 			continue
 		}
-		if hasValidStart = hasValidStart || isValid(cell[:i]); hasValidStart && isValid(cell[i:]) {
+		hasValidStart = hasValidStart || isValid(cell[:i])
+		if hasValidStart && isValid(cell[i:]) {
 			return true
 		}
 	}
@@ -157,7 +159,8 @@ func suggestNameColumn(rows *RowReader, report *Report, err error) error {
 	for _, c := range rows.Columns {
 		if c.Field == report.Kind.String() || c.Field == "value" {
 			return problem.Errorf("%w; %s", err,
-				problem.Remedy("if the column has names, use --column '%s=%s_name'", "if the column has names, use %s=%s_name under “Columns”", c.Name, report.Kind.String()))
+				problem.Remedy("if the column has names, use --column '%s=%s_name'",
+					"if the column has names, use %s=%s_name under “Columns”", c.Name, report.Kind.String()))
 		}
 	}
 	return err
@@ -220,7 +223,8 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 			}
 			switch length, zeros, _ := countRoundingZeros(stripSeparators.Replace(row.Cells[i])); {
 			case zeros > 0:
-				longCount, roundedCount = longCount+1, roundedCount+1
+				longCount++
+				roundedCount++
 			case length > sheetDigits:
 				longCount++
 			}

@@ -37,7 +37,9 @@ func (c *Client) Decision(ctx context.Context, id string) (*apiv1.Decision, erro
 //
 // next is the cursor after the last page that visit accepted, and can be used to resume even after
 // an error. It is "" if there are no more decisions.
-func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error) (next string, err error) {
+func (c *Client) Decisions(
+	ctx context.Context, filter *apiv1.ListDecisionsRequest, visit func(*apiv1.ListDecisionsResponse) error,
+) (next string, err error) {
 	request := proto.CloneOf(filter)
 	fetch := func(after string) (*apiv1.ListDecisionsResponse, error) {
 		request.After = after
@@ -85,9 +87,11 @@ func rewordOldNodeError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and does not store decisions; %s", callErr.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not store decisions; %s",
+			callErr.Address, updateOrAskAnother)
 	case ok && hasUnknownFields(callErr):
-		return problem.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; %s", callErr.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; %s",
+			callErr.Address, updateOrAskAnother)
 	}
 	return err
 }
@@ -102,7 +106,8 @@ func AmountText(minor int64, code string) string {
 		return strings.TrimSpace(fmt.Sprint(minor, " ", code))
 	}
 	decimals, _ := currency.Standard.Rounding(unit)
-	sign, digits := "", strconv.FormatInt(minor, 10)
+	var sign string
+	digits := strconv.FormatInt(minor, 10)
 	if minor < 0 {
 		sign, digits = "-", digits[1:]
 	}
@@ -121,7 +126,9 @@ const maxOutcomes = 1_000
 // ReportOutcomes tells our nodes how payments ended, and returns one result per outcome. It is
 // idempotent. Personal numbers in notes are masked, and identifiers are sent as keyed hashes. On
 // error, the results cover the outcomes sent so far.
-func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOutcome) (results []*apiv1.PaymentOutcomeResult, err error) {
+func (c *Client) ReportOutcomes(
+	ctx context.Context, outcomes []*apiv1.PaymentOutcome,
+) (results []*apiv1.PaymentOutcomeResult, err error) {
 	for batch := range slices.Chunk(outcomes, maxOutcomes) {
 		request := &apiv1.ReportOutcomesRequest{}
 		dropReasons := make([]string, len(batch))
@@ -139,7 +146,8 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 			return apiv1.NewDecisionsClient(conn).ReportOutcomes(ctx, request)
 		})
 		if err == nil && len(response.Results) != len(batch) {
-			err = problem.Errorf("outcomes: the node returned %d results for %d outcomes; use the same version for client and node", len(response.Results), len(batch))
+			err = problem.Errorf("outcomes: the node returned %d results for %d outcomes; use the same version for client and node",
+				len(response.Results), len(batch))
 		}
 		if err != nil {
 			return results, rewordOldNodeError(err)
@@ -158,16 +166,25 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 // hold all decisions with d's transaction ID. Normally the result is one outcome that refers to
 // that ID. If the ID is missing or shared by several payments, there is instead one outcome for
 // each decision about the payment.
-func OutcomesForPayment(d *apiv1.Decision, withSameID []*apiv1.Decision, outcome *apiv1.PaymentOutcome) (outcomes []*apiv1.PaymentOutcome) {
-	number, decisions := d.Payment.GetTransactionId(), []*apiv1.Decision{d}
+func OutcomesForPayment(
+	d *apiv1.Decision, withSameID []*apiv1.Decision, outcome *apiv1.PaymentOutcome,
+) (outcomes []*apiv1.PaymentOutcome) {
+	number := d.Payment.GetTransactionId()
+	decisions := []*apiv1.Decision{d}
 	if number != "" && !token.IsMissingNumber(number) {
-		if decisions = d.FilterSamePayment(withSameID); len(decisions) == len(withSameID) {
+		decisions = d.FilterSamePayment(withSameID)
+		if len(decisions) == len(withSameID) {
 			outcome.TransactionId = number
 			return []*apiv1.PaymentOutcome{outcome}
 		}
 	}
 	for _, decision := range decisions {
-		outcomes = append(outcomes, &apiv1.PaymentOutcome{DecisionId: decision.Id, Result: outcome.Result, AtMs: outcome.AtMs, Note: outcome.Note})
+		outcomes = append(outcomes, &apiv1.PaymentOutcome{
+			DecisionId: decision.Id,
+			Result:     outcome.Result,
+			AtMs:       outcome.AtMs,
+			Note:       outcome.Note,
+		})
 	}
 	return outcomes
 }
@@ -204,7 +221,9 @@ func OutcomeFields() []string {
 
 // OutcomeRows returns the options for reading a file of outcomes.
 func OutcomeRows(o RowOptions) RowOptions {
-	o.Fields, o.Titles, o.RefusesHiddenRows = OutcomeFields(), map[string]string{}, true
+	o.Fields = OutcomeFields()
+	o.Titles = map[string]string{}
+	o.RefusesHiddenRows = true
 	for _, title := range []string{"transaction_time", "交易时间", "交易日期", "付款时间", "付款日期", "支付时间", "支付日期"} {
 		o.Titles[title] = "transaction_date"
 	}
@@ -241,7 +260,8 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 			return problem.Errorf("%s: unknown outcome field", field)
 		}
 		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
-		if subject.Unread = f.parse(text).invalidReason; subject.Unread != "" {
+		subject.Unread = f.parse(text).invalidReason
+		if subject.Unread != "" {
 			subject.Value = ""
 		}
 		o.Subjects = append(o.Subjects, subject)

@@ -44,7 +44,12 @@ func (p *Profile) TLS() (*tls.Config, error) {
 
 func newTLSConfig(f *identity.ClientTLSFiles) *tls.Config {
 	b := f.Current()
-	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: b.CAs, Certificates: []tls.Certificate{b.Certificate}, GetClientCertificate: f.GetCertificate}
+	return &tls.Config{
+		MinVersion:           tls.VersionTLS13,
+		RootCAs:              b.CAs,
+		Certificates:         []tls.Certificate{b.Certificate},
+		GetClientCertificate: f.GetCertificate,
+	}
 }
 
 // acceptNodes returns a TLS config for gRPC that accepts only nodes of the client's network. Trusting the CA is not
@@ -78,7 +83,9 @@ func acceptInstitutions(config *tls.Config, names []string) *tls.Config {
 
 // acceptAnyInstitution returns a TLS config that accepts nodes of any institution. Each handshake stores the node's
 // institution in otherInstitution, or nil if it is one of ownInstitutions.
-func acceptAnyInstitution(config *tls.Config, ownInstitutions []string, otherInstitution *atomic.Pointer[string]) *tls.Config {
+func acceptAnyInstitution(
+	config *tls.Config, ownInstitutions []string, otherInstitution *atomic.Pointer[string],
+) *tls.Config {
 	config = config.Clone()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		name := institutionOf(state.PeerCertificates[0])
@@ -169,10 +176,13 @@ type nodeCredentials struct {
 	files  *identity.ClientTLSFiles // our TLS files; nil if they are never reloaded
 }
 
-func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string, rawConn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (c *nodeCredentials) ClientHandshake(
+	ctx context.Context, authority string, rawConn net.Conn,
+) (net.Conn, credentials.AuthInfo, error) {
 	config, certFile := c.config, ""
 	if c.files != nil {
-		config, certFile = config.Clone(), c.files.Certificate
+		config = config.Clone()
+		certFile = c.files.Certificate
 		config.RootCAs = c.files.Current().CAs
 	}
 	conn, info, err := credentials.NewTLS(acceptNodes(config)).ClientHandshake(ctx, authority, rawConn)
@@ -269,7 +279,8 @@ func (p *Profile) files() identity.Files {
 // name and CA would not be enough, because two networks can share them.
 func (c *Client) VerifyNetworkID(id risk.Hash) error {
 	if p := c.profile; p.Network != "" && p.Network != id.String() {
-		return problem.Errorf("profile: %s is a node of another network (%.16s…), but this profile is for network %.16s…; correct the address, or use the other network's profile", c.Endpoint(), id, p.Network)
+		return problem.Errorf("profile: %s is a node of another network (%.16s…), but this profile is for network %.16s…; correct the address, or use the other network's profile",
+			c.Endpoint(), id, p.Network)
 	}
 	return nil
 }
@@ -302,7 +313,8 @@ type ring struct {
 // useOnlyNode restricts the client to one node, until addNodes adds more.
 func (c *Client) useOnlyNode(address string) {
 	c.address = address
-	c.own, c.all = ring{nodes: []string{address}}, ring{nodes: []string{address}}
+	c.own = ring{nodes: []string{address}}
+	c.all = ring{nodes: []string{address}}
 }
 
 func (r *ring) add(addresses []string) {
@@ -359,7 +371,9 @@ func (a *attemptConn) Invoke(ctx context.Context, method string, in, out any, op
 	return conn.Invoke(ctx, method, in, out, options...)
 }
 
-func (a *attemptConn) NewStream(ctx context.Context, stream *grpc.StreamDesc, method string, options ...grpc.CallOption) (grpc.ClientStream, error) {
+func (a *attemptConn) NewStream(
+	ctx context.Context, stream *grpc.StreamDesc, method string, options ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	conn, err := a.connFor(method)
 	if err != nil {
 		return nil, err
@@ -386,13 +400,17 @@ func (a *attemptConn) connFor(method string) (*grpc.ClientConn, error) {
 
 // attempt makes a single call. If the node is unreachable and mayUseOthers is set, the next attempt
 // uses another node.
-func (c *Client) attempt(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (address string, err error) {
+func (c *Client) attempt(
+	ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error,
+) (address string, err error) {
 	conn, err := c.attemptWithConn(ctx, mayUseOthers, call)
 	return conn.address, err
 }
 
 // attemptWithConn is like attempt, but returns the attemptConn.
-func (c *Client) attemptWithConn(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (*attemptConn, error) {
+func (c *Client) attemptWithConn(
+	ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error,
+) (*attemptConn, error) {
 	conn := &attemptConn{client: c, mayUseOthers: mayUseOthers, address: c.Endpoint()}
 	err := call(ctx, conn)
 	// Do not fail over on ResourceExhausted. The node is up, and load alone is no reason to reveal

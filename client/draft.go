@@ -83,7 +83,8 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 			problem.Remedy("use a file that was written with --draft", "choose the file of a draft"))
 	}
 	if header.Version != draftVersion {
-		return nil, problem.Errorf("has version %d of the draft format, but this program reads version %d; use the program that wrote it", header.Version, draftVersion)
+		return nil, problem.Errorf("has version %d of the draft format, but this program reads version %d; use the program that wrote it",
+			header.Version, draftVersion)
 	}
 	var file draftFile
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -97,7 +98,10 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if err := json.Compact(&compact, text); err != nil {
 		return nil, errChangedDraft
 	}
-	if err := json.NewEncoder(&encodedAgain).Encode(&file); err != nil || !bytes.Equal(bytes.TrimSpace(encodedAgain.Bytes()), compact.Bytes()) {
+	if err := json.NewEncoder(&encodedAgain).Encode(&file); err != nil {
+		return nil, errChangedDraft
+	}
+	if !bytes.Equal(bytes.TrimSpace(encodedAgain.Bytes()), compact.Bytes()) {
 		return nil, errChangedDraft
 	}
 	if len(file.Commands) > maxDraftCommands {
@@ -136,7 +140,8 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 			return errChangedDraft
 		}
 	}
-	d.signed, d.commands = append(d.signed, signed), append(d.commands, command)
+	d.signed = append(d.signed, signed)
+	d.commands = append(d.commands, command)
 	return nil
 }
 
@@ -229,13 +234,16 @@ func (d *CommandDraft) Verify(network risk.Hash, keys []*apiv1.AuthorKey, now ti
 }
 
 // verify is like [CommandDraft.Verify], but allows signers from several institutions.
-func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(reporter risk.ID) []*apiv1.AuthorKey) error {
+func (d *CommandDraft) verify(
+	network risk.Hash, now time.Time, lookupKeys func(reporter risk.ID) []*apiv1.AuthorKey,
+) error {
 	first := d.commands[0]
 	switch {
 	case first.Network != network:
 		return problem.Errorf("is for network %.16s, but this profile is for %.16s; use a profile of that network", first.Network, network)
 	case now.After(d.EndsAt()):
-		return problem.Errorf("expired at %s, because a draft is valid for 24 hours; ask for a new draft", d.EndsAt().UTC().Format(time.RFC3339))
+		return problem.Errorf("expired at %s, because a draft is valid for 24 hours; ask for a new draft",
+			d.EndsAt().UTC().Format(time.RFC3339))
 	}
 	for i, command := range d.commands {
 		for k, signer := range command.Signers {
@@ -256,7 +264,9 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(
 
 // signerKey returns the public key of a signer. When the hub replaces lost keys, the new keys are
 // not registered yet, so they are taken from the command itself.
-func signerKey(command *risk.Command, signer risk.Signer, keys []*apiv1.AuthorKey, now time.Time) (key ed25519.PublicKey, inUse bool) {
+func signerKey(
+	command *risk.Command, signer risk.Signer, keys []*apiv1.AuthorKey, now time.Time,
+) (key ed25519.PublicKey, inUse bool) {
 	if p, ok := command.Params.(*risk.ReplaceHubKeys); ok {
 		index := slices.IndexFunc(p.Keys, func(k risk.PublicKey) bool { return k.ID() == signer.Key })
 		if index < 0 {
@@ -297,7 +307,8 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }
 	if !slices.ContainsFunc(signed, isGiven) && !slices.ContainsFunc(missing, isGiven) {
 		return false, problem.Errorf("must be signed by key %s, not by %s; %s", joinIDs(missing), joinIDs(keys),
-			problem.Remedy("use a profile with the required key, or ask for a new draft with a different --cosigner", "ask the holder of the required key to sign, or ask for a new draft with another second signer"))
+			problem.Remedy("use a profile with the required key, or ask for a new draft with a different --cosigner",
+				"ask the holder of the required key to sign, or ask for a new draft with another second signer"))
 	}
 	return slices.ContainsFunc(missing, isGiven), nil
 }
@@ -357,7 +368,8 @@ func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 // example, an auditor cosigns when the hub decides a complaint about its own listing.
 func (a *Author) DraftingWith(cosigners ...risk.Signer) *Author {
 	clone := *a
-	clone.draftWriter, clone.Lifetime = &draftWriter{cosigners: cosigners, lifetime: a.Lifetime}, time.Duration(risk.MaxCommandValidityMillis)*time.Millisecond
+	clone.draftWriter = &draftWriter{cosigners: cosigners, lifetime: a.Lifetime}
+	clone.Lifetime = time.Duration(risk.MaxCommandValidityMillis) * time.Millisecond
 	return &clone
 }
 
@@ -465,13 +477,16 @@ func AuditorKeys(institutions []*apiv1.Institution, now time.Time) (signers []ri
 
 // VerifyAllowingAuditors is like [CommandDraft.Verify], but also accepts auditors' keys if the draft contains
 // only complaint decisions.
-func (d *CommandDraft) VerifyAllowingAuditors(network risk.Hash, institutions []*apiv1.Institution, now time.Time) error {
+func (d *CommandDraft) VerifyAllowingAuditors(
+	network risk.Hash, institutions []*apiv1.Institution, now time.Time,
+) error {
 	return d.verify(network, now, func(reporter risk.ID) []*apiv1.AuthorKey {
 		index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter.String() })
 		if index < 0 {
 			return nil
 		}
-		if isAuditor := institutions[index].Role == risk.RoleAuditor.String() && d.hasOnlyComplaintActs(); reporter != d.Author() && !isAuditor {
+		isAuditor := institutions[index].Role == risk.RoleAuditor.String() && d.hasOnlyComplaintActs()
+		if reporter != d.Author() && !isAuditor {
 			return nil
 		}
 		return institutions[index].AuthorKeys
@@ -480,7 +495,9 @@ func (d *CommandDraft) VerifyAllowingAuditors(network risk.Hash, institutions []
 
 // hasOnlyComplaintActs reports whether every command in the draft acts on complaints.
 func (d *CommandDraft) hasOnlyComplaintActs() bool {
-	return !slices.ContainsFunc(d.commands, func(c *risk.Command) bool { return c.Params.Kind() != risk.KindAnswerComplaints })
+	return !slices.ContainsFunc(d.commands, func(c *risk.Command) bool {
+		return c.Params.Kind() != risk.KindAnswerComplaints
+	})
 }
 
 // Cosign adds this author's signatures to a draft.
@@ -515,7 +532,8 @@ func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*ap
 	if _, missing := d.Signers(); len(missing) > 0 {
 		return nil, problem.Errorf("is not signed by key %s yet; the key's holder must run risknet sign", joinIDs(missing))
 	}
-	sender, duplicates := author.WithoutDraft(), 0
+	sender := author.WithoutDraft()
+	var duplicates int
 	for _, signed := range d.signed {
 		detector := &duplicateDetector{to: author.To}
 		sender.To = detector
@@ -547,7 +565,8 @@ type duplicateDetector struct {
 func (d *duplicateDetector) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
 	receipt, err := d.to.Submit(ctx, in)
 	if !d.hasAnswer {
-		d.hasAnswer, d.isRepeated = true, receipt.GetRepeated()
+		d.hasAnswer = true
+		d.isRepeated = receipt.GetRepeated()
 	}
 	return receipt, err
 }
@@ -590,7 +609,8 @@ func (s *DraftStore) List(ctx context.Context) ([]StoredDraft, error) {
 	var drafts []StoredDraft
 	for _, stored := range out.GetDrafts() {
 		draft := StoredDraft{ID: stored.Id}
-		if draft.Draft, draft.Err = ParseCommandDraft(stored.Text); draft.Err == nil && draft.Draft.ID().String() != stored.Id {
+		draft.Draft, draft.Err = ParseCommandDraft(stored.Text)
+		if draft.Err == nil && draft.Draft.ID().String() != stored.Id {
 			draft.Draft, draft.Err = nil, errChangedDraft
 		}
 		drafts = append(drafts, draft)
@@ -602,7 +622,11 @@ func (s *DraftStore) List(ctx context.Context) ([]StoredDraft, error) {
 func (s *DraftStore) Put(ctx context.Context, d *CommandDraft) error {
 	text, err := d.Encode()
 	if err == nil {
-		_, err = s.call(ctx, &apiv1.DraftsCall{Put: &apiv1.KeptDraft{Id: d.ID().String(), EndsAtMs: d.EndsAt().UnixMilli(), Text: text}})
+		_, err = s.call(ctx, &apiv1.DraftsCall{Put: &apiv1.KeptDraft{
+			Id:       d.ID().String(),
+			EndsAtMs: d.EndsAt().UnixMilli(),
+			Text:     text,
+		}})
 	}
 	return err
 }
@@ -614,7 +638,8 @@ func (s *DraftStore) Remove(ctx context.Context, id string) error {
 }
 
 func (s *DraftStore) call(ctx context.Context, call *apiv1.DraftsCall) (*apiv1.KeepDraftsResponse, error) {
-	call.NetworkId, call.TimeMs = s.network[:], wallclock.Now().UnixMilli()
+	call.NetworkId = s.network[:]
+	call.TimeMs = wallclock.Now().UnixMilli()
 	data, err := call.MarshalVT()
 	if err != nil {
 		return nil, err

@@ -53,7 +53,9 @@ type EarlierTotalsChange struct {
 // PlanEarlierTotals compares totals with the stored version. If they differ, the state is "differs",
 // or "corrected" if allowCorrection is set. allowCorrection also causes unchanged totals to be
 // re-encrypted.
-func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, allowCorrection bool, now time.Time) (*EarlierTotalsChange, error) {
+func PlanEarlierTotals(
+	ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, allowCorrection bool, now time.Time,
+) (*EarlierTotalsChange, error) {
 	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
 		return nil, err
 	}
@@ -76,12 +78,15 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 	c := &EarlierTotalsChange{Totals: &totals, node: node, recipientKeys: recipientKeys}
 	lastVersion := len(committed) // fallback, in case the node has lost the stored totals
 	if len(stored) > 0 {
-		lastVersion, c.Before = int(stored[0].Version), decryptEarlierTotals(stored[0], keys)
+		lastVersion = int(stored[0].Version)
+		c.Before = decryptEarlierTotals(stored[0], keys)
 	}
 	isEqual := c.Before != nil && c.Before.Equal(&totals)
 	switch {
 	case isEqual && committed[risk.CommitDay(c.Before.CommitmentText())]:
-		c.Totals, c.isCommitted, c.State = c.Before, true, "unchanged"
+		c.Totals = c.Before
+		c.isCommitted = true
+		c.State = "unchanged"
 		if allowCorrection {
 			c.State = "sealed again"
 		}
@@ -97,12 +102,15 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 		c.State, totals.Version = "differs", lastVersion
 		return c, nil
 	}
-	totals.Version, totals.Salt = lastVersion+1, make([]byte, saltBytes)
+	totals.Version = lastVersion + 1
+	totals.Salt = make([]byte, saltBytes)
 	_, _ = rand.Read(totals.Salt) // Read never returns an error
 	return c, nil
 }
 
-func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *figures.EarlierTotals, now time.Time) error {
+func validateEarlierTotals(
+	ctx context.Context, node EarlierTotalsNode, totals *figures.EarlierTotals, now time.Time,
+) error {
 	network, err := node.Network(ctx)
 	switch {
 	case err != nil:
@@ -111,7 +119,8 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 		return problem.Errorf("profile: only the hub can enter earlier totals; use the hub's profile")
 	case network.Protocol < risk.FirstProtocolWithEarlierTotals:
 		return problem.Errorf("network: earlier totals need protocol %d, but the network uses %d; %s", risk.FirstProtocolWithEarlierTotals, network.Protocol,
-			problem.Remedy("raise the protocol with risknet cluster protocol --raise %d", "ask the hub's operator to raise the protocol to %d", risk.FirstProtocolWithEarlierTotals))
+			problem.Remedy("raise the protocol with risknet cluster protocol --raise %d",
+				"ask the hub's operator to raise the protocol to %d", risk.FirstProtocolWithEarlierTotals))
 	case len(totals.Figures) == 0:
 		return problem.Errorf("file: no payments were found; add a row for each rail and channel")
 	}
@@ -140,11 +149,21 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 		return err
 	}
 	// The Again field tells the node that it already has this version, and only the encryption is new.
-	day := &apiv1.ClosedDay{Date: risk.EarlierTotalsDate, Version: uint32(c.Totals.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: c.Totals == c.Before}
+	day := &apiv1.ClosedDay{
+		Date:       risk.EarlierTotalsDate,
+		Version:    uint32(c.Totals.Version),
+		ClosedAtMs: now.UnixMilli(),
+		Sealed:     encrypted,
+		Again:      c.Totals == c.Before,
+	}
 	if err := c.node.KeepDays(ctx, []*apiv1.ClosedDay{day}); err != nil || c.isCommitted { // KeepDays stores the day
 		return err
 	}
-	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.CommitmentText())}
+	commitment := risk.DayCommitment{
+		Day:     risk.EarlierTotalsDay,
+		Version: uint16(c.Totals.Version),
+		Hash:    risk.CommitDay(c.Totals.CommitmentText()),
+	}
 	if _, err := sender.Do(ctx, &risk.CloseDays{Days: []risk.DayCommitment{commitment}}, nil, nil); err != nil {
 		return problem.Errorf("the totals do not count yet, because their hash is not in the ledger: %w; run the command again", err)
 	}
@@ -155,7 +174,10 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.EarlierTotals {
 	text, err := sealed.Open(stored.Sealed, keys...)
 	totals := &figures.EarlierTotals{}
-	if err != nil || json.Unmarshal(text, totals) != nil || totals.Version != int(stored.Version) || totals.Validate() != nil {
+	if err != nil ||
+		json.Unmarshal(text, totals) != nil ||
+		totals.Version != int(stored.Version) ||
+		totals.Validate() != nil {
 		return nil
 	}
 	return totals
@@ -164,7 +186,9 @@ func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.Earli
 // readEarlierTotals returns the earlier totals if the caller is the hub or an auditor. Members may
 // not see them, because they cover all institutions. isUnreadable is true if the ledger has a hash
 // but no matching totals can be decrypted.
-func readEarlierTotals(ctx context.Context, node ClosedDaySource) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
+func readEarlierTotals(
+	ctx context.Context, node ClosedDaySource,
+) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
 	ledger, hasLedger := node.(commitmentNode)
 	if role := node.Profile().Role(); !hasLedger || role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, false, nil
@@ -200,7 +224,8 @@ func closedDaysUntil(ctx context.Context, node ClosedDaySource, until string) (d
 		return nil, err
 	}
 	for from = from.AddDate(0, 0, 1); !from.After(lastDay); from = from.AddDate(0, 0, maxDaysPerRequest) {
-		batch, err := node.KeptDays(ctx, from.Format(time.DateOnly), min(from.AddDate(0, 0, maxDaysPerRequest-1).Format(time.DateOnly), until), false)
+		to := min(from.AddDate(0, 0, maxDaysPerRequest-1).Format(time.DateOnly), until)
+		batch, err := node.KeptDays(ctx, from.Format(time.DateOnly), to, false)
 		if err != nil {
 			return nil, err
 		}
@@ -213,7 +238,8 @@ func closedDaysUntil(ctx context.Context, node ClosedDaySource, until string) (d
 // made before daily reporting began; see [figures.EarlierTotals].
 var earlierTotalsTable = []listfile.Field{
 	{Name: "count", Titles: "笔数 累计笔数 交易笔数 累计交易笔数 payments", Required: true},
-	{Name: "amount", Titles: "累计金额 累计交易金额", Required: true, Alternative: "amount_decimal"}, {Name: "amount_decimal"}, {Name: "currency"},
+	{Name: "amount", Titles: "累计金额 累计交易金额", Required: true, Alternative: "amount_decimal"},
+	{Name: "amount_decimal"}, {Name: "currency"},
 	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
 }
 
@@ -269,7 +295,8 @@ func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, previous
 	}
 	sum := int64(0)
 	for _, f := range slices.Backward(previous) {
-		if sum += f.Count; sum == figure.Count {
+		sum += f.Count
+		if sum == figure.Count {
 			return true
 		}
 	}
@@ -280,8 +307,10 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 	if row.Fault != "" {
 		return figure, row.Err()
 	}
-	q, amountText := Question{Amounts: unit, Payment: &apiv1.Payment{}}, ""
-	figure.Rail, figure.Wallet = s.Rail, walletBrand(columns, row)
+	q := Question{Amounts: unit, Payment: &apiv1.Payment{}}
+	var amountText string
+	figure.Rail = s.Rail
+	figure.Wallet = walletBrand(columns, row)
 	for i, c := range columns {
 		switch text := row.Cells[i]; {
 		case c.Field == "count":
@@ -308,7 +337,8 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 	if err := validateCurrencySymbol(amountText, q.Payment.Currency); err != nil {
 		return figure, err
 	}
-	if figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency; figure.Count == 0 && figure.Amount > 0 {
+	figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency
+	if figure.Count == 0 && figure.Amount > 0 {
 		return figure, problem.Errorf("count: the count is 0, but the amount is not; correct one of them")
 	}
 	isSceneStated := figure.Scene != "" || q.Payment.PayerCountry != ""

@@ -21,7 +21,12 @@ import (
 
 // callEscrows calls a method of the Escrows service. If the node is too old to support escrows,
 // the error tells the user to update it.
-func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error), in In) (Out, error) {
+func callEscrows[In, Out any](
+	ctx context.Context,
+	c *Client,
+	method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error),
+	in In,
+) (Out, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
 		return method(apiv1.NewEscrowsClient(conn), ctx, in)
 	})
@@ -33,7 +38,12 @@ func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.
 
 // withMerchantTokens invokes call with the tokens (keyed hashes) of a merchant, so that the
 // merchant's identifier is never sent. It retries if the keyring changed in the meantime.
-func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string, call func(tokens *apiv1.Subject, keyringVersion uint64) (Out, error)) (out Out, err error) {
+func withMerchantTokens[Out any](
+	ctx context.Context,
+	c *Client,
+	merchant string,
+	call func(tokens *apiv1.Subject, keyringVersion uint64) (Out, error),
+) (out Out, err error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
 		return out, err
@@ -56,14 +66,23 @@ func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string
 // If the merchant already has an escrow that has not ended, StartEscrow returns it.
 func (c *Client) StartEscrow(ctx context.Context, merchant, clause string) (*apiv1.Escrow, error) {
 	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
-		return callEscrows(ctx, c, apiv1.EscrowsClient.StartEscrow, &apiv1.StartEscrowRequest{Merchant: tokens, ScopesVersion: version, Clause: clause})
+		return callEscrows(ctx, c, apiv1.EscrowsClient.StartEscrow, &apiv1.StartEscrowRequest{
+			Merchant:      tokens,
+			ScopesVersion: version,
+			Clause:        clause,
+		})
 	})
 }
 
 // RekeyEscrow replaces the merchant's outdated tokens in an escrow with the current ones.
 func (c *Client) RekeyEscrow(ctx context.Context, id, merchant string) (*apiv1.Escrow, error) {
 	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
-		return c.ChangeEscrow(ctx, &apiv1.ChangeEscrowRequest{Id: id, Change: "rekey", Merchant: tokens, ScopesVersion: version})
+		return c.ChangeEscrow(ctx, &apiv1.ChangeEscrowRequest{
+			Id:            id,
+			Change:        "rekey",
+			Merchant:      tokens,
+			ScopesVersion: version,
+		})
 	})
 }
 
@@ -82,7 +101,10 @@ func (c *Client) Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error
 // EscrowsOf returns a merchant's escrows, newest first.
 func (c *Client) EscrowsOf(ctx context.Context, merchant string) ([]*apiv1.Escrow, error) {
 	out, err := withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.ListEscrowsResponse, error) {
-		return callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{Merchant: tokens, ScopesVersion: version})
+		return callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{
+			Merchant:      tokens,
+			ScopesVersion: version,
+		})
 	})
 	return out.GetEscrows(), err
 }
@@ -94,19 +116,25 @@ func (c *Client) EscrowNotice(ctx context.Context, in *apiv1.GetEscrowNoticeRequ
 }
 
 // AddEscrowOrders adds orders to an escrow. The order numbers must be normalised with [OrderNumber].
-func (c *Client) AddEscrowOrders(ctx context.Context, in *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
+func (c *Client) AddEscrowOrders(
+	ctx context.Context, in *apiv1.AddEscrowOrdersRequest,
+) (*apiv1.AddEscrowOrdersResponse, error) {
 	return callEscrows(ctx, c, apiv1.EscrowsClient.AddEscrowOrders, in)
 }
 
 // ChangeEscrowOrders records changes to orders, and returns the updated orders.
-func (c *Client) ChangeEscrowOrders(ctx context.Context, in *apiv1.ChangeEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error) {
+func (c *Client) ChangeEscrowOrders(
+	ctx context.Context, in *apiv1.ChangeEscrowOrdersRequest,
+) ([]*apiv1.EscrowOrder, error) {
 	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrowOrders, in)
 	return out.GetOrders(), err
 }
 
 // EscrowOrders returns the orders that match a filter and have changed since the cursor
 // filter.After. It returns each order once, in its newest state.
-func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) (list []*apiv1.EscrowOrder, err error) {
+func (c *Client) EscrowOrders(
+	ctx context.Context, filter *apiv1.ListEscrowOrdersRequest,
+) (list []*apiv1.EscrowOrder, err error) {
 	request := proto.CloneOf(filter)
 	fetch := func(after uint64) ([]*apiv1.EscrowOrder, bool, error) {
 		request.After = after
@@ -131,7 +159,9 @@ func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrder
 
 // FollowEscrowOrders calls visit for every order that matches filter. It then waits for changes
 // until ctx is done, and reconnects if the node becomes unreachable.
-func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, visit func(*apiv1.EscrowOrder) error) error {
+func (c *Client) FollowEscrowOrders(
+	ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, visit func(*apiv1.EscrowOrder) error,
+) error {
 	open := func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
 		request := proto.CloneOf(filter)
 		request.After = after
@@ -154,8 +184,13 @@ func (c *Client) CustomerOrders(ctx context.Context, acquirer string) (list []*a
 }
 
 // ConfirmDeliveries informs an acquirer that customers of the institution received their orders.
-func (c *Client) ConfirmDeliveries(ctx context.Context, acquirer string, orders []string) ([]*apiv1.DeliveryConfirmation, error) {
-	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ConfirmDeliveries, &apiv1.ConfirmDeliveriesRequest{Partner: acquirer, Orders: orders})
+func (c *Client) ConfirmDeliveries(
+	ctx context.Context, acquirer string, orders []string,
+) ([]*apiv1.DeliveryConfirmation, error) {
+	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ConfirmDeliveries, &apiv1.ConfirmDeliveriesRequest{
+		Partner: acquirer,
+		Orders:  orders,
+	})
 	return out.GetConfirmations(), err
 }
 

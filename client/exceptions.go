@@ -46,7 +46,8 @@ func (c *Client) makeOverrides(ctx context.Context, e Exception) (list []*apiv1.
 	}
 	if sharedErr := refuseBroadIdentifier(subject); sharedErr != nil && !e.Anybody {
 		return nil, problem.Errorf("%w; %s", sharedErr,
-			problem.Remedy("or give --anybody if the exception is for everybody who has it", "an exception for it would apply to everybody who has it"))
+			problem.Remedy("or give --anybody if the exception is for everybody who has it",
+				"an exception for it would apply to everybody who has it"))
 	}
 	for tokens := range slices.Chunk(keys.findingTokens(subject), len(keys.ring.Epochs())) {
 		override := &apiv1.Override{Kind: e.Kind.String(), Tokens: toRequestTokens(tokens), Advice: e.Advice.String(),
@@ -102,7 +103,9 @@ func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string)
 
 // EndOverride is like [Client.RemoveOverride], but also reports whether an exception was in force.
 // First-release nodes cannot report this, so with such a node ended is always true.
-func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (remaining []*apiv1.Override, ended bool, err error) {
+func (c *Client) EndOverride(
+	ctx context.Context, kind risk.Kind, raw string,
+) (remaining []*apiv1.Override, ended bool, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, false, err
@@ -149,7 +152,8 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 		}
 		if list == nil && isOldNodeError(err) { // fall back for first-release nodes
 			out, listErr := apiv1.NewOverridesClient(conn).ListOverrides(ctx, &apiv1.OverridesRequest{})
-			list, err = out.GetOverrides(), listErr
+			list = out.GetOverrides()
+			err = listErr
 		}
 		return err
 	})
@@ -195,7 +199,9 @@ func (c *Client) RemoveOverrides(ctx context.Context, list []*apiv1.Override) (r
 // OverridesWithoutListing returns up to limit standalone exceptions, meaning those that are not
 // tied to a listing, and reports whether there are more. It skips the exceptions that imports
 // create alongside listings, which can number in the millions.
-func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list []*apiv1.Override, more bool, err error) {
+func (c *Client) OverridesWithoutListing(
+	ctx context.Context, limit int,
+) (list []*apiv1.Override, more bool, err error) {
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -211,7 +217,8 @@ func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list [
 				firstImported = len(batch.Overrides)
 			}
 			list = append(list, batch.Overrides[:firstImported]...)
-			if more = len(list) > limit; more || firstImported < maxExceptionBatch { // standalone exceptions are exported first
+			more = len(list) > limit
+			if more || firstImported < maxExceptionBatch { // standalone exceptions are exported first
 				list = list[:min(limit, len(list))]
 				return nil
 			}
@@ -276,9 +283,15 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 		if risk.IsVictimType(item.Code) {
 			continue // the listing is about a victim, and already warns the payer
 		}
-		override := &apiv1.Override{Kind: item.Kind.String(), Advice: run.Own.Advice.String(), ExpiresAtMs: item.Expiry, Reporter: run.Reporter.String(), ListedAtLeaf: receipt.Leaf,
-			Comment: fmt.Sprintf("listed by this institution itself, code %02d", item.Code),
-			Tokens:  []*apiv1.AskedListing{{Epoch: epoch, Token: command.keys[i].token[:]}}}
+		override := &apiv1.Override{
+			Kind:         item.Kind.String(),
+			Advice:       run.Own.Advice.String(),
+			ExpiresAtMs:  item.Expiry,
+			Reporter:     run.Reporter.String(),
+			ListedAtLeaf: receipt.Leaf,
+			Comment:      fmt.Sprintf("listed by this institution itself, code %02d", item.Code),
+			Tokens:       []*apiv1.AskedListing{{Epoch: epoch, Token: command.keys[i].token[:]}},
+		}
 		if item.Scope != (risk.Scope{}) {
 			override.Scope = &apiv1.Scope{Family: uint32(item.Scope.Family), Length: uint32(item.Scope.Length)}
 		}
@@ -361,7 +374,9 @@ func (x *ownExceptions) group(token []byte) *exceptionGroup {
 // find returns the exception in force for a token, or nil.
 func (x *ownExceptions) find(lookup *risk.TokenLookup, now int64) *ownException {
 	g := x.group(lookup.Token[:])
-	index, found := slices.BinarySearchFunc(g.tokens, lookup.Token, func(r exceptionToken, token risk.Token) int { return bytes.Compare(r.token[:], token[:]) })
+	index, found := slices.BinarySearchFunc(g.tokens, lookup.Token, func(r exceptionToken, token risk.Token) int {
+		return bytes.Compare(r.token[:], token[:])
+	})
 	if !found {
 		return nil
 	}
@@ -517,7 +532,13 @@ func (c *Client) copyExceptions(ctx context.Context, old *ownExceptions) (*ownEx
 
 func (x *ownExceptions) addPart(part *apiv1.ExceptionsPart) error {
 	for _, g := range part.Groups {
-		e := &ownException{expiresMs: g.ExpiresAtMs, comment: g.Comment, reporter: g.Reporter, changedMs: g.ChangedAtMs, leaf: g.ListedAtLeaf}
+		e := &ownException{
+			expiresMs: g.ExpiresAtMs,
+			comment:   g.Comment,
+			reporter:  g.Reporter,
+			changedMs: g.ChangedAtMs,
+			leaf:      g.ListedAtLeaf,
+		}
 		if err := e.parse(g.Kind, g.Advice); err != nil {
 			return err
 		}
@@ -588,11 +609,18 @@ func recomputeAdviceAndSettlement(answer *apiv1.CheckResponse, measures risk.Mea
 	}
 	// A Weight sums up the reports about a subject. It may call for a warning or a delay.
 	for _, w := range answer.Weights {
-		measures.AddPrepayments(risk.Prepayments{WarnsPayer: w.WarnsPayer, Delays: w.DelaysSettlement, Until: w.SettlementUntilMs})
+		measures.AddPrepayments(risk.Prepayments{
+			WarnsPayer: w.WarnsPayer,
+			Delays:     w.DelaysSettlement,
+			Until:      w.SettlementUntilMs,
+		})
 	}
-	answer.Advice, answer.Settlement, answer.SettlementUntilMs = measures.Advice().String(), "", 0
+	answer.Advice = measures.Advice().String()
+	answer.Settlement = ""
+	answer.SettlementUntilMs = 0
 	if settlement, until := measures.Settlement(); settlement != 0 {
-		answer.Settlement, answer.SettlementUntilMs = settlement.String(), until
+		answer.Settlement = settlement.String()
+		answer.SettlementUntilMs = until
 	}
 	if !measures.WarnsPayer() {
 		answer.PayerWarning, answer.PayerWarningZh = "", ""

@@ -114,7 +114,8 @@ func (run *importRun) sendDenseExtensions(buffer *importBuffer) {
 
 // sendExtensions sends the remaining [risk.Extend] commands and waits for all of them to finish.
 func (run *importRun) sendExtensions(buffer *importBuffer, showProgress bool) error {
-	total, reportProgress := 0, func(int) {}
+	var total int
+	reportProgress := func(int) {}
 	for _, e := range buffer.extensions {
 		total += len(e.listings)
 	}
@@ -160,8 +161,16 @@ func countLeaves(ids []risk.ListingID) (n int) {
 }
 
 // startExtension sends one command in the background. It blocks while too many are in flight.
-func (run *importRun) startExtension(buffer *importBuffer, e *extension, ids []risk.ListingID, listings []matchedListing) {
-	command := &risk.Extend{Size: run.comparedLedgerSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
+func (run *importRun) startExtension(
+	buffer *importBuffer, e *extension, ids []risk.ListingID, listings []matchedListing,
+) {
+	command := &risk.Extend{
+		Size:       run.comparedLedgerSize,
+		Time:       run.comparedTime,
+		Expiry:     e.expiry,
+		SourceDate: e.sourceDate,
+		Listings:   ids,
+	}
 	buffer.extending.Add(1)
 	run.group.Go(func() error {
 		defer buffer.extending.Done()
@@ -184,7 +193,8 @@ func nextExtendBatch(listings []matchedListing) (ids []risk.ListingID, n int, is
 			continue
 		}
 		// The command would name len(ids)+1 listings. It would change the others indirectly.
-		if affected += int(l.size); affected > risk.MaxItems || affected-len(ids)-1 > risk.MaxIndirectChanges {
+		affected += int(l.size)
+		if affected > risk.MaxItems || affected-len(ids)-1 > risk.MaxIndirectChanges {
 			return ids, n, true
 		}
 		ids = append(ids, l.id())
@@ -204,7 +214,8 @@ func (run *importRun) sendExtension(buffer *importBuffer, command *risk.Extend, 
 		return err
 	}
 	if len(receipt.Outcomes) != len(command.Listings) {
-		return problem.Errorf("import: the node returned %d outcomes for %d listings; run the import again", len(receipt.Outcomes), len(command.Listings))
+		return problem.Errorf("import: the node returned %d outcomes for %d listings; run the import again",
+			len(receipt.Outcomes), len(command.Listings))
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
@@ -250,7 +261,10 @@ func (run *importRun) setExceptionsForExtended(buffer *importBuffer) error {
 	}
 	accepted := &apiv1.Outcome{Status: risk.Extended.String()}
 	return buffer.visitCommands(false, func(command *pendingCommand) error {
-		receipt := &apiv1.Receipt{Leaf: run.ledgerSizeAfterExtend - 1, Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items))}
+		receipt := &apiv1.Receipt{
+			Leaf:     run.ledgerSizeAfterExtend - 1,
+			Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items)),
+		}
 		return run.setOwnExceptions(command, receipt)
 	})
 }
@@ -259,7 +273,8 @@ func (run *importRun) setExceptionsForExtended(buffer *importBuffer) error {
 // needsReport is true, it selects the records that must be reported; otherwise, the extended ones.
 func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
 	command := newPendingCommand()
-	err := buffer.records.visit(func(number int) bool { return buffer.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {
+	isWanted := func(number int) bool { return buffer.needsReport[number] == needsReport }
+	err := buffer.records.visit(isWanted, func(row Row, parts []casePart) error {
 		if !command.hasSpaceFor(parts) {
 			if err := visit(command); err != nil {
 				return err
@@ -281,7 +296,8 @@ func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingC
 // listing's review date has passed, Extend resets it to the default.
 func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
 	if len(listing.Identifiers) > 0 {
-		return nil, problem.Errorf("listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again", listing.Id, len(listing.Identifiers))
+		return nil, problem.Errorf("listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again",
+			listing.Id, len(listing.Identifiers))
 	}
 	now := wallclock.Now().UnixMilli()
 	if until.UnixMilli() <= listing.ExpiresAtMs {
@@ -291,7 +307,8 @@ func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until ti
 	if err != nil {
 		return nil, problem.Errorf("listing %s: %w", listing.Id, err)
 	}
-	item.Expiry, item.SourceDate = until.UnixMilli(), max(now, listing.SourceDateMs+1)
+	item.Expiry = until.UnixMilli()
+	item.SourceDate = max(now, listing.SourceDateMs+1)
 	if content.Review != 0 && content.Review <= now {
 		content.Review = 0 // default: halfway to the new expiry
 	}
@@ -316,11 +333,36 @@ func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until ti
 func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 	item := risk.Item{Op: risk.ItemPublish, Code: uint16(listing.Code), Level: risk.Level(listing.Level),
 		Scope: risk.Scope{Family: risk.Family(listing.Scope.GetFamily()), Length: uint8(listing.Scope.GetLength())}}
-	body := risk.ListingBody{Epoch: risk.Epoch(listing.Epoch), Category: listing.Category, LegalBasis: listing.LegalBasis, OccurredFrom: listing.OccurredFromMs, OccurredTo: listing.OccurredToMs,
-		Found: listing.FoundMs, Effective: listing.EffectiveMs, Review: listing.ReviewMs, Channel: listing.Channel, Reference: listing.Reference, Tier: risk.Tier(listing.Tier), Handling: uint16(listing.Handling),
-		Exit: risk.AppealInstructions{How: listing.Exit.GetHow(), Papers: listing.Exit.GetPapers(), Whom: listing.Exit.GetWhom(), Days: uint16(listing.Exit.GetDays())}, Note: listing.Note, NoteZH: listing.NoteZh}
-	errs := []error{parseInto(&item.Kind, listing.Kind, risk.ParseKind), parseInto(&item.List, listing.List, risk.ParseList), parseInto(&item.Origin.Kind, listing.Origin, risk.ParseOriginKind),
-		parseInto(&body.Action, listing.Advice, risk.ParseAdvice), parseInto(&body.Part, listing.Role, risk.ParseCaseRole), parseInto(&body.Purposes, listing.Purposes, parsePurposes)}
+	body := risk.ListingBody{
+		Epoch:        risk.Epoch(listing.Epoch),
+		Category:     listing.Category,
+		LegalBasis:   listing.LegalBasis,
+		OccurredFrom: listing.OccurredFromMs,
+		OccurredTo:   listing.OccurredToMs,
+		Found:        listing.FoundMs,
+		Effective:    listing.EffectiveMs,
+		Review:       listing.ReviewMs,
+		Channel:      listing.Channel,
+		Reference:    listing.Reference,
+		Tier:         risk.Tier(listing.Tier),
+		Handling:     uint16(listing.Handling),
+		Exit: risk.AppealInstructions{
+			How:    listing.Exit.GetHow(),
+			Papers: listing.Exit.GetPapers(),
+			Whom:   listing.Exit.GetWhom(),
+			Days:   uint16(listing.Exit.GetDays()),
+		},
+		Note:   listing.Note,
+		NoteZH: listing.NoteZh,
+	}
+	errs := []error{
+		parseInto(&item.Kind, listing.Kind, risk.ParseKind),
+		parseInto(&item.List, listing.List, risk.ParseList),
+		parseInto(&item.Origin.Kind, listing.Origin, risk.ParseOriginKind),
+		parseInto(&body.Action, listing.Advice, risk.ParseAdvice),
+		parseInto(&body.Part, listing.Role, risk.ParseCaseRole),
+		parseInto(&body.Purposes, listing.Purposes, parsePurposes),
+	}
 	if listing.OriginRef != "" {
 		errs = append(errs, parseInto(&item.Origin.Ref, listing.OriginRef, risk.ParseID))
 	}

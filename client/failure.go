@@ -49,16 +49,21 @@ func (e *CallError) explainSilence() error {
 	case !isConnectionFailure(message):
 		return problem.Errorf("endpoint: %s cannot answer: %s", e.Address, message)
 	case e.Alone:
-		return problem.Errorf("endpoint: no answer from %s (%s); check that the node is running", e.Address, connectionCause(message))
+		return problem.Errorf("endpoint: no answer from %s (%s); check that the node is running",
+			e.Address, connectionCause(message))
 	}
-	return problem.Errorf("endpoint: no answer from %s (%s); %s", e.Address, connectionCause(message), checkNodeOrAskAnother)
+	return problem.Errorf("endpoint: no answer from %s (%s); %s",
+		e.Address, connectionCause(message), checkNodeOrAskAnother)
 }
 
 // Remedies for failed calls.
 var (
-	checkNodeOrAskAnother = problem.Remedy("check that the node is running, or ask another with --endpoint", "{console}check that the node is running")
-	tryAgainOrElsewhere   = problem.Remedy("{flag}try again, or use another node", "{console}try again, or use another node")
-	useAnotherProfile     = problem.Remedy("use another profile (--profile)", "open the console with a profile that may do this")
+	checkNodeOrAskAnother = problem.Remedy("check that the node is running, or ask another with --endpoint",
+		"{console}check that the node is running")
+	tryAgainOrElsewhere = problem.Remedy("{flag}try again, or use another node",
+		"{console}try again, or use another node")
+	useAnotherProfile = problem.Remedy("use another profile (--profile)",
+		"open the console with a profile that may do this")
 )
 
 // Chinese returns the Chinese text of the error, or "" if there is none. The text either comes from
@@ -137,7 +142,8 @@ var refusalHints = map[risk.Refusal]error{
 	risk.BadLifetime:  problem.Errorf("{bad lifetime}the network refused it"),
 	risk.NotPermitted: problem.Errorf("{refusal}this institution may not do this: its role or stage does not allow it (risknet institution list), or the listing belongs to another institution"),
 	risk.NeedsCosigner: problem.Errorf("a prefix or domain this broad needs two hub keys; %s",
-		problem.Remedy("add more cosigning_keys to the profile, or import with --draft so that another person can sign", "ask the hub's operator to have a second key sign")),
+		problem.Remedy("add more cosigning_keys to the profile, or import with --draft so that another person can sign",
+			"ask the hub's operator to have a second key sign")),
 	risk.AlreadyExists: problem.Errorf("{refusal}the item already exists"),
 	risk.NotFound:      problem.Errorf("{refusal}there is no such listing"),
 	risk.Ended:         problem.Errorf("{refusal}the listing has ended; report it again, or undo its withdrawal with list undo"),
@@ -149,7 +155,8 @@ var refusalHints = map[risk.Refusal]error{
 	risk.Unsupported:   problem.Errorf("{unsupported}the network refused it"),
 	risk.NothingToDo:   problem.Errorf("{refusal}there is nothing to do"),
 	risk.Cleared: problem.Errorf("the listing was lifted as an error; to list the subject again, %s",
-		problem.Remedy("import this record alone with the reference or date of the new evidence (--reference, --occurred-to)", "import this record alone with the reference or date of the new evidence (“Number of the case”, “It ended on”)")),
+		problem.Remedy("import this record alone with the reference or date of the new evidence (--reference, --occurred-to)",
+			"import this record alone with the reference or date of the new evidence (“Number of the case”, “It ended on”)")),
 }
 
 func refusalHint(name string) error {
@@ -174,7 +181,9 @@ func (r *refusedRecord) Unwrap() error   { return refusalHint(r.name) }
 // [risk.DefaultAppealInstructions]. Custom text is left unchanged.
 func ExitInChinese(exit apiv1.AnswerExit) apiv1.AnswerExit {
 	chinese := risk.AppealInstructions{How: exit.How, Papers: exit.Papers, Whom: exit.Whom}.Chinese()
-	exit.How, exit.Papers, exit.Whom = cmp.Or(exit.HowZH, chinese.How), cmp.Or(exit.PapersZH, chinese.Papers), cmp.Or(exit.WhomZH, chinese.Whom)
+	exit.How = cmp.Or(exit.HowZH, chinese.How)
+	exit.Papers = cmp.Or(exit.PapersZH, chinese.Papers)
+	exit.Whom = cmp.Or(exit.WhomZH, chinese.Whom)
 	return exit
 }
 

@@ -74,7 +74,9 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 
 // DecryptDays decrypts closed days. Days that are invalid or were not encrypted for us are returned
 // separately. A day can be unreadable if, say, we became an auditor after it was closed.
-func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
+func DecryptDays(
+	profile *Profile, closedDays []*apiv1.ClosedDay,
+) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
 	}
@@ -115,7 +117,11 @@ func CommitDays(ctx context.Context, node FigureNode, sender Sender, from, until
 	params := &risk.CloseDays{}
 	for i := range days {
 		if hash := risk.CommitDay(days[i].CommitmentText()); !committed[hash] && len(days[i].Salt) > 0 {
-			params.Days = append(params.Days, risk.DayCommitment{Day: risk.DayNumber(days[i].Date), Version: uint16(days[i].Version), Hash: hash})
+			params.Days = append(params.Days, risk.DayCommitment{
+				Day:     risk.DayNumber(days[i].Date),
+				Version: uint16(days[i].Version),
+				Hash:    hash,
+			})
 		}
 	}
 	for batch := range slices.Chunk(params.Days, risk.MaxDaysAtOnce) {
@@ -159,7 +165,8 @@ func decryptDay(closedDay *apiv1.ClosedDay, keys [][]byte) (*figures.Day, error)
 		return nil, errors.New("date: the content belongs to another day or version")
 	}
 	// The decrypted content could claim any institution, so use the sender that the node recorded.
-	day.Institution, day.ClosedAt = closedDay.Institution, closedDay.ClosedAtMs
+	day.Institution = closedDay.Institution
+	day.ClosedAt = closedDay.ClosedAtMs
 	return day, day.Validate()
 }
 
@@ -185,7 +192,9 @@ type CloseDayResult struct {
 // then re-encrypted for the current readers.
 //
 // Wallet names must come from a [WalletNamer].
-func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, allowCorrection bool, now time.Time) ([]CloseDayResult, error) {
+func CloseDays(
+	ctx context.Context, node FigureNode, days []figures.Day, allowCorrection bool, now time.Time,
+) ([]CloseDayResult, error) {
 	if err := validateDays(days, now); err != nil {
 		return nil, err
 	}
@@ -208,7 +217,8 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, allowCo
 	for i := range days {
 		result := compareDay(&days[i], previousVersions, allowCorrection, now)
 		hasDifferent = hasDifferent || result.State == "differs"
-		if results = append(results, result); result.State == "unchanged" || hasDifferent {
+		results = append(results, result)
+		if result.State == "unchanged" || hasDifferent {
 			continue
 		}
 		if err := days[i].Validate(); err != nil {
@@ -222,7 +232,13 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, allowCo
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", result.Date, err)
 		}
-		closedDays = append(closedDays, &apiv1.ClosedDay{Date: result.Date, Version: uint32(result.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: result.State == "sealed again"})
+		closedDays = append(closedDays, &apiv1.ClosedDay{
+			Date:       result.Date,
+			Version:    uint32(result.Version),
+			ClosedAtMs: now.UnixMilli(),
+			Sealed:     encrypted,
+			Again:      result.State == "sealed again",
+		})
 	}
 	if hasDifferent {
 		return results, nil
@@ -247,7 +263,9 @@ func previousDays(ctx context.Context, node ClosedDaySource, days []figures.Day)
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
 // CompareDays is a dry run of [CloseDays].
-func CompareDays(ctx context.Context, node ClosedDaySource, days []figures.Day, allowCorrection bool, now time.Time) ([]CloseDayResult, error) {
+func CompareDays(
+	ctx context.Context, node ClosedDaySource, days []figures.Day, allowCorrection bool, now time.Time,
+) ([]CloseDayResult, error) {
 	if len(days) == 0 {
 		return []CloseDayResult{}, nil
 	}
@@ -302,26 +320,38 @@ const saltBytes = 16
 // compareDay compares day with its previous version, and sets its version number, timestamps and
 // salt.
 func compareDay(day *figures.Day, previousVersions []figures.Day, allowCorrection bool, now time.Time) CloseDayResult {
-	result := CloseDayResult{Date: day.Date, Version: 1, Payments: day.Payments(), Amounts: day.Amounts(), AmountsBefore: []figures.Sum{}, State: "closed"}
+	result := CloseDayResult{
+		Date:          day.Date,
+		Version:       1,
+		Payments:      day.Payments(),
+		Amounts:       day.Amounts(),
+		AmountsBefore: []figures.Sum{},
+		State:         "closed",
+	}
 	day.FirstClosed = now.UnixMilli()
 	if index := slices.IndexFunc(previousVersions, func(d figures.Day) bool { return d.Date == day.Date }); index >= 0 {
 		previous := &previousVersions[index]
 		result.AmountsBefore = previous.Amounts()
-		result.Version, result.Before, day.FirstClosed, day.Salt = previous.Version, previous.Payments(), previous.FirstClosed, previous.Salt
+		result.Version = previous.Version
+		result.Before = previous.Payments()
+		day.FirstClosed = previous.FirstClosed
+		day.Salt = previous.Salt
 		switch isEqual := previous.Equal(day); {
 		case isEqual && allowCorrection:
 			result.State = "sealed again"
 		case isEqual:
 			result.State = "unchanged"
 		case allowCorrection:
-			result.Version, result.State = previous.Version+1, "corrected"
+			result.Version = previous.Version + 1
+			result.State = "corrected"
 		case previous.Equal(day.WithoutWallets()): // only wallet names were added
 			result.State, result.StoredWithoutWalletNames = "unchanged", true
 		default:
 			result.State = "differs"
 		}
 	}
-	day.Version, day.ClosedAt = result.Version, now.UnixMilli()
+	day.Version = result.Version
+	day.ClosedAt = now.UnixMilli()
 	if result.State == "closed" || result.State == "corrected" { // an unchanged day keeps its salt, so its hash stays the same
 		day.Salt = make([]byte, saltBytes)
 		_, _ = rand.Read(day.Salt) // Read never returns an error
@@ -335,7 +365,8 @@ const maxStoreRequestBytes = 512 << 10
 
 func storeDays(ctx context.Context, node FigureNode, days []*apiv1.ClosedDay) error {
 	for len(days) > 0 {
-		n, size := 1, len(days[0].Sealed)
+		n := 1
+		size := len(days[0].Sealed)
 		for ; n < len(days) && size+len(days[n].Sealed) <= maxStoreRequestBytes; n++ {
 			size += len(days[n].Sealed)
 		}
@@ -374,7 +405,10 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 		return nil, err
 	}
 	for _, institution := range institutions {
-		if institution.Role == risk.RoleAuditor.String() && institution.Stage == risk.StageLive.String() && keys[institution.Reporter] != nil && len(readers) < sealed.MaxReaders {
+		if institution.Role == risk.RoleAuditor.String() &&
+			institution.Stage == risk.StageLive.String() &&
+			keys[institution.Reporter] != nil &&
+			len(readers) < sealed.MaxReaders {
 			readers = append(readers, keys[institution.Reporter])
 		}
 	}
@@ -420,7 +454,8 @@ func ExplainEmptyMonth(report *figures.Month) error {
 		return nil
 	case report.IsUnreadable():
 		return problem.Errorf("month: %s has closed days, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or %s", report.Name,
-			problem.Remedy("ask the institutions to seal the days again with risknet report close --correct", "ask the institutions to send the days again"))
+			problem.Remedy("ask the institutions to seal the days again with risknet report close --correct",
+				"ask the institutions to send the days again"))
 	}
 	return problem.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
 }
@@ -447,7 +482,9 @@ func addInstitutionsWithoutDays(ctx context.Context, node ClosedDaySource, repor
 }
 
 // markUncommitted flags each day of the month that has no matching hash in the ledger.
-func markUncommitted(ctx context.Context, node ClosedDaySource, report *figures.Month, last string, days []figures.Day) error {
+func markUncommitted(
+	ctx context.Context, node ClosedDaySource, report *figures.Month, last string, days []figures.Day,
+) error {
 	ledger, ok := node.(commitmentNode)
 	if !ok {
 		return nil
@@ -485,7 +522,9 @@ func AddMembersWithoutFigures(ctx context.Context, node interface {
 	if err != nil {
 		return err
 	}
-	hubIndex := slices.IndexFunc(openings, func(o NamedCommitmentOpening) bool { return o.Reporter.String() == network.Hub })
+	hubIndex := slices.IndexFunc(openings, func(o NamedCommitmentOpening) bool {
+		return o.Reporter.String() == network.Hub
+	})
 	if hubIndex < 0 {
 		return nil
 	}
@@ -547,10 +586,13 @@ func riskStatistics(ctx context.Context, node RiskNode, month string, isMember b
 	counter := &monthCounter{node: node, from: start.UnixMilli(), to: start.AddDate(0, 1, 0).UnixMilli()}
 	countFuncs := []func(context.Context) error{counter.countListings, counter.countComplaints}
 	if isMember {
-		if counter.reporter = node.Profile().Reporter; counter.reporter == "" {
+		counter.reporter = node.Profile().Reporter
+		if counter.reporter == "" {
 			return nil, nil // cannot filter without a reporter ID
 		}
-		countFuncs = append([]func(context.Context) error{counter.countChecks, counter.countStopped, counter.countFrauds}, countFuncs...)
+		countFuncs = append(
+			[]func(context.Context) error{counter.countChecks, counter.countStopped, counter.countFrauds}, countFuncs...,
+		)
 	}
 	for _, count := range countFuncs {
 		if err := count(ctx); err != nil {
@@ -574,7 +616,11 @@ func runWithCountTimeout(ctx context.Context, count func(context.Context) error)
 }
 
 func (m *monthCounter) countChecks(ctx context.Context) error {
-	hits, err := m.node.CountHits(ctx, &apiv1.CountHitsRequest{FromMs: m.from, ToMs: min(m.to, wallclock.Now().UnixMilli()), Seconds: uint32(countTimeout / time.Second)})
+	hits, err := m.node.CountHits(ctx, &apiv1.CountHitsRequest{
+		FromMs:  m.from,
+		ToMs:    min(m.to, wallclock.Now().UnixMilli()),
+		Seconds: uint32(countTimeout / time.Second),
+	})
 	if err != nil {
 		return err
 	}
@@ -582,7 +628,11 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	// (Least) if the scan stopped early (Cut) or some data was missing.
 	coverage := hits.GetReach()
 	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
-	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0})
+	m.counts = append(m.counts, figures.RiskStatistic{
+		What:  figures.Checked,
+		Count: n,
+		Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0,
+	})
 	return nil
 }
 
@@ -597,7 +647,9 @@ func (m *monthCounter) countFrauds(ctx context.Context) error {
 // countDecisions counts the distinct payments among the matching decisions.
 func (m *monthCounter) countDecisions(ctx context.Context, label string, filter *apiv1.ListDecisionsRequest) error {
 	// Different payments may share a transaction ID.
-	payments, count, isIncomplete := map[string][]*apiv1.Decision{}, int64(0), false // keyed by transaction ID
+	payments := map[string][]*apiv1.Decision{} // keyed by transaction ID
+	var count int64
+	var isIncomplete bool
 	filter.FromMs, filter.ToMs = m.from, m.to
 	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
 		_, err := m.node.Decisions(ctx, filter, func(page *apiv1.ListDecisionsResponse) error {
@@ -623,7 +675,11 @@ func (m *monthCounter) countDecisions(ctx context.Context, label string, filter 
 func (m *monthCounter) countListings(ctx context.Context) error {
 	var listed, ended, undone int64
 	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
-		_, err := m.node.Find(ctx, &apiv1.FindListingsRequest{Reporter: m.reporter, ChangedSinceMs: m.from, Ended: true}, func(page *apiv1.FindListingsResponse) error {
+		_, err := m.node.Find(ctx, &apiv1.FindListingsRequest{
+			Reporter:       m.reporter,
+			ChangedSinceMs: m.from,
+			Ended:          true,
+		}, func(page *apiv1.FindListingsResponse) error {
 			for _, l := range page.Listings {
 				if m.isInMonth(l.ReportedAtMs) {
 					listed++
@@ -640,7 +696,10 @@ func (m *monthCounter) countListings(ctx context.Context) error {
 		})
 		return err
 	})
-	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Listed, Count: listed, Least: timedOut}, figures.RiskStatistic{What: figures.Lifted, Count: ended, Least: timedOut})
+	m.counts = append(m.counts,
+		figures.RiskStatistic{What: figures.Listed, Count: listed, Least: timedOut},
+		figures.RiskStatistic{What: figures.Lifted, Count: ended, Least: timedOut},
+	)
 	if undone > 0 {
 		m.counts = append(m.counts, figures.RiskStatistic{What: figures.Undone, Count: undone, Least: timedOut})
 	}
@@ -656,7 +715,10 @@ func (m *monthCounter) countComplaints(ctx context.Context) error {
 	}
 	var opened, answered int64
 	timedOut, err := runWithCountTimeout(ctx, func(ctx context.Context) error {
-		_, err := m.node.Complaints(ctx, &apiv1.ListComplaintsRequest{Reporter: m.reporter, States: states}, func(page *apiv1.ListComplaintsResponse) error {
+		_, err := m.node.Complaints(ctx, &apiv1.ListComplaintsRequest{
+			Reporter: m.reporter,
+			States:   states,
+		}, func(page *apiv1.ListComplaintsResponse) error {
 			holidays := &risk.Holidays{}
 			for _, p := range page.Closed { // periods in which offices are closed
 				holidays.Periods = append(holidays.Periods, risk.Holiday{From: p.FromMs, To: p.ToMs})
@@ -666,7 +728,8 @@ func (m *monthCounter) countComplaints(ctx context.Context) error {
 					continue
 				}
 				opened++
-				if due := holidays.AddDays(c.Steps[0].AtMs, risk.AnswerDays); slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
+				due := holidays.AddDays(c.Steps[0].AtMs, risk.AnswerDays)
+				if slices.ContainsFunc(c.Steps[1:], func(s *apiv1.ComplaintStep) bool { return isAnswer(s.Act) && s.AtMs < due }) {
 					answered++
 				}
 			}
@@ -674,7 +737,10 @@ func (m *monthCounter) countComplaints(ctx context.Context) error {
 		})
 		return err
 	})
-	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut}, figures.RiskStatistic{What: figures.AnsweredInTime, Count: answered, Least: timedOut})
+	m.counts = append(m.counts,
+		figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut},
+		figures.RiskStatistic{What: figures.AnsweredInTime, Count: answered, Least: timedOut},
+	)
 	return err
 }
 

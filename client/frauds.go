@@ -63,7 +63,9 @@ type Fraud struct {
 // Find fetches the confirmed frauds in a time range from our nodes. It returns the number of
 // transactions and the names of any unreachable nodes.
 func (f *FraudFinder) Find(ctx context.Context, from, to time.Time) (count int, unreachable []string, err error) {
-	f.frauds, f.foundInFile, f.reported = map[string][]*apiv1.Decision{}, map[string]bool{}, map[risk.Token]bool{}
+	f.frauds = map[string][]*apiv1.Decision{}
+	f.foundInFile = map[string]bool{}
+	f.reported = map[risk.Token]bool{}
 	if f.keys, err = f.Client.Keyring(ctx); err != nil {
 		return 0, nil, err
 	}
@@ -109,14 +111,18 @@ func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fr
 		}
 		if number := row.Cells[idColumn]; len(f.frauds[number]) > 0 {
 			match := &fraudRow{row, number, f.hashSubjects(rows.Columns, &row)}
-			matches, byNumber[number], f.foundInFile[number] = append(matches, match), append(byNumber[number], match), true
+			matches = append(matches, match)
+			byNumber[number] = append(byNumber[number], match)
+			f.foundInFile[number] = true
 		}
 	}
 }
 
 // chooseFromRows selects subjects from rows whose transaction number matches a fraud. Numbers are
 // not unique, so some of the rows may be unrelated payments.
-func (f *FraudFinder) chooseFromRows(ctx context.Context, columns []Column, rows []*fraudRow, byNumber map[string][]*fraudRow, visit func(Fraud)) error {
+func (f *FraudFinder) chooseFromRows(
+	ctx context.Context, columns []Column, rows []*fraudRow, byNumber map[string][]*fraudRow, visit func(Fraud),
+) error {
 	matchers := map[string]*fraudMatcher{}
 	for number, rowsOfNumber := range byNumber {
 		matchers[number] = newFraudMatcher(f.frauds[number], rowsOfNumber)
@@ -135,13 +141,21 @@ func (f *FraudFinder) chooseFromRows(ctx context.Context, columns []Column, rows
 
 // chooseFromFraud selects the subjects of one fraud, unless skipReason is set. Each subject is
 // reported separately, because a joint report would claim that they all belong to one person.
-func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row *Row, decisions []*apiv1.Decision, skipReason string, visit func(Fraud)) error {
+func (f *FraudFinder) chooseFromFraud(
+	ctx context.Context, columns []Column, row *Row, decisions []*apiv1.Decision, skipReason string, visit func(Fraud),
+) error {
 	confirmation := decisions[0].LastFinding()
 	for i, column := range columns {
 		if !slices.Contains(f.Subjects, column.Field) || row.Cells[i] == "" {
 			continue
 		}
-		fraud := Fraud{Line: row.Line, Transaction: decisions[0].Payment.TransactionId, Confirmed: confirmation.AtMs, Field: column.Field, Left: skipReason}
+		fraud := Fraud{
+			Line:        row.Line,
+			Transaction: decisions[0].Payment.TransactionId,
+			Confirmed:   confirmation.AtMs,
+			Field:       column.Field,
+			Left:        skipReason,
+		}
 		if skipReason != "" {
 			visit(fraud)
 			continue
@@ -175,7 +189,9 @@ func (f *FraudFinder) chooseFromFraud(ctx context.Context, columns []Column, row
 }
 
 // reasonToSkip returns the reason why a subject is not reported, or an empty string.
-func (f *FraudFinder) reasonToSkip(ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, confirmedAt int64) (string, error) {
+func (f *FraudFinder) reasonToSkip(
+	ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, confirmedAt int64,
+) (string, error) {
 	if reason := f.localSkipReason(field, s, decisions); reason != "" {
 		return reason, nil
 	}
@@ -204,7 +220,8 @@ func (f *FraudFinder) localSkipReason(field subjectField, s token.Subject, decis
 // differsFromCheck reports whether the payment's original check had a subject other than s in this
 // field. It ignores tokens made with retired keys.
 func (f *FraudFinder) differsFromCheck(field subjectField, s token.Subject, decisions []*apiv1.Decision) bool {
-	subjectTokens, hasOther := f.keys.ring.ExactTokens(s), false
+	subjectTokens := f.keys.ring.ExactTokens(s)
+	var hasOther bool
 	if s.Kind == risk.KindIP || s.Kind == risk.KindDomain {
 		return false // stored only as ranges, so a mismatch proves nothing
 	}
@@ -289,8 +306,14 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the policy: %w", err)
 	}
-	return &blamer{client: f.Client, frauds: f.frauds, reporter: f.Reporter.String(), caseLifetime: blame.CaseLifetime(policy),
-		amountRules: map[uint32][]string{}, histories: map[string]*payerHistory{}}, nil
+	return &blamer{
+		client:       f.Client,
+		frauds:       f.frauds,
+		reporter:     f.Reporter.String(),
+		caseLifetime: blame.CaseLifetime(policy),
+		amountRules:  map[uint32][]string{},
+		histories:    map[string]*payerHistory{},
+	}, nil
 }
 
 // skippedRepeated is the skip reason for a subject that was already reported from this file.
@@ -303,7 +326,14 @@ const skippedVictim = "the payer is the victim, because the card was misused; to
 // code that depends on who is to blame. It returns handled == false for any other subject, which
 // the caller treats as a possible fraudster. fraud.Left is set to the reason if the subject is left
 // out of the report.
-func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (handled bool, err error) {
+func (f *FraudFinder) handleCardPresent(
+	ctx context.Context,
+	field subjectField,
+	subject token.Subject,
+	value string,
+	decisions []*apiv1.Decision,
+	fraud *Fraud,
+) (handled bool, err error) {
 	if !isCardPresent(decisions[0]) {
 		return false, nil
 	}
@@ -314,7 +344,8 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 	if !isPlace(field, decisions[0]) {
 		return false, nil
 	}
-	if fraud.Left = f.localSkipReason(field, subject, decisions); fraud.Left != "" {
+	fraud.Left = f.localSkipReason(field, subject, decisions)
+	if fraud.Left != "" {
 		return true, nil
 	}
 	listings, err := f.Client.listingsOf(ctx, f.keys, subject)
@@ -330,7 +361,8 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 	if err != nil || finding == nil {
 		return false, err
 	}
-	if fraud.Left = f.alreadyReportedReason(listings, fraud.Confirmed, finding); fraud.Left == "" {
+	fraud.Left = f.alreadyReportedReason(listings, fraud.Confirmed, finding)
+	if fraud.Left == "" {
 		f.reported[f.keys.ring.ListSubject(subject).Token] = true
 		fraud.Blame, fraud.BlameInChinese = f.explain(finding)
 		f.addPlace(field.kind, value, fraud.Confirmed, finding)
@@ -341,10 +373,16 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 // alreadyReportedReason returns a skip reason if we already reported the subject after the fraud was
 // confirmed, and "" otherwise. finding is non-nil only for a place. A place is not skipped if its
 // evidence tier has changed.
-func (f *FraudFinder) alreadyReportedReason(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
+func (f *FraudFinder) alreadyReportedReason(
+	listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding,
+) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
-		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.EvidenceTier)
+		needsCorrection := finding != nil &&
+			InForce(l, wallclock.Now()) &&
+			!f.UserFields["tier"] &&
+			l.Code == uint32(finding.Code) &&
+			l.Tier != uint32(finding.EvidenceTier)
 		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
 			return fmt.Sprintf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
 		}
@@ -355,12 +393,15 @@ func (f *FraudFinder) alreadyReportedReason(listings []*apiv1.Listing, confirmed
 // explain describes a finding in English and Chinese, with the risk code and evidence tier that it
 // implies.
 func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) {
-	english, chinese = finding.Reason.String(), finding.Reason.Chinese()
+	english = finding.Reason.String()
+	chinese = finding.Reason.Chinese()
 	if finding.Code != 0 && !f.UserFields["code"] {
-		english, chinese = fmt.Sprintf("%s; code %d", english, finding.Code), fmt.Sprintf("%s；代码 %d", chinese, finding.Code)
+		english = fmt.Sprintf("%s; code %d", english, finding.Code)
+		chinese = fmt.Sprintf("%s；代码 %d", chinese, finding.Code)
 	}
 	if !f.UserFields["tier"] {
-		english, chinese = fmt.Sprintf("%s; proof %d", english, finding.EvidenceTier), fmt.Sprintf("%s；证据等级 %d", chinese, finding.EvidenceTier)
+		english = fmt.Sprintf("%s; proof %d", english, finding.EvidenceTier)
+		chinese = fmt.Sprintf("%s；证据等级 %d", chinese, finding.EvidenceTier)
 	}
 	return english, chinese
 }
@@ -368,8 +409,12 @@ func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) 
 // addPlace appends an import record for a place to f.rows.
 func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, finding *blame.Finding) {
 	timeText := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-	record := map[string]string{"tier": strconv.Itoa(int(finding.EvidenceTier)), "occurred_from": timeText(finding.From), "occurred_to": timeText(finding.To),
-		"found": timeText(max(finding.To, confirmedAt))}
+	record := map[string]string{
+		"tier":          strconv.Itoa(int(finding.EvidenceTier)),
+		"occurred_from": timeText(finding.From),
+		"occurred_to":   timeText(finding.To),
+		"found":         timeText(max(finding.To, confirmedAt)),
+	}
 	if finding.Code != 0 {
 		record["code"] = strconv.Itoa(int(finding.Code))
 	}
@@ -400,11 +445,14 @@ func isPlace(field subjectField, payment *apiv1.Decision) bool {
 
 // findBlame decides how to report a place, given its tokens and existing listings. It returns nil
 // if no fraud happened there.
-func (b *blamer) findBlame(ctx context.Context, field subjectField, tokens []risk.TokenLookup, listings []*apiv1.Listing) (*blame.Finding, error) {
+func (b *blamer) findBlame(
+	ctx context.Context, field subjectField, tokens []risk.TokenLookup, listings []*apiv1.Listing,
+) (*blame.Finding, error) {
 	var frauds []blame.Fraud
 	for _, decisions := range b.frauds {
 		for i, d := range decisions {
-			if !hasSubject(d, field, tokens) || slices.ContainsFunc(decisions[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
+			if !hasSubject(d, field, tokens) ||
+				slices.ContainsFunc(decisions[:i], func(other *apiv1.Decision) bool { return hasSubject(other, field, tokens) }) {
 				continue // a different place, or a duplicate decision
 			}
 			fraud, err := b.describeFraud(ctx, d)
@@ -465,8 +513,14 @@ func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs
 	if history := b.histories[key]; history != nil {
 		return history, nil
 	}
-	history, from := &payerHistory{}, paidAtMs-blame.Window
-	request := &apiv1.ListDecisionsRequest{Subject: payer, Advice: risk.Observe.String(), FromMs: from, ToMs: paidAtMs + blame.Window}
+	history := &payerHistory{}
+	from := paidAtMs - blame.Window
+	request := &apiv1.ListDecisionsRequest{
+		Subject: payer,
+		Advice:  risk.Observe.String(),
+		FromMs:  from,
+		ToMs:    paidAtMs + blame.Window,
+	}
 	_, err := b.client.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		// Decisions from before AdvisedFromMs have been deleted.
 		history.isIncomplete = history.isIncomplete || page.AdvisedFromMs > from || len(page.Unreachable) > 0
@@ -565,9 +619,11 @@ func haveCommonToken(a, b *apiv1.Subject) bool {
 // hasSubject reports whether d has a subject that matches field and one of the tokens.
 func hasSubject(d *apiv1.Decision, field subjectField, tokens []risk.TokenLookup) bool {
 	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
-		return s.Kind == field.kind.String() && (field.role == "" || s.Role == field.role) && slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {
-			return slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return bytes.Equal(a.Token[:], t.Token) })
-		})
+		return s.Kind == field.kind.String() &&
+			(field.role == "" || s.Role == field.role) &&
+			slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {
+				return slices.ContainsFunc(tokens, func(a risk.TokenLookup) bool { return bytes.Equal(a.Token[:], t.Token) })
+			})
 	})
 }
 
@@ -592,7 +648,10 @@ func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 		}
 		hashedSubject := &apiv1.Subject{Kind: field.kind.String(), Role: field.role}
 		for _, lookup := range f.keys.ring.ExactTokens(subject) {
-			hashedSubject.Tokens = append(hashedSubject.Tokens, &apiv1.AskedToken{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]})
+			hashedSubject.Tokens = append(hashedSubject.Tokens, &apiv1.AskedToken{
+				Epoch: uint32(lookup.Epoch),
+				Token: lookup.Token[:],
+			})
 		}
 		d.Subjects = append(d.Subjects, hashedSubject)
 	}
@@ -648,7 +707,8 @@ func (m *fraudMatcher) matchRow(row *fraudRow) (frauds []*apiv1.Decision, skipRe
 	case !m.hasRow:
 		return nil, skippedNoMatch
 	}
-	if frauds = filterDecisions(m.unambiguous, matches); len(frauds) == 0 {
+	frauds = filterDecisions(m.unambiguous, matches)
+	if len(frauds) == 0 {
 		return nil, skippedUnclear
 	}
 	return frauds, ""
@@ -690,7 +750,9 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 		if err != nil {
 			return nil, err
 		}
-		listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool { return l.Code != uint32(blame.PlaceCode) || !InForce(l, now) })
+		listings = slices.DeleteFunc(listings, func(l *apiv1.Listing) bool {
+			return l.Code != uint32(blame.PlaceCode) || !InForce(l, now)
+		})
 		lastFraudMs := int64(0)
 		for _, l := range listings {
 			lastFraudMs = max(lastFraudMs, cmp.Or(max(l.OccurredFromMs, l.OccurredToMs), l.SourceDateMs, l.ReportedAtMs))
@@ -716,7 +778,11 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 // undisputed. The result is zero if too few frauds are known.
 func (c *Client) estimateDisputeDelay(ctx context.Context, now time.Time) (time.Duration, error) {
 	var delays []time.Duration
-	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -disputeSampleDays).UnixMilli(), ToMs: now.UnixMilli()}
+	request := &apiv1.ListDecisionsRequest{
+		Outcome: "confirmed_fraud",
+		FromMs:  now.AddDate(0, 0, -disputeSampleDays).UnixMilli(),
+		ToMs:    now.UnixMilli(),
+	}
 	_, err := c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			delays = append(delays, time.Duration(max(0, d.LastFinding().GetAtMs()-paidAt(d)))*time.Millisecond)
@@ -729,9 +795,15 @@ func (c *Client) estimateDisputeDelay(ctx context.Context, now time.Time) (time.
 
 // reportedPlaces returns the places whose listings stopped payments, most recent first. It reads
 // only decisions with the advice step_up or stricter, which are rare.
-func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAfter time.Duration) (places []*reportedPlace, err error) {
+func (c *Client) reportedPlaces(
+	ctx context.Context, now time.Time, undisputedAfter time.Duration,
+) (places []*reportedPlace, err error) {
 	placesByKey := map[string]*reportedPlace{}
-	request := &apiv1.ListDecisionsRequest{Advice: risk.StepUp.String(), FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(), ToMs: now.UnixMilli()}
+	request := &apiv1.ListDecisionsRequest{
+		Advice: risk.StepUp.String(),
+		FromMs: now.AddDate(0, 0, -cleanPlaceDays).UnixMilli(),
+		ToMs:   now.UnixMilli(),
+	}
 	_, err = c.Decisions(ctx, request, func(page *apiv1.ListDecisionsResponse) (err error) {
 		for _, d := range page.Decisions {
 			subject := placeToBlame(d)
@@ -758,7 +830,9 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 
 // outcomeFromIdentityCheck infers the outcome of a stopped payment. It returns OutcomeGood if the payer
 // passed an identity check within a day.
-func (c *Client) outcomeFromIdentityCheck(ctx context.Context, decision *apiv1.Decision) (outcome blame.Outcome, err error) {
+func (c *Client) outcomeFromIdentityCheck(
+	ctx context.Context, decision *apiv1.Decision,
+) (outcome blame.Outcome, err error) {
 	request := &apiv1.ListDecisionsRequest{TransactionId: decision.Payment.GetTransactionId(), Rule: risk.ReasonIdentity,
 		FromMs: decision.AtMs, ToMs: decision.AtMs + (24 * time.Hour).Milliseconds()}
 	if token.IsMissingNumber(request.TransactionId) || request.TransactionId == "" {
@@ -776,7 +850,11 @@ func (c *Client) outcomeFromIdentityCheck(ctx context.Context, decision *apiv1.D
 // placeToBlame returns the decision's subject that is listed for stolen-card fraud, or nil.
 func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 	for _, r := range d.Answer.GetReasons() {
-		if r.Listing != "" && r.Code == uint32(blame.PlaceCode) && r.Subject >= 0 && int(r.Subject) < len(d.Subjects) && len(d.Subjects[r.Subject].Tokens) > 0 {
+		if r.Listing != "" &&
+			r.Code == uint32(blame.PlaceCode) &&
+			r.Subject >= 0 &&
+			int(r.Subject) < len(d.Subjects) &&
+			len(d.Subjects[r.Subject].Tokens) > 0 {
 			return d.Subjects[r.Subject]
 		}
 	}
@@ -801,7 +879,9 @@ func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Durat
 		p.Outcome = blame.OutcomeGood
 	case finding != "":
 		p.Outcome = blame.OutcomeFraud
-	case undisputedAfter > 0 && d.Authorization().GetResult() == "approved" && !now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
+	case undisputedAfter > 0 &&
+		d.Authorization().GetResult() == "approved" &&
+		!now.Before(time.UnixMilli(p.At).Add(undisputedAfter)):
 		p.Outcome = blame.OutcomeGood
 	}
 	return p

@@ -27,7 +27,9 @@ type IdentityCheck struct {
 //
 // If the subjects include a terminal or store but no device, the result is valid for only one
 // payment. question must then also contain the transaction ID, amount and currency.
-func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+func (c *Client) AddIdentityCheck(
+	ctx context.Context, question *Question, check IdentityCheck,
+) (*apiv1.IdentityCheckResponse, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
@@ -38,15 +40,21 @@ func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check
 
 // AddIdentityCheckOf reports an identity check for the recorded decision d, which supplies the
 // subjects, the payment and the ledger size. See [Client.AddIdentityCheck].
-func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+func (c *Client) AddIdentityCheckOf(
+	ctx context.Context, d *apiv1.Decision, check IdentityCheck,
+) (*apiv1.IdentityCheckResponse, error) {
 	check.Size = d.Answer.GetSize()
 	return c.addIdentityCheck(ctx, d.Subjects, d.Payment, check)
 }
 
-func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
+func (c *Client) addIdentityCheck(
+	ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck,
+) (*apiv1.IdentityCheckResponse, error) {
 	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
 	if !hasPayerDevice(subjects) { // older nodes reject these fields, so set them only if needed
-		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
+		in.TransactionId = payment.GetTransactionId()
+		in.Amount = payment.GetAmount()
+		in.Currency = payment.GetCurrency()
 	}
 	if check.Passed {
 		in.Result = "passed"

@@ -179,7 +179,8 @@ type importRun struct {
 func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, error) {
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
 		return ImportResult{}, problem.Errorf("sync: the tables in sheets %s were skipped, so their listings would be lifted; %s", strings.Join(unread, ", "),
-			problem.Remedy("add --sheet all, or add --yes if those sheets are not part of the list", "write all under “Sheet of the workbook”, or remove the sheets that are not part of the list"))
+			problem.Remedy("add --sheet all, or add --yes if those sheets are not part of the list",
+				"write all under “Sheet of the workbook”, or remove the sheets that are not part of the list"))
 	}
 	clone := *im
 	im = &clone
@@ -337,7 +338,9 @@ func (run *importRun) countDryRun(report *Report, subjects ...token.Subject) err
 
 // makeListing builds a listing's item and body. In a dry run it also applies the network's rule that a broad IP
 // prefix or a top-level domain requires several hub signatures.
-func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.TokenLookup) (risk.Item, risk.Body, error) {
+func (run *importRun) makeListing(
+	report *Report, s token.Subject, lookup risk.TokenLookup,
+) (risk.Item, risk.Body, error) {
 	if run.onRecord != nil {
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
@@ -357,7 +360,8 @@ func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.T
 func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject, error) {
 	report := run.Template
 	report.acceptsSeveralIdentifiers = run.Cases
-	report.isImported, report.cardWithoutLuhnErr = true, run.refusalOfCardsWithoutLuhn()
+	report.isImported = true
+	report.cardWithoutLuhnErr = run.refusalOfCardsWithoutLuhn()
 	if row.Fault != "" {
 		return report, token.Subject{}, row.Err()
 	}
@@ -456,7 +460,10 @@ func (run *importRun) recordSubject(report *Report, s token.Subject, lookup risk
 // file, or else to the file's modification time. Listings with such an inferred date are renewed by each
 // later import.
 func (r *Report) OpenRows(in io.Reader, modTime time.Time, o RowOptions) (*RowReader, error) {
-	o.Fields, o.Identity, o.Kind, o.RefusesHiddenRows = ReportFields(), "value", r.Kind, true
+	o.Fields = ReportFields()
+	o.Identity = "value"
+	o.Kind = r.Kind
+	o.RefusesHiddenRows = true
 	if o.Format.Source() != "" {
 		o.Only = r.Kind
 	}
@@ -475,7 +482,9 @@ func (r *Report) OpenRows(in io.Reader, modTime time.Time, o RowOptions) (*RowRe
 	if (err != nil || createdAt == 0) && !modTime.IsZero() {
 		createdAt = modTime.UnixMilli()
 	}
-	r.Item.SourceDate, r.fileTime, r.isUndated = createdAt, createdAt, true
+	r.Item.SourceDate = createdAt
+	r.fileTime = createdAt
+	r.isUndated = true
 	return rows, nil
 }
 
@@ -503,7 +512,9 @@ type positionRecorder struct {
 	run *importRun
 }
 
-func (r positionRecorder) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
+func (r positionRecorder) Do(
+	ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body,
+) (*apiv1.Receipt, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -546,7 +557,11 @@ func (run *importRun) finalResult() ImportResult {
 // count.
 func canBeUndone(outcome *apiv1.Outcome) bool {
 	switch outcome.Status {
-	case risk.Created.String(), risk.CreatedAdditional.String(), risk.Revised.String(), risk.WasRenewed.String(), risk.Lifted.String():
+	case risk.Created.String(),
+		risk.CreatedAdditional.String(),
+		risk.Revised.String(),
+		risk.WasRenewed.String(),
+		risk.Lifted.String():
 		return true
 	}
 	return false
@@ -564,7 +579,9 @@ func (run *importRun) startMarking() {
 		return
 	}
 	item := &run.Template.Item
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %x %d %d %d", item.Origin.Kind, item.Origin.Ref[:], run.Template.Kind, item.List, item.Code))
+	sum := sha256.Sum256(fmt.Appendf(
+		nil, "%d %x %d %d %d", item.Origin.Kind, item.Origin.Ref[:], run.Template.Kind, item.List, item.Code,
+	))
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	run.importID = risk.ID(sum[:])
@@ -668,7 +685,9 @@ type ImportResult struct {
 // the protocol features. Set im.To first, or leave it nil for a dry run.
 func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.ID) error {
 	// Past supplies the listings of earlier imports.
-	im.Past, im.HubKeys, im.Reporter = c, c.Profile().HubKeys(), reporter
+	im.Past = c
+	im.HubKeys = c.Profile().HubKeys()
+	im.Reporter = reporter
 	if im.Own != nil { // the import also sets local overrides
 		im.Own.To = c.PutOverrides
 		if _, err := c.PutOverrides(ctx, nil); err != nil { // fail early, before anything is published
@@ -683,12 +702,16 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 	if err != nil {
 		return err
 	}
-	im.Keys, im.Cases, im.codeTableChoice.protocol = keys, network.Protocol >= CasesProtocol, network.Protocol
+	im.Keys = keys
+	im.Cases = network.Protocol >= CasesProtocol
+	im.codeTableChoice.protocol = network.Protocol
 	if err := validateCodeProtocol(im.Template.Item.Code, network.Protocol); err != nil {
 		return err
 	}
-	if author, isAuthor := im.To.(*Author); isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
-		im.Comparer, im.marksLedger = c, network.Protocol >= importMarksProtocol
+	author, isAuthor := im.To.(*Author)
+	if isAuthor && author.draftWriter == nil && network.Protocol >= risk.KindExtend.Protocol() {
+		im.Comparer = c
+		im.marksLedger = network.Protocol >= importMarksProtocol
 	}
 	if network.Protocol < SourcesProtocol {
 		im.Source = ""

@@ -56,7 +56,9 @@ var (
 // ForecastImport reads a list as the import would, and looks up the hashes of its subjects in our
 // nodes' payment history. It publishes nothing. open is called only if there is a history to
 // compare with.
-func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (*RowReader, error)) (*ImportForecast, error) {
+func (c *Client) ForecastImport(
+	ctx context.Context, im *Importer, open func() (*RowReader, error),
+) (*ImportForecast, error) {
 	if c.profile.Role() == identity.RoleHub {
 		return nil, errHubHasNoPayments
 	}
@@ -70,7 +72,8 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	}
 	if s.forecast.Since.IsZero() {
 		if len(s.forecast.NodesWithoutJournal) > 0 {
-			return nil, problem.Errorf("%s: the journal is disabled; set journal.keep and journal.bytes", strings.Join(s.forecast.NodesWithoutJournal, ", "))
+			return nil, problem.Errorf("%s: the journal is disabled; set journal.keep and journal.bytes",
+				strings.Join(s.forecast.NodesWithoutJournal, ", "))
 		}
 		return nil, errNoPaymentHistory
 	}
@@ -86,7 +89,9 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.JudgeImportResponse, error) {
 		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.toAPICounts())
 	})
-	forecast.IsUnusual, forecast.BlocksUnattendedImports, forecast.LargestImport = response.GetUnusual(), response.GetStop(), response.GetLargest()
+	forecast.IsUnusual = response.GetUnusual()
+	forecast.BlocksUnattendedImports = response.GetStop()
+	forecast.LargestImport = response.GetLargest()
 	return forecast, err
 }
 
@@ -95,8 +100,16 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 //
 // confirmed means that a person approved the import. If an unusual import was not approved, the
 // node creates an inbox entry, and RecordImport returns its ID.
-func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, from, to uint64, confirmed bool) (entry string, err error) {
-	req := &apiv1.NoteImportRequest{Share: forecast.toAPICounts(), SinceMs: forecast.Since.UnixMilli(), Confirmed: confirmed, From: from, To: to}
+func (c *Client) RecordImport(
+	ctx context.Context, forecast *ImportForecast, from, to uint64, confirmed bool,
+) (entry string, err error) {
+	req := &apiv1.NoteImportRequest{
+		Share:     forecast.toAPICounts(),
+		SinceMs:   forecast.Since.UnixMilli(),
+		Confirmed: confirmed,
+		From:      from,
+		To:        to,
+	}
 	if forecast.Kind != 0 {
 		req.Kind = forecast.Kind.String()
 	}
@@ -138,8 +151,17 @@ type forecastSearch struct {
 	isPaidAndUnlisted map[uint64]bool // has a key for each paid subject's number; true unless we already list it
 }
 
-func newForecastSearch(im *Importer, find func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)) *forecastSearch {
-	return &forecastSearch{findPaid: find, keys: im.Keys, reporter: im.Reporter.String(), batches: map[risk.Kind]*tokenBatch{}, seenRecords: map[recordIdentity]bool{}, isPaidAndUnlisted: map[uint64]bool{}}
+func newForecastSearch(
+	im *Importer, find func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error),
+) *forecastSearch {
+	return &forecastSearch{
+		findPaid:          find,
+		keys:              im.Keys,
+		reporter:          im.Reporter.String(),
+		batches:           map[risk.Kind]*tokenBatch{},
+		seenRecords:       map[recordIdentity]bool{},
+		isPaidAndUnlisted: map[uint64]bool{},
+	}
 }
 
 type recordIdentity struct {
@@ -170,7 +192,13 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 		im.AskCodeTable = promptOnce(im.AskCodeTable) // do not prompt again in the real import
 	}
 	dryRun := *im // a copy that sends and lifts nothing, sets no exceptions and shows no progress
-	dryRun.To, dryRun.Standing, dryRun.Sync, dryRun.Own, dryRun.Reject, dryRun.Progress, dryRun.Stage = nil, nil, false, nil, nil, nil, nil
+	dryRun.To = nil
+	dryRun.Standing = nil
+	dryRun.Sync = false
+	dryRun.Own = nil
+	dryRun.Reject = nil
+	dryRun.Progress = nil
+	dryRun.Stage = nil
 	dryRun.onRecord = func(report *Report, subjects []token.Subject) error {
 		if !report.canStopPayments() {
 			return nil
@@ -318,7 +346,11 @@ func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison
 	})
 	result := risk.ComparisonResult{Size: response.GetSize(), Time: response.GetTimeMs()}
 	for _, match := range response.GetMatches() {
-		result.Matches = append(result.Matches, risk.Match{Index: int(match.Index), Listing: risk.ListingID{Leaf: match.Leaf, Item: uint16(match.Item)}, Extends: match.Extends})
+		result.Matches = append(result.Matches, risk.Match{
+			Index:   int(match.Index),
+			Listing: risk.ListingID{Leaf: match.Leaf, Item: uint16(match.Item)},
+			Extends: match.Extends,
+		})
 	}
 	return result, err
 }
@@ -394,17 +426,26 @@ func (run *importRun) submit(command *pendingCommand, isLast bool) error {
 		return nil
 	}
 	compared := &comparedCommand{pendingCommand: command, done: make(chan struct{})}
-	run.comparing, run.submitted = append(run.comparing, compared), run.submitted+1
-	if comparer := run.Comparer; comparer != nil && len(command.items) > 0 && (run.misses < sampleEvery || run.submitted%sampleEvery == 0) {
+	run.comparing = append(run.comparing, compared)
+	run.submitted++
+	comparer := run.Comparer
+	if comparer != nil && len(command.items) > 0 && (run.misses < sampleEvery || run.submitted%sampleEvery == 0) {
 		go func() {
 			defer close(compared.done)
-			compared.result, compared.err = comparer.CompareReports(run.ctx, &risk.Comparison{Reporter: run.Reporter, Items: command.items, Bodies: command.bodies})
+			compared.result, compared.err = comparer.CompareReports(run.ctx, &risk.Comparison{
+				Reporter: run.Reporter,
+				Items:    command.items,
+				Bodies:   command.bodies,
+			})
 		}()
 	} else {
 		close(compared.done)
 	}
-	if err := run.finishComparisons(comparisonsInFlight); err != nil || run.recordBuffer == nil || run.recordBuffer.items < maxBufferedItems {
+	if err := run.finishComparisons(comparisonsInFlight); err != nil {
 		return err
+	}
+	if run.recordBuffer == nil || run.recordBuffer.items < maxBufferedItems {
+		return nil
 	}
 	return run.flushBufferedRecords(false)
 }
@@ -418,7 +459,8 @@ func (run *importRun) finishComparisons(maxPending int) error {
 		<-command.done
 		run.comparing = run.comparing[1:]
 		if command.err != nil {
-			run.Comparer, command.result = nil, risk.ComparisonResult{}
+			run.Comparer = nil
+			command.result = risk.ComparisonResult{}
 		}
 		matches := run.usableMatches(&command.result)
 		if run.recordBuffer == nil && len(matches) >= minListingsPerExtend {
@@ -462,7 +504,12 @@ func (run *importRun) startBuffering() {
 	}
 	run.misses = 0
 	run.waitForCommands() // extensions must not overtake earlier commands
-	run.recordBuffer = &importBuffer{records: records, indexOf: map[[2]int64]int16{}, extensionOf: map[uint64]int16{}, seed: maphash.MakeSeed()}
+	run.recordBuffer = &importBuffer{
+		records:     records,
+		indexOf:     map[[2]int64]int16{},
+		extensionOf: map[uint64]int16{},
+		seed:        maphash.MakeSeed(),
+	}
 }
 
 // stopComparing waits for outstanding comparisons and discards the buffer.
@@ -485,11 +532,18 @@ func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.
 		if item := &command.items[start]; hasMatch {
 			index = w.findExtension(item.Expiry, item.SourceDate, match.Extends)
 		}
-		if index = w.assignKeysToExtension(command.keys[start:end], index); index != noExtension {
+		index = w.assignKeysToExtension(command.keys[start:end], index)
+		if index != noExtension {
 			e := &w.extensions[index]
-			e.listings = append(e.listings, matchedListing{leaf: match.Listing.Leaf, item: match.Listing.Item, size: uint8(end - start), record: uint32(len(w.needsReport))})
+			e.listings = append(e.listings, matchedListing{
+				leaf:   match.Listing.Leaf,
+				item:   match.Listing.Item,
+				size:   uint8(end - start),
+				record: uint32(len(w.needsReport)),
+			})
 		}
-		w.needsReport, w.items = append(w.needsReport, index == noExtension), w.items+end-start
+		w.needsReport = append(w.needsReport, index == noExtension)
+		w.items += end - start
 		if err := w.records.add(command.sourceRows[start], command.items[start:end], command.bodies[start:end]); err != nil {
 			return err
 		}
@@ -508,7 +562,10 @@ func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int
 		}
 		index = int16(len(w.extensions))
 		w.indexOf[key] = index
-		w.extensions = append(w.extensions, extension{expiry: expiry, sourceDate: sourceDate}, extension{expiry: expiry, sourceDate: sourceDate})
+		w.extensions = append(w.extensions,
+			extension{expiry: expiry, sourceDate: sourceDate},
+			extension{expiry: expiry, sourceDate: sourceDate},
+		)
 	}
 	if extends {
 		index++
@@ -573,7 +630,9 @@ func englishLines(texts []i18n.Text) (lines []string) {
 func maskCell(field, cell string) string {
 	masked := mask.Text(field + " " + cell)
 	kind, err := risk.ParseKind(field[strings.LastIndexByte(field, '.')+1:])
-	if err != nil || masked != field+" "+cell || kind != risk.KindPhone && kind != risk.KindCard && kind != risk.KindPerson {
+	if err != nil ||
+		masked != field+" "+cell ||
+		kind != risk.KindPhone && kind != risk.KindCard && kind != risk.KindPerson {
 		return masked
 	}
 	if s, err := token.Normalise(kind, cell); err == nil {

@@ -146,10 +146,13 @@ type unreadableLines struct {
 // published sanctions lists: an entry rejected now was presumably rejected in every earlier import
 // too, so it has no listing to protect.
 func (run *importRun) recordUnreadableRow(rows *RowReader, row Row) {
-	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
+	if rows.IsPublishedList() ||
+		row.Fault != "" && !mayHaveIdentifier(row.Text) ||
+		row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return
 	}
-	if run.unreadableRows.count++; len(run.unreadableRows.lines) < maxShownLines {
+	run.unreadableRows.count++
+	if len(run.unreadableRows.lines) < maxShownLines {
 		run.unreadableRows.lines = append(run.unreadableRows.lines, row.Line)
 	}
 }
@@ -185,7 +188,9 @@ func (run *importRun) hasIdentifier(columns []Column, cells []string) bool {
 			continue
 		}
 		cell := strings.TrimSpace(cells[i])
-		if cell != "" && (strings.Contains(cell, "*") || token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: cell}) == token.Identifying) {
+		if cell != "" &&
+			(strings.Contains(cell, "*") ||
+				token.WhyNonIdentifying(token.Subject{Kind: risk.KindDevice, Value: cell}) == token.Identifying) {
 			return true
 		}
 	}
@@ -205,7 +210,12 @@ func (r *Report) setFields(columns []Column, cells []string) (isIdentified bool,
 			err = fieldErr
 		}
 		switch _, kindErr := risk.ParseKind(c.Field); {
-		case kindErr == nil, c.Field == "value", c.Field == "chain", c.Field == "code", c.Field == "list", c.Field == "origin":
+		case kindErr == nil,
+			c.Field == "value",
+			c.Field == "chain",
+			c.Field == "code",
+			c.Field == "list",
+			c.Field == "origin":
 			isIdentified = false
 		}
 	}
@@ -344,8 +354,12 @@ func (r *waitingRecord) decodeParts() ([]casePart, error) {
 	parts := make([]casePart, len(decoded.Items))
 	for i, item := range decoded.Items {
 		p := &parts[i]
-		p.item, p.body = decoded.Items[0], risk.NewBody(decoded.Bodies[i].Data) // Encode writes the shared fields only once
-		p.item.Op, p.item.Kind, p.item.Scope, p.item.Commitment = item.Op, item.Kind, item.Scope, p.body.Commit()
+		p.item = decoded.Items[0]
+		p.body = risk.NewBody(decoded.Bodies[i].Data) // Encode writes the shared fields only once
+		p.item.Op = item.Op
+		p.item.Kind = item.Kind
+		p.item.Scope = item.Scope
+		p.item.Commitment = p.body.Commit()
 		content, err := risk.DecodeListingBody(p.body.Data)
 		if err != nil {
 			return nil, err

@@ -29,7 +29,9 @@ func (c *Client) Inbox(ctx context.Context, after uint64, states []string, visit
 
 // FollowInbox is like [Client.Inbox], but then waits for new entries until ctx is done. It
 // reconnects if the node becomes unreachable.
-func (c *Client) FollowInbox(ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error) error {
+func (c *Client) FollowInbox(
+	ctx context.Context, after uint64, states []string, visit func(*apiv1.InboxEntry) error,
+) error {
 	open := func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.InboxEntry], error) {
 		return apiv1.NewInboxClient(conn).WatchInbox(ctx, &apiv1.ListInboxRequest{After: after, States: states})
 	}
@@ -58,7 +60,9 @@ type EntryHandler interface {
 // CloseEntry marks an entry as done. measure is the action taken, and request.Result is the finding.
 // If either is set, CloseEntry first publishes it to the network. Publishing cannot be undone, so a
 // dry run checks beforehand that the node will accept the update.
-func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
+func CloseEntry(
+	ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice,
+) (*apiv1.InboxEntry, error) {
 	if measure != 0 || request.Result != "" {
 		dryRun := proto.CloneOf(request)
 		dryRun.DryRun = true
@@ -104,12 +108,16 @@ var notSharedReasons = func() map[string]i18n.Text {
 // Entries about a whole import are not shared. Neither are entries with IsLink set, because the
 // ledger would then reveal the merchant's new acquirer.
 func IsSharedEntry(entry *apiv1.InboxEntry) bool {
-	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
+	return entry.GetUndoTo() == 0 &&
+		!entry.GetIsLink() &&
+		slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }
 
 // TellOfEntry publishes our measure and finding on the entry's listing. It returns false and does
 // nothing if [IsSharedEntry] is false.
-func (c *Client) TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error) {
+func (c *Client) TellOfEntry(
+	ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string,
+) (shared bool, err error) {
 	if !IsSharedEntry(entry) {
 		return false, nil
 	}
@@ -143,16 +151,22 @@ const maxWatchedTokens = 50_000
 
 // WatchSubjects asks our node to create an inbox entry whenever one of these subjects is
 // listed. It replaces all watched subjects of that kind, and returns their new count.
-func (c *Client) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error) {
+func (c *Client) WatchSubjects(
+	ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken,
+) (watched uint64, err error) {
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return tokens[i] })
 }
 
 // WatchTokens is like [Client.WatchSubjects], for the tokens that [Client.ReadTokens] returns.
-func (c *Client) WatchTokens(ctx context.Context, kind risk.Kind, tokens []risk.TokenLookup) (watched uint64, err error) {
+func (c *Client) WatchTokens(
+	ctx context.Context, kind risk.Kind, tokens []risk.TokenLookup,
+) (watched uint64, err error) {
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return askedToken(tokens[i]) })
 }
 
-func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, tokenAt func(i int) *apiv1.AskedToken) (watched uint64, err error) {
+func (c *Client) watch(
+	ctx context.Context, kind risk.Kind, count int, tokenAt func(i int) *apiv1.AskedToken,
+) (watched uint64, err error) {
 	total := uint64(count)
 	for next, isFirst := 0, true; isFirst || next < count; isFirst = false {
 		batch := make([]*apiv1.AskedToken, min(count-next, maxWatchedTokens))
@@ -161,7 +175,12 @@ func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, tokenAt f
 		}
 		next += len(batch)
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WatchSubjectsResponse, error) {
-			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{Anew: isFirst, Kind: kind.String(), Tokens: batch, Total: total})
+			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{
+				Anew:   isFirst,
+				Kind:   kind.String(),
+				Tokens: batch,
+				Total:  total,
+			})
 		})
 		if err != nil && !isFirst {
 			return watched, problem.Errorf("watch: only %d of %d subjects are watched; submit the whole list again: %w", watched, total, err)

@@ -83,7 +83,11 @@ var inspectionColumns = []listfile.Field{
 func InspectionFields() []string { return RowOptions{}.WithFields(inspectionColumns).Fields }
 
 var inspectionFields = func() map[string]func(*Report, string) error {
-	fields := map[string]func(*Report, string) error{"result": (*Report).setResult, "next": (*Report).setNextInspection, "time": (*Report).setInspectionTime}
+	fields := map[string]func(*Report, string) error{
+		"result": (*Report).setResult,
+		"next":   (*Report).setNextInspection,
+		"time":   (*Report).setInspectionTime,
+	}
 	for _, field := range []string{"merchant", "note", "note_zh"} {
 		fields[field] = reportFields[field]
 	}
@@ -94,9 +98,13 @@ var inspectionFields = func() map[string]func(*Report, string) error {
 // a listing is lifted.
 func NewInspectionReport(now time.Time, note string) Report {
 	r := NewReport(risk.KindMerchant, now)
-	r.Item.List, r.Item.Level, r.Item.Code, r.Item.SourceDate = risk.ListWatch, 3, InspectionCode, now.UnixMilli()
+	r.Item.List = risk.ListWatch
+	r.Item.Level = 3
+	r.Item.Code = InspectionCode
+	r.Item.SourceDate = now.UnixMilli()
 	r.Body.Category = "inspection"
-	r.Body.Note, r.Body.NoteZH = "The merchant has failed an inspection.", "商户巡检不合格"
+	r.Body.Note = "The merchant has failed an inspection."
+	r.Body.NoteZH = "商户巡检不合格"
 	if note == "" {
 		note = "The merchant has passed an inspection."
 	}
@@ -107,7 +115,8 @@ func NewInspectionReport(now time.Time, note string) Report {
 // setResult parses a result. The result "passed" marks the record as delisted, so that the import
 // lifts the merchant's listing.
 func (r *Report) setResult(text string) error {
-	if r.result = listfile.ParseInspectionResult(text); r.result == "" {
+	r.result = listfile.ParseInspectionResult(text)
+	if r.result == "" {
 		return problem.Errorf("%q is not a result; use passed or failed (合格 or 不合格)", text)
 	}
 	if r.result == "passed" {
@@ -124,7 +133,8 @@ func (r *Report) setNextInspection(text string) error {
 		return err
 	}
 	dayEnd, _ := r.parseEnd(text)
-	r.Body.Review, r.Item.Expiry = dayStart, dayEnd+inspectionGrace.Milliseconds()
+	r.Body.Review = dayStart
+	r.Item.Expiry = dayEnd + inspectionGrace.Milliseconds()
 	// The date gives each inspection its own Reference. Without a new Reference, the merchant could
 	// not be listed again after a successful complaint.
 	r.Body.Reference = "next inspection " + time.UnixMilli(dayStart).In(r.now.Location()).Format(time.DateOnly)
@@ -155,7 +165,8 @@ func (i *inspectionImport) addResult(r *Report, s token.Subject, line int) error
 	hasPassed := r.isDelisted() // a pass delists the merchant
 	switch latest := i.latest[s.Value]; {
 	case latest.conflictingLine != 0:
-		return problem.Errorf("result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line", latest.line, latest.conflictingLine)
+		return problem.Errorf("result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line",
+			latest.line, latest.conflictingLine)
 	case latest.line != 0 && latest.line != line:
 		return problem.Errorf("merchant: line %d has a later result for the same merchant, which takes precedence", latest.line)
 	case hasResult && previous.hasPassed != hasPassed:
@@ -292,7 +303,8 @@ func (r *Report) ScanLatestInspections(rows *RowReader) error {
 	if zone := rows.Zone(); zone != time.Local {
 		r.now = r.now.In(zone) // dates in the file use this zone
 	}
-	merchants, subjects := map[string][]inspectedRow{}, map[string]token.Subject{}
+	merchants := map[string][]inspectedRow{}
+	subjects := map[string]token.Subject{}
 	for {
 		row, err := rows.Next()
 		if isEOF(err) {
@@ -302,7 +314,8 @@ func (r *Report) ScanLatestInspections(rows *RowReader) error {
 			return problem.Errorf("read line %d: %w", rows.LineOf(Row{}), err)
 		}
 		if s, inspected := readInspection(rows, &row); s.Value != "" {
-			merchants[s.Value], subjects[s.Value] = append(merchants[s.Value], inspected), s
+			merchants[s.Value] = append(merchants[s.Value], inspected)
+			subjects[s.Value] = s
 		}
 	}
 	r.inspections.latest = map[string]latestRow{}
@@ -343,7 +356,8 @@ func findLatest(list []inspectedRow) latestRow {
 	allHaveTimes := !slices.ContainsFunc(list, func(inspected inspectedRow) bool { return inspected.time == 0 })
 	latest := list[0]
 	for _, inspected := range list[1:] {
-		if allHaveTimes && inspected.time > latest.time || (!allHaveTimes || inspected.time == latest.time) && inspected.nextInspection >= latest.nextInspection {
+		if allHaveTimes && inspected.time > latest.time ||
+			(!allHaveTimes || inspected.time == latest.time) && inspected.nextInspection >= latest.nextInspection {
 			latest = inspected
 		}
 	}
@@ -394,7 +408,8 @@ var passedDatePattern = regexp.MustCompile(` \(inspected on ([0-9]{4}-[0-9]{2}-[
 // passedInspectionNote returns the note to record when a passed inspection ends a listing. It
 // appends the date if there is room.
 func (i *inspectionImport) passedInspectionNote(date string) string {
-	if noteWithDate := fmt.Sprintf("%s (inspected on %s)", i.note, date); date != "" && len(noteWithDate) <= risk.MaxTextBytes {
+	noteWithDate := fmt.Sprintf("%s (inspected on %s)", i.note, date)
+	if date != "" && len(noteWithDate) <= risk.MaxTextBytes {
 		return noteWithDate
 	}
 	return i.note
@@ -411,9 +426,12 @@ func (e *earlierResults) add(l *apiv1.Listing, zone *time.Location) {
 				passedAt = s.first
 			}
 		}
-		e.liftedFailureAt, e.passedAt = max(e.liftedFailureAt, inspectedAt), max(e.passedAt, passedAt)
+		e.liftedFailureAt = max(e.liftedFailureAt, inspectedAt)
+		e.passedAt = max(e.passedAt, passedAt)
 	case l.EndedAtMs == 0 && l.ExpiresAtMs > wallclock.Now().UnixMilli() && inspectedAt > e.failedAt:
-		e.failedAt, e.isUndated, e.nextInspection = inspectedAt, l.FoundMs == 0, l.ReviewMs
+		e.failedAt = inspectedAt
+		e.isUndated = l.FoundMs == 0
+		e.nextInspection = l.ReviewMs
 	}
 }
 
@@ -457,7 +475,9 @@ func (m *passedMerchantExporter) findEarlierResults(ctx context.Context) error {
 			return err
 		}
 		merchants = slices.DeleteFunc(merchants, func(s token.Subject) bool {
-			return !slices.ContainsFunc(m.importer.Keys.ring.ExactTokens(s), func(a risk.TokenLookup) bool { return listed[a.Token] })
+			return !slices.ContainsFunc(m.importer.Keys.ring.ExactTokens(s), func(a risk.TokenLookup) bool {
+				return listed[a.Token]
+			})
 		})
 	}
 	results.earlier = map[string]*earlierResults{}
@@ -485,7 +505,8 @@ func (m *passedMerchantExporter) findEarlierResults(ctx context.Context) error {
 // liftPassed lifts the listings of merchants that passed, recording the inspection date in each
 // note.
 func (run *importRun) liftPassed(ctx context.Context, ids []risk.ListingID) error {
-	results, byNote := run.Template.inspections, map[string][]risk.ListingID{}
+	results := run.Template.inspections
+	byNote := map[string][]risk.ListingID{}
 	for _, id := range ids {
 		note := results.passedInspectionNote(results.passDates[id.String()])
 		byNote[note] = append(byNote[note], id)

@@ -106,8 +106,13 @@ func (q *Question) addReasonsForUnknownCodes(k *Keyring, answer *apiv1.CheckResp
 			continue
 		}
 		if state, code := k.codes.StateOf(s.subject.Kind, s.subject.Value); state == token.CodeUnknown {
-			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
-				Text: token.UnknownCode(s.subject.Kind, code), TextZh: token.UnknownCodeChinese(code)})
+			answer.Reasons = append(answer.Reasons, &apiv1.Reason{
+				Rule:    risk.ReasonInput,
+				Subject: int32(i),
+				Advice:  risk.Allow.String(),
+				Text:    token.UnknownCode(s.subject.Kind, code),
+				TextZh:  token.UnknownCodeChinese(code),
+			})
 		}
 	}
 }
@@ -137,7 +142,9 @@ func (u *UnlistedCodes) LineTexts(keys *Keyring) (lines []i18n.Text) {
 		if n := u.Records[code]; n > 1 {
 			records = i18n.Textf("{unlisted codes}%d records", n)
 		}
-		lines = append(lines, i18n.Textf("{unlisted codes}%s: %s (%s); %s", code.Kind, code.describe(), records, code.suggest(keys.codes)))
+		lines = append(lines,
+			i18n.Textf("{unlisted codes}%s: %s (%s); %s", code.Kind, code.describe(), records, code.suggest(keys.codes)),
+		)
 	}
 	if remaining := len(codes) - maxShown; remaining > 0 {
 		lines = append(lines, i18n.Textf("%d more institution codes are unknown or retired", remaining))
@@ -288,10 +295,12 @@ func parseOpening(line string) (opening NamedCommitmentOpening, ok bool) {
 	salt, name, _ := strings.Cut(strings.TrimSpace(rest), " ")
 	id, err := risk.ParseID(reporter)
 	saltBytes, hexErr := hex.DecodeString(salt)
-	if opening.Name = strings.TrimSpace(name); err != nil || hexErr != nil || len(saltBytes) != len(opening.Salt) || opening.Name == "" {
+	opening.Name = strings.TrimSpace(name)
+	if err != nil || hexErr != nil || len(saltBytes) != len(opening.Salt) || opening.Name == "" {
 		return opening, false
 	}
-	opening.Reporter, opening.Salt = id, [16]byte(saltBytes)
+	opening.Reporter = id
+	opening.Salt = [16]byte(saltBytes)
 	return opening, true
 }
 
@@ -460,7 +469,8 @@ func nameIndex(institution *risk.InstitutionCodeEntry, name string) int {
 // among the aliases of the institutions that use any of the given kinds. It returns -1 if there is
 // no match.
 func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
-	if index := slices.IndexFunc(c.After.List, func(i risk.InstitutionCodeEntry) bool { return i.Code() == name }); index >= 0 {
+	hasNameAsCode := func(i risk.InstitutionCodeEntry) bool { return i.Code() == name }
+	if index := slices.IndexFunc(c.After.List, hasNameAsCode); index >= 0 {
 		return index, nil
 	}
 	if kinds == 0 {
@@ -470,7 +480,8 @@ func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
 	for index := range c.After.List {
 		if institution := &c.After.List[index]; institution.Kinds&kinds != 0 && nameIndex(institution, name) >= 0 {
 			if match >= 0 {
-				return -1, problem.Errorf("name: %q belongs to both %s and %s; use the institution code instead", name, c.After.List[match].Code(), institution.Code())
+				return -1, problem.Errorf("name: %q belongs to both %s and %s; use the institution code instead",
+					name, c.After.List[match].Code(), institution.Code())
 			}
 			match = index
 		}
@@ -514,7 +525,8 @@ func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.R
 		changes = changes[len(batch):]
 		c.After.Version++
 		change := risk.InstitutionCodes{Version: c.After.Version, Closed: c.After.Closed, List: batch}
-		if receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil); err != nil && !isAddedToDraft(err) || len(changes) == 0 {
+		receipt, err = sender.Do(ctx, &risk.SetInstitutionCodes{Change: change}, nil, nil)
+		if err != nil && !isAddedToDraft(err) || len(changes) == 0 {
 			return receipt, err
 		}
 	}
@@ -530,7 +542,8 @@ func (c *CodesChange) differences() (changes []risk.InstitutionCodeEntry) {
 		}
 		return index
 	}
-	before, after := byCode(c.before), byCode(c.After)
+	before := byCode(c.before)
+	after := byCode(c.After)
 	for i := range c.before.List {
 		if code := c.before.List[i].Code(); after[code] == nil {
 			changes = append(changes, risk.InstitutionCodeEntry{Names: []risk.InstitutionName{{Name: code}}})

@@ -69,7 +69,15 @@ func (c *Client) Keyring(ctx context.Context) (*Keyring, error) {
 // configuredNodeClient returns a client that uses only the profile's node. Unlike other nodes, that node
 // need not prove that it belongs to our institution.
 func (c *Client) configuredNodeClient() *Client {
-	nodeClient := &Client{profile: c.profile, files: c.files, tls: c.tls, caller: c.caller, reach: c.reach, pinned: true, conns: map[string]*grpc.ClientConn{}}
+	nodeClient := &Client{
+		profile: c.profile,
+		files:   c.files,
+		tls:     c.tls,
+		caller:  c.caller,
+		reach:   c.reach,
+		pinned:  true,
+		conns:   map[string]*grpc.ClientConn{},
+	}
 	nodeClient.useOnlyNode(c.profile.Endpoint)
 	return nodeClient
 }
@@ -132,7 +140,9 @@ func (k *Keyring) tokensForCheck(s token.Subject, buffer []risk.TokenLookup) []r
 }
 
 // makeSubject converts a normalised identifier to a check subject with its tokens.
-func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenLookup) (*apiv1.Subject, []risk.TokenLookup) {
+func (k *Keyring) makeSubject(
+	role string, s token.Subject, buffer []risk.TokenLookup,
+) (*apiv1.Subject, []risk.TokenLookup) {
 	buffer = k.tokensForCheck(s, buffer)
 	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(buffer))}
 	out.Acquirer = k.acquirerToSend(role, s)
@@ -141,7 +151,8 @@ func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenL
 	for i := range buffer {
 		a, t := &buffer[i], &tokens[i]
 		tokenBytes = append(tokenBytes, a.Token[:]...)
-		t.Epoch, t.Token = uint32(a.Epoch), tokenBytes[len(tokenBytes)-len(a.Token):len(tokenBytes):len(tokenBytes)]
+		t.Epoch = uint32(a.Epoch)
+		t.Token = tokenBytes[len(tokenBytes)-len(a.Token) : len(tokenBytes) : len(tokenBytes)]
 		if a.Kind != s.Kind {
 			t.Kind = a.Kind.String()
 		}

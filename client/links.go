@@ -59,7 +59,10 @@ func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.Merch
 		}
 	}
 	return slices.DeleteFunc(links, func(link *apiv1.MerchantLink) bool {
-		return len(merchantTokens) > 0 && !slices.ContainsFunc(merchantTokens, func(lookup risk.TokenLookup) bool { return slices.Equal(lookup.Token[:], link.Merchant.GetToken()) })
+		return len(merchantTokens) > 0 &&
+			!slices.ContainsFunc(merchantTokens, func(lookup risk.TokenLookup) bool {
+				return slices.Equal(lookup.Token[:], link.Merchant.GetToken())
+			})
 	}), nil
 }
 
@@ -115,20 +118,24 @@ func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink,
 	if outcome := receipt.Outcomes[0]; outcome.Status == risk.Refused.String() {
 		return nil, linkRefusalError(outcome.Refusal, request)
 	}
-	if links, err = c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id}); err == nil && len(links) == 1 && links[0].State == "entered" {
+	links, err = c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id})
+	if err == nil && len(links) == 1 && links[0].State == "entered" {
 		return links[0], nil
 	}
 	if receipt.Outcomes[0].Status != risk.Created.String() { // the hub has too many listings for this merchant
 		return nil, linkRefusalError(risk.TooMany.String(), request)
 	}
-	request.State, request.Listing = "entered", receipt.Outcomes[0].Listing
+	request.State = "entered"
+	request.Listing = receipt.Outcomes[0].Listing
 	return request, nil
 }
 
 // newLinkItem returns the command item that creates the requested link. It does not copy the
 // earlier case's notes or appeal instructions (Exit), because they may name the institution that
 // reported the case.
-func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (item risk.Item, body risk.Body, err error) {
+func (c *Client) newLinkItem(
+	ctx context.Context, request *apiv1.MerchantLink,
+) (item risk.Item, body risk.Body, err error) {
 	listings, err := c.ListingsOf(ctx, risk.KindCompany.String(), []*apiv1.AskedToken{request.Company})
 	if err != nil {
 		return item, body, err
@@ -143,16 +150,29 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 	if err = cmp.Or(err, idErr); err != nil {
 		return item, body, problem.Errorf("listing %s: %w", source.Id, err)
 	}
-	content := risk.ListingBody{Epoch: risk.Epoch(request.Merchant.GetEpoch()), Part: sourceBody.Part, Action: risk.StepUp, Phases: sourceBody.Phases, Purposes: sourceBody.Purposes,
-		OccurredFrom: sourceBody.OccurredFrom, OccurredTo: sourceBody.OccurredTo, Effective: sourceBody.Effective, Tier: sourceBody.Tier,
-		Exit: risk.DefaultAppealInstructions(), Note: linkNote, NoteZH: linkNoteZH}
+	content := risk.ListingBody{
+		Epoch:        risk.Epoch(request.Merchant.GetEpoch()),
+		Part:         sourceBody.Part,
+		Action:       risk.StepUp,
+		Phases:       sourceBody.Phases,
+		Purposes:     sourceBody.Purposes,
+		OccurredFrom: sourceBody.OccurredFrom,
+		OccurredTo:   sourceBody.OccurredTo,
+		Effective:    sourceBody.Effective,
+		Tier:         sourceBody.Tier,
+		Exit:         risk.DefaultAppealInstructions(),
+		Note:         linkNote,
+		NoteZH:       linkNoteZH,
+	}
 	copy(content.Token[:], request.Merchant.GetToken())
 	data, err := content.Encode()
 	if err != nil {
 		return item, body, asFieldError(err)
 	}
 	body = risk.NewBody(data)
-	item.Kind, item.Origin, item.Commitment = risk.KindMerchant, risk.LinkOrigin(sourceID), body.Commit()
+	item.Kind = risk.KindMerchant
+	item.Origin = risk.LinkOrigin(sourceID)
+	item.Commitment = body.Commit()
 	item.Expiry, item.SourceDate = source.ExpiresAtMs, source.SourceDateMs
 	return item, body, nil
 }
@@ -169,7 +189,8 @@ func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	case risk.EpochClosed.String():
 		return problem.Errorf("id: the request's token key is no longer in use; refuse the request, and ask the acquirer to submit its merchant list again")
 	}
-	return problem.Errorf("id: the network refused the link (%s); a link must be signed by the hub, and the network must use protocol %d", refusal, risk.LinkProtocol)
+	return problem.Errorf("id: the network refused the link (%s); a link must be signed by the hub, and the network must use protocol %d",
+		refusal, risk.LinkProtocol)
 }
 
 // CreditCodes holds merchants and their credit codes (company registration numbers), as read from
@@ -198,12 +219,14 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
 	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
 	if err = errors.Join(err, companyErr); err != nil {
-		if list.Unreadable++; list.Unreadable == 1 { // keep only the first error
+		list.Unreadable++
+		if list.Unreadable == 1 { // keep only the first error
 			list.FirstError = problem.Errorf("line %d: %w", row.Line, asFieldError(err))
 		}
 		return
 	}
-	companyTokens, value := keys.ring.ListingTokens(company), strings.Clone(number.Value)
+	companyTokens := keys.ring.ListingTokens(company)
+	value := strings.Clone(number.Value)
 	for i, lookup := range keys.ring.ListingTokens(number) {
 		list.merchants = append(list.merchants, merchantWithCode{lookup.Epoch, lookup.Token, companyTokens[i].Token, value})
 	}
@@ -211,12 +234,16 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 
 // ReadWatched reads the subjects that a node should watch for new listings. It is like
 // [Client.ReadTokens], but for a table of merchants it also returns their credit codes.
-func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *CreditCodes, error) {
+func (c *Client) ReadWatched(
+	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
+) ([]risk.TokenLookup, *CreditCodes, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	list, merchantColumn, companyColumn := &CreditCodes{}, subjectColumn(rows, kind), -1
+	list := &CreditCodes{}
+	merchantColumn := subjectColumn(rows, kind)
+	companyColumn := -1
 	if kind == risk.KindMerchant {
 		companyColumn = slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == risk.KindCompany.String() })
 	}
@@ -237,7 +264,9 @@ const maxWatchedMerchants = 20_000
 // The codes are compared with those of reported merchants. A match raises a question for our
 // institution: are the two merchants the same business? WatchCreditCodes returns the open questions
 // and the merchant numbers that they refer to.
-func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
+func (c *Client) WatchCreditCodes(
+	ctx context.Context, list *CreditCodes,
+) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
 	var merchants []merchantWithCode
 	if list != nil {
 		merchants = list.merchants
@@ -246,12 +275,17 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	for isFirst := true; isFirst || len(merchants) > 0; isFirst = false {
 		batch := merchants[:min(len(merchants), maxWatchedMerchants)]
 		merchants = merchants[len(batch):]
-		in, numbersByToken := &apiv1.WatchMerchantsRequest{Anew: isFirst}, map[string]string{}
+		in := &apiv1.WatchMerchantsRequest{Anew: isFirst}
+		numbersByToken := map[string]string{}
 		for i := range batch {
 			m := &batch[i]
 			numbersByToken[string(m.number[:])] = m.value
-			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{Epoch: uint32(m.epoch), Merchant: m.number[:], Company: m.company[:],
-				Acquirer: acquirerPrefix(token.Subject{Kind: risk.KindMerchant, Value: m.value})})
+			in.Merchants = append(in.Merchants, &apiv1.MerchantPair{
+				Epoch:    uint32(m.epoch),
+				Merchant: m.number[:],
+				Company:  m.company[:],
+				Acquirer: acquirerPrefix(token.Subject{Kind: risk.KindMerchant, Value: m.value}),
+			})
 		}
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
 			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)

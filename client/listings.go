@@ -38,7 +38,12 @@ func isRefusedAsNoOp(outcome *apiv1.Outcome) bool {
 // A listing that has already ended or needs no change is not an error, so an interrupted call can
 // be repeated. If ids has only one element, however, such a listing is an error, because scripts
 // rely on that. Any other refusal stops the call, which then returns the outcomes so far.
-func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.ListingID) (*apiv1.Receipt, error), progress func(count int)) (*ListingOutcomes, error) {
+func SendInCommands(
+	ids []risk.ListingID,
+	maxItems int,
+	send func(batch []risk.ListingID) (*apiv1.Receipt, error),
+	progress func(count int),
+) (*ListingOutcomes, error) {
 	result := &ListingOutcomes{}
 	var draftErr error
 	for batch := range slices.Chunk(ids, maxItems) {
@@ -56,7 +61,8 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 		if len(result.Outcomes) == 0 {
 			result.FirstLeaf = receipt.Leaf
 		}
-		result.Outcomes, result.LedgerSize = append(result.Outcomes, receipt.Outcomes...), receipt.Leaf+1
+		result.Outcomes = append(result.Outcomes, receipt.Outcomes...)
+		result.LedgerSize = receipt.Leaf + 1
 		for i, outcome := range receipt.Outcomes {
 			if outcome.Status == risk.Refused.String() && (len(ids) == 1 || !isRefusedAsNoOp(outcome)) {
 				return result, refusalOf(batch[i], outcome)
@@ -79,7 +85,8 @@ const maxReporterWait = 2 * time.Second
 // LookupReporters returns the reporter ID of each listing. It returns an error if a listing is unknown.
 func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (reporters []string, err error) {
 	for batch := range slices.Chunk(ids, risk.MaxItems) {
-		batchReporters, unknownIndex := []string(nil), 0
+		var batchReporters []string
+		var unknownIndex int
 		for start := time.Now(); ; {
 			if _, batchReporters, err = c.SealingKeys(ctx, batch...); err != nil { // also returns the reporters
 				return nil, err
@@ -87,7 +94,8 @@ func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (re
 			if len(batchReporters) != len(batch) {
 				return nil, errors.ErrUnsupported // an older node does not return reporters
 			}
-			if unknownIndex = slices.Index(batchReporters, ""); unknownIndex < 0 {
+			unknownIndex = slices.Index(batchReporters, "")
+			if unknownIndex < 0 {
 				break
 			}
 			if time.Since(start) > maxReporterWait || !loop.Pause(ctx, minRetryPause) {
@@ -105,7 +113,9 @@ func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (re
 //
 // next is the cursor after the last page that visit accepted, and can be used to resume even after
 // an error. It is "" if there are no more listings.
-func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error) (next string, err error) {
+func (c *Client) Find(
+	ctx context.Context, filter *apiv1.FindListingsRequest, visit func(*apiv1.FindListingsResponse) error,
+) (next string, err error) {
 	request := proto.CloneOf(filter)
 	fetch := func(after string) (*apiv1.FindListingsResponse, error) {
 		request.After = after
@@ -133,7 +143,8 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 // client is not an option, since there may be millions of listings.
 func explainFind(err error) error {
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot filter listings; %s", callErr.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot filter listings; %s",
+			callErr.Address, updateOrAskAnother)
 	}
 	return err
 }
@@ -151,7 +162,9 @@ func SendFeedback(ctx context.Context, to Sender, action risk.Advice, listings .
 
 // SendFinding tells the network what the sender found when it investigated the given
 // listings. The receipt has one outcome for each listing, in the same order.
-func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, listings ...risk.ListingID) (*apiv1.Receipt, error) {
+func SendFinding(
+	ctx context.Context, to Sender, result risk.FindingResult, listings ...risk.ListingID,
+) (*apiv1.Receipt, error) {
 	p := &risk.Findings{}
 	for _, id := range listings {
 		p.List = append(p.List, risk.Finding{Target: id, Result: result})

@@ -134,7 +134,9 @@ type loadCaller struct {
 
 // measure calls runCaller in the given number of goroutines, waits for them, and merges their
 // statistics. The context passed to runCaller ends after l.Duration.
-func (l Load) measure(ctx context.Context, callers, batchSize int, runCaller func(ctx context.Context, i int, p *pace, stats *loadStats)) (LoadResult, error) {
+func (l Load) measure(
+	ctx context.Context, callers, batchSize int, runCaller func(ctx context.Context, i int, p *pace, stats *loadStats),
+) (LoadResult, error) {
 	allStats := make([]*loadStats, min(callers, maxLoadStats))
 	for i := range allStats {
 		allStats[i] = &loadStats{histogram: newHistogram()}
@@ -195,7 +197,8 @@ func (stats *loadStats) recordLatency(started time.Time, checks, errors int64) {
 	stats.mu.Lock()
 	defer stats.mu.Unlock()
 	_ = stats.histogram.RecordValue(max(1, time.Since(started).Microseconds()))
-	stats.checks, stats.errors = stats.checks+checks, stats.errors+errors
+	stats.checks += checks
+	stats.errors += errors
 }
 
 // recordFailure counts checks that got no answer because of err.
@@ -212,8 +215,10 @@ func (stats *loadStats) recordFailure(err error, checks int) {
 func mergeLoadStats(allStats []*loadStats, elapsed time.Duration) LoadResult {
 	r := LoadResult{Seconds: elapsed.Seconds(), Latency: newHistogram()}
 	for _, stats := range allStats {
-		r.Checks, r.Errors = r.Checks+stats.checks, r.Errors+stats.errors
-		r.Refused, r.Unsent = r.Refused+stats.refused, r.Unsent+stats.unsent
+		r.Checks += stats.checks
+		r.Errors += stats.errors
+		r.Refused += stats.refused
+		r.Unsent += stats.unsent
 		r.Latency.Merge(stats.histogram)
 	}
 	return r
@@ -260,7 +265,12 @@ func sendStreamLoad(ctx context.Context, p *pace, c *loadCaller) {
 func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 	drainCtx, cancel := withDrainTime(ctx)
 	defer cancel()
-	stream, err := c.conn.NewStream(withShortAnswers(drainCtx), &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadCodecOption)
+	stream, err := c.conn.NewStream(
+		withShortAnswers(drainCtx),
+		&apiv1.Checks_ServiceDesc.Streams[0],
+		apiv1.Checks_CheckStream_FullMethodName,
+		loadCodecOption,
+	)
 	if err != nil {
 		c.recordFailure(err, 1)
 		return err
@@ -504,7 +514,9 @@ type loadResponseCounts struct {
 }
 
 func (a *loadResponseCounts) read(data []byte) error {
-	a.checks, a.errs, a.refused = 0, 0, 0
+	a.checks = 0
+	a.errs = 0
+	a.refused = 0
 	if a.unary {
 		a.hasRoot = false
 		return a.countResponse(data)

@@ -222,7 +222,8 @@ func (p *publishRun) reportAndLift(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
-	lift, emptyBody := risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: reported.Leaf}, Reason: risk.LiftWithdrawn}, risk.NewBody([]byte{})
+	lift := risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: reported.Leaf}, Reason: risk.LiftWithdrawn}
+	emptyBody := risk.NewBody([]byte{})
 	lift.Commitment = emptyBody.Commit()
 	_, err = p.measureCommand(ctx, in, false, lift, emptyBody)
 	return err

@@ -50,7 +50,8 @@ func DisclosableListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 // any complaints already filed.
 func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese bool) (*Notice, error) {
 	answer := d.Answer
-	if advice, err := risk.ParseAdvice(answer.GetAdvice()); err != nil || advice <= risk.Observe && answer.GetSettlement() == "" {
+	advice, err := risk.ParseAdvice(answer.GetAdvice())
+	if err != nil || advice <= risk.Observe && answer.GetSettlement() == "" {
 		return nil, problem.Errorf("decision: the payment was allowed, so no notice is needed")
 	}
 	var reasons []apiv1.AnswerReason
@@ -142,7 +143,8 @@ func adviceTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []
 
 func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	timestamp := time.UnixMilli(d.AtMs).Format("2006-01-02 15:04 -07:00")
-	amount, transactionID := "", d.Payment.GetTransactionId()
+	var amount string
+	transactionID := d.Payment.GetTransactionId()
 	if d.Payment.GetAmount() != 0 {
 		amount = AmountText(d.Payment.Amount, d.Payment.Currency)
 	}
@@ -167,7 +169,8 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 			riskType, ok := risk.RiskTypeOf(uint16(min(r.Code, math.MaxUint16)))
 			line = w.text(i18n.Textf("{notice}Risk information is on record (record %s).", r.Listing))
 			if ok {
-				line = w.text(i18n.Textf("{notice}Risk information is on record: %s (record %s).", w.choose(riskType.English, riskType.Chinese), r.Listing))
+				line = w.text(i18n.Textf("{notice}Risk information is on record: %s (record %s).",
+					w.choose(riskType.English, riskType.Chinese), r.Listing))
 			}
 		}
 		if !slices.Contains(lines, line) {
@@ -196,7 +199,8 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 	if len(lines) == 0 {
 		lines = []string{w.text(i18n.Textf("{notice}Explain your objection to the institution that gave you this notice, and bring an identity document."))}
 	}
-	if instruction := w.text(i18n.Textf("{notice}Submit your objection to the institution that gave you this notice, which will forward it.")); !slices.Contains(lines, instruction) {
+	instruction := w.text(i18n.Textf("{notice}Submit your objection to the institution that gave you this notice, which will forward it."))
+	if !slices.Contains(lines, instruction) {
 		lines = append([]string{instruction}, lines...)
 	}
 	lines = append(lines, w.text(i18n.Textf("{notice}Your statement can be read by the institution that receives it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.")))

@@ -277,7 +277,8 @@ func (run *importRun) finishCommand(command *pendingCommand) {
 
 func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(command.items) {
-		return problem.Errorf("import: the node returned %d outcomes for %d lines; run the import again", len(receipt.Outcomes), len(command.items))
+		return problem.Errorf("import: the node returned %d outcomes for %d lines; run the import again",
+			len(receipt.Outcomes), len(command.items))
 	}
 	lines, outcomes := command.outcomesByRecord(receipt.Outcomes)
 	for i, outcome := range outcomes {
@@ -324,14 +325,21 @@ func (run *importRun) reject(row Row, reason error) error {
 }
 
 func newPendingCommand() *pendingCommand {
-	return &pendingCommand{done: make(chan struct{}), items: make([]risk.Item, 0, risk.MaxItems), bodies: make([]risk.Body, 0, risk.MaxItems),
-		sourceRows: make([]Row, 0, risk.MaxItems), keys: make([]listingKey, 0, risk.MaxItems)}
+	return &pendingCommand{
+		done:       make(chan struct{}),
+		items:      make([]risk.Item, 0, risk.MaxItems),
+		bodies:     make([]risk.Body, 0, risk.MaxItems),
+		sourceRows: make([]Row, 0, risk.MaxItems),
+		keys:       make([]listingKey, 0, risk.MaxItems),
+	}
 }
 
 func (c *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.Body) {
 	row.Cells = nil
-	c.items, c.bodies = append(c.items, item), append(c.bodies, body)
-	c.sourceRows, c.keys = append(c.sourceRows, row), append(c.keys, key)
+	c.items = append(c.items, item)
+	c.bodies = append(c.bodies, body)
+	c.sourceRows = append(c.sourceRows, row)
+	c.keys = append(c.keys, key)
 	c.bytes += len(body.Data) + 24
 }
 

@@ -19,7 +19,9 @@ func reduceLimit(limit *uint32, count int) (wantsMore bool) {
 }
 
 // collectItems returns the items of all pages, or nil and the first error.
-func collectItems[Item, Cursor any](cursorOf func(Item) Cursor, fetch func(after Cursor) ([]Item, bool, error)) ([]Item, error) {
+func collectItems[Item, Cursor any](
+	cursorOf func(Item) Cursor, fetch func(after Cursor) ([]Item, bool, error),
+) ([]Item, error) {
 	var start Cursor
 	var list []Item
 	err := loop.Items(start, cursorOf, fetch, func(item Item) error {

@@ -24,7 +24,9 @@ import (
 // callPartnerService runs an RPC about holds or order warnings. If the node is too old to support
 // them, it returns an error that says so. A hold asks another institution to withhold the money for
 // a purchase order.
-func callPartnerService[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
+func callPartnerService[Out any](
+	ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error),
+) (Out, error) {
 	response, err := query(ctx, c, call)
 	if isUnimplemented(err) {
 		err = problem.Errorf("endpoint: the node does not support holds and warnings; upgrade the node")
@@ -130,7 +132,9 @@ func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarning
 }
 
 // Warnings calls visit once for each matching warning that changed after the filter's cursor.
-func (c *Client) Warnings(ctx context.Context, filter *apiv1.ListWarningsRequest, visit func(*apiv1.OrderWarning) error) error {
+func (c *Client) Warnings(
+	ctx context.Context, filter *apiv1.ListWarningsRequest, visit func(*apiv1.OrderWarning) error,
+) error {
 	request := proto.CloneOf(filter)
 	fetch := func(after uint64) ([]*apiv1.OrderWarning, bool, error) {
 		request.After = after
@@ -186,7 +190,9 @@ func ValidMerchant(text string) error {
 
 // prepareHoldRequest returns a copy of a request that is ready to send. It normalises the order
 // number and replaces the merchant's identifier with its tokens.
-func (c *Client) prepareHoldRequest(ctx context.Context, in *apiv1.AskHoldRequest) (out *apiv1.AskHoldRequest, err error) {
+func (c *Client) prepareHoldRequest(
+	ctx context.Context, in *apiv1.AskHoldRequest,
+) (out *apiv1.AskHoldRequest, err error) {
 	out = proto.CloneOf(in)
 	if out.Order, err = OrderNumber(in.Order); err != nil || in.Merchant == "" {
 		return out, err
@@ -251,7 +257,9 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 // WithdrawConcededHolds tells our own node to immediately withdraw the holds connected with a
 // complaint that our institution has lost. It never calls another institution's node, because the
 // call would reveal which institution lost the complaint.
-func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
+func (c *Client) WithdrawConcededHolds(
+	ctx context.Context, complaint string,
+) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
 	trustedNodes := c.trustedNodes(nil) // the profile's node, then the caller's choice, if any
 	ownNode := trustedNodes[len(trustedNodes)-1]
 	defer ownNode.Close()
@@ -259,7 +267,9 @@ func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (o
 		return apiv1.NewHoldsClient(conn).WithdrawConcededHolds(ctx, &apiv1.WithdrawConcededHoldsRequest{Complaint: complaint})
 	})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.PermissionDenied {
-		out, err = &apiv1.WithdrawConcededHoldsResponse{}, nil // an institution without a node has no holds
+		// An institution without a node has no holds.
+		out = &apiv1.WithdrawConcededHoldsResponse{}
+		err = nil
 	}
 	if isUnimplemented(err) {
 		err = problem.Errorf("endpoint: the node runs an older release, which does not withdraw holds automatically")
@@ -286,7 +296,8 @@ const minRoundedLength = 20
 // isRounded reports whether a spreadsheet has rounded a number, as in 4.2E+27 or
 // 4200000000000000000000000000.
 func isRounded(number string) bool {
-	return scientificNotationPattern.MatchString(number) || len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
+	return scientificNotationPattern.MatchString(number) ||
+		len(number) >= minRoundedLength && isNumber(number) && strings.Trim(number[sheetDigits:], "0") == ""
 }
 
 // RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number
@@ -294,7 +305,10 @@ func isRounded(number string) bool {
 // Card and account numbers are accepted, because many order numbers look like them.
 func RefusePersonalOrderNumber(order string) error {
 	found := mask.Find(order)
-	if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
+	if len(found) == 1 &&
+		found[0].From == 0 &&
+		found[0].To == len(order) &&
+		slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
 		return problem.Errorf("order: the value looks like personal data (%s), which cannot be sent to other institutions; enter the order number", found[0].Kind)
 	}
 	return nil

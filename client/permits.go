@@ -34,7 +34,9 @@ func (c *Client) Permits(ctx context.Context, product, acquirer string) (*apiv1.
 // CheckPermit asks whether a merchant, such as 0102/4711, may use a product. The node sees the
 // acquirer's code, but only a keyed hash of the merchant.
 // The node must have at least minLedgerSize ledger entries.
-func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minLedgerSize uint64) (*apiv1.CheckPermitResponse, error) {
+func (c *Client) CheckPermit(
+	ctx context.Context, product, merchant string, minLedgerSize uint64,
+) (*apiv1.CheckPermitResponse, error) {
 	subject, err := token.Normalise(risk.KindMerchant, merchant)
 	if err != nil {
 		return nil, asFieldError(err)
@@ -127,7 +129,9 @@ type PermitsNode interface {
 // PermittedProducts returns an institution's code and the products that it has permits for. The hub
 // uses this when it suspends the institution. If the institution is not in the directory of codes,
 // code is empty and the products of all acquirers are returned.
-func PermittedProducts(ctx context.Context, node PermitsNode, institution string) (code string, products []string, err error) {
+func PermittedProducts(
+	ctx context.Context, node PermitsNode, institution string,
+) (code string, products []string, err error) {
 	network, err := node.Network(ctx)
 	if err != nil || network.Protocol < PermitsProtocol {
 		return "", nil, err
@@ -164,7 +168,8 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 		return "", err
 	}
 	if network.Protocol < PermitsProtocol {
-		return "", problem.Errorf("protocol: products require protocol %d, but the network uses protocol %d; ask the hub to raise the protocol version", PermitsProtocol, network.Protocol)
+		return "", problem.Errorf("protocol: products require protocol %d, but the network uses protocol %d; ask the hub to raise the protocol version",
+			PermitsProtocol, network.Protocol)
 	}
 	if _, err := c.Permits(ctx, product, acquirer); err != nil { // fails for an unknown product
 		return "", err
@@ -173,7 +178,11 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 	if err != nil {
 		return "", err
 	}
-	node, err = c.sendSealedToHub(ctx, network.Hub, text, &apiv1.PassToHubRequest{About: topicPermit, Product: product, Acquirer: acquirer})
+	node, err = c.sendSealedToHub(ctx, network.Hub, text, &apiv1.PassToHubRequest{
+		About:    topicPermit,
+		Product:  product,
+		Acquirer: acquirer,
+	})
 	if errors.Is(err, ErrNoHubKey) {
 		err = problem.Errorf("%w; ask the hub to run risknet key seal", err)
 	}
@@ -196,7 +205,12 @@ type WaitingPermit struct {
 func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err error) {
 	err = c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 		if e.What == "product_asked" {
-			list = append(list, WaitingPermit{PermitRequest: PermitRequest{Product: e.Product, Acquirer: e.Acquirer}, ID: e.Id, Institution: c.profile.Institution, At: e.AtMs})
+			list = append(list, WaitingPermit{
+				PermitRequest: PermitRequest{Product: e.Product, Acquirer: e.Acquirer},
+				ID:            e.Id,
+				Institution:   c.profile.Institution,
+				At:            e.AtMs,
+			})
 		}
 		return nil
 	})
@@ -226,7 +240,9 @@ func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list
 // ChangePermits atomically applies the hub's decisions to grant, refuse or revoke permits, and then
 // removes the corresponding requests. After a crash between the two steps, the requests appear
 // pending until the hub decides them again.
-func ChangePermits(ctx context.Context, c *Client, sender Sender, changes ...risk.PermitChange) (*apiv1.Receipt, error) {
+func ChangePermits(
+	ctx context.Context, c *Client, sender Sender, changes ...risk.PermitChange,
+) (*apiv1.Receipt, error) {
 	receipt, err := sender.Do(ctx, &risk.Permits{Changes: changes}, nil, nil)
 	if err != nil {
 		return receipt, err

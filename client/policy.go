@@ -171,7 +171,8 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 			return nil, raiseErr
 		}
 	}
-	if protocol := max(network.Protocol, version); protocol >= firstStopRecordProtocol && protocol <= lastStopRecordProtocol {
+	protocol := max(network.Protocol, version)
+	if protocol >= firstStopRecordProtocol && protocol <= lastStopRecordProtocol {
 		// The stop record takes the form of an update to the directory of institution codes. If the
 		// directory is still at version 0, the record is missing.
 		codes, err := node.InstitutionCodes(ctx)

@@ -31,13 +31,21 @@ type ProtectionSubject struct {
 
 // Protect protects a subject and returns the protection's ID. For a protected subject, members'
 // reports cannot raise the advice above step_up (verify the person again).
-func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject) (id string, receipt *apiv1.Receipt, err error) {
+func Protect(
+	ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject,
+) (id string, receipt *apiv1.Receipt, err error) {
 	normalised, err := normaliseListed(p.Kind, p.Value)
 	if err != nil {
 		return "", nil, asFieldError(err)
 	}
 	subject := keys.ring.ListSubject(normalised)
-	content := risk.ProtectionBody{Token: subject.Token, PlainToken: keys.plainToken(normalised), Epoch: subject.Epoch, Covers: p.Covers, Comment: p.Comment}
+	content := risk.ProtectionBody{
+		Token:      subject.Token,
+		PlainToken: keys.plainToken(normalised),
+		Epoch:      subject.Epoch,
+		Covers:     p.Covers,
+		Comment:    p.Comment,
+	}
 	data, err := content.Encode()
 	if err != nil {
 		return "", nil, asFieldError(err)

@@ -74,7 +74,10 @@ func (c *Client) EnclosingListings(ctx context.Context, kind risk.Kind, raw stri
 		return nil, err
 	}
 	for _, lookup := range lookups {
-		in := &apiv1.ListingsRequest{Kind: lookup.Kind.String(), Tokens: []*apiv1.AskedListing{{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}}}
+		in := &apiv1.ListingsRequest{
+			Kind:   lookup.Kind.String(),
+			Tokens: []*apiv1.AskedListing{{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}},
+		}
 		more, err := c.listings(ctx, in)
 		if err != nil {
 			return nil, err
@@ -109,7 +112,9 @@ func (c *Client) Export(ctx context.Context, ended bool, each func(*apiv1.Listin
 }
 
 // ExportByReporter is like Export, but only for the listings of one reporter.
-func (c *Client) ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error {
+func (c *Client) ExportByReporter(
+	ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error,
+) error {
 	in := &apiv1.ExportListingsRequest{Ended: ended, Reporter: reporter.String()}
 	return c.export(ctx, in, filterByReporter(in.Reporter, each)) // older nodes ignore in.Reporter
 }

@@ -145,7 +145,8 @@ func (f subjectField) parse(text string) questionSubject {
 	parsed := questionSubject{role: f.role, subject: subject}
 	if err != nil {
 		parsed.subject, _ = cardWithoutLuhn(f.kind, text, err)
-		parsed.subject.Kind, parsed.err = f.kind, asFieldError(err)
+		parsed.subject.Kind = f.kind
+		parsed.err = asFieldError(err)
 		parsed.invalidReason = strings.TrimPrefix(parsed.err.Error(), f.kind.String()+": ")
 	}
 	return parsed
@@ -225,8 +226,15 @@ func (q *Question) maxAgeMillis() int64 {
 // request returns the message for a node, with the tokens of all identifiers. scratch is a buffer
 // for tokens, and is returned for reuse. It may be nil.
 func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.CheckRequest, []risk.TokenLookup) {
-	in := &apiv1.CheckRequest{Payment: q.Payment, MinSize: q.MinSize, MaxAgeMs: q.maxAgeMillis(),
-		Explain: q.Explain, NoSubjects: q.NoSubjects, ScopesVersion: k.version, Subjects: make([]*apiv1.Subject, len(q.subjects))}
+	in := &apiv1.CheckRequest{
+		Payment:       q.Payment,
+		MinSize:       q.MinSize,
+		MaxAgeMs:      q.maxAgeMillis(),
+		Explain:       q.Explain,
+		NoSubjects:    q.NoSubjects,
+		ScopesVersion: k.version,
+		Subjects:      make([]*apiv1.Subject, len(q.subjects)),
+	}
 	for i := range q.subjects {
 		s := &q.subjects[i]
 		if k.sendsTokens(s) {
@@ -294,7 +302,8 @@ func isPaymentAllowed(answer *apiv1.CheckResponse) bool {
 	return answer.Error == "" && (answer.Advice == risk.Allow.String() || answer.Advice == risk.Observe.String())
 }
 
-var sayNoSubjects = problem.Remedy("use --no-subjects if the payment has no subjects", "check the box if the payment has no subjects")
+var sayNoSubjects = problem.Remedy("use --no-subjects if the payment has no subjects",
+	"check the box if the payment has no subjects")
 
 // addReasonsForDummyValues adds a reason to the answer for each identifier that is a placeholder such as
 // NULL, so that the user notices a column of bogus values. The client must do this because the node
@@ -314,8 +323,13 @@ func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 		}
 		isInputReason := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }
 		if !slices.ContainsFunc(answer.Reasons, isInputReason) {
-			answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: risk.ReasonInput, Subject: int32(i), Advice: risk.Allow.String(),
-				Text: "the value " + reason.String() + ", so it counts as not listed", TextZh: "该值" + reason.Chinese() + "，视为未列入名单"})
+			answer.Reasons = append(answer.Reasons, &apiv1.Reason{
+				Rule:    risk.ReasonInput,
+				Subject: int32(i),
+				Advice:  risk.Allow.String(),
+				Text:    "the value " + reason.String() + ", so it counts as not listed",
+				TextZh:  "该值" + reason.Chinese() + "，视为未列入名单",
+			})
 		}
 	}
 }

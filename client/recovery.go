@@ -52,9 +52,13 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, fmt.Errorf("network: %w", err)
 	}
 	if len(keys) < int(network.Threshold) {
-		return nil, problem.Errorf("key: too few keys (%d); %d of the hub's keys must sign together, so specify at least that many, plus a spare in case one is lost", len(keys), network.Threshold)
+		return nil, problem.Errorf("key: too few keys (%d); %d of the hub's keys must sign together, so specify at least that many, plus a spare in case one is lost",
+			len(keys), network.Threshold)
 	}
-	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueValidityDays * 24 * time.Hour).UTC().Truncate(time.Second)}
+	r := &Rescue{
+		Network: hex.EncodeToString(network.NetworkId),
+		Until:   wallclock.Now().Add(rescueValidityDays * 24 * time.Hour).UTC().Truncate(time.Second),
+	}
 	for _, key := range keys {
 		r.Keys = append(r.Keys, hex.EncodeToString(key.Bytes[:]))
 	}
@@ -257,7 +261,9 @@ func (r *Rescue) Draft(ctx context.Context, c *Client, keys []ed25519.PrivateKey
 	return err
 }
 
-func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.PrivateKey, cosigners []risk.ID) (*apiv1.Receipt, error) {
+func (r *Rescue) signAndSend(
+	ctx context.Context, c *Client, keys []ed25519.PrivateKey, cosigners []risk.ID,
+) (*apiv1.Receipt, error) {
 	if missing := r.MissingSigners(); len(missing) > 0 {
 		return nil, problem.Errorf("not signed yet by %s", strings.Join(missing, ", "))
 	}
@@ -366,7 +372,8 @@ func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
 		return err
 	}
 	if command.Author != author.Reporter {
-		return problem.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of the command's author", command.Author, author.Reporter)
+		return problem.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of the command's author",
+			command.Author, author.Reporter)
 	}
 	if len(lostCommand.Signed.Bodies) != len(command.Items) {
 		return problem.Errorf("has %d bodies for %d items", len(lostCommand.Signed.Bodies), len(command.Items))
@@ -389,11 +396,14 @@ func (r *republishRun) recordCommand(leaf uint64, command *risk.Command) {
 }
 
 // itemsToSend returns the items of a command that should be resent, and counts the rest in result.
-func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishResult) (items []risk.Item, bodies []risk.Body) {
+func (r *republishRun) itemsToSend(
+	lostCommand LostCommand, result *RepublishResult,
+) (items []risk.Item, bodies []risk.Body) {
 	command := r.commands[lostCommand.Leaf]
 	for i, item := range command.Items {
 		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAddIdentifier
-		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: reportStartIndex(command.Items, uint16(i))}]
+		hasEnded := isReport &&
+			r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: reportStartIndex(command.Items, uint16(i))}]
 		switch {
 		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // skip: the lifted report is not resent either
 		case hasEnded:
@@ -401,7 +411,8 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 		case lostCommand.Signed.Bodies[i].Erased() || !isReport && item.Target.Leaf >= r.firstLeaf:
 			result.NotSendable++
 		default:
-			items, bodies = append(items, item), append(bodies, lostCommand.Signed.Bodies[i])
+			items = append(items, item)
+			bodies = append(bodies, lostCommand.Signed.Bodies[i])
 		}
 	}
 	return items, bodies

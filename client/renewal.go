@@ -52,7 +52,9 @@ func (r *Report) sourceDate() int64 {
 	if !r.hasFileDate() || r.isStale() {
 		return r.Item.SourceDate
 	}
-	now, fileTime, step := r.now.UnixMilli(), r.fileTime, r.renewalStep()
+	now := r.now.UnixMilli()
+	fileTime := r.fileTime
+	step := r.renewalStep()
 	if fileTime > now+risk.MaxAheadMillis {
 		fileTime = 0
 	}
@@ -71,7 +73,10 @@ func (r *Report) fileIsAtLeastAsNewAs(date int64) bool {
 // of its listings. The original may have changed since, so a stale copy renews nothing.
 func (r *Report) isStale() bool {
 	now := r.now.UnixMilli()
-	return r.hasFileDate() && r.fileTime != 0 && r.Item.Origin.Kind == risk.OriginCopy && now-r.fileTime > r.Item.Expiry-now
+	return r.hasFileDate() &&
+		r.fileTime != 0 &&
+		r.Item.Origin.Kind == risk.OriginCopy &&
+		now-r.fileTime > r.Item.Expiry-now
 }
 
 var errStale = problem.Errorf("expires: the listing has ended, and this copy of the list is older than the lifetime of its listings; %s",
@@ -166,7 +171,9 @@ func (r *ImportResult) ListedBefore() (n int) {
 // EarlierImports returns the reporter's imports since a time that created or revised listings counted
 // by [ImportResult.ListedBefore], newest first. ChangedReports counts only those listings. Any of
 // these imports may have been an interrupted run of the same file.
-func (c *Client) EarlierImports(ctx context.Context, reporter risk.ID, r *ImportResult, since time.Time) ([]*ImportSummary, error) {
+func (c *Client) EarlierImports(
+	ctx context.Context, reporter risk.ID, r *ImportResult, since time.Time,
+) ([]*ImportSummary, error) {
 	if r.ListedBefore() == 0 {
 		return nil, nil
 	}
@@ -243,8 +250,10 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil
 	}
-	current, olderListings := map[listingKey]bool{}, map[listingKey]risk.ListingID{}
-	cases, reportProgress := rehashCandidates{}, run.beginStage("compare", 0)
+	current := map[listingKey]bool{}
+	olderListings := map[listingKey]risk.ListingID{}
+	cases := rehashCandidates{}
+	reportProgress := run.beginStage("compare", 0)
 	// run.Past supplies the existing listings.
 	err := run.exportOwn(ctx, run.Past, false, func(l *apiv1.Listing) error {
 		reportProgress(1)
@@ -272,7 +281,8 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 	}
 	liftedBefore := run.result.Lifted
 	err = run.liftWithdrawn(ctx, toLift, "It was replaced by a listing under the newer token key or normal form.")
-	run.result.Moved, run.result.Lifted = run.result.Lifted-liftedBefore, liftedBefore
+	run.result.Moved = run.result.Lifted - liftedBefore
+	run.result.Lifted = liftedBefore
 	return err
 }
 
@@ -352,7 +362,8 @@ func (run *importRun) liftReplaced(ctx context.Context, ids []string) error {
 	}
 	liftedBefore := run.result.Lifted
 	err := run.liftWithdrawn(ctx, listings, "It was replaced by a listing of the same public list.")
-	run.result.Moved, run.result.Lifted = run.result.Moved+run.result.Lifted-liftedBefore, liftedBefore
+	run.result.Moved += run.result.Lifted - liftedBefore
+	run.result.Lifted = liftedBefore
 	return err
 }
 

@@ -189,7 +189,8 @@ func (r *Report) parseUntil(text string) (int64, error) {
 	case err != nil:
 		return 0, problem.Errorf("%q is neither a duration nor a time; write 30d, 3 months, 2026-12-31 or permanent", text)
 	case at <= r.now.UnixMilli():
-		return 0, problem.Errorf("%q is %s, which is in the past; write 720h, 30d or a future date", text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
+		return 0, problem.Errorf("%q is %s, which is in the past; write 720h, 30d or a future date",
+			text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
 	}
 	return at, nil
 }
@@ -340,7 +341,8 @@ func refuseBroadIdentifier(s token.Subject) error {
 	case why != token.Identifying:
 		return problem.Errorf("%s: %s; %s", s.Kind, why, placeholderHint(why))
 	case s.Scope.Broad(): // an IP range; the case above handles top-level domains
-		return problem.Errorf("%s: the range covers many institutions and households; list smaller ranges, with a prefix of /%d or longer (IPv6: /%d)", s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)
+		return problem.Errorf("%s: the range covers many institutions and households; list smaller ranges, with a prefix of /%d or longer (IPv6: /%d)",
+			s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)
 	}
 	return nil
 }
@@ -353,10 +355,13 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup, plain risk
 	if r.Delisted != 0 && r.Delisted < it.Expiry {
 		// The network ignores an earlier expiry unless the listing's content changes too. So the
 		// delisting date also becomes the review date, if there is none yet.
-		it.Expiry, content.Review = r.Delisted, cmp.Or(content.Review, r.Delisted)
+		it.Expiry = r.Delisted
+		content.Review = cmp.Or(content.Review, r.Delisted)
 	}
 	it.Kind, it.Scope = asked.Kind, asked.Scope
-	content.Token, content.PlainToken, content.Epoch = asked.Token, plain, asked.Epoch
+	content.Token = asked.Token
+	content.PlainToken = plain
+	content.Epoch = asked.Epoch
 	if content.Action == 0 {
 		content.Action = defaultAdvice(it.List, it.Level)
 	}
@@ -404,7 +409,9 @@ func defaultAdvice(list risk.List, level risk.Level) risk.Advice {
 
 // mayHavePersonalNumbers is a quick pre-check. If it returns false, the listing needs no masking.
 func mayHavePersonalNumbers(body *risk.ListingBody) bool {
-	return mask.MayContainNumber(body.Note) || mask.MayContainNumber(body.NoteZH) || mask.MayContainNumber(body.Reference) ||
+	return mask.MayContainNumber(body.Note) ||
+		mask.MayContainNumber(body.NoteZH) ||
+		mask.MayContainNumber(body.Reference) ||
 		mask.MayContainNumber(body.Category) || mask.MayContainNumber(body.Channel) || mask.MayContainNumber(body.LegalBasis)
 }
 
@@ -493,7 +500,9 @@ func maskBodies(items []risk.Item, bodies []risk.Body) ([]risk.Item, []risk.Body
 			continue
 		}
 		if !cloned {
-			items, bodies, cloned = slices.Clone(items), slices.Clone(bodies), true
+			items = slices.Clone(items)
+			bodies = slices.Clone(bodies)
+			cloned = true
 		}
 		bodies[i].Data = data
 		items[i].Commitment = bodies[i].Commit()

@@ -51,7 +51,8 @@ func (r *Report) setRiskType(text string) error {
 	if err != nil {
 		return err
 	}
-	if r.Item.Code, r.ambiguousTypeText = parsed.Code, ""; parsed.IsAmbiguous {
+	r.Item.Code, r.ambiguousTypeText = parsed.Code, ""
+	if parsed.IsAmbiguous {
 		r.ambiguousTypeText = text
 	}
 	return nil
@@ -92,7 +93,8 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 		return problem.Errorf("role: is %s, but risk type %d describes victims: %s (%s); omit the role, or use a risk type for suspects",
 			body.Part, r.Item.Code, riskType.English, riskType.Chinese)
 	}
-	body.Part, body.Action = risk.CaseRoleVictim, min(body.Action, risk.StepUp)
+	body.Part = risk.CaseRoleVictim
+	body.Action = min(body.Action, risk.StepUp)
 	return nil
 }
 
@@ -107,7 +109,8 @@ type codeTableState struct {
 // askForCodeTableEarly scans the first rows, so that the user is asked for a table before anything is
 // sent.
 func (run *importRun) askForCodeTableEarly(rows *RowReader) error {
-	if run.codeTableChoice.kinds = rows.Kinds(run.Template.Kind); run.AskCodeTable == nil {
+	run.codeTableChoice.kinds = rows.Kinds(run.Template.Kind)
+	if run.AskCodeTable == nil {
 		return nil
 	}
 	for _, row := range rows.Peek() {
@@ -144,7 +147,8 @@ func (run *importRun) askForTable(r *Report) error {
 
 // useTable selects a table and reparses the report's risk type with it.
 func (r *Report) useTable(table risk.CodeTable) error {
-	if r.CodeTable = table; r.ambiguousTypeText == "" {
+	r.CodeTable = table
+	if r.ambiguousTypeText == "" {
 		return nil
 	}
 	return r.setRiskType(r.ambiguousTypeText)

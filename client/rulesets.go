@@ -100,7 +100,10 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, base
 		return err
 	}
 	for _, set := range after.RuleSets {
-		if set.Version == baseVersion || set.Version == version || set.State != "superseded" || earlierStates[set.Version] == set.State {
+		if set.Version == baseVersion ||
+			set.Version == version ||
+			set.State != "superseded" ||
+			earlierStates[set.Version] == set.State {
 			continue
 		}
 		if after.Active == version {
@@ -114,7 +117,8 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, base
 }
 
 func activeSetChangedError(activeVersion, baseVersion uint32) error {
-	return problem.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on the active set", activeVersion, baseVersion)
+	return problem.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on the active set",
+		activeVersion, baseVersion)
 }
 
 // RollbackRules reactivates the previous rule set. It returns the version that was deactivated.
@@ -140,7 +144,9 @@ func RestoreRules(ctx context.Context, author *Author, from, to uint32) (*apiv1.
 // duration turns the rule back on. If only one hub key signs the command, the network may shorten
 // the duration, because one key can turn a rule off for only one day a week. [Client.RuleSets]
 // shows the result. TurnRuleOff requires protocol 5.
-func TurnRuleOff(ctx context.Context, author *Author, version uint32, rule string, duration time.Duration) (*apiv1.Receipt, error) {
+func TurnRuleOff(
+	ctx context.Context, author *Author, version uint32, rule string, duration time.Duration,
+) (*apiv1.Receipt, error) {
 	return author.Do(ctx, &risk.SwitchRule{Version: version, Rule: rule, Millis: duration.Milliseconds()}, nil, nil)
 }
 
@@ -166,7 +172,8 @@ func (c *Client) SwitchBrake(ctx context.Context, version uint32, off bool) (*ap
 // explainBrake rewords the error from a node that predates the brake.
 func explainBrake(err error) error {
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		return problem.Errorf("endpoint: the node at %s runs an older release and has no brake; %s", callErr.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and has no brake; %s",
+			callErr.Address, updateOrAskAnother)
 	}
 	return err
 }

@@ -29,7 +29,9 @@ import (
 // SealingKeys returns the institutions' public encryption keys, by reporter ID. A reporter ID is an
 // institution's pseudonym in the ledger. SealingKeys also returns the reporter of each given
 // listing, or "" for an unknown listing.
-func (c *Client) SealingKeys(ctx context.Context, listings ...risk.ListingID) (keys map[string][]byte, reporters []string, err error) {
+func (c *Client) SealingKeys(
+	ctx context.Context, listings ...risk.ListingID,
+) (keys map[string][]byte, reporters []string, err error) {
 	response, err := c.fetchKeysAndRefusals(ctx, listings)
 	keys = map[string][]byte{}
 	for _, k := range response.GetKeys() {
@@ -40,7 +42,9 @@ func (c *Client) SealingKeys(ctx context.Context, listings ...risk.ListingID) (k
 	return keys, response.GetReporters(), err
 }
 
-func (c *Client) fetchKeysAndRefusals(ctx context.Context, listings []risk.ListingID) (*apiv1.SealingKeysResponse, error) {
+func (c *Client) fetchKeysAndRefusals(
+	ctx context.Context, listings []risk.ListingID,
+) (*apiv1.SealingKeysResponse, error) {
 	request := &apiv1.SealingKeysRequest{}
 	for _, id := range listings {
 		request.Listings = append(request.Listings, id.String())
@@ -52,7 +56,9 @@ func (c *Client) fetchKeysAndRefusals(ctx context.Context, listings []risk.Listi
 
 // Seal masks phone numbers and other personal numbers in content, then encrypts it for the
 // readers. keyless lists the readers that were left out because they have no key.
-func Seal(content ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
+func Seal(
+	content ComplaintContent, keys map[string][]byte, readers ...string,
+) (body risk.Body, keyless []string, err error) {
 	content.Text = mask.Text(content.Text)
 	content.Papers = slices.Clone(content.Papers)
 	for i := range content.Papers {
@@ -147,7 +153,9 @@ func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey,
 // publishedKey is the public key currently on the network, if any. If the profile's first key is
 // different, an earlier attempt failed to publish it. AddSealingKey then reuses that key
 // instead of generating a new one.
-func (p *Profile) AddSealingKey(profilePath string, publishedKey []byte) (file string, command *risk.SetSealingKey, err error) {
+func (p *Profile) AddSealingKey(
+	profilePath string, publishedKey []byte,
+) (file string, command *risk.SetSealingKey, err error) {
 	if len(p.SealingKeys) > 0 {
 		if public, err := publicSealingKey(p.SealingKeys[0]); err == nil && !bytes.Equal(public, publishedKey) {
 			return p.SealingKeys[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil
@@ -220,11 +228,13 @@ var (
 // withSealingKey edits the profile text to add a key, preserving comments. It reparses the result
 // and returns an error if anything else changed.
 func withSealingKey(text []byte, keyFile string) ([]byte, error) {
-	before, after := &Profile{}, &Profile{}
+	before := &Profile{}
+	after := &Profile{}
 	if err := settings.Decode(text, before); err != nil {
 		return nil, fmt.Errorf("profile: %w", err)
 	}
-	name, lineEnd := "'"+strings.ReplaceAll(keyFile, "'", "''")+"'", "\n"
+	name := "'" + strings.ReplaceAll(keyFile, "'", "''") + "'"
+	lineEnd := "\n"
 	if bytes.Contains(text, []byte("\r\n")) {
 		lineEnd = "\r\n"
 	}

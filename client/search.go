@@ -42,7 +42,8 @@ const MaxSearchLines = 10
 
 // ParseSearch parses a search box's content. Each line is a separate query.
 func ParseSearch(text string) (queries []SearchText, err error) {
-	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' || r == '\u2028' || r == '\u2029' }) {
+	endsLine := func(r rune) bool { return r == '\n' || r == '\r' || r == '\u2028' || r == '\u2029' }
+	for line := range strings.FieldsFuncSeq(text, endsLine) {
 		line = cleanSearchLine(line)
 		if line == "" || slices.ContainsFunc(queries, func(s SearchText) bool { return s.Text == line }) {
 			continue
@@ -67,7 +68,9 @@ func ParseSearch(text string) (queries []SearchText, err error) {
 // SplitNumbers splits a query that contains several numbers, as happens when a browser joins pasted
 // lines. It returns nil for a single number, even one written in groups.
 func (s *SearchText) SplitNumbers() ([]SearchText, error) {
-	parts := strings.FieldsFunc(s.Text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",，;；、", r) })
+	parts := strings.FieldsFunc(s.Text, func(r rune) bool {
+		return unicode.IsSpace(r) || strings.ContainsRune(",，;；、", r)
+	})
 	isOneNumber, personalParts := true, 0
 	for _, part := range parts {
 		if !strings.ContainsAny(part, "0123456789") {
@@ -90,7 +93,8 @@ const maxGroupDigits = 4
 func cleanSearchLine(line string) string {
 	for {
 		cleaned := strings.TrimRight(listfile.NormaliseNumberOrID(line), ".,;:!?…、 ")
-		if cleaned = strings.TrimSuffix(cleaned, "。"); cleaned == line {
+		cleaned = strings.TrimSuffix(cleaned, "。")
+		if cleaned == line {
 			return cleaned
 		}
 		line = cleaned
@@ -112,13 +116,17 @@ func parseSearchLine(text string) (s SearchText, err error) {
 		s.ID = strings.ToLower(strings.ReplaceAll(strings.ReplaceAll(text, "-", ""), " ", ""))
 	}
 	s.findKinds()
-	if s.IsIdentifier || strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) || !strings.ContainsAny(text, "0123456789") { // a name is not an order number
+	if s.IsIdentifier ||
+		strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) ||
+		!strings.ContainsAny(text, "0123456789") { // a name is not an order number
 		return s, nil
 	}
 	if s.Order, err = parseOrderNumber(stripGroupSeparators(text)); err != nil {
 		return s, problem.Errorf("q: %q was rounded by a spreadsheet; copy the whole number from the payment", text)
 	}
-	s.NeedsConfirmation = len(s.Kinds) > 0 && formatLooseness(s.Kinds[0]) < 2 || len(mask.Find(s.Text)) > 0 || len(mask.Find(s.Order)) > 0
+	s.NeedsConfirmation = len(s.Kinds) > 0 && formatLooseness(s.Kinds[0]) < 2 ||
+		len(mask.Find(s.Text)) > 0 ||
+		len(mask.Find(s.Order)) > 0
 	return s, nil
 }
 
@@ -148,7 +156,8 @@ func (s *SearchText) findKinds() {
 			s.Kinds = append(s.Kinds, kind)
 		}
 	}
-	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // a wallet ID starts with its provider's name, never with a number
+	operator, _, found := strings.Cut(s.Text, "/")
+	if found && isNumber(strings.TrimSpace(operator)) { // a wallet ID starts with its provider's name, never with a number
 		s.Kinds = slices.DeleteFunc(s.Kinds, func(k risk.Kind) bool { return k == risk.KindWallet })
 	}
 	slices.SortStableFunc(s.Kinds, func(a, b risk.Kind) int { return formatLooseness(a) - formatLooseness(b) })
@@ -209,7 +218,9 @@ func parseAs(field, text string) (s SearchText, ok bool) {
 		return SearchText{Text: text, Order: order}, err == nil && order != ""
 	case "record":
 		s, err := parseSearchLine(text)
-		s.Order, s.Kinds, s.NeedsConfirmation = "", nil, false
+		s.Order = ""
+		s.Kinds = nil
+		s.NeedsConfirmation = false
 		return s, err == nil && !s.IsIdentifier && (s.Listing != "" || s.Entry != "" || s.ID != "")
 	}
 	kind, err := risk.ParseKind(field)
@@ -235,14 +246,17 @@ func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error)
 	if source := o.Format.Source(); source != "" {
 		return nil, problem.Errorf("format: %s is for published lists, not for customer lists; use values, csv or ndjson", o.Format)
 	}
-	o.Fields, o.Identity, o.Kind = customerFields(), "value", kind
+	o.Fields = customerFields()
+	o.Identity = "value"
+	o.Kind = kind
 	rows, err := NewRowReader(in, o)
 	if err != nil {
 		return nil, err
 	}
 	if subjectColumn(rows, kind) < 0 {
 		return nil, problem.Errorf("kind: the file has no column of kind %s; %s", kind,
-			problem.Remedy("choose the column with --column NAME=%s, or another kind with --kind", "choose the column with NAME=%s under “Columns”, or another kind under “Kind”", kind.String()))
+			problem.Remedy("choose the column with --column NAME=%s, or another kind with --kind",
+				"choose the column with NAME=%s under “Columns”, or another kind under “Kind”", kind.String()))
 	}
 	return rows, nil
 }
@@ -265,7 +279,9 @@ func subjectColumn(rows *RowReader, kind risk.Kind) int {
 
 // NameSubjects reads a list or table of identifiers of one kind. It returns their tokens, and a map
 // that gives the identifier ("name") behind each token. It calls reject for each invalid line.
-func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
+func (c *Client) NameSubjects(
+	ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error),
+) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	rows, err := SubjectRows(in, kind, RowOptions{Format: FormatValues, Guess: true})
 	if err != nil {
 		return nil, nil, err
@@ -276,7 +292,9 @@ func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader,
 // ReadSubjectRows is like [Client.NameSubjects], but takes a reader from [SubjectRows]. It skips rows
 // without an identifier of this kind, and fails if there are no identifiers at all. Unless exact is
 // set, it also fails if a spreadsheet appears to have rounded the numbers.
-func (c *Client) ReadSubjectRows(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
+func (c *Client) ReadSubjectRows(
+	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
+) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -284,8 +302,11 @@ func (c *Client) ReadSubjectRows(ctx context.Context, kind risk.Kind, rows *RowR
 	return keys.readIdentifiersAndTokens(kind, rows, exact, reject)
 }
 
-func (k *Keyring) readIdentifiersAndTokens(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
-	identifiers, tokens := IdentifiersByToken{}, []*apiv1.AskedToken{}
+func (k *Keyring) readIdentifiersAndTokens(
+	kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
+) (IdentifiersByToken, []*apiv1.AskedToken, error) {
+	identifiers := IdentifiersByToken{}
+	tokens := []*apiv1.AskedToken{}
 	err := k.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, value string) {
 		if id := hex.EncodeToString(lookup.Token[:]); identifiers[id] == "" {
 			identifiers[id] = value
@@ -303,7 +324,9 @@ func askedToken(lookup risk.TokenLookup) *apiv1.AskedToken {
 }
 
 // ReadIdentifiers is like [Client.ReadSubjectRows], but returns no tokens.
-func (c *Client) ReadIdentifiers(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) (IdentifiersByToken, error) {
+func (c *Client) ReadIdentifiers(
+	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
+) (IdentifiersByToken, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
@@ -318,13 +341,17 @@ func (c *Client) ReadIdentifiers(ctx context.Context, kind risk.Kind, rows *RowR
 }
 
 // ReadTokens is like [Client.ReadSubjectRows], but returns only the tokens, to save memory on large files.
-func (c *Client) ReadTokens(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, error) {
+func (c *Client) ReadTokens(
+	ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error),
+) ([]risk.TokenLookup, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var tokens []risk.TokenLookup
-	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, _ string) { tokens = append(tokens, lookup) })
+	err = keys.eachSubject(kind, rows, exact, reject, func(lookup risk.TokenLookup, _ string) {
+		tokens = append(tokens, lookup)
+	})
 	return sortedTokens(tokens), err
 }
 
@@ -339,7 +366,13 @@ const maxSubjects = 2_000_000
 
 // eachSubject calls visit with the token and the text of each identifier, and again with its plain token
 // if it has one. It returns an error if the file has no identifiers, or more than a node can watch.
-func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.TokenLookup, value string)) error {
+func (k *Keyring) eachSubject(
+	kind risk.Kind,
+	rows *RowReader,
+	exact bool,
+	reject func(line int, err error),
+	visit func(lookup risk.TokenLookup, value string),
+) error {
 	col := subjectColumn(rows, kind)
 	return k.eachSubjectRow(kind, rows, exact, reject, func(lookup risk.TokenLookup, row Row) {
 		visit(lookup, strings.Clone(row.Cells[col])) // copied, so that the line can be freed
@@ -347,12 +380,20 @@ func (k *Keyring) eachSubject(kind risk.Kind, rows *RowReader, exact bool, rejec
 }
 
 // eachSubjectRow is like eachSubject, but calls visit with the whole record.
-func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error), visit func(lookup risk.TokenLookup, row Row)) error {
+func (k *Keyring) eachSubjectRow(
+	kind risk.Kind,
+	rows *RowReader,
+	exact bool,
+	reject func(line int, err error),
+	visit func(lookup risk.TokenLookup, row Row),
+) error {
 	run := &importRun{Importer: &Importer{Template: Report{Kind: kind}, Keys: k, Exact: exact}}
 	if err := run.refuseRoundedFile(rows); err != nil {
 		return err
 	}
-	col, count, rejectedCount := subjectColumn(rows, kind), 0, 0
+	col := subjectColumn(rows, kind)
+	var count int
+	var rejectedCount int
 	for {
 		row, err := rows.Next()
 		if errors.Is(err, io.EOF) {
@@ -370,7 +411,8 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 			reject(row.Line, err)
 			continue
 		}
-		if count++; count > maxSubjects {
+		count++
+		if count > maxSubjects {
 			return problem.Errorf("file: the file has more than %d subjects, the most that a node can watch; use a shorter list", maxSubjects)
 		}
 		visit(run.tokenOf(subject), row)
@@ -390,9 +432,11 @@ func (run *importRun) customerSubject(rows *RowReader, row Row, col int) (token.
 		return token.Subject{}, row.Err()
 	}
 	report := run.Template
-	report.isImported, report.cardWithoutLuhnErr = true, run.refusalOfCardsWithoutLuhn()
+	report.isImported = true
+	report.cardWithoutLuhnErr = run.refusalOfCardsWithoutLuhn()
 	report.Value = row.Cells[col]
-	if chain := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "chain" }); chain >= 0 && report.Kind == risk.KindWallet {
+	chain := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "chain" })
+	if chain >= 0 && report.Kind == risk.KindWallet {
 		report.chain = row.Cells[chain]
 	}
 	s, err := report.subject()

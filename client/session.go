@@ -267,7 +267,9 @@ func (q *Question) appendCheck(data []byte, k *Keyring, scratch []risk.TokenLook
 	return closeField(data, check), scratch
 }
 
-func (k *Keyring) appendSubject(data []byte, s *questionSubject, scratch []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
+func (k *Keyring) appendSubject(
+	data []byte, s *questionSubject, scratch []risk.TokenLookup,
+) ([]byte, []risk.TokenLookup) {
 	data, subject := openField(data, 2) // CheckRequest.subjects
 	data = appendText(data, 1, s.subject.Kind.String())
 	data = appendText(data, 2, s.role)

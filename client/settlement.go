@@ -82,7 +82,8 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 			problem.Remedy("select one with --column NAME=%s", "select one with NAME=%s under “Columns”", "amount"))
 	case s.Several && !hasColumn["transaction_id"]:
 		return problem.Errorf("column: no column has the payment numbers, so a payment that appears in two files would count twice; %s",
-			problem.Remedy("select the column with --column NAME=%s", "select the column with NAME=%s under “Columns”", "transaction_id"))
+			problem.Remedy("select the column with --column NAME=%s",
+				"select the column with NAME=%s under “Columns”", "transaction_id"))
 	}
 	s.zone = rows.Zone()
 	unit, err := s.amountUnit(rows.Columns)
@@ -102,7 +103,8 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 		if isTotalsRow(rows.Columns, &row) {
 			continue
 		}
-		if s.Read++; row.Fault != "" {
+		s.Read++
+		if row.Fault != "" {
 			err = row.Err()
 		} else {
 			err = s.add(rows.Columns, &row, unit)
@@ -137,8 +139,11 @@ func (s *SettlementReader) amountUnit(columns []Column) (AmountUnit, error) {
 
 func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) error {
 	// Question already knows how to parse a payment's fields. It is never sent to a node.
-	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
-	result, hasAmount, amountText := "", false, ""
+	q := Question{Amounts: unit, Payment: &apiv1.Payment{}}
+	dimensions := figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
+	var result string
+	var hasAmount bool
+	var amountText string
 	if isRefundRow(columns, row) {
 		s.Refunds++
 		return nil
@@ -196,7 +201,9 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 }
 
 // count completes the dimensions of a payment and adds it to the book.
-func (s *SettlementReader) count(columns []Column, row *Row, payment *apiv1.Payment, dimensions figures.Dimensions) error {
+func (s *SettlementReader) count(
+	columns []Column, row *Row, payment *apiv1.Payment, dimensions figures.Dimensions,
+) error {
 	isSceneStated := dimensions.Scene != "" || payment.PayerCountry != ""
 	duplicates := s.Book.Twice
 	if err := dimensions.Fill(payment.PayerCountry, payment.Country); err != nil {
@@ -222,7 +229,8 @@ func suggestLeavingOut(c Column, err error) error {
 		return err
 	}
 	return problem.Errorf("%w; %s", err,
-		problem.Remedy("if the column %[1]q means something else, leave it out with --column '%[1]s=-'", "if the column %[1]q means something else, leave it out with %[1]s=- under “Columns”", c.Name))
+		problem.Remedy("if the column %[1]q means something else, leave it out with --column '%[1]s=-'",
+			"if the column %[1]q means something else, leave it out with %[1]s=- under “Columns”", c.Name))
 }
 
 // setCategory parses text into the named field of dimensions. The rail is the clearing network, and
@@ -371,7 +379,8 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 		if col < 0 || row.Cells[col] == "" {
 			continue
 		}
-		party, isMerchant := &parties.Payer, strings.HasSuffix(name, "merchant")
+		party := &parties.Payer
+		isMerchant := strings.HasSuffix(name, "merchant")
 		if isMerchant || strings.HasPrefix(name, "payee.") {
 			party = &parties.Payee
 		}
@@ -379,12 +388,14 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 			continue
 		}
 		field, text := subjectFields[name], row.Cells[col]
-		if brand := cellByField(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.parse(text).invalidReason != "" {
+		brand := cellByField(columns, row, walletNameField.Name)
+		if field.kind == risk.KindWallet && brand != "" && field.parse(text).invalidReason != "" {
 			text = brand + ":" + text // the wallet brand is in a separate column
 		}
 		if isMerchant { // drop the acquirer's code, which other files may lack
 			text, kindIndex = text[strings.LastIndexByte(text, '/')+1:], 0
-			if text = token.TrimQuotationMarks(text); text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {
+			text = token.TrimQuotationMarks(text)
+			if text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {
 				continue
 			}
 		} else if subject := field.parse(text); subject.invalidReason == "" {
@@ -433,7 +444,8 @@ func isTotalsRow(columns []Column, row *Row) bool {
 		return false
 	}
 	for i, cell := range row.Cells {
-		if field := columns[i].Field; (field == "time" || field == "transaction_date") && strings.ContainsAny(cell, "0123456789") {
+		field := columns[i].Field
+		if (field == "time" || field == "transaction_date") && strings.ContainsAny(cell, "0123456789") {
 			return false
 		}
 	}
@@ -524,7 +536,8 @@ func reportedWallet(text string) (name string, isKnown bool) {
 	if isKnown && !hasNote {
 		return name, true
 	}
-	whole, brand := foldWalletName(text), foldWalletName(brand)
+	whole := foldWalletName(text)
+	brand = foldWalletName(brand)
 	for _, wallet := range reportOnlyWallets {
 		if wallet.spelling.MatchString(whole) || wallet.spelling.MatchString(brand) {
 			return wallet.name, true

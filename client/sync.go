@@ -110,7 +110,11 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 		found.dropped, found.droppedFromCase = nil, nil
 	}
 	if missing := len(found.dropped) + len(found.droppedFromCase); missing > 0 && run.unreadableRows.count > 0 {
-		notLiftedErr = &UnreadableLinesError{Lines: run.unreadableRows.lines, Count: run.unreadableRows.count, Dropped: missing}
+		notLiftedErr = &UnreadableLinesError{
+			Lines:   run.unreadableRows.lines,
+			Count:   run.unreadableRows.count,
+			Dropped: missing,
+		}
 		found.dropped, found.droppedFromCase = nil, nil
 	}
 	if err := run.liftWithReason(ctx, risk.LiftKeepingCase, found.droppedFromCase, "The source does not name it any more."); err != nil {
@@ -131,17 +135,22 @@ func (run *importRun) liftRemoved(ctx context.Context) error {
 // findShrinkage returns a [ShrunkError] if it is unsafe to lift the listings that are missing from
 // the file. Otherwise it returns nil.
 func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
-	earlier, dropped := found.current, len(found.dropped)
+	earlier := found.current
+	dropped := len(found.dropped)
 	if run.To != nil { // not a dry run, so exclude the listings just added
 		earlier -= run.result.Accepted
 	}
 	// A public list may replace all its entries overnight, so its new entries count as remaining.
 	// For the reporter's own list, only the surviving entries count.
-	isOwn, remaining := run.Template.Item.Origin.Kind == risk.OriginOwn, run.subjects.count
+	isOwn := run.Template.Item.Origin.Kind == risk.OriginOwn
+	remaining := run.subjects.count
 	if isOwn && remaining > 0 {
 		remaining = earlier - dropped
 	}
-	isOtherList := isOwn && run.subjects.count > 0 && dropped >= minDroppedForOtherList && (dropped == earlier || found.isDifferentList())
+	isOtherList := isOwn &&
+		run.subjects.count > 0 &&
+		dropped >= minDroppedForOtherList &&
+		(dropped == earlier || found.isDifferentList())
 	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
 		protocol := run.codeTableChoice.protocol // zero without PrepareImport
 		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList,
@@ -155,7 +164,8 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 func (run *importRun) compare(ctx context.Context) (comparison, error) {
 	var found comparison
 	cases := existingCases{}
-	epochs, done := run.Keys.ring.Epochs(), run.beginStage("compare", 0)
+	epochs := run.Keys.ring.Epochs()
+	done := run.beginStage("compare", 0)
 	err := run.exportOwn(ctx, run.Standing, false, func(l *apiv1.Listing) error {
 		done(1)
 		if !slices.Contains(epochs, risk.Epoch(l.Epoch)) {
@@ -250,7 +260,9 @@ func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, n
 //
 // A case is a group of listings that were reported together. LiftKeepingCase removes a listing from
 // its case. Two such commands may change the same case, so they are sent one at a time.
-func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
+func (run *importRun) liftWithReason(
+	ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string,
+) error {
 	if run.To == nil || len(ids) == 0 { // a dry run has no sender
 		run.result.Lifted += len(ids)
 		return nil
@@ -308,10 +320,12 @@ func (run *importRun) beginStage(name string, total int) func(finished int) {
 	if run.Stage == nil {
 		return func(int) {}
 	}
-	report, done := run.Stage(name, total), 0
+	report := run.Stage(name, total)
+	var done int
 	return func(finished int) {
 		doneBefore := done
-		if done += finished; done/risk.MaxItems > doneBefore/risk.MaxItems || done == total {
+		done += finished
+		if done/risk.MaxItems > doneBefore/risk.MaxItems || done == total {
 			report(done)
 		}
 	}
@@ -331,5 +345,7 @@ func (run *importRun) configureSanctionsSync(rows *RowReader) {
 	for _, kind := range rows.WeakAliasKinds() {
 		run.subjects.registerClaim(claimOf(kind, &watchListItem))
 	}
-	run.isInOtherFile = func(l *apiv1.Listing) bool { return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference) }
+	run.isInOtherFile = func(l *apiv1.Listing) bool {
+		return l.Category == risk.CategoryName && rows.LacksAliases(l.Reference)
+	}
 }

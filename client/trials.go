@@ -45,23 +45,31 @@ func (c *Client) CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*ap
 
 // TryRulesAtMembers lets the hub run a trial on all members' payments. Members return only counts.
 // key is one of the hub's signing keys.
-func (c *Client) TryRulesAtMembers(ctx context.Context, key ed25519.PrivateKey, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+func (c *Client) TryRulesAtMembers(
+	ctx context.Context, key ed25519.PrivateKey, in *apiv1.TryRulesRequest,
+) (*apiv1.TrialResult, error) {
 	out, err := c.askMembers(ctx, key, in.Seconds, &apiv1.HubCall{Try: in})
 	return out.GetTrial(), err
 }
 
 // CountHitsAtMembers lets the hub count rule hits at all members; see [Client.TryRulesAtMembers].
-func (c *Client) CountHitsAtMembers(ctx context.Context, key ed25519.PrivateKey, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+func (c *Client) CountHitsAtMembers(
+	ctx context.Context, key ed25519.PrivateKey, in *apiv1.CountHitsRequest,
+) (*apiv1.HitsResult, error) {
 	out, err := c.askMembers(ctx, key, in.Seconds, &apiv1.HubCall{Hits: in})
 	return out.GetHits(), err
 }
 
-func (c *Client) askMembers(ctx context.Context, key ed25519.PrivateKey, seconds uint32, call *apiv1.HubCall) (*apiv1.MembersAnswer, error) {
+func (c *Client) askMembers(
+	ctx context.Context, key ed25519.PrivateKey, seconds uint32, call *apiv1.HubCall,
+) (*apiv1.MembersAnswer, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
 		return nil, err
 	}
-	call.NetworkId, call.TimeMs, call.Institution = network.NetworkId, wallclock.Now().UnixMilli(), c.Profile().Institution
+	call.NetworkId = network.NetworkId
+	call.TimeMs = wallclock.Now().UnixMilli()
+	call.Institution = c.Profile().Institution
 	data, err := call.MarshalVT()
 	if err != nil {
 		return nil, err
@@ -83,8 +91,11 @@ func (c *Client) HubQuestions(ctx context.Context, limit uint32) (*apiv1.ListQue
 
 // callTrial runs call on one node. It fails over only if the node is unreachable, because a trial
 // can take minutes and must not run twice.
-func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call func(context.Context, apiv1.TrialsClient) (Out, error)) (out Out, err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(min(cmp.Or(seconds, trialSeconds), trialSeconds))*time.Second+trialSlack)
+func callTrial[Out any](
+	ctx context.Context, c *Client, seconds uint32, call func(context.Context, apiv1.TrialsClient) (Out, error),
+) (out Out, err error) {
+	seconds = min(cmp.Or(seconds, trialSeconds), trialSeconds)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(seconds)*time.Second+trialSlack)
 	defer cancel()
 	var firstErr error
 	var failures certFailures
@@ -98,7 +109,13 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 		}
 		isTimeout := status.Code(err) == codes.DeadlineExceeded
 		firstErr = cmp.Or(firstErr, rewordTrialError(wrapCallError(conn.address, err)))
-		if err == nil || isTimeout || !retryable(err) || failures.addAndCheckAllFailed(conn, err) || ctx.Err() != nil || attempt == 3 || !loop.Pause(ctx, minRetryPause) {
+		if err == nil ||
+			isTimeout ||
+			!retryable(err) ||
+			failures.addAndCheckAllFailed(conn, err) ||
+			ctx.Err() != nil ||
+			attempt == 3 ||
+			!loop.Pause(ctx, minRetryPause) {
 			return out, rewordTrialError(wrapCallError(conn.address, err))
 		}
 	}
@@ -109,9 +126,11 @@ func rewordTrialError(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && call.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try rules; %s", call.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try rules; %s",
+			call.Address, updateOrAskAnother)
 	case ok && lacksPolicyTrials(call):
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try policies; %s", call.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot try policies; %s",
+			call.Address, updateOrAskAnother)
 	}
 	return err
 }

@@ -107,14 +107,16 @@ func (e *NothingChangedError) ProblemParts() problem.Parts { return problem.Part
 func (e *NothingChangedError) message() error {
 	if e.Since.IsZero() && !e.OtherReporter.IsZero() {
 		return problem.Errorf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; %s", e.From, e.To, e.OtherReporter,
-			problem.Remedy("that institution can undo them, or the hub can do so with --reporter %s", "that institution can undo them, or the hub can do so for reporter %s", e.OtherReporter))
+			problem.Remedy("that institution can undo them, or the hub can do so with --reporter %s",
+				"that institution can undo them, or the hub can do so for reporter %s", e.OtherReporter))
 	}
 	if !e.Since.IsZero() {
 		return problem.Errorf("since: reporter %s has changed no listing since %s; %s", e.Reporter, e.Since.Format(time.DateTime+" -07:00"),
 			problem.Remedy("see risknet list find --changed-since", "choose an earlier time"))
 	}
 	return problem.Errorf("range: reporter %s has changed no listing between the ledger sizes %d and %d; %s", e.Reporter, e.From, e.To,
-		problem.Remedy("use the range printed by risknet list import, or use --since", "check that this is the range of the import"))
+		problem.Remedy("use the range printed by risknet list import, or use --since",
+			"check that this is the range of the import"))
 }
 
 // maxPlanTries limits how often PlanUndo restarts after a node fails mid-stream.
@@ -155,7 +157,13 @@ func (p *UndoPlan) refuseRestoring() {
 
 func (c *Client) collectChanges(ctx context.Context, r UndoRange, progress func(count int)) (*changeCollector, error) {
 	// A later import may have repeated a listing without changing it. Again asks for those repeats.
-	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
+	request := &apiv1.ListChangesRequest{
+		Reporter:  r.Reporter.String(),
+		From:      r.From,
+		To:        r.To,
+		OneSource: !r.AllSources && r.Since.IsZero(),
+		Again:     true,
+	}
 	if !r.Since.IsZero() {
 		request.SinceMs = r.Since.UnixMilli()
 	}
@@ -198,7 +206,8 @@ func rewordListChangesError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return problem.Errorf("endpoint: the node at %s runs an older release and cannot list an import's changes; %s", callErr.Address, updateOrAskAnother)
+		return problem.Errorf("endpoint: the node at %s runs an older release and cannot list an import's changes; %s",
+			callErr.Address, updateOrAskAnother)
 	case ok && callErr.Status.Code() == codes.OutOfRange:
 		return problem.Errorf("{beyond the ledger}range: %s", strings.TrimPrefix(callErr.Status.Message(), "to: "))
 	}
@@ -235,7 +244,12 @@ func (r *changedReport) isWithdrawn() bool {
 }
 
 func newChangeCollector(r UndoRange) *changeCollector {
-	return &changeCollector{plan: UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To}, isRangeOpenEnded: r.To == 0, beginsWithFirstChange: !r.Since.IsZero(), reports: map[string]*changedReport{}}
+	return &changeCollector{
+		plan:                  UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To},
+		isRangeOpenEnded:      r.To == 0,
+		beginsWithFirstChange: !r.Since.IsZero(),
+		reports:               map[string]*changedReport{},
+	}
 }
 
 func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
@@ -277,7 +291,10 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 			report.id = id
 		}
 		// WordsLeaf is the ledger index of the listing's current content.
-		report.code, report.state, report.endedBy, report.contentLeaf = uint16(change.Code), change.State, change.EndedBy, max(report.contentLeaf, change.WordsLeaf)
+		report.code = uint16(change.Code)
+		report.state = change.State
+		report.endedBy = change.EndedBy
+		report.contentLeaf = max(report.contentLeaf, change.WordsLeaf)
 		report.suspendedImport = risk.LeafRange{From: change.SuspendedFrom, To: change.SuspendedTo}
 		report.isLifted = report.isLifted || change.Change == risk.Lifted.String()
 	}
@@ -287,7 +304,9 @@ func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
 // makePlan classifies each report and returns the plan.
 func (c *changeCollector) makePlan() *UndoPlan {
 	p := &c.plan
-	p.NewListings, p.RevisedListings, p.LiftedListings = CodeCount{}, CodeCount{}, CodeCount{}
+	p.NewListings = CodeCount{}
+	p.RevisedListings = CodeCount{}
+	p.LiftedListings = CodeCount{}
 	if p.UnchangedByReason == nil {
 		p.UnchangedByReason = map[string]int{}
 	}
@@ -566,9 +585,11 @@ func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, err
 // Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It
 // requires only one hub signature.
 func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note string) (UndoResult, error) {
-	ids, params := p.inForce, &risk.Listings{SuspendedImport: p.changed}
+	ids := p.inForce
+	params := &risk.Listings{SuspendedImport: p.changed}
 	if op == risk.ItemResume {
-		ids, params = p.suspended, &risk.Listings{}
+		ids = p.suspended
+		params = &risk.Listings{}
 	}
 	err := u.sendAll(ctx, ids, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		items := make([]risk.Item, len(ids))
@@ -614,12 +635,18 @@ func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, e
 }
 
 // sendAll sends ids in concurrent batches of [risk.MaxItems].
-func (u *UndoRun) sendAll(ctx context.Context, ids []risk.ListingID, counter *int, send func(context.Context, []risk.ListingID) (*apiv1.Receipt, error)) error {
+func (u *UndoRun) sendAll(
+	ctx context.Context,
+	ids []risk.ListingID,
+	counter *int,
+	send func(context.Context, []risk.ListingID) (*apiv1.Receipt, error),
+) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(cmp.Or(u.InFlight, defaultInFlight))
 	isInterrupted := false
 	for batch := range slices.Chunk(ids, risk.MaxItems) {
-		if isInterrupted = groupCtx.Err() != nil; isInterrupted {
+		isInterrupted = groupCtx.Err() != nil
+		if isInterrupted {
 			break
 		}
 		group.Go(func() error {
@@ -656,7 +683,8 @@ func (u *UndoRun) countUnanswered(n int) {
 
 func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(ids) {
-		return problem.Errorf("undo: the node returned %d outcomes for %d listings; run the same command again", len(receipt.Outcomes), len(ids))
+		return problem.Errorf("undo: the node returned %d outcomes for %d listings; run the same command again",
+			len(receipt.Outcomes), len(ids))
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -678,7 +706,8 @@ func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *api
 		}
 	}
 	u.result.LedgerSize = max(u.result.LedgerSize, receipt.Leaf+1)
-	if u.done += len(ids) - (len(u.postponed) - postponedBefore); u.Progress != nil {
+	u.done += len(ids) - (len(u.postponed) - postponedBefore)
+	if u.Progress != nil {
 		u.Progress(u.done)
 	}
 	return nil

@@ -29,7 +29,13 @@ func (s previewSender) Do(_ context.Context, params risk.Params, _ []risk.Item, 
 	if !isUndo {
 		return nil, errors.New("only an undo can be previewed")
 	}
-	request := &apiv1.PreviewUndoRequest{Reporter: undo.Reporter.String(), ByHub: s.byHub, From: undo.From, To: undo.To, Abuse: undo.IsAbuse}
+	request := &apiv1.PreviewUndoRequest{
+		Reporter: undo.Reporter.String(),
+		ByHub:    s.byHub,
+		From:     undo.From,
+		To:       undo.To,
+		Abuse:    undo.IsAbuse,
+	}
 	for _, id := range undo.Listings {
 		request.Listings = append(request.Listings, id.String())
 	}
@@ -61,7 +67,9 @@ func (c *Client) previewUndo(ctx context.Context, collector *changeCollector, r 
 	return ctx.Err()
 }
 
-func runPreview(ctx context.Context, conn grpc.ClientConnInterface, plan *UndoPlan, r UndoRange) (*finishedPreview, error) {
+func runPreview(
+	ctx context.Context, conn grpc.ClientConnInterface, plan *UndoPlan, r UndoRange,
+) (*finishedPreview, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := apiv1.NewRegistryClient(conn).PreviewUndo(ctx)
@@ -82,12 +90,16 @@ func runPreview(ctx context.Context, conn grpc.ClientConnInterface, plan *UndoPl
 // applyPreview removes the reports from the plan that the undo would not change.
 func (c *changeCollector) applyPreview(preview *finishedPreview) {
 	p, totals := &c.plan, preview.totals
-	p.IsEstimate, p.Refusals, p.Silenced = false, preview.run.result.Refusals, int(totals.Silenced)
+	p.IsEstimate = false
+	p.Refusals = preview.run.result.Refusals
+	p.Silenced = int(totals.Silenced)
 	p.Precision, p.PrecisionAfter = 0, 0
 	if totals.Precision != totals.PrecisionAfter {
-		p.Precision, p.PrecisionAfter = int(totals.Precision), int(totals.PrecisionAfter)
+		p.Precision = int(totals.Precision)
+		p.PrecisionAfter = int(totals.PrecisionAfter)
 	}
-	isRefused, isUnchanged := map[risk.ListingID]bool{}, preview.run.unchanged
+	isRefused := map[risk.ListingID]bool{}
+	isUnchanged := preview.run.unchanged
 	for _, refusal := range p.Refusals {
 		isRefused[refusal.Listing] = true
 	}
@@ -97,7 +109,8 @@ func (c *changeCollector) applyPreview(preview *finishedPreview) {
 		if !isRefused[report.id] && !isUnchanged[report.id] {
 			continue
 		}
-		codeOfSkipped[report.id], hasExpired[report.id] = report.code, report.endedBy == "time"
+		codeOfSkipped[report.id] = report.code
+		hasExpired[report.id] = report.endedBy == "time"
 		if report.id.Leaf >= p.From && report.isWithdrawn() {
 			p.AlreadyWithdrawn--
 		}
@@ -128,7 +141,8 @@ func (c *changeCollector) applyPreview(preview *finishedPreview) {
 }
 
 func (c CodeCount) subtract(code uint16) {
-	if c[code]--; c[code] == 0 {
+	c[code]--
+	if c[code] == 0 {
 		delete(c, code)
 	}
 }
@@ -178,7 +192,8 @@ type importFinder struct {
 // listings has no source, so it is attributed to the preceding import.
 func (c *changeCollector) assignToImport(message *apiv1.ListChangesResponse) error {
 	if message.Precision != message.PrecisionAfter {
-		c.plan.Precision, c.plan.PrecisionAfter = int(message.Precision), int(message.PrecisionAfter)
+		c.plan.Precision = int(message.Precision)
+		c.plan.PrecisionAfter = int(message.PrecisionAfter)
 	}
 	if message.OtherReporter != "" {
 		var err error
@@ -228,7 +243,8 @@ func (c *changeCollector) recordIfRepeat(change *apiv1.ListingChange) bool {
 	if change.Change != risk.Unchanged.String() {
 		return false
 	}
-	if report := cmp.Or(c.reports[change.Listing], c.reportByListing[change.Listing]); report != nil && c.current != nil && report.lastImport != c.current {
+	report := cmp.Or(c.reports[change.Listing], c.reportByListing[change.Listing])
+	if report != nil && c.current != nil && report.lastImport != c.current {
 		report.repeatedBy = c.current
 	}
 	return true
@@ -251,7 +267,9 @@ func (c *changeCollector) addImports() {
 		switch {
 		case summary.ChangedReports > 0:
 			p.Imports = append(p.Imports, summary)
-		case slices.ContainsFunc(p.laterRevisionIndexes, func(index uint64) bool { return index >= summary.From && index < summary.To }):
+		case slices.ContainsFunc(p.laterRevisionIndexes, func(index uint64) bool {
+			return index >= summary.From && index < summary.To
+		}):
 			p.ImportsToUndoFirst = append(p.ImportsToUndoFirst, summary)
 		}
 	}

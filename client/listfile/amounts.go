@@ -115,7 +115,8 @@ func (r *RowReader) countAmount(row *Row) {
 	hasColumn, hasAmount := false, false
 	for i, cell := range row.Cells {
 		if r.cells.types[i] == amountCell {
-			hasColumn, hasAmount = true, hasAmount || cell != ""
+			hasColumn = true
+			hasAmount = hasAmount || cell != ""
 		}
 	}
 	switch {
@@ -187,10 +188,12 @@ func (r *RowReader) formatAsShown(rec *record, col int, text string) string {
 	style := rec.amountStyles[i]
 	number, isNegative := strings.CutPrefix(text, "-")
 	result, decimals, _ := strings.Cut(number, ".")
-	if decimals += strings.Repeat("0", max(0, style.decimals-len(decimals))); decimals != "" {
+	decimals += strings.Repeat("0", max(0, style.decimals-len(decimals)))
+	if decimals != "" {
 		result += "." + decimals
 	}
-	if result = style.currencySymbol + result + style.unit; isNegative {
+	result = style.currencySymbol + result + style.unit
+	if isNegative {
 		return "-" + result
 	}
 	return result

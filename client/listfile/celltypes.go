@@ -44,7 +44,9 @@ type cellReader struct {
 }
 
 func (c *cellReader) setTypes(columns []Column) {
-	c.types, c.dateColumn, c.timeColumn = make([]cellType, len(columns)), -1, -1
+	c.types = make([]cellType, len(columns))
+	c.dateColumn = -1
+	c.timeColumn = -1
 	for i, column := range columns {
 		c.types[i] = cellTypeForField(column.Field)
 		switch column.Field {
@@ -79,7 +81,8 @@ func (r *RowReader) normaliseRow(row *Row) {
 	}
 	for i, cell := range row.Cells {
 		if r.cells.types[i] != textCell && r.Columns[i].Field != "transaction_id" && isOverflowMarker(cell) {
-			row.setError(problem.Errorf("%s: %q is how a spreadsheet shows a number in a narrow column; widen the column and save the table again", FieldName(r.Columns[i].Field), cell))
+			row.setError(problem.Errorf("%s: %q is how a spreadsheet shows a number in a narrow column; widen the column and save the table again",
+				FieldName(r.Columns[i].Field), cell))
 			row.Cells = nil
 			return
 		}
@@ -134,7 +137,8 @@ func (t cellType) normalise(cell string) string {
 
 func (t cellType) normaliseOnce(cell string) string {
 	if t == textCell {
-		if cell = stripQuotes(cell); token.IsMissing(cell) {
+		cell = stripQuotes(cell)
+		if token.IsMissing(cell) {
 			return ""
 		}
 		return cell
@@ -144,7 +148,8 @@ func (t cellType) normaliseOnce(cell string) string {
 	case t == countryCell && strings.EqualFold(cell, "NA"), // Namibia, rather than "not available"
 		t == amountCell && token.IsMissing(cell), t != transactionIDCell && isFailedFormula(cell): // see clearMissingAmounts
 		return cell
-	case token.IsMissing(cell), t == transactionIDCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
+	case token.IsMissing(cell),
+		t == transactionIDCell && (token.IsMissingNumber(cell) || !strings.ContainsFunc(cell, isLetterOrDigit)),
 		(t == timeCell || t == expiryCell) && strings.HasPrefix(cell, "0000-00-00"): // MySQL writes this for a missing date
 		return ""
 	}
@@ -213,7 +218,8 @@ func dropInvisible(c rune) rune {
 
 // removeCommas removes thousands separators from an integer of seven or more digits.
 func removeCommas(number string) string {
-	if digits := token.TrimQuotationMarks(number); len(digits) > len("999,999") && commaGrouped.MatchString(digits) && !strings.Contains(digits, ".") {
+	digits := token.TrimQuotationMarks(number)
+	if len(digits) > len("999,999") && commaGrouped.MatchString(digits) && !strings.Contains(digits, ".") {
 		return strings.ReplaceAll(digits, ",", "")
 	}
 	return number
@@ -222,7 +228,8 @@ func removeCommas(number string) string {
 // removeZeroDecimals turns 4711.0 into 4711. The suffix appears when a program treats an identifier
 // as a float.
 func removeZeroDecimals(number string) string {
-	if whole, zeros, hasPoint := strings.Cut(number, "."); hasPoint && whole != "" && strings.Trim(zeros, "0") == "" && strings.Trim(whole, "0123456789") == "" {
+	whole, zeros, hasPoint := strings.Cut(number, ".")
+	if hasPoint && whole != "" && strings.Trim(zeros, "0") == "" && strings.Trim(whole, "0123456789") == "" {
 		return whole
 	}
 	return number

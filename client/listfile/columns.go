@@ -24,7 +24,10 @@ func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
 		fields[field] = true
 	}
 	return func(title string) bool {
-		return fields[o.field(title)] || o.isDateColumn(title) || o.helperField(title) != "" && !isStatusWord(title) || slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
+		return fields[o.field(title)] ||
+			o.isDateColumn(title) ||
+			o.helperField(title) != "" && !isStatusWord(title) ||
+			slices.ContainsFunc(o.Columns, func(c Column) bool { return sameTitle(c.Name, title) })
 	}
 }
 
@@ -34,7 +37,8 @@ func sameTitle(a, b string) bool { return a == b || FieldOf(a) == FieldOf(b) }
 // mapColumns maps column titles to fields. It applies the user's explicit mappings first and infers
 // the rest.
 func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
-	r.Columns, titles = nil, o.withoutLeftOut(titles)
+	r.Columns = nil
+	titles = o.withoutLeftOut(titles)
 	var helperColumns []auxiliaryColumn
 	for _, c := range o.Columns {
 		col := slices.Index(titles, c.Name)
@@ -45,7 +49,8 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 			return noSuchColumnError(c.Name, titles)
 		}
 		if slices.Contains(o.Fields, c.Field) {
-			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[col])), append(r.columnIndexes, col)
+			r.Columns = append(r.Columns, o.withRole(c, titles[col]))
+			r.columnIndexes = append(r.columnIndexes, col)
 		} else {
 			helperColumns = append(helperColumns, auxiliaryColumn{Column: c, index: col})
 		}
@@ -84,7 +89,10 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 	for col, title := range titles {
 		field := o.field(title)
 		switch {
-		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helperColumns, func(h auxiliaryColumn) bool { return h.index == col }):
+		case slices.Contains(r.columnIndexes, col) ||
+			strings.TrimSpace(title) == "" ||
+			outranked[col] ||
+			slices.ContainsFunc(helperColumns, func(h auxiliaryColumn) bool { return h.index == col }):
 		case slices.Contains(excluded, col):
 			r.Unused = append(r.Unused, title)
 		case !slices.Contains(o.Fields, field):
@@ -99,7 +107,8 @@ func (r *RowReader) findFields(titles []string, helperColumns []auxiliaryColumn,
 		case hasMappedIdentifier && !o.Repeat && isIdentifier(field) || ambiguousID && field == "transaction_id":
 			r.Unused = append(r.Unused, title)
 		case !r.hasField(field) || o.Repeat && isSubject(field):
-			r.Columns, r.columnIndexes = append(r.Columns, Column{Name: title, Field: field}), append(r.columnIndexes, col)
+			r.Columns = append(r.Columns, Column{Name: title, Field: field})
+			r.columnIndexes = append(r.columnIndexes, col)
 		case o.Repeat:
 			if err := r.refuseDuplicateColumn(title, field, o); err != nil {
 				return err
@@ -140,7 +149,8 @@ func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) erro
 	if similarIndex < 0 || len(o.Columns) > 0 {
 		return nil
 	}
-	return problem.Errorf("line %d: header: %q is not a field; if you mean %s, correct the title; otherwise %s", r.headerLine, title, o.Fields[similarIndex], selectColumnsRemedy)
+	return problem.Errorf("line %d: header: %q is not a field; if you mean %s, correct the title; otherwise %s",
+		r.headerLine, title, o.Fields[similarIndex], selectColumnsRemedy)
 }
 
 // refuseDuplicateColumn returns an error for a column that duplicates a payment field. It returns nil
@@ -150,7 +160,8 @@ func (r *RowReader) refuseDuplicateColumn(title, field string, o *RowOptions) er
 	if first < r.mappedCount {
 		return nil
 	}
-	return problem.Errorf("line %d: header: %q and %q are both %s; remove one column, or %s", r.headerLine, r.Columns[first].Name, title, field, selectColumnsRemedy)
+	return problem.Errorf("line %d: header: %q and %q are both %s; remove one column, or %s",
+		r.headerLine, r.Columns[first].Name, title, field, selectColumnsRemedy)
 }
 
 // field returns the field for a column title. Identifier fields have a role prefix in payment
@@ -162,7 +173,8 @@ func (o *RowOptions) field(title string) string {
 			return field
 		}
 	}
-	if paymentField := paymentTitles[NormaliseTitle(title)]; paymentField != "" && slices.Contains(o.Fields, "payer_country") {
+	paymentField := paymentTitles[NormaliseTitle(title)]
+	if paymentField != "" && slices.Contains(o.Fields, "payer_country") {
 		return paymentField
 	}
 	if !slices.Contains(o.Fields, field) && o.resultForYes(title) != "" {
@@ -248,7 +260,9 @@ func isComment(text string) bool {
 // removeComment removes a trailing comment, which must be preceded by a space or tab.
 func removeComment(text string) string {
 	for i := 1; i < len(text); i++ {
-		if c := text[i]; (c == '#' || c == ';' || c == '/' && strings.HasPrefix(text[i:], "//")) && (text[i-1] == ' ' || text[i-1] == '\t') {
+		c := text[i]
+		if (c == '#' || c == ';' || c == '/' && strings.HasPrefix(text[i:], "//")) &&
+			(text[i-1] == ' ' || text[i-1] == '\t') {
 			return strings.TrimSpace(text[:i])
 		}
 	}

@@ -46,7 +46,8 @@ var countryCodes = sync.OnceValue(func() map[string]string {
 
 // chineseCountries maps the Chinese names of countries and regions to their codes.
 var chineseCountries = sync.OnceValue(func() map[string]string {
-	codes, names := map[string]string{"香港": "HK", "澳门": "MO", "台湾": "TW", "中国大陆": "CN", "中国内地": "CN", "境内": "CN"}, display.Chinese.Regions()
+	codes := map[string]string{"香港": "HK", "澳门": "MO", "台湾": "TW", "中国大陆": "CN", "中国内地": "CN", "境内": "CN"}
+	names := display.Chinese.Regions()
 	for _, code := range countryCodes() {
 		codes[names.Name(language.MustParseRegion(code))] = code
 	}

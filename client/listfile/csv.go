@@ -36,7 +36,14 @@ func nextRecord(r *lineReader) (record, error) {
 	if err != nil || first.err != nil {
 		return record{line: first.number, text: first.text, err: first.err}, err
 	}
-	rec := record{line: first.number, text: first.text, fields: first.cells, merged: first.merged, uncalculated: first.uncalculated, amountStyles: first.amountStyles}
+	rec := record{
+		line:         first.number,
+		text:         first.text,
+		fields:       first.cells,
+		merged:       first.merged,
+		uncalculated: first.uncalculated,
+		amountStyles: first.amountStyles,
+	}
 	if first.cells != nil {
 		return rec, nil
 	}
@@ -159,7 +166,9 @@ func Cells(line string, separator byte) []string {
 		return cells
 	}
 	reader := csv.NewReader(strings.NewReader(line))
-	reader.Comma, reader.FieldsPerRecord, reader.LazyQuotes = rune(separator), -1, true
+	reader.Comma = rune(separator)
+	reader.FieldsPerRecord = -1
+	reader.LazyQuotes = true
 	if cells, err := reader.Read(); err == nil {
 		return cells
 	}

@@ -49,9 +49,12 @@ func FindCurrencies(title string) (codes []string) {
 			}
 		}
 	}
-	isNotAllCaps := strings.ContainsFunc(normalised, unicode.IsLower) || strings.ContainsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
-	for _, word := range strings.FieldsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) }) {
-		if isCommon := slices.Contains(commonCodes, strings.ToLower(word)); isCommon || isNotAllCaps && len(word) == 3 && word == strings.ToUpper(word) {
+	isNotAllCaps := strings.ContainsFunc(normalised, unicode.IsLower) ||
+		strings.ContainsFunc(normalised, func(c rune) bool { return c > unicode.MaxASCII || c == '(' })
+	endsWord := func(c rune) bool { return c > unicode.MaxASCII || !unicode.IsLetter(c) }
+	for _, word := range strings.FieldsFunc(normalised, endsWord) {
+		isCommon := slices.Contains(commonCodes, strings.ToLower(word))
+		if isCommon || isNotAllCaps && len(word) == 3 && word == strings.ToUpper(word) {
 			if code, ok := risk.Currencies.Canonical(word); ok {
 				narrowTo(code)
 			}
@@ -87,12 +90,16 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 			firstAmount = i
 		}
 		codes := FindCurrencies(c.Name)
-		if len(codes) > 0 && len(currency.codes) > 0 && !slices.ContainsFunc(codes, func(code string) bool { return slices.Contains(currency.codes, code) }) {
+		if len(codes) > 0 &&
+			len(currency.codes) > 0 &&
+			!slices.ContainsFunc(codes, func(code string) bool { return slices.Contains(currency.codes, code) }) {
 			return problem.Errorf("column: %s and the title %q specify different currencies; %s", currency.source, c.Name,
-				problem.Remedy("select one amount column with --column NAME=amount", "select one amount column with NAME=amount under “Columns”"))
+				problem.Remedy("select one amount column with --column NAME=amount",
+					"select one amount column with NAME=amount under “Columns”"))
 		}
 		if len(codes) > 0 {
-			currency.codes, currency.source = codes, declarationSite{text: c.Name}
+			currency.codes = codes
+			currency.source = declarationSite{text: c.Name}
 		}
 	}
 	if firstAmount < 0 || !slices.Contains(o.Fields, "currency") {
@@ -104,14 +111,17 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		if parts == nil || len(currency.codes) > 0 {
 			continue
 		}
-		if currency.codes = FindCurrencies(parts[2]); len(currency.codes) > 0 {
+		currency.codes = FindCurrencies(parts[2])
+		if len(currency.codes) > 0 {
 			currency.source = declarationSite{strings.Trim(text, " ,;|\t\""), true}
 			r.hasMajorUnits = r.hasMajorUnits || parts[1] != "" && !strings.Contains(r.Columns[firstAmount].Name, "分")
 		}
 	}
-	if currency.column = slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "currency" }); currency.column < 0 && len(currency.codes) == 1 {
+	currency.column = slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "currency" })
+	if currency.column < 0 && len(currency.codes) == 1 {
 		currency.column = len(r.Columns)
-		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: r.Columns[firstAmount].Name, Field: "currency"}), append(r.columnIndexes, r.columnIndexes[firstAmount])
+		r.Columns = append(r.Columns, Column{Name: r.Columns[firstAmount].Name, Field: "currency"})
+		r.columnIndexes = append(r.columnIndexes, r.columnIndexes[firstAmount])
 		currency.isAdded = true
 	}
 	return nil
@@ -129,8 +139,10 @@ func (r *RowReader) setRowCurrency(row *Row) {
 	switch {
 	case currency.isAdded:
 		row.Cells[currency.column] = currency.codes[0]
-	case len(rowCodes) > 0 && !slices.ContainsFunc(rowCodes, func(code string) bool { return slices.Contains(currency.codes, code) }):
-		row.setError(problem.Errorf("currency: the value is %s, but %s says %s; specify the right currency", cell, currency.source, strings.Join(currency.codes, ", ")))
+	case len(rowCodes) > 0 &&
+		!slices.ContainsFunc(rowCodes, func(code string) bool { return slices.Contains(currency.codes, code) }):
+		row.setError(problem.Errorf("currency: the value is %s, but %s says %s; specify the right currency",
+			cell, currency.source, strings.Join(currency.codes, ", ")))
 		row.Cells = nil
 	case keywordCellType.normalise(cell) == "" && len(currency.codes) == 1:
 		row.Cells[currency.column] = currency.codes[0]
@@ -140,7 +152,8 @@ func (r *RowReader) setRowCurrency(row *Row) {
 // RefuseOtherCurrency returns an error if the table declares a currency other than code.
 func (r *RowReader) RefuseOtherCurrency(code string) error {
 	if currency := &r.currency; len(currency.codes) > 0 && !slices.Contains(currency.codes, code) {
-		return problem.Errorf("currency: the value is %s, but %s says %s; specify the right currency", code, currency.source, strings.Join(currency.codes, ", "))
+		return problem.Errorf("currency: the value is %s, but %s says %s; specify the right currency",
+			code, currency.source, strings.Join(currency.codes, ", "))
 	}
 	if len(r.unreadCurrencies) > 0 && code != "CNY" {
 		return unreadCurrencyError(r.unreadCurrencies[0].title)

@@ -46,7 +46,8 @@ func (r *RowReader) findDateOrder(rows []Row) {
 				continue
 			}
 			if parts := dayAndMonth.FindStringSubmatch(cell); parts != nil {
-				firstExceeds12, secondExceeds12 := len(parts[1]) == 2 && parts[1] > "12", len(parts[3]) == 2 && parts[3] > "12"
+				firstExceeds12 := len(parts[1]) == 2 && parts[1] > "12"
+				secondExceeds12 := len(parts[3]) == 2 && parts[3] > "12"
 				seen[dayFirst] = seen[dayFirst] || firstExceeds12 && !secondExceeds12
 				seen[monthFirst] = seen[monthFirst] || secondExceeds12 && !firstExceeds12
 			}
@@ -125,9 +126,12 @@ func splitTimeTitle(title string) (prefix string, isDate, ok bool) {
 // isDateFor reports whether title is the date column that goes with the time column of field.
 func (o *RowOptions) isDateFor(field, title string) bool {
 	prefix, isDate, hasSuffix := splitTimeTitle(title)
-	return hasSuffix && isDate && !slices.Contains(o.Fields, o.field(title)) && slices.ContainsFunc([]string{prefix + "时间", prefix + "_time"}, func(other string) bool {
-		return o.field(strings.Trim(other, "_")) == field
-	})
+	return hasSuffix &&
+		isDate &&
+		!slices.Contains(o.Fields, o.field(title)) &&
+		slices.ContainsFunc([]string{prefix + "时间", prefix + "_time"}, func(other string) bool {
+			return o.field(strings.Trim(other, "_")) == field
+		})
 }
 
 // isDateColumn reports whether title is the date column for any of the time fields.
@@ -149,14 +153,19 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 				continue
 			}
 			field := helperDay
-			if otherPrefix, otherIsDate, otherHasSuffix := splitTimeTitle(title); otherHasSuffix && hasSuffix && otherPrefix == prefix && otherIsDate != isDate {
+			otherPrefix, otherIsDate, otherHasSuffix := splitTimeTitle(title)
+			if otherHasSuffix && hasSuffix && otherPrefix == prefix && otherIsDate != isDate {
 				if isDate {
 					field = helperClock
 				}
 			} else if !o.isDateFor(c.Field, title) {
 				continue
 			}
-			r.helperColumns = append(r.helperColumns, auxiliaryColumn{Column: Column{Name: title, Field: field}, index: col, targets: []int{i}})
+			r.helperColumns = append(r.helperColumns, auxiliaryColumn{
+				Column:  Column{Name: title, Field: field},
+				index:   col,
+				targets: []int{i},
+			})
 			r.Unused = slices.Delete(r.Unused, unusedIndex, unusedIndex+1)
 			break
 		}
@@ -186,7 +195,9 @@ func (r *RowReader) mergeTimeColumn(row *Row, helper *auxiliaryColumn, cell stri
 // the other. If clock is not a bare time of day, for example because it is a full timestamp,
 // joinTimestamp returns clock alone.
 func joinTimestamp(day, clock string) (string, error) {
-	if day, clock = normaliseCell(day), normaliseCell(clock); token.IsMissing(day) {
+	day = normaliseCell(day)
+	clock = normaliseCell(clock)
+	if token.IsMissing(day) {
 		return clock, nil
 	}
 	day = strings.TrimSuffix(day, " 00:00:00") // some spreadsheets write this after a date

@@ -17,7 +17,8 @@ var fieldPrefix = regexp.MustCompile(`^(?:payer|payee|payment|subjects?|(?:amoun
 
 // isCloseToField reports whether a key that has no column may be meant as a field.
 func (o *RowOptions) isCloseToField(key string) bool {
-	field, name := o.field(key), NormaliseTitle(key)
+	field := o.field(key)
+	name := NormaliseTitle(key)
 	isSimilar := func(f string) bool {
 		return f == field || len(f) > 3 && (IsWithinOneTypo(f, field) || IsWithinOneTypo(f, name))
 	}

@@ -27,7 +27,9 @@ type Field struct {
 
 // WithFields returns a copy of the options with these fields.
 func (o RowOptions) WithFields(fields []Field) RowOptions {
-	o.Fields, o.Titles, o.required = nil, map[string]string{}, nil
+	o.Fields = nil
+	o.Titles = map[string]string{}
+	o.required = nil
 	ranks := map[string]int{}
 	for _, f := range fields {
 		o.Fields = append(o.Fields, f.Name)
@@ -110,7 +112,8 @@ func (f FieldName) Chinese() string {
 // AddFieldName prefixes err with the field name, in both English and Chinese. It does not add the
 // prefix twice.
 func AddFieldName(field string, err error) error {
-	label, chinese := FieldName(field), problem.Chinese(err)
+	label := FieldName(field)
+	chinese := problem.Chinese(err)
 	hasName := strings.HasPrefix(err.Error(), field+": ")
 	switch {
 	case hasName && (chinese == "" || strings.HasPrefix(chinese, label.Chinese()+"：")):
@@ -166,7 +169,8 @@ func newRow(line int, text string, err error) Row {
 // Remedies that several errors share.
 var (
 	omitSheetRemedy     = problem.Remedy("omit --sheet", "leave “Sheet of the workbook” empty")
-	selectColumnsRemedy = problem.Remedy("select the columns with --column NAME=FIELD", "select the columns under “Columns”")
+	selectColumnsRemedy = problem.Remedy("select the columns with --column NAME=FIELD",
+		"select the columns under “Columns”")
 )
 
 // mapColumnRemedy tells the user to map the column with this title to a field.

@@ -19,10 +19,12 @@ func FindTable(lines []string, isKnownTitle func(column string) bool) (Table, bo
 		}
 	}
 	isKnownTitle = memoize(isKnownTitle)
-	best, maxKnown := Table{Separator: candidates[0], Header: start}, 0
+	best := Table{Separator: candidates[0], Header: start}
+	var maxKnown int
 	maxCells := 0
 	for _, separator := range []byte(candidates) {
-		rows, hasNonTitleCells := make([][]string, len(lines)), make([]bool, len(lines))
+		rows := make([][]string, len(lines))
+		hasNonTitleCells := make([]bool, len(lines))
 		for i := start; i < len(lines); i++ {
 			rows[i] = trimCells(Cells(lines[i], separator))
 			hasNonTitleCells[i] = countCells(rows[i], isKnownTitle) < countFilled(rows[i])
@@ -33,11 +35,13 @@ func FindTable(lines []string, isKnownTitle func(column string) bool) (Table, bo
 				continue
 			}
 			if knownCount > maxKnown || knownCount == maxKnown && knownCount > 0 && i < best.Header {
-				best, maxKnown = Table{separator, i}, knownCount
+				best = Table{separator, i}
+				maxKnown = knownCount
 			}
 		}
 		if first, cells := firstWideRow(rows, start); maxKnown == 0 && cells > maxCells {
-			best, maxCells = Table{separator, first}, cells
+			best = Table{separator, first}
+			maxCells = cells
 		}
 	}
 	return best, maxKnown > 0

@@ -18,7 +18,8 @@ func (r *lineReader) peekLines() (texts []string, err error) {
 	for len(lines) < headerSearchLines && err == nil {
 		var l line
 		if l, err = r.next(); err == nil {
-			lines, texts = append(lines, l), append(texts, l.text)
+			lines = append(lines, l)
+			texts = append(texts, l.text)
 		}
 	}
 	r.putBack(lines)
@@ -166,7 +167,9 @@ func (r *RowReader) joinHeader(titles, lines []string, header int) ([]string, er
 	isKnownTitle := r.layout.isKnownTitle
 	if header > 0 {
 		above := Cells(lines[header-1], r.lines.separator)
-		hasGroups := slices.ContainsFunc(above, func(title string) bool { return isKnownTitle(title) || partyPrefix(title) != "" })
+		hasGroups := slices.ContainsFunc(above, func(title string) bool {
+			return isKnownTitle(title) || partyPrefix(title) != ""
+		})
 		if joinedTitles, ok := joinTitles(above, titles, isKnownTitle); ok && hasGroups {
 			titles = joinedTitles
 		}
@@ -200,16 +203,21 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 	}
 	group := "" // an upper title that spans several columns
 	for column := range max(len(upper), len(lower)) {
-		above, below := cellAt(upper, column), cellAt(lower, column)
+		above := cellAt(upper, column)
+		below := cellAt(lower, column)
 		isGroup := cellAt(upper, column+1) == "" && cellAt(lower, column+1) != "" || partyPrefix(above) != ""
 		switch {
 		case below == "" || above == below:
-			titles, group = append(titles, above), ""
+			titles = append(titles, above)
+			group = ""
 			continue
 		case above != "" && unitOnlyCell.MatchString(below):
-			titles, joined = append(titles, above+"("+strings.Trim(below, "()（）")+")"), true
+			titles = append(titles, above+"("+strings.Trim(below, "()（）")+")")
+			joined = true
 			continue
-		case above != "" && !isGroup, above == "" && group == "", strings.ContainsAny(below, "0123456789") && !isKnownTitle(below):
+		case above != "" && !isGroup,
+			above == "" && group == "",
+			strings.ContainsAny(below, "0123456789") && !isKnownTitle(below):
 			return nil, false // the lower line has values, so it is a data row
 		case above != "":
 			group = above
@@ -220,7 +228,8 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 		} else if fullTitle = group + below; !isKnownTitle(below) && isKnownTitle(fullTitle) {
 			title = fullTitle
 		}
-		titles, joined = append(titles, title), joined || isKnownTitle(title)
+		titles = append(titles, title)
+		joined = joined || isKnownTitle(title)
 	}
 	return titles, joined
 }

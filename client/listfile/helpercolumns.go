@@ -60,14 +60,21 @@ func indexFieldsByTitle(fields map[string]string) map[string]string {
 }
 
 // helperFieldByKind maps an identifier kind to the helper column that supplies its institution code.
-var helperFieldByKind = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
+var helperFieldByKind = map[risk.Kind]string{
+	risk.KindMerchant: helperAcquirer,
+	risk.KindTerminal: helperAcquirer,
+	risk.KindStore:    helperAcquirer,
+	risk.KindAccount:  helperBank,
+	risk.KindWallet:   helperOperator,
+}
 
 // helperField returns the helper field (such as payee.bank) for a title, or "" if there is none.
 //
 // A status column is a helper only in a blacklist. In a payment file, every payment is checked
 // regardless of its status.
 func (o *RowOptions) helperField(title string) string {
-	name, role := NormaliseTitle(title), ""
+	name := NormaliseTitle(title)
+	var role string
 	field := helperTitles[name]
 	for _, word := range rolePrefixes {
 		if rest, found := strings.CutPrefix(name, word.prefix); found && field == "" {
@@ -75,10 +82,12 @@ func (o *RowOptions) helperField(title string) string {
 		}
 	}
 	if prefix, rest, found := strings.Cut(name, "."); found && field == "" {
-		field, role = helperTitles[rest], prefix+"."
+		field = helperTitles[rest]
+		role = prefix + "."
 	}
 	if field == "" {
-		field, role = statusField(title), ""
+		field = statusField(title)
+		role = ""
 	}
 	switch {
 	case field == "" || slices.Contains(o.Fields, o.field(title)):
@@ -111,7 +120,9 @@ func (r *RowReader) columnsNeedingCode(helper *auxiliaryColumn, helperColumns []
 		if err != nil || helperFieldByKind[kind] != helperField {
 			continue
 		}
-		hasSpecificHelper := slices.ContainsFunc(helperColumns, func(other auxiliaryColumn) bool { return other.Field == columnRole+"."+helperField })
+		hasSpecificHelper := slices.ContainsFunc(helperColumns, func(other auxiliaryColumn) bool {
+			return other.Field == columnRole+"."+helperField
+		})
 		if columnRole == role || role == "" && !hasSpecificHelper {
 			indexes = append(indexes, i)
 		}
@@ -122,7 +133,8 @@ func (r *RowReader) columnsNeedingCode(helper *auxiliaryColumn, helperColumns []
 // addInstitutionCode prepends code to each identifier in the helper's target columns, unless the
 // identifier already includes an institution code.
 func (r *RowReader) addInstitutionCode(cells []string, helper *auxiliaryColumn, code string) {
-	if code = normaliseCell(code); code == "" || token.IsMissing(code) {
+	code = normaliseCell(code)
+	if code == "" || token.IsMissing(code) {
 		return
 	}
 	for _, i := range helper.targets {
@@ -152,7 +164,8 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *auxiliaryColumn, 
 func (r *RowReader) addHelpers(helperColumns []auxiliaryColumn) {
 	for _, helper := range helperColumns {
 		if helper.Field != helperStatus && helper.Field != helperDelisted {
-			if helper.targets = r.columnsNeedingCode(&helper, helperColumns); len(helper.targets) == 0 {
+			helper.targets = r.columnsNeedingCode(&helper, helperColumns)
+			if len(helper.targets) == 0 {
 				r.Unused = append(r.Unused, helper.Name)
 				continue
 			}
@@ -215,5 +228,6 @@ func (r *RowReader) lastUsedIndex() int {
 }
 
 func (r *RowReader) isUsedColumn(col int) bool {
-	return slices.Contains(r.columnIndexes, col) || slices.ContainsFunc(r.helperColumns, func(helper auxiliaryColumn) bool { return helper.index == col })
+	return slices.Contains(r.columnIndexes, col) ||
+		slices.ContainsFunc(r.helperColumns, func(helper auxiliaryColumn) bool { return helper.index == col })
 }

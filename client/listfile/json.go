@@ -28,21 +28,28 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 	}
 	if r.isUnmappedJSON {
 		titles = slices.DeleteFunc(titles, func(key string) bool {
-			return !slices.Contains(o.Fields, o.field(key)) && o.helperField(key) == "" && !o.isDateColumn(key) && !o.isUnitOrZone(key)
+			return !slices.Contains(o.Fields, o.field(key)) &&
+				o.helperField(key) == "" &&
+				!o.isDateColumn(key) &&
+				!o.isUnitOrZone(key)
 		})
 		for _, field := range o.Fields {
 			if !slices.ContainsFunc(titles, mapsTo(field)) {
 				titles = append(titles, field)
 			}
 		}
-		slices.SortStableFunc(titles, func(a, b string) int { return slices.Index(o.Fields, o.field(a)) - slices.Index(o.Fields, o.field(b)) })
+		slices.SortStableFunc(titles, func(a, b string) int {
+			return slices.Index(o.Fields, o.field(a)) - slices.Index(o.Fields, o.field(b))
+		})
 	}
 	for _, c := range o.Columns { // the key may occur only in later lines
 		if !slices.Contains(titles, c.Name) {
 			titles = append(titles, c.Name)
 		}
 	}
-	r.options, r.keyIndexes, r.lateKeyFields = o, map[string]int{}, map[string]string{}
+	r.options = o
+	r.keyIndexes = map[string]int{}
+	r.lateKeyFields = map[string]string{}
 	r.extraKeys = map[string]extraKey{}
 	for col, title := range titles {
 		r.keyIndexes[title] = col
@@ -55,8 +62,11 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 			r.Unused = append(r.Unused, key)
 		}
 	}
-	if r.detectMissingUnit(); r.unit.isMissing {
-		r.unit.unitName = r.findUnitColumn(o.withoutLeftOut(titles), func(col int) string { return r.firstValue(lines, titles[col]) })
+	r.detectMissingUnit()
+	if r.unit.isMissing {
+		r.unit.unitName = r.findUnitColumn(o.withoutLeftOut(titles), func(col int) string {
+			return r.firstValue(lines, titles[col])
+		})
 		if err := r.addUnitToTitles(); err != nil {
 			return err
 		}
@@ -70,7 +80,8 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 
 // isUnitOrZone reports whether key specifies the amount unit or the time zone.
 func (o *RowOptions) isUnitOrZone(key string) bool {
-	return zoneTitlePattern.MatchString(NormaliseTitle(key)) || unitTitlePattern.MatchString(NormaliseTitle(key)) && slices.Contains(o.Fields, "amount")
+	return zoneTitlePattern.MatchString(NormaliseTitle(key)) ||
+		unitTitlePattern.MatchString(NormaliseTitle(key)) && slices.Contains(o.Fields, "amount")
 }
 
 // firstValue returns the first non-empty value of key in lines.
@@ -126,7 +137,8 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 	switch {
 	case unknownKey == "":
 		err := cmp.Or(r.refuseDifferentRowUnit(fields), r.refuseUnreadCurrencyKey(object, fields))
-		if row.setError(err); row.err != nil {
+		row.setError(err)
+		if row.err != nil {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
@@ -141,7 +153,8 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 				"correct it, map it under “Columns”, or leave it out by entering %s=- there", unknownKey)))
 	default:
 		field := r.lateKeyField(unknownKey)
-		row.setError(problem.Errorf("%q: this key looks like the field %s, but is missing from the first lines of the file; %s", unknownKey, field, mapColumnRemedy(unknownKey, field)))
+		row.setError(problem.Errorf("%q: this key looks like the field %s, but is missing from the first lines of the file; %s",
+			unknownKey, field, mapColumnRemedy(unknownKey, field)))
 	}
 	return true
 }
@@ -157,7 +170,10 @@ func (r *RowReader) lateKeyField(key string) string {
 	if ok {
 		return field
 	}
-	if field = r.options.field(key); !slices.Contains(r.options.Fields, field) || r.hasField(field) && !isSubject(field) || r.isBlacklist && field != "delisted" {
+	field = r.options.field(key)
+	if !slices.Contains(r.options.Fields, field) ||
+		r.hasField(field) && !isSubject(field) ||
+		r.isBlacklist && field != "delisted" {
 		field = ""
 	}
 	if helper := r.options.helperField(key); helper == helperStatus || helper == helperDelisted {

@@ -12,7 +12,11 @@ import (
 // similarKinds maps an identifier kind to the kind that it is often confused with in column titles.
 // Agents and companies are both identified by credit codes (Chinese registration numbers), and many
 // tables call a card number an account.
-var similarKinds = map[risk.Kind]risk.Kind{risk.KindAgent: risk.KindCompany, risk.KindCompany: risk.KindAgent, risk.KindCard: risk.KindAccount}
+var similarKinds = map[risk.Kind]risk.Kind{
+	risk.KindAgent:   risk.KindCompany,
+	risk.KindCompany: risk.KindAgent,
+	risk.KindCard:    risk.KindAccount,
+}
 
 // adjustKind makes sure that the file has a column of the requested kind, r.kind. If the file only
 // has a column of a similar kind, adjustKind converts that column, unless the user mapped it
@@ -22,7 +26,8 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 	if r.kind == 0 {
 		return nil
 	}
-	similarIndex, otherColumns := -1, []string(nil)
+	similarIndex := -1
+	var otherColumns []string
 	for i, c := range r.Columns {
 		kind, isKind := fieldKind(c.Field)
 		if r.isUnmappedJSON && !slices.Contains(keysInFile, c.Name) {
@@ -53,7 +58,8 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 		}
 	}
 	return problem.Errorf("kind: the file has no %s column, only %s; %s", r.kind, strings.Join(otherColumns, ", "),
-		problem.Remedy("select a column with --column NAME=%s, or change --kind", "select a column with NAME=%s under “Columns”, or change “Kind”", r.kind.String()))
+		problem.Remedy("select a column with --column NAME=%s, or change --kind",
+			"select a column with NAME=%s under “Columns”, or change “Kind”", r.kind.String()))
 }
 
 // fieldKind returns the identifier kind of a field such as "phone" or "payee.phone".

@@ -67,7 +67,9 @@ func newLineReader(in io.Reader, o *RowOptions, isKnownTitle func(title string) 
 	}
 	r := &lineReader{in: text.Reader, rows: text.rows, encoding: text.Encoding, sheet: text.Sheet, separator: ','}
 	if text.others != nil {
-		r.otherSheets, r.laterSheets, r.unreadTables = text.others.names, text.others.laterSheets, text.others.unreadTables
+		r.otherSheets = text.others.names
+		r.laterSheets = text.others.laterSheets
+		r.unreadTables = text.others.unreadTables
 	}
 	return r, nil
 }

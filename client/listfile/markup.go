@@ -62,7 +62,8 @@ func (r *xmlReader) next() (element, error) {
 // Phonetic hints (<rPh>) are skipped.
 func (r *xmlReader) text(end string) (string, error) {
 	var content strings.Builder
-	isText, isPhonetic := end == "v", false
+	isText := end == "v"
+	var isPhonetic bool
 	for {
 		t, err := r.token()
 		if err != nil {
@@ -117,7 +118,8 @@ type tokenLimiter struct {
 }
 
 func (l *tokenLimiter) ReadByte() (byte, error) {
-	if l.bytesLeft--; l.bytesLeft < 0 {
+	l.bytesLeft--
+	if l.bytesLeft < 0 {
 		return 0, errCellTooLong
 	}
 	return l.Reader.ReadByte()

@@ -87,12 +87,14 @@ func (r *usTreasuryReader) record() (record, error) {
 		return rec, err
 	}
 	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns {
-		rec.err = problem.Errorf("the record has %d columns; expected %d for sdn.csv or %d for alt.csv", len(rec.fields), sdnColumns, altColumns)
+		rec.err = problem.Errorf("the record has %d columns; expected %d for sdn.csv or %d for alt.csv",
+			len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
 	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
 	for i, field := range rec.fields {
-		if rec.fields[i] = strings.TrimSpace(field); rec.fields[i] == sdnEmptyField {
+		rec.fields[i] = strings.TrimSpace(field)
+		if rec.fields[i] == sdnEmptyField {
 			rec.fields[i] = ""
 		}
 	}
@@ -114,7 +116,10 @@ func (r *usTreasuryReader) aliasParty(a sdnAlias) party {
 	p := party{line: a.line, reference: a.number}
 	switch kind, isKnown := r.kinds[a.number]; {
 	case !isKnown:
-		p.ids = []identifier{{text: a.name, err: problem.Errorf("sdn.csv has no record %s; fetch both files on the same day", a.number)}}
+		p.ids = []identifier{{
+			text: a.name,
+			err:  problem.Errorf("sdn.csv has no record %s; fetch both files on the same day", a.number),
+		}}
 	case kind == 0:
 		p.ids = []identifier{{text: a.name, skipReason: skipReasonShip}}
 	case kind == risk.KindPerson:
@@ -139,7 +144,8 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 	likelyIssuers := sdnRegistrationCountries(items)
 	switch partyType {
 	case "individual":
-		kind, likelyIssuers = risk.KindPerson, sdnNationalities(items)
+		kind = risk.KindPerson
+		likelyIssuers = sdnNationalities(items)
 		p.addNames(kind, putFirstNameFirst(name), primaryName)
 	case "":
 		p.addNames(kind, name, primaryName)
@@ -148,7 +154,10 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 		return 0
 	}
 	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
-		p.ids = append(p.ids, identifier{text: items[n], err: problem.Errorf("this item is incomplete because the remarks are cut off after %d characters; report it manually", sdnMaxRemarks)})
+		p.ids = append(p.ids, identifier{
+			text: items[n],
+			err:  problem.Errorf("this item is incomplete because the remarks are cut off after %d characters; report it manually", sdnMaxRemarks),
+		})
 		items = items[:n]
 	}
 	// The sanctioned countries are the last resort when a document's issuer is unknown.
@@ -237,7 +246,8 @@ var (
 // addRemark adds the identifier in a remark, if there is one.
 func (p *party) addRemark(kind risk.Kind, item string, likelyIssuers, sanctionedCountries []string) {
 	if name, found := cutLabel(item, sdnAliasLabels); found {
-		if name = strings.Trim(name, "'"); kind == risk.KindPerson {
+		name = strings.Trim(name, "'")
+		if kind == risk.KindPerson {
 			name = putFirstNameFirst(name)
 		}
 		p.addNames(kind, name, weakAlias)
@@ -270,7 +280,12 @@ func (p *party) addRemarkNumber(kind risk.Kind, item string, likelyIssuers, sanc
 		p.ids = append(p.ids, identifier{kind: kind, text: item, skipReason: skipReasonNumber})
 		return
 	}
-	p.addNumber(kind, document{descriptions: []string{label}, number: removeDates(number), likelyIssuers: likelyIssuers, fallbackCountries: sanctionedCountries})
+	p.addNumber(kind, document{
+		descriptions:      []string{label},
+		number:            removeDates(number),
+		likelyIssuers:     likelyIssuers,
+		fallbackCountries: sanctionedCountries,
+	})
 }
 
 // removeDates strips the issue and expiry dates that follow a document number.

@@ -71,25 +71,29 @@ func nameForms(kind risk.Kind, name string) []string {
 	if len(groups) > maxBrackets {
 		return []string{name}
 	}
-	fullName, otherNames := outside[0], []string{}
+	fullName := outside[0]
+	otherNames := []string{}
 	isRemovable := len(groups) > 0
 	for i, group := range groups {
 		before := strings.TrimSpace(strings.Join(outside[:i+1], " "))
 		if before != "" && (strings.Contains(group, ";") || haveDifferentScripts(before, group)) {
 			fullName += " "
 			for _, other := range strings.Split(group, ";") {
-				if other = strings.TrimSpace(strings.TrimPrefix(removeBrackets(other), "original script:")); other != "" {
+				other = strings.TrimSpace(strings.TrimPrefix(removeBrackets(other), "original script:"))
+				if other != "" {
 					otherNames = append(otherNames, other)
 				}
 			}
 		} else {
 			fullName += "(" + group + ")"
-			isRemovable = isRemovable && (kind == risk.KindPerson || strings.ContainsFunc(group, unicode.IsDigit) || isAcronym(before, group))
+			isRemovable = isRemovable &&
+				(kind == risk.KindPerson || strings.ContainsFunc(group, unicode.IsDigit) || isAcronym(before, group))
 		}
 		fullName += outside[i+1]
 	}
 	forms := []string{collapseSpaces(fullName)}
-	if withoutBrackets := collapseSpaces(strings.Join(outside, " ")); isRemovable && withoutBrackets != "" && withoutBrackets != forms[0] {
+	withoutBrackets := collapseSpaces(strings.Join(outside, " "))
+	if isRemovable && withoutBrackets != "" && withoutBrackets != forms[0] {
 		forms = append(forms, withoutBrackets)
 	}
 	return append(forms, otherNames...)
@@ -98,16 +102,21 @@ func nameForms(kind risk.Kind, name string) []string {
 // splitBrackets splits a name at its outermost brackets, so that inside[i] lies between outside[i]
 // and outside[i+1]. An unclosed bracket is treated as an ordinary character.
 func splitBrackets(name string) (outside, inside []string) {
-	start, open, depth := 0, 0, 0
+	var start int
+	var open int
+	var depth int
 	for i, c := range name {
 		switch {
 		case c == '(':
-			if depth++; depth == 1 {
+			depth++
+			if depth == 1 {
 				open = i
 			}
 		case c == ')' && depth > 0:
-			if depth--; depth == 0 {
-				outside, inside = append(outside, name[start:open]), append(inside, name[open+1:i])
+			depth--
+			if depth == 0 {
+				outside = append(outside, name[start:open])
+				inside = append(inside, name[open+1:i])
 				start = i + 1
 			}
 		}
@@ -149,7 +158,8 @@ func isAcronym(name, abbreviation string) bool {
 	if lookupCountry(abbreviation) != "" || strings.ContainsAny(abbreviation, " ") {
 		return false
 	}
-	letters, words := upperLetters(abbreviation), [][]rune{}
+	letters := upperLetters(abbreviation)
+	words := [][]rune{}
 	for _, word := range strings.FieldsFunc(name, func(c rune) bool { return !unicode.IsLetter(c) }) {
 		words = append(words, upperLetters(word))
 	}
@@ -197,7 +207,8 @@ func canFormAcronym(letters []rune, words [][]rune) bool {
 // Japanese or Korean characters. Names in these languages are written without spaces.
 func shortAliasReason(kind risk.Kind, name string, quality nameQuality) string {
 	letters := upperLetters(name)
-	if strings.Contains(name, " ") || len(letters) > 1 && unicode.In(letters[0], unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana) {
+	if strings.Contains(name, " ") ||
+		len(letters) > 1 && unicode.In(letters[0], unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana) {
 		return ""
 	}
 	switch {

@@ -107,7 +107,8 @@ func issuerFromFormat(number string) string {
 	if strings.HasPrefix(number, "HRA") || strings.HasPrefix(number, "HRB") {
 		return "DE"
 	}
-	if n, err := strconv.Atoi(number); err == nil && len(number) == 13 && (number[0] == '1' || number[0] == '5') && n/10%11%10 == n%10 {
+	n, err := strconv.Atoi(number)
+	if err == nil && len(number) == 13 && (number[0] == '1' || number[0] == '5') && n/10%11%10 == n%10 {
 		return "RU"
 	}
 	return ""
@@ -211,7 +212,8 @@ func (d *document) identifyIssuer(words, number, note string, reg numberType) (c
 	for _, description := range append([]string{words}, d.descriptions...) {
 		code = cmp.Or(code, issuerFromLabel(description))
 	}
-	if code = cmp.Or(code, issuerFromFormat(number), reg.country); code != "" {
+	code = cmp.Or(code, issuerFromFormat(number), reg.country)
+	if code != "" {
 		return code, true
 	}
 	return "", slices.ContainsFunc(strings.Fields(words), func(word string) bool {
@@ -222,7 +224,8 @@ func (d *document) identifyIssuer(words, number, note string, reg numberType) (c
 // addBank adds a bank by its BIC (ISO 9362). Characters 5 and 6 of a BIC are the country.
 func (p *party) addBank(bic string) {
 	id := identifier{kind: risk.KindCompany, text: "SWIFT/BIC " + bic}
-	if bic = strings.ToUpper(strings.TrimSpace(bic)); len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isInvalidInNumber) {
+	bic = strings.ToUpper(strings.TrimSpace(bic))
+	if len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isInvalidInNumber) {
 		id.err = problem.Errorf("company: a BIC must have 8 or 11 letters or digits; report the bank manually in the form country/BIC/number")
 	} else {
 		id.value = bic[4:6] + "/BIC/" + bic
@@ -247,7 +250,8 @@ func splitNumber(text string) (words, number, note string) {
 		}
 	}
 	if before, after, found := strings.Cut(text, ", "); found {
-		text, note = before, cmp.Or(note, after)
+		text = before
+		note = cmp.Or(note, after)
 	}
 	fields := strings.Fields(strings.ReplaceAll(text, "#", " "))
 	first := slices.IndexFunc(fields, hasDigit)
@@ -255,11 +259,16 @@ func splitNumber(text string) (words, number, note string) {
 		return text, "", note
 	}
 	// Up to three letters before the digits belong to the number, as in PS 472330208.
-	for first > 0 && countLetters(fields[first-1]) <= 3 && !strings.HasSuffix(fields[first-1], ":") && !strings.EqualFold(strings.Trim(fields[first-1], "."), "no") {
+	for first > 0 &&
+		countLetters(fields[first-1]) <= 3 &&
+		!strings.HasSuffix(fields[first-1], ":") &&
+		!strings.EqualFold(strings.Trim(fields[first-1], "."), "no") {
 		first--
 	}
-	words, fields = strings.Join(fields[:first], " "), fields[first:]
-	if end := slices.IndexFunc(fields, func(field string) bool { return !hasDigit(field) && countLetters(field) > 3 }); end > 0 {
+	words = strings.Join(fields[:first], " ")
+	fields = fields[first:]
+	end := slices.IndexFunc(fields, func(field string) bool { return !hasDigit(field) && countLetters(field) > 3 })
+	if end > 0 {
 		if slices.ContainsFunc(fields[end:], hasDigit) {
 			return words, "", note
 		}

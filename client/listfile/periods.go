@@ -56,7 +56,9 @@ func ParsePeriod(text string, now time.Time) (end time.Time, isPeriod bool, err 
 		n, ok := parseNumeral(match[1])
 		unit := periodUnits[foldWord(match[2])]
 		if match[1] == "半" && unit == "year" {
-			n, unit, ok = 6, "month", true
+			n = 6
+			unit = "month"
+			ok = true
 		}
 		if !ok || unit == "" {
 			return now, false, nil

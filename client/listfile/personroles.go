@@ -82,7 +82,9 @@ func (r *RowReader) groupByRole(titles []string, o *RowOptions) (columns identif
 		role, rest := splitRole(title)
 		if !caseAttribute.MatchString(rest) {
 			columns.mentionsSuspects = columns.mentionsSuspects || role == suspectPrefix
-			columns.mentionsVictims = columns.mentionsVictims || role == victimPrefix || strings.HasPrefix(title, counterpartyWord)
+			columns.mentionsVictims = columns.mentionsVictims ||
+				role == victimPrefix ||
+				strings.HasPrefix(title, counterpartyWord)
 		}
 		kind, isKind := fieldKind(o.field(title))
 		if !isKind {
@@ -119,7 +121,8 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 	ambiguous := []int(nil)
 	switch {
 	case len(columns.suspects) > 0:
-		if excluded = slices.Concat(columns.contacts, columns.victims); columns.mentionsVictims {
+		excluded = slices.Concat(columns.contacts, columns.victims)
+		if columns.mentionsVictims {
 			excluded = slices.Concat(excluded, columns.persons, columns.payers)
 		}
 	case len(columns.payers) > 0 && len(columns.payees) > 0:
@@ -139,7 +142,8 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 	}
 	title := titles[ambiguous[0]]
 	return nil, problem.Errorf("line %d: header: %q may belong to a victim or to another person who must not be listed; %s", r.headerLine, title,
-		problem.Remedy("specify which columns to import, for example --column '%s=%s'", "specify which columns to import, for example %s=%s under “Columns”", title, o.field(title)))
+		problem.Remedy("specify which columns to import, for example --column '%s=%s'",
+			"specify which columns to import, for example %s=%s under “Columns”", title, o.field(title)))
 }
 
 // existingTitles returns the titles that actually occur in the file. For JSON without column
@@ -158,7 +162,9 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	if !r.isBlacklist {
 		return nil
 	}
-	victimIndex, otherTitle, titlesInFile := noColumn, "", r.existingTitles(titles)
+	victimIndex := noColumn
+	var otherTitle string
+	titlesInFile := r.existingTitles(titles)
 	for i, c := range r.Columns {
 		if !isIdentifier(c.Field) || !slices.Contains(titlesInFile, titles[r.columnIndexes[i]]) {
 			continue
@@ -179,10 +185,15 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	role := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "role" })
 	if role < 0 {
 		role = len(r.Columns)
-		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: victimTitle, Field: "role"}), append(r.columnIndexes, noColumn)
+		r.Columns = append(r.Columns, Column{Name: victimTitle, Field: "role"})
+		r.columnIndexes = append(r.columnIndexes, noColumn)
 	}
 	// Add a helper column that fills in the role of each row.
-	r.helperColumns = append(r.helperColumns, auxiliaryColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
+	r.helperColumns = append(r.helperColumns, auxiliaryColumn{
+		Column:  Column{Name: victimTitle, Field: helperVictimRole},
+		index:   r.columnIndexes[victimIndex],
+		targets: []int{role},
+	})
 	return nil
 }
 

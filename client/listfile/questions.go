@@ -64,7 +64,8 @@ var oppositeResults = map[string]string{"approved": "declined", "declined": "app
 // resultForYes returns the result that corresponds to "yes" in a column. For example, the title
 // is_fraud yields confirmed_fraud. It returns "" if the title is not a question about the result.
 func (o *RowOptions) resultForYes(title string) string {
-	topic, result := questionTopic(title), ""
+	topic := questionTopic(title)
+	var result string
 	switch {
 	case topic == "" || !slices.Contains(o.Fields, "result"):
 		return ""
@@ -83,7 +84,11 @@ func (o *RowOptions) resultForYes(title string) string {
 func (r *RowReader) findYesNoColumns(o *RowOptions) {
 	for i, c := range r.Columns {
 		if result := o.resultForYes(c.Name); c.Field == "result" && result != "" {
-			r.helperColumns = append(r.helperColumns, auxiliaryColumn{Column: Column{Name: result, Field: helperYesNo}, index: r.columnIndexes[i], targets: []int{i}})
+			r.helperColumns = append(r.helperColumns, auxiliaryColumn{
+				Column:  Column{Name: result, Field: helperYesNo},
+				index:   r.columnIndexes[i],
+				targets: []int{i},
+			})
 		}
 	}
 }

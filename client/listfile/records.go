@@ -33,7 +33,8 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 			return row, true, nil
 		}
 	}
-	if row.setError(cmp.Or(r.sheetError(&rec), r.refuseDifferentRowUnit(rec.fields))); row.err != nil {
+	row.setError(cmp.Or(r.sheetError(&rec), r.refuseDifferentRowUnit(rec.fields)))
+	if row.err != nil {
 		return row, true, nil
 	}
 	cellAt := func(col int) string {
@@ -42,7 +43,8 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 		}
 		return r.formatAsShown(&rec, col, trimFloatSuffixFromID(strings.TrimSpace(Value(rec.fields[col]))))
 	}
-	if row.setError(r.refuseUnreadCurrency(cellAt)); row.err != nil {
+	row.setError(r.refuseUnreadCurrency(cellAt))
+	if row.err != nil {
 		return row, true, nil
 	}
 	keep = r.fillRow(&row, cellAt)
@@ -58,7 +60,8 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 // later as days since 1900.
 func (r *RowReader) convert1904Dates(cells []string) {
 	for i, cell := range cells {
-		if days, err := strconv.ParseFloat(cell, 64); err != nil || days < minPlausibleDayNumber || days >= 100_000 || !timeFields[r.Columns[i].Field] {
+		days, err := strconv.ParseFloat(cell, 64)
+		if err != nil || days < minPlausibleDayNumber || days >= 100_000 || !timeFields[r.Columns[i].Field] {
 			continue
 		}
 		if day, ok := r.lines.rows.book.formatDay(cell, numberStyle{showsDate: true}); ok {
@@ -81,9 +84,11 @@ func (r *RowReader) sheetError(rec *record) error {
 			switch {
 			case col < merged.left || col > merged.right:
 			case isAmount(r.Columns[i]) && merged.bottom > merged.top:
-				return problem.Errorf("%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and enter an amount in each row", FieldName(r.Columns[i].Field), &merged)
+				return problem.Errorf("%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and enter an amount in each row",
+					FieldName(r.Columns[i].Field), &merged)
 			case col > merged.left && slices.Contains(r.columnIndexes, merged.left):
-				return problem.Errorf("%s: the cells %s are merged across columns; unmerge them and fill in each cell", FieldName(r.Columns[i].Field), &merged)
+				return problem.Errorf("%s: the cells %s are merged across columns; unmerge them and fill in each cell",
+					FieldName(r.Columns[i].Field), &merged)
 			}
 		}
 	}

@@ -61,7 +61,8 @@ func isRemarkRow(filledCells []string, isIdentifierTitle func(string) bool) bool
 	if len(filledCells) == 0 {
 		return false
 	}
-	if labelText, hasColon := strings.CutSuffix(filledCells[0], ":"); hasColon && remarkLabel.MatchString(strings.TrimSpace(labelText)) && !isIdentifierTitle(labelText) {
+	labelText, hasColon := strings.CutSuffix(filledCells[0], ":")
+	if hasColon && remarkLabel.MatchString(strings.TrimSpace(labelText)) && !isIdentifierTitle(labelText) {
 		return true
 	}
 	return allCells(filledCells, func(cell string) bool { return isRemarkText(cell, isIdentifierTitle) })
@@ -76,7 +77,10 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 	if inner == "" {
 		return len(cell) > 2 // a line of dashes
 	}
-	if rowCount.MatchString(cell) || endMark.MatchString(inner) || remarkStart.MatchString(cell) || framedText.MatchString(cell) {
+	if rowCount.MatchString(cell) ||
+		endMark.MatchString(inner) ||
+		remarkStart.MatchString(cell) ||
+		framedText.MatchString(cell) {
 		return true
 	}
 	isChinese := strings.ContainsFunc(cell, func(c rune) bool { return unicode.Is(unicode.Han, c) })
@@ -101,7 +105,8 @@ func (r *RowReader) skipIfRemarkOrTotal(cells []string) bool {
 		if isNumberOrID(cell) {
 			return false
 		}
-		if cell = normaliseRemark(cell); cell != "" {
+		cell = normaliseRemark(cell)
+		if cell != "" {
 			filledCells = append(filledCells, cell)
 		}
 	}
@@ -220,10 +225,12 @@ func (f *tableLayout) classify(rec *record) rowKind {
 	var filledCells []string
 	first := -1
 	for i, field := range rec.fields {
-		if cells[i] = normaliseRemark(field); cells[i] == "" {
+		cells[i] = normaliseRemark(field)
+		if cells[i] == "" {
 			continue
 		}
-		if filledCells = append(filledCells, cells[i]); first < 0 {
+		filledCells = append(filledCells, cells[i])
+		if first < 0 {
 			first = i
 		}
 	}
@@ -233,7 +240,9 @@ func (f *tableLayout) classify(rec *record) rowKind {
 	case f.repeatsTitles(cells, len(filledCells)):
 		f.otherTableLine, f.isAfterTotalsHeader = 0, false
 		return titleRow
-	case isSumRow(filledCells), isRemarkRow(filledCells, f.isIdentifierTitle), slices.Contains(f.identifierIndexes, first) && signatureLabel.MatchString(filledCells[0]):
+	case isSumRow(filledCells),
+		isRemarkRow(filledCells, f.isIdentifierTitle),
+		slices.Contains(f.identifierIndexes, first) && signatureLabel.MatchString(filledCells[0]):
 		return remarkRow
 	case f.isAfterTotalsHeader && allCells(filledCells, isNumber):
 		return remarkRow
@@ -293,7 +302,9 @@ func (f *tableLayout) isClearlyData(fields []string) bool {
 			return false
 		}
 		first = normaliseRemark(first)
-		return slices.ContainsFunc(fields[col+1:], isNumberOrID) && !sumWord.MatchString(first) && !signatureLabel.MatchString(first)
+		return slices.ContainsFunc(fields[col+1:], isNumberOrID) &&
+			!sumWord.MatchString(first) &&
+			!signatureLabel.MatchString(first)
 	}
 	return false
 }

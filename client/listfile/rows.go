@@ -192,8 +192,16 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	o.separateLeftOut()
 	o.separateNameColumns()
 	identifierField, isPayments := o.Identity, o.Repeat
-	r := &RowReader{format: o.Format, Columns: o.Columns, kind: o.Kind, onlyKind: o.Only, isPayments: isPayments, isBlacklist: slices.Contains(o.Fields, "delisted")}
-	r.cells.zone, r.unknownStatuses = o.Zone, &tally.Values{}
+	r := &RowReader{
+		format:      o.Format,
+		Columns:     o.Columns,
+		kind:        o.Kind,
+		onlyKind:    o.Only,
+		isPayments:  isPayments,
+		isBlacklist: slices.Contains(o.Fields, "delisted"),
+	}
+	r.cells.zone = o.Zone
+	r.unknownStatuses = &tally.Values{}
 	if kind, err := risk.ParseKind(identifierField); err == nil {
 		r.kind = kind
 	}
@@ -202,7 +210,8 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		if r.lines, err = newLineReader(in, &o, r.titleMatcher(&o)); err != nil {
 			return nil, err
 		}
-		if r.OtherSheets = r.lines.otherSheets; o.Sheet != "" && r.lines.sheet == "" {
+		r.OtherSheets = r.lines.otherSheets
+		if o.Sheet != "" && r.lines.sheet == "" {
 			return nil, problem.Errorf("sheet: the file is not a workbook and has no sheets; %s", omitSheetRemedy)
 		}
 	}
@@ -212,7 +221,8 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.detectFormat(&o); err != nil {
 		return nil, err
 	}
-	r.isFormatDetected, o.Format = r.format != o.Format, r.format
+	r.isFormatDetected = r.format != o.Format
+	o.Format = r.format
 	if o.Format != FormatCSV && o.Format != FormatNDJSON && len(o.Columns) > 0 {
 		return nil, problem.Errorf("column: the %s format has no columns; %s", o.Format,
 			problem.Remedy("use --format csv or ndjson", "leave “Columns” empty"))
@@ -228,13 +238,18 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 		if err != nil {
 			return nil, err
 		}
-		r.sanctionsList, r.Columns, r.ignoresDuplicates, r.createdAt = reader, partyColumns, true, reader.createdAt
+		r.sanctionsList = reader
+		r.Columns = partyColumns
+		r.ignoresDuplicates = true
+		r.createdAt = reader.createdAt
 	case FormatOFAC:
 		sdn, err := newUSTreasuryReader(in)
 		if err != nil {
 			return nil, err
 		}
-		r.sanctionsList, r.Columns, r.ignoresDuplicates = sdn, partyColumns, true
+		r.sanctionsList = sdn
+		r.Columns = partyColumns
+		r.ignoresDuplicates = true
 	case FormatCSV, FormatNDJSON:
 		if err := r.readTitles(&o); err != nil {
 			return nil, err
@@ -346,7 +361,8 @@ func (r *RowReader) Next() (Row, error) {
 	}
 	first := r.peekedRows[0]
 	r.peekedRows[0] = rowOrError{}
-	if r.peekedRows = r.peekedRows[1:]; len(r.peekedRows) == 0 {
+	r.peekedRows = r.peekedRows[1:]
+	if len(r.peekedRows) == 0 {
 		r.peekedRows = nil
 	}
 	return first.row, first.err

@@ -91,7 +91,8 @@ func (s *sheetRows) next() (line, error) {
 		}
 		s.nextLine, s.row = &l, prevRow
 	}
-	if s.row++; s.row < s.nextLine.number {
+	s.row++
+	if s.row < s.nextLine.number {
 		return line{number: s.row, cells: make([]string, min(2, s.maxCells))}, nil
 	}
 	l := *s.nextLine
@@ -113,7 +114,8 @@ func (s *sheetRows) nextNonEmpty() (line, error) {
 		if err := s.readCells(&l); err != nil {
 			return line{}, workbookError(err)
 		}
-		if s.copyMerged(&l); len(l.cells) > 0 || len(l.uncalculated) > 0 || l.err != nil {
+		s.copyMerged(&l)
+		if len(l.cells) > 0 || len(l.uncalculated) > 0 || l.err != nil {
 			s.maxCells = max(s.maxCells, len(l.cells))
 			l.text = formatCSVLine(l.cells, ',')
 			return l, nil
@@ -170,16 +172,20 @@ func (s *sheetRows) readCells(l *line) error {
 		}
 		text, err := s.cell(e, column < s.width && l.err == nil)
 		if errors.Is(err, errUncalculatedFormula) {
-			l.uncalculated, err = append(l.uncalculated, column), nil
+			l.uncalculated = append(l.uncalculated, column)
+			err = nil
 		}
 		if err != nil {
 			return err
 		}
-		if text = strings.TrimSpace(newlinesToSpaces.Replace(text)); text == "" || column >= s.width {
+		text = strings.TrimSpace(newlinesToSpaces.Replace(text))
+		if text == "" || column >= s.width {
 			continue
 		}
-		if size += len(text); size > maxLineBytes {
-			l.err, l.cells = problem.Errorf("the row is longer than %d bytes; enter one record per row", maxLineBytes), nil
+		size += len(text)
+		if size > maxLineBytes {
+			l.err = problem.Errorf("the row is longer than %d bytes; enter one record per row", maxLineBytes)
+			l.cells = nil
 			continue
 		}
 		for len(l.cells) <= column {
@@ -198,7 +204,8 @@ var newlinesToSpaces = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ")
 // cell returns the text of a cell as a spreadsheet shows it. If isWanted is false, it skips the
 // cell and returns "".
 func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
-	kind, style := c.attribute("t"), c.attribute("s")
+	kind := c.attribute("t")
+	style := c.attribute("s")
 	hasFormula := false
 	for {
 		t, err := s.xml.token()
@@ -428,7 +435,8 @@ func parseCellName(name string) (column, row int) {
 	for i := range len(name) {
 		switch c := name[i]; {
 		case c >= 'A' && c <= 'Z':
-			if column = (column+1)*26 + int(c-'A'); column >= maxColumns {
+			column = (column+1)*26 + int(c-'A')
+			if column >= maxColumns {
 				return -1, 0
 			}
 		case c == '$':

@@ -64,20 +64,25 @@ func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(ti
 		}
 	}
 	if chosen == nil && name != "" {
-		return nil, problem.Errorf("sheet: %q is empty or not in the workbook; available sheets: %s", name, strings.Join(others.names, ", "))
+		return nil, problem.Errorf("sheet: %q is empty or not in the workbook; available sheets: %s",
+			name, strings.Join(others.names, ", "))
 	}
 	if chosen == nil {
 		return nil, errNoSheet
 	}
 	rows, err := b.rows(chosen)
-	text.Sheet, text.rows, text.Reader = chosen.name, rows, bufio.NewReaderSize(&sheetCSVReader{rows: rows}, minBuffer)
+	text.Sheet = chosen.name
+	text.rows = rows
+	text.Reader = bufio.NewReaderSize(&sheetCSVReader{rows: rows}, minBuffer)
 	return text, err
 }
 
 // isTableOrList reports whether the first rows of a sheet are a table or a list of identifiers, as
 // opposed to prose such as instructions.
 func isTableOrList(lines []string, isKnownTitle func(string) bool) bool {
-	return isKnownTitle == nil || isTable(lines, isKnownTitle) || allCells(lines, func(text string) bool { return text == "" || isNumberOrID(text) })
+	return isKnownTitle == nil ||
+		isTable(lines, isKnownTitle) ||
+		allCells(lines, func(text string) bool { return text == "" || isNumberOrID(text) })
 }
 
 // sheetCSVReader is an io.Reader that converts a sheet to CSV, one row at a time.
@@ -118,12 +123,15 @@ type laterSheet struct {
 // before it sends anything.
 func (r *RowReader) openOtherSheets(o RowOptions) error {
 	if r.lines == nil || r.lines.rows == nil || r.format != FormatCSV {
-		return problem.Errorf("sheet: the value %q selects every table in a workbook, but this file has no sheets; %s", AllSheets, omitSheetRemedy)
+		return problem.Errorf("sheet: the value %q selects every table in a workbook, but this file has no sheets; %s",
+			AllSheets, omitSheetRemedy)
 	}
 	if r.skipCounts == nil {
 		r.skipCounts = map[string]int{}
 	}
-	o.Format, o.Guess, o.book = FormatCSV, false, r.lines.rows.book
+	o.Format = FormatCSV
+	o.Guess = false
+	o.book = r.lines.rows.book
 	for _, name := range r.lines.laterSheets {
 		o.Sheet = name
 		rows, err := NewRowReader(nil, o)
@@ -132,10 +140,12 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		}
 		sheet := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
 		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.unitName != rows.unit.unitName {
-			return problem.Errorf("sheet: %q has the columns %s, but %q has %s; %s", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns),
+			return problem.Errorf("sheet: %q has the columns %s, but %q has %s; %s",
+				r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns),
 				problem.Remedy("read each sheet separately with --sheet NAME", "read each sheet separately by naming it under “Sheet of the workbook”"))
 		}
-		rows.skipCounts, rows.unknownStatuses = r.skipCounts, r.unknownStatuses
+		rows.skipCounts = r.skipCounts
+		rows.unknownStatuses = r.unknownStatuses
 		r.laterSheets = append(r.laterSheets, sheet)
 		r.OtherSheets = slices.DeleteFunc(r.OtherSheets, func(other string) bool { return other == name })
 	}
@@ -205,7 +215,8 @@ func (r *RowReader) describeSheets() i18n.Text {
 	if len(r.laterSheets) == 0 {
 		return i18n.Textf("{layout}the sheet %q of a workbook", r.lines.sheet)
 	}
-	return i18n.Textf("{layout}the sheet %q of a workbook and then %s (line %d is row 1 of the second sheet)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
+	return i18n.Textf("{layout}the sheet %q of a workbook and then %s (line %d is row 1 of the second sheet)",
+		r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
 }
 
 // UnreadTables returns the names of the skipped sheets that contain a table. It omits any sheet

@@ -26,7 +26,8 @@ func parseOneColumnLine(text string, kind risk.Kind) (value string, err error) {
 	}
 	if len(cells) > 1 {
 		return "", problem.Errorf("found several columns; write one identifier per line, or %s",
-			problem.Remedy("add a header such as '%s,note', and say --format csv", "add a header such as '%s,note'", kind.String()))
+			problem.Remedy("add a header such as '%s,note', and say --format csv",
+				"add a header such as '%s,note'", kind.String()))
 	}
 	return cells[0], nil
 }
@@ -42,9 +43,11 @@ func splitColumns(text string) (filledCells []string) {
 		if err != nil || len(cells) <= maxCells {
 			continue
 		}
-		maxCells, filledCells = len(cells), nil
+		maxCells = len(cells)
+		filledCells = nil
 		for _, cell := range cells {
-			if cell = strings.TrimSpace(cell); cell != "" {
+			cell = strings.TrimSpace(cell)
+			if cell != "" {
 				filledCells = append(filledCells, cell)
 			}
 		}
@@ -62,7 +65,8 @@ func mayContainSeparators(kind risk.Kind, text, firstCell string) bool {
 	case risk.KindURL, risk.KindDevice:
 		return true
 	case risk.KindPerson, risk.KindCompany, risk.KindAgent:
-		return strings.HasPrefix(strings.ToLower(norm.NFKC.String(text)), "name/") || !strings.ContainsAny(firstCell, "0123456789")
+		return strings.HasPrefix(strings.ToLower(norm.NFKC.String(text)), "name/") ||
+			!strings.ContainsAny(firstCell, "0123456789")
 	}
 	return false
 }

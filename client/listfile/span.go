@@ -41,7 +41,11 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 {
 		return parseIntegerTime(text, n, zone)
 	}
-	if days, err := strconv.ParseFloat(text, 64); err == nil && len(text) > 6 && text[5] == '.' && days >= 20_000 && days < 80_000 {
+	if days, err := strconv.ParseFloat(text, 64); err == nil &&
+		len(text) > 6 &&
+		text[5] == '.' &&
+		days >= 20_000 &&
+		days < 80_000 {
 		return parseSheetTime(days, zone), nil
 	}
 	for _, layout := range dayLayouts {
@@ -68,7 +72,9 @@ func ParseSpan(text string, zone *time.Location) (Span, error) {
 			if err != nil || !day.IsDay {
 				return Span{}, cmp.Or(err, invalidTimeError(text))
 			}
-			t, err := time.ParseInLocation(time.DateTime, time.UnixMilli(day.First).In(zone).Format(time.DateOnly)+" "+clock, zone)
+			t, err := time.ParseInLocation(
+				time.DateTime, time.UnixMilli(day.First).In(zone).Format(time.DateOnly)+" "+clock, zone,
+			)
 			return spanWithoutZone(t), err
 		}
 	}
@@ -107,7 +113,8 @@ func spanWithoutZone(t time.Time) Span {
 }
 
 func daySpan(day time.Time, zone *time.Location) Span {
-	start, next := startOfDay(day, zone), startOfDay(day.AddDate(0, 0, 1), zone)
+	start := startOfDay(day, zone)
+	next := startOfDay(day.AddDate(0, 0, 1), zone)
 	return Span{First: max(0, start.UnixMilli()), Last: next.UnixMilli() - 1, IsDay: true, HasNoZone: true}
 }
 
@@ -153,7 +160,9 @@ func parseDayAndMonth(text string) (time.Time, error) {
 		asMonthDay, monthDayErr := time.Parse("1"+separator+"2"+separator+"2006", text)
 		switch {
 		case dayMonthErr == nil && monthDayErr == nil && !asDayMonth.Equal(asMonthDay):
-			return time.Time{}, problem.Errorf("%q could be %s or %s; write %s or %s", text, asDayMonth.Format("2 January"), asMonthDay.Format("2 January"), asDayMonth.Format(time.DateOnly), asMonthDay.Format(time.DateOnly))
+			return time.Time{}, problem.Errorf("%q could be %s or %s; write %s or %s",
+				text, asDayMonth.Format("2 January"), asMonthDay.Format("2 January"),
+				asDayMonth.Format(time.DateOnly), asMonthDay.Format(time.DateOnly))
 		case dayMonthErr == nil:
 			return asDayMonth, nil
 		case monthDayErr == nil:

@@ -35,7 +35,9 @@ func wordSet(text string) map[string]bool {
 // isStatusWord reports whether text is a possible value of a status column, such as "active",
 // "fraud" or "suspicious".
 func isStatusWord(text string) bool {
-	return listedStatuses[NormaliseTitle(text)] || unlistedStatuses[NormaliseTitle(text)] || wrongdoingWords[NormaliseTitle(text)]
+	return listedStatuses[NormaliseTitle(text)] ||
+		unlistedStatuses[NormaliseTitle(text)] ||
+		wrongdoingWords[NormaliseTitle(text)]
 }
 
 // isListedStatus reports whether a row should be imported, given its cell in the status column. It

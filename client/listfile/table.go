@@ -44,7 +44,9 @@ func NormaliseTitle(title string) string {
 	if i := strings.IndexByte(name, '/'); i > 0 && slices.Contains(titleUnits, name[i+1:]) { // as in 金额/元
 		name = name[:i]
 	}
-	name = strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || r == '_' || r == '-' || r == '\u00a0' }), "_")
+	name = strings.Join(strings.FieldsFunc(name, func(r rune) bool {
+		return r == ' ' || r == '_' || r == '-' || r == '\u00a0'
+	}), "_")
 	return strings.TrimSuffix(name, ".")
 }
 

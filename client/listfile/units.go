@@ -118,7 +118,8 @@ var separatorsToSpaces = strings.NewReplacer(",", " ", ";", " ", "\t", " ", "|",
 // parseUnit returns the unit that a line declares, or "". If the line mentions both CNY and fen,
 // the unit is fen.
 func parseUnit(text string) (unit string) {
-	for _, match := range unitSentence.FindAllStringSubmatch(separatorsToSpaces.Replace(strings.ToLower(norm.NFKC.String(text))), -1) {
+	normalised := separatorsToSpaces.Replace(strings.ToLower(norm.NFKC.String(text)))
+	for _, match := range unitSentence.FindAllStringSubmatch(normalised, -1) {
 		if word := normaliseUnit(match[1] + match[2] + match[3]); unit == "" || word == fenUnit {
 			unit = word
 		}
@@ -129,7 +130,11 @@ func parseUnit(text string) (unit string) {
 // titleHasUnit reports whether an amount column's title includes a unit.
 func titleHasUnit(title string) bool {
 	title = strings.ToLower(norm.NFKC.String(title))
-	return titleSaysYuan(title) || slices.ContainsFunc([]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"}, func(word string) bool { return strings.Contains(title, word) })
+	return titleSaysYuan(title) ||
+		slices.ContainsFunc(
+			[]string{"分", "角", "圆", "fen", "cent", "minor", "美金", "港币", "英镑"},
+			func(word string) bool { return strings.Contains(title, word) },
+		)
 }
 
 // findUnit looks for the amount unit in a unit column and in the lines around the header, unless
@@ -139,12 +144,15 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 	if err := r.refuseScaledUnitInLines(lines[:header]); err != nil {
 		return err
 	}
-	if r.detectMissingUnit(); !r.unit.isMissing {
+	r.detectMissingUnit()
+	if !r.unit.isMissing {
 		return nil
 	}
 	units := []string{r.findUnitColumn(titles, func(col int) string {
 		for _, text := range lines[min(header+1, len(lines)):] {
-			if cells := Cells(text, r.lines.separator); col < len(cells) && !isRemarkOnly(cells) && normaliseUnitCell(cells[col]) != "" {
+			if cells := Cells(text, r.lines.separator); col < len(cells) &&
+				!isRemarkOnly(cells) &&
+				normaliseUnitCell(cells[col]) != "" {
 				return cells[col]
 			}
 		}
@@ -165,7 +173,8 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 		switch {
 		case unit == "" || unit == r.unit.unitName:
 		case r.unit.unitName != "":
-			return problem.Errorf("%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.unitName, unit)
+			return problem.Errorf("%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)",
+				ErrContradictingUnits, r.unit.unitName, unit)
 		default:
 			r.unit.unitName = unit
 		}
@@ -204,10 +213,12 @@ func (r *RowReader) addUnitToTitles() error {
 func isRemarkOnly(cells []string) bool {
 	filledCount := 0
 	for _, cell := range cells {
-		if cell = strings.Trim(cell, quoteCutset); cell == "" {
+		cell = strings.Trim(cell, quoteCutset)
+		if cell == "" {
 			continue
 		}
-		if filledCount++; filledCount > 2 || isNumberOrID(cell) {
+		filledCount++
+		if filledCount > 2 || isNumberOrID(cell) {
 			return false
 		}
 	}
@@ -225,7 +236,8 @@ func (r *RowReader) findUnitColumn(titles []string, firstCell func(col int) stri
 		cell := normaliseUnitCell(firstCell(col))
 		match := unitCell.FindStringSubmatch(cell)
 		if match != nil && (hasUnitTitle || match[1] != "cny" && match[1] != "rmb") {
-			r.unit.column, unit = col, normaliseUnit(match[1])
+			r.unit.column = col
+			unit = normaliseUnit(match[1])
 		} else if hasUnitTitle && (cell == "" || isScaledUnit(cell)) {
 			r.unit.column = col
 		}
@@ -268,8 +280,11 @@ func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error
 		return true, fmt.Errorf("%w: %w", ErrContradictingUnits, err)
 	}
 	unit := parseUnit(rec.text)
-	if unit == "" || unit == r.unit.unitName || r.unit.unitName == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
+	if unit == "" ||
+		unit == r.unit.unitName ||
+		r.unit.unitName == "" && (unit == fenUnit) == (r.unit.defaultUnit == "fen") && r.unit.defaultUnit != "" {
 		return unit != "", nil
 	}
-	return true, problem.Errorf("%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
+	return true, problem.Errorf("%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)",
+		ErrContradictingUnits, rec.line, unit, unit)
 }

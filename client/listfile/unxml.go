@@ -148,7 +148,12 @@ func (un *unitedNationsParty) relatedCountries() []string {
 }
 
 func (un *unitedNationsParty) party(line int, isPerson bool) party {
-	p := party{line: line, reference: collapseSpaces(un.Reference), listed: trimToDate(un.Listed), delisted: trimToDate(un.Delisted)}
+	p := party{
+		line:      line,
+		reference: collapseSpaces(un.Reference),
+		listed:    trimToDate(un.Listed),
+		delisted:  trimToDate(un.Delisted),
+	}
 	if p.reference == "" {
 		p.reference = collapseSpaces(un.DataID)
 	}
@@ -167,7 +172,9 @@ func (un *unitedNationsParty) party(line int, isPerson bool) party {
 	}
 	likelyIssuers := slices.DeleteFunc(un.Nationality, func(name string) bool { return lookupCountry(name) == "" })
 	if len(likelyIssuers) == 0 {
-		likelyIssuers = slices.DeleteFunc(slices.Compact(un.BirthCountries), func(name string) bool { return lookupCountry(name) == "" })
+		likelyIssuers = slices.DeleteFunc(slices.Compact(un.BirthCountries), func(name string) bool {
+			return lookupCountry(name) == ""
+		})
 	}
 	for _, d := range un.Documents {
 		if number := collapseSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
@@ -177,7 +184,13 @@ func (un *unitedNationsParty) party(line int, isPerson bool) party {
 		if collapseSpaces(country) == "" {
 			country = d.CountryOfIssue
 		}
-		p.addNumber(kind, document{descriptions: []string{d.DetailedType, d.Type}, number: d.Number, country: country, likelyIssuers: likelyIssuers, fallbackCountries: un.relatedCountries()})
+		p.addNumber(kind, document{
+			descriptions:      []string{d.DetailedType, d.Type},
+			number:            d.Number,
+			country:           country,
+			likelyIssuers:     likelyIssuers,
+			fallbackCountries: un.relatedCountries(),
+		})
 	}
 	if isPerson {
 		return p

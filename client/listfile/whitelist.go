@@ -45,12 +45,15 @@ func announcesWhiteList(caption string) bool {
 	if isNote := text != caption; isNote && !introducesNextLines.MatchString(text) {
 		return false
 	}
-	return whiteListWords.MatchString(text) && !identifierPattern.MatchString(text) && whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
+	return whiteListWords.MatchString(text) &&
+		!identifierPattern.MatchString(text) &&
+		whiteListWords.MatchString(harmlessPhrases.ReplaceAllString(text, " "))
 }
 
 // mayBeWhiteList is a quick test that excludes most lines before the slower announcesWhiteList.
 func mayBeWhiteList(line string) bool {
-	return len(line) < 1024 && strings.ContainsFunc(line, func(c rune) bool { return c >= utf8.RuneSelf || c == 'l' || c == 'L' })
+	return len(line) < 1024 &&
+		strings.ContainsFunc(line, func(c rune) bool { return c >= utf8.RuneSelf || c == 'l' || c == 'L' })
 }
 
 // refuseWhiteListLine returns an error if a line of a plain list or JSON file marks the lines below
@@ -60,7 +63,8 @@ func (r *RowReader) refuseWhiteListLine(lineNumber int, text string) error {
 		return nil
 	}
 	if isComment(text) {
-		if text = strings.TrimLeft(text, "#;/ "); !introducesNextLines.MatchString(text) {
+		text = strings.TrimLeft(text, "#;/ ")
+		if !introducesNextLines.MatchString(text) {
 			return nil
 		}
 	} else if text[0] == '{' {

@@ -163,7 +163,11 @@ func (b *workbook) readSheets(part string, links []link) error {
 			b.needsCalculation = fullCalc == "1" || fullCalc == "true"
 		case "sheet":
 			if part := parts[e.attribute("id")]; b.parts[part] != nil {
-				b.sheets = append(b.sheets, &sheet{name: e.attribute("name"), part: part, isHidden: cmp.Or(e.attribute("state"), "visible") != "visible"})
+				b.sheets = append(b.sheets, &sheet{
+					name:     e.attribute("name"),
+					part:     part,
+					isHidden: cmp.Or(e.attribute("state"), "visible") != "visible",
+				})
 			}
 		}
 		return nil

@@ -259,15 +259,18 @@ func (r *RowReader) findZone(titles, linesAbove []string) error {
 		}
 	}
 	for _, text := range linesAbove {
-		if mentionsTime.MatchString(text) && !timeOfDay.MatchString(zoneOffset.ReplaceAllString(strings.ToLower(norm.NFKC.String(text)), "")) {
+		if mentionsTime.MatchString(text) &&
+			!timeOfDay.MatchString(zoneOffset.ReplaceAllString(strings.ToLower(norm.NFKC.String(text)), "")) {
 			if err := r.recordZone(text, declarationSite{strings.Trim(text, " ,;|\t\""), true}); err != nil {
 				return err
 			}
 		}
 	}
 	for col, title := range titles {
-		if unusedIndex := slices.Index(r.Unused, title); unusedIndex >= 0 && declared.column < 0 && zoneTitlePattern.MatchString(NormaliseTitle(title)) {
-			if declared.column = col; r.lines.rows != nil {
+		unusedIndex := slices.Index(r.Unused, title)
+		if unusedIndex >= 0 && declared.column < 0 && zoneTitlePattern.MatchString(NormaliseTitle(title)) {
+			declared.column = col
+			if r.lines.rows != nil {
 				r.lines.rows.width = max(r.lines.rows.width, col+1)
 			}
 			r.Unused = slices.Delete(r.Unused, unusedIndex, unusedIndex+1)
@@ -302,7 +305,8 @@ func (r *RowReader) recordZone(text string, source declarationSite) error {
 	case userZone != nil && !sameZone(userZone, zone):
 		return problem.Errorf("zone: you specified %s, but %s says %s; omit --zone", userZone, source, zone)
 	case declared.zone != nil && !sameZone(declared.zone, zone):
-		return problem.Errorf("time: %s says %s, but %s says %s; add a UTC offset to each time, as in 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)
+		return problem.Errorf("time: %s says %s, but %s says %s; add a UTC offset to each time, as in 2026-12-31T10:00:00+08:00",
+			declared.source, declared.zone, source, zone)
 	}
 	declared.zone, declared.source = zone, source
 	return nil
