@@ -16,7 +16,7 @@ import (
 )
 
 // ListingJSON is the output for one listing. A listing is one institution's entry about one
-// identifier in the shared lists. docs/glossary.md explains the terms in the field names.
+// identifier in the shared lists. docs/reference/glossary.md explains the terms in the field names.
 type ListingJSON struct {
 	ID           string            `json:"id"`
 	Kind         string            `json:"kind"`
