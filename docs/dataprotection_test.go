@@ -70,7 +70,8 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	}{
 		{"data-protection.md", "", "", dataProtectionPeriods},
 		{"data-protection.zh-CN.md", "", "", dataProtectionPeriods},
-		{"complaints.md", "\n## What is forgotten", "\n**Earlier answers.**", complaintPeriods},
+		{"desk/complaints.md", "\n## What is forgotten", "", complaintPeriods},
+		{"desk/complaints.zh-CN.md", "\n## 数据何时删除", "", complaintPeriods},
 	} {
 		text, err := os.ReadFile(page.file)
 		if err != nil {

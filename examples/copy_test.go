@@ -30,7 +30,7 @@ func (n *network) copyExample(t *testing.T, folder string) string {
 	return dest
 }
 
-// buildGo builds the Go example in a separate module, with the commands of docs/integrating.md.
+// buildGo builds the Go example in a separate module, with the commands of docs/integrate/go.md.
 func buildGo(outputPath string) error {
 	repoRoot, err := filepath.Abs("..")
 	if err != nil {
@@ -50,13 +50,13 @@ func buildGo(outputPath string) error {
 			return err
 		}
 	}
-	page, err := os.ReadFile("../docs/integrating.md")
+	page, err := os.ReadFile("../docs/integrate/go.md")
 	if err != nil {
 		return err
 	}
 	commands := regexp.MustCompile(`(?m)^    go (mod .*)$`).FindAllStringSubmatch(string(page), -1)
 	if len(commands) != 3 {
-		return fmt.Errorf("docs/integrating.md has %d go mod commands, want 3", len(commands))
+		return fmt.Errorf("docs/integrate/go.md has %d go mod commands, want 3", len(commands))
 	}
 	for _, args := range append(commands, []string{"", "build -o " + outputPath + " ."}) {
 		args := strings.Fields(strings.Replace(args[1], "/path/to/the/clone", repoRoot, 1))

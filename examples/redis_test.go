@@ -175,10 +175,11 @@ func TestHAProxyPrefersNodesInTouchAndFallsBack(t *testing.T) {
 	wantOnly("n3")
 }
 
-// startHAProxy starts HAProxy with the configuration in docs/redis.md, and returns its address.
+// startHAProxy starts HAProxy with the configuration in docs/integrate/redis.md, and returns its
+// address.
 func (n *network) startHAProxy() string {
 	n.t.Helper()
-	page, err := os.ReadFile("../docs/redis.md")
+	page, err := os.ReadFile("../docs/integrate/redis.md")
 	if err != nil {
 		n.t.Fatal(err)
 	}

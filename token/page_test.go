@@ -16,7 +16,7 @@ import (
 // refused.
 type example struct{ written, normal string }
 
-// kindDoc is the section of docs/identifiers.md about one kind of identifier. If you change a
+// kindDoc is the section of docs/reference/identifiers.md about one kind of identifier. If you change a
 // normal form, add examples here. They appear on the page, and a test verifies them.
 type kindDoc struct {
 	kind         risk.Kind
@@ -75,9 +75,9 @@ var kindDocs = []kindDoc{
 
 func TestPageOfIdentifiers(t *testing.T) {
 	page := &strings.Builder{}
-	page.WriteString(`# Identifiers
+	page.WriteString(`# Forms of identifiers
 
-An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that [its spellings](#other-spellings) match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
+An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that [its spellings](#other-spellings) match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is made from the tests of package [token](../../token) by ` + "`go generate ./docs`" + `.
 
 For every kind, white space and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. Identifiers of merchants, terminals, stores, accounts, devices and mini programs must not contain a double quote or backtick. A value that is empty, not UTF-8, or has a control character is refused.
 
@@ -101,7 +101,7 @@ For every kind, white space and quotation marks around the value are ignored. So
 	writePlainForms(page)
 	writeCodes(page)
 	writeNonIdentifying(page)
-	docs.Check(t, "../docs/identifiers.md", page.String())
+	docs.Check(t, "../docs/reference/identifiers.md", page.String())
 }
 
 func refusalText(t *testing.T, kind risk.Kind, raw string) string {
@@ -145,14 +145,12 @@ Spellings with different normal forms can still be one subject. They share a pla
 		fmt.Fprintf(page, "| %s | %s | `%s`, `%s` | %s |\n", doc.kind, doc.same, doc.pair[0], doc.pair[1], doc.differs)
 	}
 	page.WriteString(strings.ReplaceAll(`
-- From [protocol](upgrading.md#protocols) 9 on, a new listing, protection, exception or watched subject has the tokens of both forms. ´risknet inbox watch´ counts both, and ´risknet override list´ shows a line for each. Change or remove such an exception in the spelling in which you made it, and with a current program.
-- An earlier listing has only its normal form. Other spellings find it if that is the plain form. To get the same for all, import the list again, which revises such listings.
-- A program of an earlier release looks up only the normal form, so it finds a listing in the spelling that was reported. What it reports or revises has only that form.
+- A listing, protection, exception or watched subject has the tokens of both forms. ´risknet inbox watch´ counts both, and ´risknet override list´ shows a line for each. Change or remove such an exception in the spelling in which you made it.
 - Payments are counted by the normal form. A suspension, or a lift as an error, does not stop a new report in a spelling with another normal form.
 
 **An identity number of 15 digits** is converted to 18 characters if its province and date exist. It needs the prefix ´CN-ID/´, or a column with a title such as 身份证号码 or ´id_number´.
 
-**Some UnionPay cards have no Luhn digit.** From protocol 9 on, ´risknet list import --exact´ lists a number that begins with 62 and fails that check. Checks find it without a flag. If it is not listed, they treat it as unreadable.
+**Some UnionPay cards have no Luhn digit.** ´risknet list import --exact´ lists a number that begins with 62 and fails that check. Checks find it without a flag. If it is not listed, they treat it as unreadable.
 `, "´", "`"))
 }
 
@@ -203,7 +201,6 @@ New listings then use the first code of the institution's entry. A check looks u
 - **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` mean the same. Common wallets are known without an entry, by their English and Chinese names.
 - **An unknown code** is looked up unchanged. The check's answer then includes a note about the code, as a reason with the id ` + "`input`" + `. Imports warn of the code. ` + "`risknet institution code close`" + ` declares the directory complete. From then on, imports reject a record with an unknown code, and suggest the most similar known one.
 - **A retired name** (` + "`risknet institution code retire`" + `) is still looked up for five years, because listings can last that long. Imports warn of it. Retiring the first code retires the whole institution. If the directory was declared complete, imports then refuse the institution's identifiers.
-- **Upgrade all programs** that make tokens themselves before you add codes. Earlier versions look up only the written code, so they miss listings under the institution's first code.
 - The directory does not reveal the pseudonyms (reporter ids) under which institutions report.
 `)
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// TestIntegratingGuide runs the commands in docs/integrating.md; see [TestTutorials].
+// TestIntegratingGuide runs the commands in docs/integrate/check.md; see [TestTutorials].
 //
 // If RISKNET_CLEAN_ROOT is set, the commands run in that root directory, which must contain a fresh
 // clone in /risknet. .ci/cleanroot creates one. The test then prints the elapsed time, because the

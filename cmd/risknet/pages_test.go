@@ -15,7 +15,7 @@ var inlineCommand = regexp.MustCompile("`risknet ([^`\n]+)`")
 
 func TestCommandsMentionedInDocsExist(t *testing.T) {
 	var pages []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/tutorials/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
 		matches, err := filepath.Glob("../../" + pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -9,12 +9,9 @@ import (
 
 var tutorials = []string{"first-check", "acquirer", "hub", "auditor"}
 
-const (
-	integratingGuide = "../../docs/integrating.md"
-	shadowPage       = "../../docs/shadow.md"
-)
+const integratingGuide = "../../docs/integrate/check.md"
 
-func tutorialPath(name string) string { return "../../docs/tutorials/" + name + ".md" }
+func tutorialPath(name string) string { return "../../docs/start/" + name + ".md" }
 
 // chinesePagePath returns the path of a page's Chinese translation.
 func chinesePagePath(path string) string { return strings.TrimSuffix(path, ".md") + ".zh-CN.md" }
@@ -69,7 +66,7 @@ func maskVolatile(actual string) string { return volatilePattern.ReplaceAllStrin
 
 // Only the English pages are run, so the Chinese pages must have identical blocks.
 func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
-	pages := []string{integratingGuide, shadowPage}
+	pages := []string{integratingGuide}
 	for _, name := range tutorials {
 		pages = append(pages, tutorialPath(name))
 	}
