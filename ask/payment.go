@@ -49,7 +49,7 @@ type Payment struct {
 // Subject is one identifier in a payment.
 type Subject struct {
 	// Kind is merchant, person, company, account, card, phone, email, device, terminal, ip, domain, url,
-	// wallet, mini_program, agent or store. docs/identifiers.md shows how each is written.
+	// wallet, mini_program, agent or store. docs/desk/identifiers.md shows their forms.
 	Kind string `json:"kind"`
 	// Role is payer, payee or other (the default).
 	Role string `json:"role,omitempty"`

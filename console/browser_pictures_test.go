@@ -22,7 +22,7 @@ import (
 	"github.com/risknet/risknet/console"
 )
 
-var screenshotDir = flag.String("pictures", "", "directory for the pictures of docs/console.md; empty writes none")
+var screenshotDir = flag.String("pictures", "", "directory for the pictures of docs/desk/console.md; empty writes none")
 
 // maxPictureBytes limits the size of a screenshot in the manual.
 const maxPictureBytes = 100 << 10

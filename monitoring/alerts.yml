@@ -116,7 +116,7 @@ groups:
         annotations:
           summary: Far more payments are stopped than usual.
           description: "Run risknet inbox tail to see why."
-          runbook: docs/inbox.md#more-payments-are-stopped-than-usual
+          runbook: docs/desk/inbox.md#more-payments-are-stopped-than-usual
       - alert: RisknetRefusesChecks
         expr: sum by (job, instance) (increase(risknet_checks_refused_total[5m])) > 0
         for: 5m
@@ -169,7 +169,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not store some of its answers, so they cannot be looked up."
           description: Look at the disk.
-          runbook: docs/decisions.md
+          runbook: docs/desk/decisions.md
       - alert: RisknetDecisionsShort
         expr: risknet_decisions_expected_seconds < ignoring (name) 0.9 * risknet_setting{name="decisions.keep"}
         for: 1h
@@ -177,7 +177,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can keep answers other than allow for only {{ $value | humanizeDuration }}, less than decisions.keep."
           description: "Raise decisions.bytes if chargebacks can come later than that."
-          runbook: docs/decisions.md#how-long-answers-are-kept
+          runbook: docs/desk/decisions.md#how-long-answers-are-kept
       - alert: RisknetAllowedDecisionsShort
         expr: risknet_decisions_allowed_expected_seconds < ignoring (name) 0.9 * risknet_setting{name="decisions.keep_allowed"}
         for: 1h
@@ -185,7 +185,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can keep allow answers for only {{ $value | humanizeDuration }}, less than decisions.keep_allowed."
           description: Raise decisions.bytes, or lower decisions.keep_allowed to what you need.
-          runbook: docs/decisions.md#how-long-answers-are-kept
+          runbook: docs/desk/decisions.md#how-long-answers-are-kept
 
   # Alarms that a node raises itself. One about a moment stands for an hour.
   - name: risknet-alarms
@@ -477,14 +477,14 @@ groups:
         annotations:
           summary: "A partner's request to hold money has waited at {{ $labels.instance }} for an hour. It lapses after two hours."
           description: "Answer it on the console's Holds page, or with risknet hold. Make sure that your settlement system runs."
-          runbook: docs/holds.md#answer
+          runbook: docs/desk/holds.md#answer
       - alert: RisknetPartnerUnreachable
         expr: risknet_undelivered_age_seconds > 900
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot deliver a hold, a warning or an answer to a partner's nodes."
           description: "Run risknet hold list to see why, and call the partner."
-          runbook: docs/holds.md#if-the-partners-node-is-down
+          runbook: docs/desk/holds.md#if-the-partners-node-is-down
       - alert: RisknetAlarm
         expr: risknet_alarm{alarm="other"} == 1
         labels: {severity: warning}

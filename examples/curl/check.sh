@@ -5,7 +5,7 @@
 #
 # TLS is a directory with ca.pem, tls.pem and tls.key. NODE is the address of a node of your
 # institution (listen.http). Each line of the input is a payment: transaction id, amount in fen,
-# merchant. docs/integrating.md says what else to send, and what each answer asks of you.
+# merchant. docs/integrate/ says what else to send, and what each answer asks of you.
 set -u
 tls=$1 nodes=("${@:2}")
 

@@ -4,7 +4,7 @@
 //
 // TLS is a directory that contains ca.pem, tls.pem and tls.key. NODE is the listen.http address of
 // one of your institution's nodes. Each input line is a payment: transaction id, amount in fen
-// (0.01 CNY), merchant. See docs/integrating.md for the other fields and for how to handle each
+// (0.01 CNY), merchant. See docs/integrate/ for the other fields and for how to handle each
 // answer.
 package main
 

@@ -4,7 +4,7 @@
 //
 // TLS is a directory with ca.pem, tls.pem and tls.key. NODE is the address of a node of your
 // institution (listen.api). Each line of the input is a payment: transaction id, amount in fen,
-// merchant. docs/integrating.md says what else to send, and what each answer asks of you.
+// merchant. docs/integrate/ says what else to send, and what each answer asks of you.
 import { createInterface } from 'node:readline'
 import { Node } from './node.mjs'
 

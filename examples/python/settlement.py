@@ -5,7 +5,7 @@ check.py beside it, and nothing else.
     python3 settlement.py TLS ORDERS NODE [NODE]
 
 TLS and NODE are as for check.py. ORDERS is a CSV file that stands for your books: order, paid_by (the
-institution whose customer paid), amount (fen), state (open or settled). docs/holds.md says what to do when.
+institution whose customer paid), amount (fen), state (open or settled). docs/integrate/settlement.md has the steps.
 """
 import csv
 import http.client

@@ -235,7 +235,7 @@ decisions:
   #keep_allowed: 0s
   # Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded,
   # the oldest answers are deleted early. allow answers never displace other answers. See
-  # [Earlier answers](decisions.md#how-long-answers-are-kept) for how many bytes you need.
+  # [Earlier answers](../desk/decisions.md#how-long-answers-are-kept) for how many bytes you need.
   #bytes: 4294967296
   # Rate limit for storing answers whose advice is allow, in answers per second. All other
   # answers are always stored. Storing an answer takes about 2 microseconds of CPU time.

@@ -41,7 +41,7 @@ var confirmAnswer = risk.ComplaintAnswer{Act: risk.ConfirmListing, Basis: risk.F
 
 const leavingReporterCase = "a reporter leaves, and the hub does nothing"
 
-// complaintCases covers the rows of the table in docs/complaints.md, and some special cases.
+// complaintCases covers the rows of the table in docs/desk/complaints.md, and some special cases.
 var complaintCases = []disputedMerchant{
 	{name: "neither reporter answers", adviceByDay: "deny* deny* step_up* clear clear clear clear", finalState: "lapsed"},
 	{name: "only one reporter is asked, and does not answer", listing: 1, adviceByDay: "deny* deny* step_up* step_up step_up step_up step_up", finalState: "lapsed"},
@@ -320,7 +320,7 @@ func (w *longRunNetwork) checkMerchant(c *client.Client, name string) string {
 	return answer.Advice
 }
 
-// The table in docs/complaints.md must hold for real nodes over three simulated months.
+// The table in docs/desk/complaints.md must hold for real nodes over three simulated months.
 func TestComplaintsOverMonths(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
