@@ -57,3 +57,28 @@ func TestReadmeGuide(t *testing.T) {
 		t.Errorf("the demo ended with %v and %d links, and printed\n%s%s", err, linkCount, output, stderr.String())
 	}
 }
+
+// TestReadmeShowsTheRealAnswer types the README's check, after one institution has reported the merchant.
+func TestReadmeShowsTheRealAnswer(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile(readme)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, example, hasCheck := strings.Cut(string(text), "```text\n$ ")
+	if !hasCheck {
+		t.Fatal("the README shows no check")
+	}
+	example, _, _ = strings.Cut(example, "```")
+	check, answer, _ := strings.Cut(example, "\n")
+	setup := buildCommand + `
+mkdir try && cd try
+risknet testnet up --dir net --nodes 1
+export RISKNET_PROFILE=net/profiles/member-1.yaml
+echo 0102/4711 | risknet list import --kind merchant --code 12 -
+`
+	outputs := runBlocks(t, []guideBlock{{kind: "sh", text: setup}, {kind: "sh", text: check + "\n"}})
+	if !matchesOutput(maskVolatile(answer), outputs[1]) {
+		t.Errorf("the README shows\n%sbut the check printed\n%s", answer, outputs[1])
+	}
+}
