@@ -7,7 +7,7 @@ import "time"
 //
 // A listing is one institution's entry on a [List] about one subject, such as a merchant. The
 // reporter is that institution, and the hub is the institution that operates the network. A check
-// is a query about a payment. docs/glossary.md explains the other terms.
+// is a query about a payment. docs/reference/glossary.md explains the other terms.
 const (
 	// MaxItems is the largest number of items in one command.
 	MaxItems = 512
