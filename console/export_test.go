@@ -2,6 +2,8 @@ package console
 
 import (
 	"context"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -100,4 +102,13 @@ func (l fixedLedger) Checkpoint(context.Context) (*audit.SignedCheckpoint, error
 
 func (l fixedLedger) Leaves(_ context.Context, from, size uint64, visit func(uint64, [][]byte) error) error {
 	return visit(from, l[from:size])
+}
+
+// EntryKinds returns the kinds of inbox entries that the console knows.
+func EntryKinds() (kinds []string) {
+	source, _ := os.ReadFile("internal/inbox/entrykinds.go")
+	for _, match := range regexp.MustCompile(`"([a-z_]+)",\s+\w+Topic,`).FindAllSubmatch(source, -1) {
+		kinds = append(kinds, string(match[1]))
+	}
+	return kinds
 }

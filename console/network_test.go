@@ -42,7 +42,7 @@ func TestNetworkPageShowsProblemsOfNodes(t *testing.T) {
 func TestUnreachableNetworkShowsError(t *testing.T) {
 	node := &fakeNode{fakeAuditData: fakeAuditData{statusError: &client.CallError{Address: "127.0.0.1:1", Status: status.New(codes.Unavailable, "going down")}}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(502, "network?lang=zh-CN"), "节点暂时无法应答", "127.0.0.1:1 cannot answer")
+	wantTexts(t, web.get(502, "network?lang=zh-CN"), `role="alert"><p>节点暂时无法应答（127.0.0.1:1）：going down</p></div>`)
 }
 
 func TestDownNodeShowsItsLastStatus(t *testing.T) {

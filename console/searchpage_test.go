@@ -113,7 +113,7 @@ func TestSearchWithoutResults(t *testing.T) {
 	wantTexts(t, web.post(400, "search", "q", " "), "“Find everything about”: the search is empty")
 	wantTexts(t, web.get(200, "search?lang=zh-CN"), "可以查找的内容", "查找")
 	wantTexts(t, web.post(400, "search", "q", "4.2E+27"), "4.2E")
-	wantTexts(t, web.get(400, "search/99"), "path: ")
+	wantTexts(t, web.get(400, "search/99"), `role="alert"><p>控制台已不再保留这次查找，请重新输入</p></div>`)
 }
 
 // The advice step_up only asks for an identity check of the payer, so the payment counts as neither

@@ -55,5 +55,5 @@ func TestErrorsUseFieldLabels(t *testing.T) {
 	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"), "“Merchant category code”: ")
 	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "amount_decimal", "12.50", "kind", "ip", "value", "203.0.113.9"), "“Currency” is missing")
 	web.get(200, "ask?lang=zh-CN")
-	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"), "<p>商户类别码：", "<p>mcc: ")
+	wantTexts(t, web.post(400, "ask", "transaction_id", "T-7", "mcc", "x", "kind", "ip", "value", "203.0.113.9"), `role="alert"><p>商户类别码：`, "例如 5411</p></div>")
 }

@@ -44,8 +44,6 @@ func auditErrorView(l web.Locale, err error) *web.ErrorView {
 		view.Hint = l.Translate("The token key of that time is retired. Get its file from the hub, and save it under the path below.")
 	case problem.FieldOf(err) == "profile":
 		view.Hint = l.Translate("The settings http and log_key of your profile are missing or wrong. Ask the hub for them.")
-	default:
-		view.Hint = problem.ForConsole(problem.Chinese(err), err)
 	}
 	return view
 }

@@ -219,7 +219,7 @@ func (h *Handlers) answerPastCheck(ctx context.Context, t *web.Task, l web.Local
 		// The ledger.Then method rebuilds the state that the network had at that moment.
 		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(), showProgress); err != nil {
 			if state.restored = nil; problem.FieldOf(err) == tokenKeysField && h.resultsDir != "" {
-				err = fmt.Errorf("%w, and save it as %s", err, h.retiredKeysPath())
+				err = problem.Errorf("%w, and save it as %s", err, h.retiredKeysPath())
 			}
 			return nil, 0, err
 		}

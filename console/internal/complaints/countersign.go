@@ -11,6 +11,7 @@ import (
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/signing"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
 )
@@ -146,7 +147,7 @@ func (h *Handlers) parseDecisionDraft(pc *web.Page, page *countersignView) (*cli
 	}
 	draft, err := client.ParseCommandDraft(text)
 	if err != nil {
-		return nil, fmt.Errorf("file: it %w", err)
+		return nil, problem.Errorf("file: it %w", err)
 	}
 	h.KeysMu.RLock()
 	explanations, _, err := h.signing.ExplainDraft(pc, draft, web.SubjectRow{}, h.Node.Profile())

@@ -101,7 +101,7 @@ func TestFormErrorsOnChinesePagesAreOnlyInChinese(t *testing.T) {
 	if got := l.ErrorView(errors.Join(errNoReason, errNoOrderAmount)); *got != (web.ErrorView{Text: "请选择原因；请核实并填写订单总金额"}) {
 		t.Errorf("the page shows two errors of the console as %q", got)
 	}
-	if got := l.ErrorView(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "reason: is missing; choose one\ndisk full" {
+	if got := l.ErrorView(errors.Join(errNoReason, errors.New("disk full"))); got.Text != "请选择原因\ndisk full" {
 		t.Errorf("the page hides an error that does not come from the console: %q", got)
 	}
 }

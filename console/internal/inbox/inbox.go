@@ -58,6 +58,7 @@ type inboxEntry struct {
 	Details                           []string
 	LinkChoices                       []web.Option // buttons for linking a merchant to a fraud case
 	UndoCommand                       string       // shell command that withdraws the listings
+	ResumeCommand                     string       // shell command that resumes a suspended import
 }
 
 // resultOptions returns the results that the user can record when closing an entry.
@@ -123,7 +124,9 @@ func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) 
 	}
 	row.LinkChoices, row.NeedsDecision = linkChoices(pc.Locale, e.MerchantLink), row.NeedsDecision || e.MerchantLink.WaitsForDecision()
 	row.CanTakeOver = e.State == "taken" && !isTakenBy(e, userName)
-	row.Details, row.UndoCommand = pc.FormatAll(explain.Entry(e)), explain.UndoCommandOf(e)
+	row.Details = pc.FormatAll(entryHints(e))
+	row.UndoCommand = explain.UndoCommandOf(e)
+	row.ResumeCommand = resumeCommand(e)
 	return row
 }
 

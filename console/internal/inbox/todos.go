@@ -10,7 +10,6 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/console/internal/web"
-	"github.com/risknet/risknet/explain"
 )
 
 const (
@@ -138,7 +137,7 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 	if note := l.WithCount(kind.topic.note, 0); note != "" {
 		row.Details = append(row.Details, note)
 	}
-	row.Details = append(row.Details, l.FormatAll(explain.Entry(entry))...)
+	row.Details = append(row.Details, l.FormatAll(entryHints(entry))...)
 	if entry.Amount != 0 {
 		row.Amount = l.FormatKnownMoney(entry.Amount, entry.Currency)
 	}

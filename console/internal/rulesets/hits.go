@@ -41,7 +41,7 @@ func (h *Handlers) startHitCount(pc *web.Page) error {
 }
 
 func newHitsView(pc *web.Page, r *apiv1.HitsResult) *hitsView {
-	view := &hitsView{TaskNumber: pc.PathValue("number"), Coverage: pc.Format(explain.TrialCoverage(r.Reach)), Caveats: pc.FormatAll(explain.Gaps(r.Reach))}
+	view := &hitsView{TaskNumber: pc.PathValue("number"), Coverage: pc.Format(explain.TrialCoverage(r.Reach)), Caveats: describeGaps(pc.Locale, r.Reach)}
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {

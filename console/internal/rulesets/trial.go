@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/console/internal/web"
@@ -109,7 +111,7 @@ func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error
 }
 
 func newTrialView(pc *web.Page, r *trialResult) *trialView {
-	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: pc.FormatAll(explain.Gaps(r.Reach)),
+	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: describeGaps(pc.Locale, r.Reach),
 		Summary: []string{pc.Format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.Translate("Payments in the last 24 hours")}
 	if r.days > 1 {
 		view.Period = pc.WithCount(web.Phrase("Payments in the last %d days"), r.days)
@@ -133,6 +135,28 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
 	}
 	return view
+}
+
+// describeGaps is [explain.Gaps] for a browser, whose user cannot pass the flags that give a trial
+// more time or other payments.
+func describeGaps(l web.Locale, reach *apiv1.Reach) (gaps []string) {
+	if reach == nil {
+		return nil
+	}
+	otherGaps := proto.CloneOf(reach)
+	otherGaps.OutcomesCut = false
+	switch reach.Cut {
+	case "time":
+		gaps = append(gaps, l.Translate("time ran out before older answers were read"))
+		otherGaps.Cut = ""
+	case "room":
+		gaps = append(gaps, l.Translate("the trial has reached its payment limit, so older payments are left out"))
+		otherGaps.Cut = ""
+	}
+	if reach.OutcomesCut {
+		gaps = append(gaps, l.Translate("time ran out before all payment outcomes were read"))
+	}
+	return append(gaps, l.FormatAll(explain.Gaps(otherGaps))...)
 }
 
 // changeRows breaks down the affected payments by rule, advice, channel and amount. It omits groups

@@ -45,3 +45,14 @@ func TestTrialChartsShowOutcomes(t *testing.T) {
 		t.Error("got a chart for a count of \"few\", want nil")
 	}
 }
+
+func TestGapsOfTrialNameNoFlag(t *testing.T) {
+	for _, cut := range []string{"kept", "time", "room"} {
+		for _, l := range []web.Locale{{}, {Chinese: true}} {
+			gaps := describeGaps(l, &apiv1.Reach{Cut: cut, OutcomesCut: true})
+			if len(gaps) != 2 || strings.Contains(strings.Join(gaps, " "), "--") {
+				t.Errorf("cut %s: got %q, want two gaps without a flag", cut, gaps)
+			}
+		}
+	}
+}

@@ -267,7 +267,7 @@ func DraftError(err error) error {
 	if problem.FieldOf(err) != "" {
 		return err
 	}
-	return fmt.Errorf("draft: it %w", err)
+	return problem.Errorf("draft: it %w", err)
 }
 
 func (h *Handlers) FindDraft(pc *web.Page) (*client.CommandDraft, error) {
@@ -280,7 +280,7 @@ func (h *Handlers) FindDraft(pc *web.Page) (*client.CommandDraft, error) {
 	case index < 0:
 		return nil, web.Errorf("draft: the node does not have it any more; it was sent or removed, or it has expired")
 	case drafts[index].Err != nil:
-		return nil, fmt.Errorf("draft: it %w", drafts[index].Err)
+		return nil, problem.Errorf("draft: it %w", drafts[index].Err)
 	}
 	return drafts[index].Draft, nil
 }
@@ -380,7 +380,7 @@ func (h *Handlers) uploadDraft(pc *web.Page) error {
 	}
 	draft, err := client.ParseCommandDraft(pc.File.Content)
 	if err != nil {
-		return fmt.Errorf("file: it %w", err)
+		return problem.Errorf("file: it %w", err)
 	}
 	if _, _, err := h.ExplainDraft(pc, draft, web.SubjectRow{}, nil); err != nil {
 		return err

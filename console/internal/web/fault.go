@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -36,9 +35,8 @@ func IsPageError(err error) bool {
 // ExplainError prepares err for display, and returns nil if err is nil.
 func (pc *Page) ExplainError(err error) *ErrorView { return pc.WithLabels(pc.ErrorView(err)) }
 
-// ErrorView is like ExplainError, but leaves the names of fields. On Chinese pages, a pageError is
-// shown in Chinese. Errors from a node or from package client stay in English so that the user can
-// quote them. They get a Chinese hint.
+// ErrorView is like ExplainError, but leaves the names of fields. A Chinese page shows an error in
+// Chinese alone if it has a Chinese text. Other errors stay in English, below a Chinese hint.
 func (l Locale) ErrorView(err error) *ErrorView {
 	view := l.BaseErrorView(err)
 	if view == nil || !l.Chinese {
@@ -47,9 +45,11 @@ func (l Locale) ErrorView(err error) *ErrorView {
 	if IsPageError(err) {
 		return &ErrorView{Text: l.ErrorText(err)}
 	}
-	if text := cmp.Or(problem.Chinese(err), TranslatePartnerFault(err.Error())); text != "" {
-		view.Hint = problem.ForConsole(text, err)
+	if problem.Chinese(err) != "" {
 		return view
+	}
+	if text := TranslatePartnerFault(err.Error()); text != "" {
+		return &ErrorView{Text: text}
 	}
 	if call, ok := errors.AsType[*client.CallError](err); view.Hint == "" || ok && call.IsInvalidRequest() {
 		if hint := l.explainOldFieldErrors(err.Error()); hint != "" && hint != view.Text {
@@ -60,8 +60,8 @@ func (l Locale) ErrorView(err error) *ErrorView {
 }
 
 // BaseErrorView returns the view that ErrorView then refines, or nil if err is nil. On Chinese
-// pages, it translates messages found in the translation catalogue, or adds a hint for a failed
-// call or a refused command.
+// pages, it uses the error's Chinese text, or adds a hint for a failed call or
+// a refused command.
 func (l Locale) BaseErrorView(err error) *ErrorView {
 	if err == nil {
 		return nil
@@ -70,7 +70,10 @@ func (l Locale) BaseErrorView(err error) *ErrorView {
 	if !l.Chinese {
 		return view
 	}
-	if key := (i18n.Key{English: err.Error()}); key.IsTranslated() && problem.Chinese(err) == "" {
+	if problem.Chinese(err) != "" {
+		return &ErrorView{Text: l.forConsole(problem.ChineseAlone(err), err)}
+	}
+	if key := (i18n.Key{English: err.Error()}); key.IsTranslated() {
 		return &ErrorView{Text: key.Chinese()}
 	}
 	if call, ok := errors.AsType[*client.CallError](err); ok {
@@ -82,11 +85,8 @@ func (l Locale) BaseErrorView(err error) *ErrorView {
 	return view
 }
 
-// callHint explains a failed call on a Chinese page.
+// callHint explains a failed call that has no Chinese text, on a Chinese page.
 func (l Locale) callHint(call *client.CallError) string {
-	if text := call.Chinese(); text != "" {
-		return problem.ForConsole(text, call)
-	}
 	switch call.Status.Code().String() {
 	case "Unavailable":
 		return l.Translate("The node cannot answer now; check that it is running, or ask your technical staff")

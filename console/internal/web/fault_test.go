@@ -35,8 +35,8 @@ func TestChineseErrorsOfNodeAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := fmt.Errorf("order 7: %w", &client.CallError{Status: nodeStatus})
-	if got := (Locale{Chinese: true}).ErrorView(refused); got.Text != "order 7: id: new words" || got.Hint != "新的说法" {
-		t.Errorf("Chinese page: got %q, want the node's Chinese text as the hint", got)
+	if got := (Locale{Chinese: true}).ErrorView(refused); got.Text != "order 7: 新的说法" || got.Hint != "" {
+		t.Errorf("Chinese page: got %q, want the node's Chinese text alone", got)
 	}
 	if got := (Locale{}).ErrorView(refused); got.Text != "order 7: id: new words" || got.Hint != "" {
 		t.Errorf("English page: got %q, want no hint", got)

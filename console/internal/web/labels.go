@@ -95,6 +95,9 @@ func (pc *Page) labelError(message string) string {
 	if !isEnglish {
 		return label + strings.TrimPrefix(message, name)
 	}
+	if pc.Chinese && ContainsChinese(rest) { // the console has put the field before a Chinese text
+		return label + "：" + rest
+	}
 	if firstWord, _, _ := strings.Cut(rest, " "); slices.Contains(verbsAfterField, firstWord) {
 		return "“" + label + "” " + rest
 	}

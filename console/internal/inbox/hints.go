@@ -1,0 +1,48 @@
+package inbox
+
+import (
+	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/explain"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+)
+
+// entryHints is [explain.Entry] for a browser. Where the command line is told a flag, the console
+// names its own page, or the command alone.
+func entryHints(e *apiv1.InboxEntry) []i18n.Text {
+	hints := explain.Entry(e)
+	isOpen := e.State != "done"
+	var lastHint i18n.Text
+	switch {
+	case e.What == "members_braked":
+		lastHint = i18n.Textf("bring the earlier rule set back on the Rules page; if the new set is meant to stop that many payments, raise its limit with risknet rules activate")
+	case e.What == "member_takes_back":
+		lastHint = i18n.Textf("%[1]s has taken back %[2]d imports in %[3]d days; ask it why; if it lists subjects to harm them, undo its imports as abuse with risknet list undo",
+			e.Reporter, e.Count, risk.TakenBackImportDays)
+	case isSuspendedImport(e):
+		lastHint = i18n.Textf("still suspended, and so without effect: %[1]s of one import; ask the reporter to undo the import, or resume it if it was right",
+			i18n.Count(int(e.Count), "listing"))
+	case e.What == "escrow_possible" && isOpen:
+		lastHint = i18n.Textf("two independent sources or an authority report that prepaid money is at risk; if this is your merchant, you can withhold payment for its orders until they are delivered, with risknet escrow start")
+	case e.What == "escrow_due" && isOpen:
+		lastHint = i18n.Textf("pay out or return the money for %[1]s; the escrow's page lists the orders",
+			i18n.Count(int(e.Count), "order"))
+	default:
+		return hints
+	}
+	hints[len(hints)-1] = lastHint
+	return hints
+}
+
+func isSuspendedImport(e *apiv1.InboxEntry) bool {
+	return e.What == "suspension_open" && e.Count > 0 && e.UndoTo > 0
+}
+
+// resumeCommand returns the shell command that resumes a suspended import, or "" for other entries.
+func resumeCommand(e *apiv1.InboxEntry) string {
+	if !isSuspendedImport(e) {
+		return ""
+	}
+	return client.UndoCommand(e.UndoFrom, e.UndoTo) + " --reporter " + e.Reporter + " --resume"
+}
