@@ -21,9 +21,9 @@ import (
 // laterTextPatterns match texts that the code keeps in English and translates later. Package i18n
 // tests the texts that are translated in place.
 var laterTextPatterns = []*regexp.Regexp{
-	regexp.MustCompile(`(?:Label: |Title: |\t\{"[a-z/]+", )"([^"]+)"`),
+	regexp.MustCompile(`(?:Label: +|Title: +|\t\{"[a-z/]+", )"([^"]+)"`),
 	regexp.MustCompile(`errors\.New\("([a-z]+: [^"]+)"`),
-	regexp.MustCompile(`"[a-z]+\.html", "([^"]+)"`), // titles of pages
+	regexp.MustCompile(`"[a-z]+\.html",\s+"([^"]+)"`), // titles of pages
 }
 
 func laterTextsOfSource(t *testing.T) (texts []string) {

@@ -107,7 +107,7 @@ func (l fixedLedger) Leaves(_ context.Context, from, size uint64, visit func(uin
 // EntryKinds returns the kinds of inbox entries that the console knows.
 func EntryKinds() (kinds []string) {
 	source, _ := os.ReadFile("internal/inbox/entrykinds.go")
-	for _, match := range regexp.MustCompile(`"([a-z_]+)",\s+\w+Topic,`).FindAllSubmatch(source, -1) {
+	for _, match := range regexp.MustCompile(`name: +"([a-z_]+)",\s+topic:`).FindAllSubmatch(source, -1) {
 		kinds = append(kinds, string(match[1]))
 	}
 	return kinds

@@ -17,7 +17,12 @@ func (c *Console) Serve(ctx context.Context, listener net.Listener) error {
 	defer tasks.Shutdown()
 	defer c.listings.CloseUploads()
 	defer tasks.Stop()
-	server := &http.Server{Handler: c, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute}
+	server := &http.Server{
+		Handler:           c,
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       time.Minute,
+		IdleTimeout:       2 * time.Minute,
+	}
 	if c.session.Role == web.RoleHub {
 		tasks.Running.Go(func() { c.network.WatchNodes(tasks.Context) })
 	}

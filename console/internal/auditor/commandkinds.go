@@ -30,13 +30,53 @@ type commandGroup struct {
 const otherCommandsGroup = "others"
 
 var commandGroups = []commandGroup{
-	{name: "rules", title: web.Phrase("{entrykinds}Rules"), kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindSetRulesStage, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
-	{name: "reports", title: web.Phrase("Listings"), kinds: []risk.CommandKind{risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
-	{name: "complaints", title: web.Phrase("Complaints"), kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays}},
-	{name: "institutions", title: web.Phrase("Institutions"), kinds: []risk.CommandKind{risk.KindRecordApplication, risk.KindAdmit, risk.KindChangeStage, risk.KindSetPurposes, risk.KindStrikeErrors, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
-	{name: "products", title: web.Phrase("{entrykinds}Products"), kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},
-	{name: "policy", title: web.Phrase("Policy"), kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes}},
-	{name: "keys", title: web.Phrase("Keys and certificates"), kinds: []risk.CommandKind{risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate, risk.KindOpenEpoch, risk.KindCloseEpoch}},
+	{
+		name:  "rules",
+		title: web.Phrase("{entrykinds}Rules"),
+		kinds: []risk.CommandKind{
+			risk.KindPublishRules, risk.KindActivateRules, risk.KindSetRulesStage, risk.KindRollbackRules,
+			risk.KindRestoreRules, risk.KindSwitchRule,
+		},
+	},
+	{
+		name:  "reports",
+		title: web.Phrase("Listings"),
+		kinds: []risk.CommandKind{
+			risk.KindListings, risk.KindExtend, risk.KindEndImport, risk.KindFeedback, risk.KindFindings, risk.KindUndo,
+			risk.KindProtect, risk.KindErase,
+		},
+	},
+	{
+		name:  "complaints",
+		title: web.Phrase("Complaints"),
+		kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays},
+	},
+	{
+		name:  "institutions",
+		title: web.Phrase("Institutions"),
+		kinds: []risk.CommandKind{
+			risk.KindRecordApplication, risk.KindAdmit, risk.KindChangeStage, risk.KindSetPurposes, risk.KindStrikeErrors,
+			risk.KindSetInstitutionCodes, risk.KindCloseDays,
+		},
+	},
+	{
+		name:  "products",
+		title: web.Phrase("{entrykinds}Products"),
+		kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits},
+	},
+	{
+		name:  "policy",
+		title: web.Phrase("Policy"),
+		kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes},
+	},
+	{
+		name:  "keys",
+		title: web.Phrase("Keys and certificates"),
+		kinds: []risk.CommandKind{
+			risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate,
+			risk.KindOpenEpoch, risk.KindCloseEpoch,
+		},
+	},
 	{name: otherCommandsGroup, title: web.Phrase("Nodes and network")},
 }
 
@@ -60,9 +100,16 @@ func (g *commandGroup) contains(kind string) bool {
 
 // readGroup returns the entries that belong to s.group, newest first, and the span that it did not
 // scan. An audit.Line is one ledger entry, and its Leaf is the entry's number.
-func (s *ledgerSearch) readGroup(ctx context.Context, ledger Ledger, checkpoint *audit.SignedCheckpoint, span audit.Span, maxMatches, maxScanned int) (matches []*audit.Line, _ audit.Span, err error) {
+func (s *ledgerSearch) readGroup(
+	ctx context.Context,
+	ledger Ledger,
+	checkpoint *audit.SignedCheckpoint,
+	span audit.Span,
+	maxMatches, maxScanned int,
+) (matches []*audit.Line, _ audit.Span, err error) {
 	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxScanned); {
-		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerRead, maxScanned-int(start-span.Until))
+		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerRead,
+			maxScanned-int(start-span.Until))
 		if err != nil {
 			return nil, span, err
 		}
@@ -70,7 +117,8 @@ func (s *ledgerSearch) readGroup(ctx context.Context, ledger Ledger, checkpoint 
 			if !s.group.contains(line.Kind) {
 				continue
 			}
-			if matches = append(matches, line); len(matches) == maxMatches {
+			matches = append(matches, line)
+			if len(matches) == maxMatches {
 				return matches, audit.Span{From: span.From, Until: line.Leaf}, nil
 			}
 		}
@@ -89,7 +137,9 @@ func allCommandKinds() (kinds []risk.CommandKind) {
 // englishCommandTexts replaces some command descriptions from package risk. The originals need an
 // institution's name in front of them, whereas these can stand alone.
 var englishCommandTexts = map[string]string{
-	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace the hub's lost keys", risk.KindFindings.String(): "report findings about listings",
+	risk.KindSetSealingKey.String():  "set a sealing key",
+	risk.KindReplaceHubKeys.String(): "replace the hub's lost keys",
+	risk.KindFindings.String():       "report findings about listings",
 }
 
 // commandText describes a kind of command in words.

@@ -67,7 +67,12 @@ func (h *Handlers) entryPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	page := &entryView{entryRow: newEntryRow(pc.Locale, line, reporterNames), Command: line.Command.String(), Proposer: h.nodeName(pc, ledger, line.Proposer), Items: items}
+	page := &entryView{
+		entryRow: newEntryRow(pc.Locale, line, reporterNames),
+		Command:  line.Command.String(),
+		Proposer: h.nodeName(pc, ledger, line.Proposer),
+		Items:    items,
+	}
 	for _, s := range line.Signers {
 		page.Signers = append(page.Signers, signerRow{reporterNames.DisplayName(s.Reporter.String()), s.Key.String()})
 	}

@@ -88,13 +88,17 @@ func (h *Handlers) ReadNewestEntries(ctx context.Context, verifiedCount uint64) 
 	if err != nil {
 		return newest
 	}
-	newest.size, newest.readFailed = checkpoint.Size, false
-	since, remainingSpan := newest.readAt.Add(-24*time.Hour), audit.Span{Until: checkpoint.Size}
+	newest.size = checkpoint.Size
+	newest.readFailed = false
+	since := newest.readAt.Add(-24 * time.Hour)
+	remainingSpan := audit.Span{Until: checkpoint.Size}
 	for remainingSpan.Until > 0 {
-		if newest.isTruncated = len(newest.Lines) >= maxNewestEntries; newest.isTruncated {
+		newest.isTruncated = len(newest.Lines) >= maxNewestEntries
+		if newest.isTruncated {
 			break
 		}
-		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan, audit.Filter{}, entriesPerRead, entriesPerRead)
+		lines, older, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan, audit.Filter{}, entriesPerRead,
+			entriesPerRead)
 		if err != nil { // the rest of the page still works
 			newest.readFailed = true
 			break
@@ -106,7 +110,8 @@ func (h *Handlers) ReadNewestEntries(ctx context.Context, verifiedCount uint64) 
 		})
 		remainingSpan = older
 		if end >= 0 {
-			newest.Lines, newest.baseline = append(newest.Lines, lines[:end]...), lines[end:]
+			newest.Lines = append(newest.Lines, lines[:end]...)
+			newest.baseline = lines[end:]
 			break
 		}
 		newest.Lines = append(newest.Lines, lines...)
@@ -119,32 +124,41 @@ func (h *Handlers) ReadNewestEntries(ctx context.Context, verifiedCount uint64) 
 // verified. It also returns nil if the last verification found problems, because the page already
 // shows those at the top.
 func verificationTodo(pc *web.Page, lastReport *verificationReport, size uint64) *web.Todo {
-	task := &web.Todo{Kind: pc.Translate("Ledger"), DueText: pc.Translate("no deadline"), ButtonText: pc.Translate("Verify")}
+	task := &web.Todo{
+		Kind:       pc.Translate("Ledger"),
+		DueText:    pc.Translate("no deadline"),
+		ButtonText: pc.Translate("Verify"),
+	}
 	if lastReport == nil {
 		task.Text = pc.WithCount(web.Phrase("Verify the ledger for the first time: %d entries"), int(size))
 		return task
 	}
-	unverifiedCount, missing := lastReport.countUnverified(size), lastReport.UnreadableNodes()
+	unverifiedCount := lastReport.countUnverified(size)
+	missing := lastReport.UnreadableNodes()
 	switch {
 	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil
 	case unverifiedCount > 0:
 		task.Text = pc.WithCount(web.Phrase("Verify %d new entries in the ledger"), int(unverifiedCount))
 	case len(missing) > 0:
-		task.Kind, task.Text = pc.Translate("Node"), pc.Translate("Verify %s again: its copy of the ledger could not be read", formatNodes(pc.Locale, missing[:1]))
+		task.Kind = pc.Translate("Node")
+		task.Text = pc.Translate("Verify %s again: its copy of the ledger could not be read", formatNodes(pc.Locale, missing[:1]))
 		if len(missing) > 1 {
 			task.Text = pc.WithCount(web.Phrase("Verify %d nodes again: their copies of the ledger could not be read"), len(missing))
 		}
 	default:
 		return nil
 	}
-	task.Details = []string{pc.Translate("last verification: %s", pc.FormatRelativeTime(time.UnixMilli(lastReport.EndedMS), pc.Now()))}
+	task.Details = []string{pc.Translate("last verification: %s",
+		pc.FormatRelativeTime(time.UnixMilli(lastReport.EndedMS), pc.Now()))}
 	return task
 }
 
 // ledgerHeadline returns a headline stating whether the newest entries look normal, or nil if they
 // could not be read.
-func ledgerHeadline(pc *web.Page, lastReport *verificationReport, newest *NewestEntries, reporterNames web.NamesByReporter) *web.Headline {
+func ledgerHeadline(
+	pc *web.Page, lastReport *verificationReport, newest *NewestEntries, reporterNames web.NamesByReporter,
+) *web.Headline {
 	if newest.readFailed {
 		return nil
 	}
@@ -170,7 +184,8 @@ func ledgerHeadline(pc *web.Page, lastReport *verificationReport, newest *Newest
 		pc.PartForCount(categories.admissionChangeCount, web.Phrase("%d changes in admission status"), "ledger?kind=institutions"),
 		pc.PartForCount(categories.other, web.Phrase("other entries: %d"), "ledger"))
 	return pc.NewHeadline(pc.Translate("Ledger activity was normal %s", period),
-		pc.Translate("Ledger activity was unusual %s", period), slices.Concat(DescribeLargeReports(pc, newest, reporterNames), UnusualEntryParts(pc, categories)), usualParts)
+		pc.Translate("Ledger activity was unusual %s", period),
+		slices.Concat(DescribeLargeReports(pc, newest, reporterNames), UnusualEntryParts(pc, categories)), usualParts)
 }
 
 // EntryCounts counts ledger entries by category.
@@ -181,8 +196,17 @@ type EntryCounts struct {
 
 // Command kinds that change the active rules, and kinds used to admit an institution.
 var (
-	ruleChangeKinds = []string{risk.KindActivateRules.String(), risk.KindSetRulesStage.String(), risk.KindRestoreRules.String(), risk.KindSwitchRule.String()}
-	admissionKinds  = []string{risk.KindRecordApplication.String(), risk.KindAdmit.String(), risk.KindChangeStage.String()}
+	ruleChangeKinds = []string{
+		risk.KindActivateRules.String(),
+		risk.KindSetRulesStage.String(),
+		risk.KindRestoreRules.String(),
+		risk.KindSwitchRule.String(),
+	}
+	admissionKinds = []string{
+		risk.KindRecordApplication.String(),
+		risk.KindAdmit.String(),
+		risk.KindChangeStage.String(),
+	}
 )
 
 // Add counts an entry by the kind of its command.
@@ -238,12 +262,15 @@ func IsLargeReport(line *audit.Line) bool { return createdListings(line) >= minL
 
 // readBaseline loads the older reports that DescribeLargeReports compares against. It does nothing
 // unless a recent report is large. remainingSpan is the part of the ledger not yet fetched.
-func (n *NewestEntries) readBaseline(ctx context.Context, ledger Ledger, checkpoint *audit.SignedCheckpoint, remainingSpan audit.Span) {
+func (n *NewestEntries) readBaseline(
+	ctx context.Context, ledger Ledger, checkpoint *audit.SignedCheckpoint, remainingSpan audit.Span,
+) {
 	if !slices.ContainsFunc(n.Lines, IsLargeReport) || remainingSpan.Until == 0 {
 		return
 	}
 	// An error is harmless; it only leaves fewer reports to compare against.
-	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
+	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan,
+		audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
 		n.baseline = append(n.baseline, lines...)
 	}
 }
@@ -256,7 +283,8 @@ func DescribeLargeReports(pc *web.Page, newest *NewestEntries, reporterNames web
 		if !IsLargeReport(line) {
 			continue
 		}
-		maxEarlier, count := 0, createdListings(line)
+		maxEarlier := 0
+		count := createdListings(line)
 		for _, earlierLine := range lines[i+1:] {
 			if earlierLine.Author == line.Author {
 				maxEarlier = max(maxEarlier, createdListings(earlierLine))
@@ -269,11 +297,13 @@ func DescribeLargeReports(pc *web.Page, newest *NewestEntries, reporterNames web
 		if maxEarlier == 0 {
 			comparison = pc.Translate("no earlier report for comparison")
 		}
-		text := pc.Translate("%s entered %s listings at once (%s)", pc.PadForChinese(reporterNames.DisplayName(line.Author.String())), explain.FormatNumber(count), comparison)
+		text := pc.Translate("%s entered %s listings at once (%s)",
+			pc.PadForChinese(reporterNames.DisplayName(line.Author.String())), explain.FormatNumber(count), comparison)
 		parts = append(parts, web.HeadlinePart{Text: text, Link: pc.AbsoluteURL(fmt.Sprintf("ledger/%d", line.Leaf))})
 	}
 	if unnamedCount := len(parts) - web.MaxNamedInstitutions; unnamedCount > 0 {
-		parts = append(parts[:web.MaxNamedInstitutions], pc.PartForCount(unnamedCount, web.Phrase("%d more large reports"), "ledger?kind="+risk.KindListings.String())...)
+		parts = append(parts[:web.MaxNamedInstitutions],
+			pc.PartForCount(unnamedCount, web.Phrase("%d more large reports"), "ledger?kind="+risk.KindListings.String())...)
 	}
 	return parts
 }

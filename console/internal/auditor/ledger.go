@@ -85,7 +85,8 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []web.Field,
 	}
 	for i := range form {
 		f := &form[i]
-		if f.Value = query.Get(f.Name); f.Type == "" || f.Value == "" {
+		f.Value = query.Get(f.Name)
+		if f.Type == "" || f.Value == "" {
 			continue
 		}
 		millis, day, err := client.ParseLocalTime(f.Value)
@@ -107,8 +108,13 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []web.Field,
 	if search.from != 0 && search.to != 0 && search.to <= search.from {
 		errs = append(errs, web.Errorf("to: must be later than the start time; swap the two times"))
 	}
-	search.filter = audit.Filter{Kind: query.Get("kind"), Refused: query.Get("result") == "refused", Accepted: query.Get("result") == "accepted"}
-	if search.group = findCommandGroup(search.filter.Kind); search.group != nil {
+	search.filter = audit.Filter{
+		Kind:     query.Get("kind"),
+		Refused:  query.Get("result") == "refused",
+		Accepted: query.Get("result") == "accepted",
+	}
+	search.group = findCommandGroup(search.filter.Kind)
+	if search.group != nil {
 		search.filter.Kind = ""
 	}
 	if text := query.Get("institution"); text != "" {
@@ -126,7 +132,9 @@ func parseLedgerSearch(query url.Values) (search ledgerSearch, form []web.Field,
 
 // read returns the matching entries, one audit.Line each, and the span of older entries that it did
 // not scan.
-func (s *ledgerSearch) read(pc *web.Page, ledger Ledger, checkpoint *audit.SignedCheckpoint, maxMatches, maxScanned int) (lines []*audit.Line, remainingSpan audit.Span, err error) {
+func (s *ledgerSearch) read(
+	pc *web.Page, ledger Ledger, checkpoint *audit.SignedCheckpoint, maxMatches, maxScanned int,
+) (lines []*audit.Line, remainingSpan audit.Span, err error) {
 	span := audit.Span{Until: checkpoint.Size}
 	if s.to != 0 {
 		if span.Until, err = ledger.SizeAt(pc.Context(), checkpoint, time.UnixMilli(s.to)); err != nil {
@@ -159,11 +167,19 @@ func (h *Handlers) ledgerPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	page := &ledgerView{InstitutionFilter: web.Field{Name: "institution", Value: query.Get("institution"), Example: pc.Translate("All institutions")}, CommandFilter: commandChoices(pc.Locale, query.Get("kind"))}
+	page := &ledgerView{
+		InstitutionFilter: web.Field{
+			Name:    "institution",
+			Value:   query.Get("institution"),
+			Example: pc.Translate("All institutions"),
+		},
+		CommandFilter: commandChoices(pc.Locale, query.Get("kind")),
+	}
 	if page.InstitutionFilter.Institutions, err = pc.ReporterChoices(reporterNames); err != nil {
 		return err
 	}
-	reporter, resolveErr := web.ResolveInstitution("institution", page.InstitutionFilter.Institutions, page.InstitutionFilter.Value)
+	reporter, resolveErr := web.ResolveInstitution("institution", page.InstitutionFilter.Institutions,
+		page.InstitutionFilter.Value)
 	if resolveErr != nil {
 		query.Del("institution")
 	} else if reporter != page.InstitutionFilter.Value {
@@ -215,7 +231,8 @@ func (h *Handlers) markVerified(rows []ledgerTableRow, size uint64) (unverified 
 	if err != nil {
 		return size
 	}
-	if unverified = lastReport.countUnverified(size); unverified == size {
+	unverified = lastReport.countUnverified(size)
+	if unverified == size {
 		return unverified
 	}
 	if index := slices.IndexFunc(rows, func(r ledgerTableRow) bool { return r.Entry < lastReport.Size }); index >= 0 {
@@ -236,7 +253,8 @@ func (h *Handlers) startCountingDays() (since int64) {
 // startCountingDays. Counting a long ledger for the first time is slow, so the chart may be
 // partial, in which case isComplete is false.
 func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint64) (result *web.Chart, isComplete bool) {
-	today, counts := web.StartOfDay(wallclock.Now()), h.dailyCounter.WaitForCounts(since, 0)
+	today := web.StartOfDay(wallclock.Now())
+	counts := h.dailyCounter.WaitForCounts(since, 0)
 	if counts.ReachedOldest || ledgerSize <= 2*ledgercount.LeavesPerBundle {
 		counts = h.dailyCounter.WaitForCounts(since, web.SlowDataTimeout)
 	}
@@ -248,8 +266,11 @@ func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint6
 		if i%7 == 0 {
 			label = day.Format(pc.Translate("2 Jan"))
 		}
-		result.Columns = append(result.Columns, web.Column{AxisLabel: label, Tooltip: pc.Translate("%s: %d accepted, %d refused", pc.FormatDay(day, today), dayCount.Accepted, dayCount.Refused),
-			Parts: []web.ColumnPart{{Class: "stop", Count: dayCount.Refused}, {Class: "all", Count: dayCount.Accepted}}})
+		result.Columns = append(result.Columns, web.Column{
+			AxisLabel: label,
+			Tooltip:   pc.Translate("%s: %d accepted, %d refused", pc.FormatDay(day, today), dayCount.Accepted, dayCount.Refused),
+			Parts:     []web.ColumnPart{{Class: "stop", Count: dayCount.Refused}, {Class: "all", Count: dayCount.Accepted}},
+		})
 	}
 	return result, counts.ReachedOldest && counts.ReachedNewest || counts.Err != nil
 }
@@ -257,15 +278,22 @@ func (h *Handlers) entriesByDayChart(pc *web.Page, since int64, ledgerSize uint6
 // newEntryRow describes a ledger entry in the page's language.
 func newEntryRow(l web.Locale, line *audit.Line, reporterNames web.NamesByReporter) entryRow {
 	description := commandText(l, line.Kind)
-	if details := formatPhrase(l, line.Said, reporterNames); details != "" { // Said is what the command said, such as its parameters
+	// Said is what the command said, such as its parameters.
+	if details := formatPhrase(l, line.Said, reporterNames); details != "" {
 		description = l.Translate("%s: %s", description, details)
 	}
 	reason := line.Why
 	if line.Sealed {
 		reason = strings.TrimPrefix(reason+"; "+l.TermLabel("sealed"), "; ")
 	}
-	return entryRow{Entry: line.Leaf, AtMS: line.At.UnixMilli(), Description: description, Author: reporterNames.DisplayName(line.Author.String()),
-		Result: resultText(l, line), Reason: reason}
+	return entryRow{
+		Entry:       line.Leaf,
+		AtMS:        line.At.UnixMilli(),
+		Description: description,
+		Author:      reporterNames.DisplayName(line.Author.String()),
+		Result:      resultText(l, line),
+		Reason:      reason,
+	}
 }
 
 // formatPhrase formats p in the page's language, replacing reporter ids with institution names.

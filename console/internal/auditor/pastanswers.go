@@ -34,7 +34,12 @@ type moment struct {
 
 func momentForm(values url.Values) []web.Field {
 	return []web.Field{
-		{Name: "size", Label: "Ledger size; each answer shows its own", Example: "1200", Value: strings.TrimSpace(values.Get("size"))},
+		{
+			Name:    "size",
+			Label:   "Ledger size; each answer shows its own",
+			Example: "1200",
+			Value:   strings.TrimSpace(values.Get("size")),
+		},
 		{Name: "at", Label: "Or the time", Type: "datetime-local", Value: strings.TrimSpace(values.Get("at"))},
 	}
 }
@@ -124,8 +129,20 @@ type pastAnswerTexts struct {
 	UnknownReasons []string // why the original answer cannot be reconstructed
 }
 
-func showPastCheck(pc *web.Page, status int, form *payments.CheckForm, moment []web.Field, texts pastAnswerTexts, answer *payments.AnswerView, err error) error {
-	page := pastCheckView{CheckView: payments.CheckView{Form: form, Error: explainAuditError(pc, err), Answer: answer}, Moment: moment, pastAnswerTexts: texts}
+func showPastCheck(
+	pc *web.Page,
+	status int,
+	form *payments.CheckForm,
+	moment []web.Field,
+	texts pastAnswerTexts,
+	answer *payments.AnswerView,
+	err error,
+) error {
+	page := pastCheckView{
+		CheckView:       payments.CheckView{Form: form, Error: explainAuditError(pc, err), Answer: answer},
+		Moment:          moment,
+		pastAnswerTexts: texts,
+	}
 	for _, s := range form.Subjects {
 		page.Subjects = append(page.Subjects, payments.SubjectView{Subject: s, SubjectOptions: web.AllSubjectOptions})
 	}
@@ -145,14 +162,16 @@ func (h *Handlers) pastCheckPage(pc *web.Page) error {
 	}
 	form := payments.NewCheckForm()
 	if subject := h.SubjectFromURL(pc.URL.Query()); subject != nil {
-		form.Subjects[0].Kind, form.Subjects[0].Value = subject.Get("kind"), subject.Get("value")
+		form.Subjects[0].Kind = subject.Get("kind")
+		form.Subjects[0].Value = subject.Get("value")
 	}
 	return showPastCheck(pc, http.StatusOK, form, moment, pastAnswerTexts{}, nil, nil)
 }
 
 // startPastCheck starts rebuilding a past state and redirects to the answer's page.
 func (h *Handlers) startPastCheck(pc *web.Page) error {
-	form, momentFields := payments.ParseCheckForm(pc.PostForm), momentForm(pc.PostForm)
+	form := payments.ParseCheckForm(pc.PostForm)
+	momentFields := momentForm(pc.PostForm)
 	if pc.PostForm.Has("more") {
 		for range min(payments.ExtraSubjectRows, risk.MaxSubjects-len(form.Subjects)) {
 			form.Subjects = append(form.Subjects, web.SubjectRow{Kind: risk.KindAccount.String()})
@@ -164,9 +183,11 @@ func (h *Handlers) startPastCheck(pc *web.Page) error {
 	if err = errors.Join(err, questionErr); err != nil {
 		return err
 	}
-	lang, taskNumberCh := pc.Locale, make(chan int, 1)
+	lang := pc.Locale
+	taskNumberCh := make(chan int, 1)
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
-		check, err := pastCheck{task: <-taskNumberCh, form: form, momentFields: momentFields}, error(nil)
+		check := pastCheck{task: <-taskNumberCh, form: form, momentFields: momentFields}
+		var err error
 		check.answer, check.size, err = h.answerPastCheck(ctx, t, lang, m, question)
 		if unknownErr, ok := errors.AsType[*audit.UnknownAnswerError](err); ok {
 			check.unknownErr, err = unknownErr, nil
@@ -184,7 +205,9 @@ func (h *Handlers) showPastCheckFault(pc *web.Page, formErr error) error {
 }
 
 // answerPastCheck answers a check as of a past moment, rebuilding that state unless it is cached.
-func (h *Handlers) answerPastCheck(ctx context.Context, t *web.Task, l web.Locale, m moment, question *client.Question) (*apiv1.CheckResponse, uint64, error) {
+func (h *Handlers) answerPastCheck(
+	ctx context.Context, t *web.Task, l web.Locale, m moment, question *client.Question,
+) (*apiv1.CheckResponse, uint64, error) {
 	state := &h.pastState
 	showProgress := func(done, total uint64) {
 		t.SetProgress(web.Progress{Text: l.Translate("The data of that time is being restored."), Done: done, Total: total})
@@ -205,7 +228,8 @@ func (h *Handlers) answerPastCheck(ctx context.Context, t *web.Task, l web.Local
 		if err != nil {
 			return nil, 0, err
 		}
-		if state.size = m.Size; m.Size == 0 {
+		state.size = m.Size
+		if m.Size == 0 {
 			if state.size, err = ledger.SizeAt(ctx, checkpoint, time.UnixMilli(m.AtMS)); err == nil && state.size == 0 {
 				err = web.Errorf("time: the network did not exist yet at this time; enter a later time")
 			}
@@ -217,8 +241,10 @@ func (h *Handlers) answerPastCheck(ctx context.Context, t *web.Task, l web.Local
 			return nil, 0, err
 		}
 		// The ledger.Then method rebuilds the state that the network had at that moment.
-		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(), showProgress); err != nil {
-			if state.restored = nil; problem.FieldOf(err) == tokenKeysField && h.resultsDir != "" {
+		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(),
+			showProgress); err != nil {
+			state.restored = nil
+			if problem.FieldOf(err) == tokenKeysField && h.resultsDir != "" {
 				err = problem.Errorf("%w, and save it as %s", err, h.retiredKeysPath())
 			}
 			return nil, 0, err
@@ -279,7 +305,9 @@ func (h *Handlers) pastAnswerPage(pc *web.Page) error {
 	if atMs, _, err := client.ParseLocalTime(check.momentFields[1].Value); err == nil && check.momentFields[1].Value != "" {
 		title = pc.Translate("Answer at %s, when the ledger had %d entries", web.FormatTime(atMs), check.size)
 	}
-	return showPastCheck(pc, http.StatusOK, check.form, check.momentFields, pastAnswerTexts{title, describeUnknownAnswer(pc.Locale, check.unknownErr)}, h.payments.NewAnswerView(pc, check.answer, subjects), nil)
+	return showPastCheck(pc, http.StatusOK, check.form, check.momentFields,
+		pastAnswerTexts{title, describeUnknownAnswer(pc.Locale, check.unknownErr)},
+		h.payments.NewAnswerView(pc, check.answer, subjects), nil)
 }
 
 // describeUnknownAnswer explains, in the page's language, why an answer cannot be reconstructed.

@@ -125,9 +125,11 @@ func problemFromError(err error) (p auditProblem, isFinding bool) {
 	}
 	p.Text = err.Error()
 	if changed, ok := errors.AsType[*audit.ChangedError](err); ok {
-		p.Kind, p.Number = problemHistoryChanged, changed.Before
+		p.Kind = problemHistoryChanged
+		p.Number = changed.Before
 	} else if shorter, ok := errors.AsType[*audit.ShorterError](err); ok {
-		p.Kind, p.Number = problemLedgerShorter, shorter.Before
+		p.Kind = problemLedgerShorter
+		p.Number = shorter.Before
 	} else if leaf, ok := errors.AsType[*audit.BadLeaf](err); ok {
 		p.Kind, p.Number = problemBadLeaf, leaf.Leaf
 	} else if _, ok := errors.AsType[*audit.BadTile](err); ok {
@@ -181,8 +183,12 @@ func formatNodes(l web.Locale, nodes []NodeIdentity) string {
 
 // addResults fills the report from a verification's result and error. nodeAddress identifies the
 // node whose ledger was read.
-func (r *verificationReport) addResults(verification *audit.VerificationResult, err error, nodes []*apiv1.Node, nodeAddress string) {
-	r.Size, r.Root, r.Origin = verification.Signed.Size, hex.EncodeToString(verification.Signed.Root[:]), verification.Signed.Origin
+func (r *verificationReport) addResults(
+	verification *audit.VerificationResult, err error, nodes []*apiv1.Node, nodeAddress string,
+) {
+	r.Size = verification.Signed.Size
+	r.Root = hex.EncodeToString(verification.Signed.Root[:])
+	r.Origin = verification.Signed.Origin
 	findNode := func(name string) NodeIdentity {
 		index := slices.IndexFunc(nodes, func(n *apiv1.Node) bool { return n.Name == name || n.Http == name })
 		if index < 0 {
@@ -192,7 +198,10 @@ func (r *verificationReport) addResults(verification *audit.VerificationResult, 
 	}
 	r.SignedBy = findNode(nodeAddress)
 	if report := verification.Report; report != nil {
-		r.Passed, r.Network, r.Before, r.Size = true, report.Network.String(), report.Before, report.Size
+		r.Passed = true
+		r.Network = report.Network.String()
+		r.Before = report.Before
+		r.Size = report.Size
 		r.SignedBy = NodeIdentity{Name: report.SignedBy, Institution: report.Signer}
 		for _, c := range report.Cosigners {
 			r.Cosigned = append(r.Cosigned, NodeIdentity{c.Node, c.Institution, c.Time.UnixMilli()})
@@ -204,13 +213,23 @@ func (r *verificationReport) addResults(verification *audit.VerificationResult, 
 		r.Problems = append(r.Problems, p)
 	}
 	for _, n := range verification.Nodes {
-		result := verifiedNode{NodeIdentity: NodeIdentity{Name: n.Name, Institution: n.Institution}, Size: n.Size, Records: n.Records, Answer: nodeMatches}
+		result := verifiedNode{
+			NodeIdentity: NodeIdentity{Name: n.Name, Institution: n.Institution},
+			Size:         n.Size,
+			Records:      n.Records,
+			Answer:       nodeMatches,
+		}
 		if n.Err != nil {
-			result.Answer, result.Error = nodeUnreadable, n.Err.Error()
+			result.Answer = nodeUnreadable
+			result.Error = n.Err.Error()
 		}
 		if n.Wrong {
 			result.Answer = nodeDiffers
-			r.Problems = append(r.Problems, auditProblem{Kind: problemNodeRecords, Accused: []NodeIdentity{result.NodeIdentity}, Text: result.Error})
+			r.Problems = append(r.Problems, auditProblem{
+				Kind:    problemNodeRecords,
+				Accused: []NodeIdentity{result.NodeIdentity},
+				Text:    result.Error,
+			})
 		}
 		r.Nodes = append(r.Nodes, result)
 	}
@@ -219,7 +238,8 @@ func (r *verificationReport) addResults(verification *audit.VerificationResult, 
 	}
 	for _, alarm := range verification.Alarms {
 		p, _ := problemFromError(err)
-		if p.Text = alarm.Text; p.Kind == "" {
+		p.Text = alarm.Text
+		if p.Kind == "" {
 			p.Kind = problemConflictingCheckpoints
 			if len(alarm.Evidence) == 0 {
 				p.Kind = problemNoCheckpoint

@@ -21,14 +21,27 @@ type Ledger interface {
 	// ReadBackwards reads a span of the ledger backwards and returns the entries that match the
 	// filter. It stops once it has found maxMatches matches or scanned maxScanned entries. It also
 	// returns the part of the span that it did not read.
-	ReadBackwards(ctx context.Context, checkpoint *audit.SignedCheckpoint, span audit.Span, filter audit.Filter, maxMatches, maxScanned int) ([]*audit.Line, audit.Span, error)
+	ReadBackwards(
+		ctx context.Context,
+		checkpoint *audit.SignedCheckpoint,
+		span audit.Span,
+		filter audit.Filter,
+		maxMatches, maxScanned int,
+	) ([]*audit.Line, audit.Span, error)
 	SizeAt(ctx context.Context, checkpoint *audit.SignedCheckpoint, at time.Time) (uint64, error)
 	Entry(ctx context.Context, checkpoint *audit.SignedCheckpoint, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
 	// Then returns the network "as it was then": it rebuilds the state at the given ledger size and
 	// time. keyFile is needed only if the token key in use at that time has since been
 	// retired.
-	Then(ctx context.Context, checkpoint *audit.SignedCheckpoint, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (RestoredNetwork, error)
+	Then(
+		ctx context.Context,
+		checkpoint *audit.SignedCheckpoint,
+		size uint64,
+		at time.Time,
+		keyFile string,
+		progress func(done, total uint64),
+	) (RestoredNetwork, error)
 	Close()
 }
 
@@ -61,7 +74,14 @@ func (l *profileLedger) Prove(ctx context.Context, index uint64) ([]byte, error)
 	return audit.Prove(ctx, l.Log, &index, nil)
 }
 
-func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.SignedCheckpoint, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (RestoredNetwork, error) {
+func (l *profileLedger) Then(
+	ctx context.Context,
+	checkpoint *audit.SignedCheckpoint,
+	size uint64,
+	at time.Time,
+	keyFile string,
+	progress func(done, total uint64),
+) (RestoredNetwork, error) {
 	keys, err := l.TokenKeys(ctx, keyFile)
 	if err != nil {
 		return nil, err

@@ -80,7 +80,8 @@ func (h *Handlers) verifyPage(pc *web.Page) error {
 	page := &verifyView{Report: lastReport, Error: explainAuditError(pc, cmp.Or(taskErr, err)), ResultsDir: h.resultsDir}
 	size, sizeErr := h.ledgerSize(pc.Context())
 	if sizeErr == nil {
-		page.Task, page.IsComplete = verificationTodo(pc, lastReport, size), lastReport.countUnverified(size) == 0
+		page.Task = verificationTodo(pc, lastReport, size)
+		page.IsComplete = lastReport.countUnverified(size) == 0
 		if newest := h.cachedNewestEntries(lastReport, size); newest == nil {
 			page.IsLoading = true
 		} else if reporterNames, err := h.LoadNames(pc); err == nil {
@@ -90,10 +91,15 @@ func (h *Handlers) verifyPage(pc *web.Page) error {
 		}
 	}
 	if lastReport != nil {
-		page.IsClean, page.UnreadableNodes, page.SignedBy, page.Nodes = lastReport.hasNoProblems(), formatNodes(pc.Locale, lastReport.UnreadableNodes()), FormatNode(pc.Locale, lastReport.SignedBy), nodeResults(pc.Locale, lastReport.Nodes)
-		page.Verdict, page.Aspects = verificationVerdict(pc.Locale, lastReport, lastReport.countUnverified(size), sizeErr == nil), verifiedAspects(pc.Locale, lastReport)
+		page.IsClean = lastReport.hasNoProblems()
+		page.UnreadableNodes = formatNodes(pc.Locale, lastReport.UnreadableNodes())
+		page.SignedBy = FormatNode(pc.Locale, lastReport.SignedBy)
+		page.Nodes = nodeResults(pc.Locale, lastReport.Nodes)
+		page.Verdict = verificationVerdict(pc.Locale, lastReport, lastReport.countUnverified(size), sizeErr == nil)
+		page.Aspects = verifiedAspects(pc.Locale, lastReport)
 		for _, cosigner := range lastReport.Cosigned {
-			page.Cosigners = append(page.Cosigners, pc.Translate("%s at %s", FormatNode(pc.Locale, cosigner), web.FormatTime(cosigner.AtMS)))
+			page.Cosigners = append(page.Cosigners,
+				pc.Translate("%s at %s", FormatNode(pc.Locale, cosigner), web.FormatTime(cosigner.AtMS)))
 		}
 		for _, p := range lastReport.Problems {
 			page.Problems = append(page.Problems, problemView{problemText(pc.Locale, &p), p.Text, p.Evidence})
@@ -107,9 +113,16 @@ func (h *Handlers) verifyPage(pc *web.Page) error {
 // isSizeKnown is true.
 func verificationVerdict(l web.Locale, r *verificationReport, unverifiedCount uint64, isSizeKnown bool) web.Verdict {
 	if !r.hasNoProblems() {
-		return web.Verdict{Text: l.Translate("Something is wrong."), Explanation: l.Translate("The problems and the affected nodes are listed below.")}
+		return web.Verdict{
+			Text:        l.Translate("Something is wrong."),
+			Explanation: l.Translate("The problems and the affected nodes are listed below."),
+		}
 	}
-	result := web.Verdict{Text: l.Translate("Nothing is wrong."), Explanation: l.Translate("%s entries since the network was founded%s. No entry has been changed, removed or inserted.", explain.FormatNumber(r.Size), formatEntryRange(l, r.Size))}
+	result := web.Verdict{
+		Text: l.Translate("Nothing is wrong."),
+		Explanation: l.Translate("%s entries since the network was founded%s. No entry has been changed, removed or inserted.",
+			explain.FormatNumber(r.Size), formatEntryRange(l, r.Size)),
+	}
 	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
 	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
 		result.Explanation += l.Translate(" The copies on all %d nodes were also checked.", nodeCount)
@@ -155,10 +168,19 @@ func verifiedAspects(l web.Locale, r *verificationReport) []verifiedAspect {
 		tone = "warn"
 	}
 	return []verifiedAspect{
-		{"good", explain.FormatNumber(r.Size) + l.Translate(" signatures"), l.Translate("Each entry was signed by an authorised institution, with a key that was valid at the time.")},
-		{"good", explain.FormatNumber(r.Size) + l.Translate(" decisions"), l.Translate("Each decision was recomputed on this machine and follows from the preceding entries.")},
+		{
+			"good", explain.FormatNumber(r.Size) + l.Translate(" signatures"),
+			l.Translate("Each entry was signed by an authorised institution, with a key that was valid at the time."),
+		},
+		{
+			"good", explain.FormatNumber(r.Size) + l.Translate(" decisions"),
+			l.Translate("Each decision was recomputed on this machine and follows from the preceding entries."),
+		},
 		{"good", l.Translate("One history"), historyText},
-		{tone, l.Translate("%d of %d copies", matchingCopies, len(r.Nodes)), l.Translate("The data stored at these nodes matches the ledger.")},
+		{
+			tone, l.Translate("%d of %d copies", matchingCopies, len(r.Nodes)),
+			l.Translate("The data stored at these nodes matches the ledger."),
+		},
 	}
 }
 
@@ -192,13 +214,26 @@ func (h *Handlers) runVerification(ctx context.Context, t *web.Task, lang web.Lo
 		t.SetProgress(web.Progress{Text: lang.Translate("Checking each entry of the ledger."), Done: done, Total: total})
 	}
 	showNodeProgress := func(done, total int) {
-		t.SetProgress(web.Progress{Text: lang.Translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
+		t.SetProgress(web.Progress{
+			Text:  lang.Translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."),
+			Done:  uint64(done),
+			Total: uint64(total),
+		})
 	}
 	showEntryProgress(0, 0)
 	// Verify the ledger first, then the data stored on each node (States). The Passed callback runs
 	// between the two steps. The results are saved in h.resultsDir.
-	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
-		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}})
+	outcome, err := ledger.Verify(ctx, audit.Verification{
+		States:   true,
+		Evidence: true,
+		Passed:   func() { showNodeProgress(0, len(nodes)) },
+		Options: audit.Options{
+			Keep:     h.resultsDir,
+			Anew:     fromScratch,
+			Progress: showEntryProgress,
+			Checked:  showNodeProgress,
+		},
+	})
 	if err != nil {
 		if _, isFinding := problemFromError(err); !isFinding || outcome == nil || ctx.Err() != nil {
 			return err
@@ -207,7 +242,9 @@ func (h *Handlers) runVerification(ctx context.Context, t *web.Task, lang web.Lo
 	report.addResults(outcome, err, nodes, h.Node.Profile().HTTP)
 	report.EndedMS = wallclock.Now().UnixMilli()
 	if lastReport, err := loadLastReport(h.resultsDir); err == nil && lastReport != nil {
-		report.Earlier = append([]earlierReport{{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.hasNoProblems()}}, lastReport.Earlier...)
+		report.Earlier = append([]earlierReport{
+			{lastReport.EndedMS, lastReport.Size, lastReport.Before == 0, lastReport.hasNoProblems()},
+		}, lastReport.Earlier...)
 		report.Earlier = report.Earlier[:min(len(report.Earlier), maxEarlierReports)]
 	}
 	return errors.Join(report.saveEvidence(h.resultsDir, outcome.Alarms), report.save(h.resultsDir))
@@ -244,7 +281,11 @@ func (h *Handlers) verifyCSV(pc *web.Page) error {
 	}
 	for _, p := range report.Problems {
 		if p.Kind != problemNodeRecords { // already listed in the nodes' rows
-			rows = append(rows, finding{node: formatNodes(pc.Locale, p.Accused), result: problemText(pc.Locale, &p), details: p.Text})
+			rows = append(rows, finding{
+				node:    formatNodes(pc.Locale, p.Accused),
+				result:  problemText(pc.Locale, &p),
+				details: p.Text,
+			})
 		}
 	}
 	table := web.NewTable(pc, "verify", rows)

@@ -88,21 +88,36 @@ func (h *Handlers) confirmAnswer(pc *web.Page, form url.Values, formErr error) e
 		strictestAdvice = pc.TermLabel(answer.AtMost.String())
 	}
 	// The hidden field "seen" holds the current state, so that sendAnswer can detect a change.
-	page := &confirmAnswerView{ID: complaint.Id, AnswerText: answerOptions[index].Text, Effects: describeEffects(pc.Locale, complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Error: pc.ExplainError(formErr),
-		HiddenFields: []web.Field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
+	page := &confirmAnswerView{
+		ID:         complaint.Id,
+		AnswerText: answerOptions[index].Text,
+		Effects:    describeEffects(pc.Locale, complaint, answer, strictestAdvice),
+		Note:       message.Text,
+		Papers:     prefilled.Papers,
+		Error:      pc.ExplainError(formErr),
+		HiddenFields: []web.Field{
+			{Name: "act", Value: form.Get("act")},
+			{Name: "note", Value: message.Text},
+			{Name: "seen", Value: complaint.State},
+			{Name: "receipt", Value: prefilled.Receipt},
+		},
+	}
 	for _, p := range page.Papers {
-		page.HiddenFields = append(page.HiddenFields, web.Field{Name: "kept", Value: p.JSON}) // carries an attached file over to the next form
+		// Carries an attached file over to the next form.
+		page.HiddenFields = append(page.HiddenFields, web.Field{Name: "kept", Value: p.JSON})
 	}
 	if page.Note != "" || len(page.Papers) > 0 {
 		sealer, err := client.NewSealer(pc.Context(), h.Node)
 		if err != nil {
 			return err
 		}
-		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message) // if this fails, sendAnswer reports the error later
+		// If this fails, sendAnswer reports the error later.
+		_, reporters, _ := sealer.PrepareAct(&client.Author{}, complaint, answer, message)
 		page.KeylessReaders = readerDisplayNames(pc.Locale, sealer, reporters, complaint.Filer)
 	}
 	if client.NeedsAuditor(complaint, answer.Act, network.Hub) {
-		if page.NeedsAuditor = true; len(form["cosigner"]) == 0 {
+		page.NeedsAuditor = true
+		if len(form["cosigner"]) == 0 {
 			if page.AuditorKeys, err = h.auditorKeys(pc); err != nil {
 				return err
 			}
@@ -159,8 +174,12 @@ func (h *Handlers) sendAnswer(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	if shownState := form.Get("seen"); shownState != "" && shownState != complaint.State { // a colleague has answered in the meantime
-		return h.showComplaint(pc, &complaintView{complaintRow: complaintRow{ID: complaint.Id}, Note: message.Text}, web.Errorf("act: the complaint has changed since you opened the page; choose again"))
+	// A colleague has answered in the meantime.
+	if shownState := form.Get("seen"); shownState != "" && shownState != complaint.State {
+		return h.showComplaint(pc, &complaintView{
+			complaintRow: complaintRow{ID: complaint.Id},
+			Note:         message.Text,
+		}, web.Errorf("act: the complaint has changed since you opened the page; choose again"))
 	}
 	sealer, err := client.NewSealer(pc.Context(), h.Node)
 	if err != nil {
@@ -249,7 +268,8 @@ const receiptSuffix = " receipt"
 // query parameter "shown".
 func (h *Handlers) answersNeedingReceipt(pc *web.Page, complaint *apiv1.Complaint, hub string) (answers []web.Option) {
 	isFiledByHub := complaint.Filer == "" || complaint.Filer == hub // a member sees no filer if it is the hub
-	if ownReporter := h.Node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || !isFiledByHub {
+	if ownReporter := h.Node.Profile().Reporter; ownReporter == "" || ownReporter == hub ||
+		ownReporter == complaint.Reporter || !isFiledByHub {
 		return nil
 	}
 	for _, answer := range []web.Option{
@@ -257,7 +277,9 @@ func (h *Handlers) answersNeedingReceipt(pc *web.Page, complaint *apiv1.Complain
 		{Value: risk.Cancel.String(), Text: pc.Translate("Take the complaint back, as the person wishes")},
 	} {
 		act, err := risk.ParseComplaintAct(answer.Value)
-		if err != nil || client.ValidateForwardedAct(complaint, act) != nil || act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") { // skip answers that cannot be forwarded now
+		// Skip answers that cannot be forwarded now.
+		if err != nil || client.ValidateForwardedAct(complaint, act) != nil ||
+			act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") {
 			continue
 		}
 		answers = append(answers, web.Option{Value: answer.Value + receiptSuffix, Text: answer.Text})
@@ -268,8 +290,16 @@ func (h *Handlers) answersNeedingReceipt(pc *web.Page, complaint *apiv1.Complain
 func needsReceipt(act string) bool { return strings.HasSuffix(act, receiptSuffix) }
 
 // forwardAnswer forwards an answer to the hub and redirects to the complaint's page.
-func (h *Handlers) forwardAnswer(pc *web.Page, complaint *apiv1.Complaint, sealer *client.Sealer, author *client.Author, act risk.ComplaintAct, message client.ComplaintContent) error {
-	if _, err := sealer.PassAct(pc.Context(), h.Node, author.Network, complaint, strings.TrimSpace(pc.PostForm.Get("receipt")), act, message); err != nil {
+func (h *Handlers) forwardAnswer(
+	pc *web.Page,
+	complaint *apiv1.Complaint,
+	sealer *client.Sealer,
+	author *client.Author,
+	act risk.ComplaintAct,
+	message client.ComplaintContent,
+) error {
+	if _, err := sealer.PassAct(pc.Context(), h.Node, author.Network, complaint,
+		strings.TrimSpace(pc.PostForm.Get("receipt")), act, message); err != nil {
 		return err
 	}
 	return pc.Redirect("complaints/" + complaint.Id + "?passed=1")

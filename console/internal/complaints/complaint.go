@@ -45,10 +45,18 @@ type complaintStep struct {
 	Papers                      []client.DocumentInfo
 }
 
-var stepLabels = []web.Field{{Name: "open", Label: "Somebody objects"}, {Name: "concede", Label: "The reporter accepts the objection"}, {Name: "confirm", Label: "The reporter stands by the listing"},
-	{Name: "ask_papers", Label: "The reporter asks for papers"}, {Name: "send_papers", Label: "The papers have arrived"}, {Name: "cancel", Label: "The complaint is taken back"},
-	{Name: "uphold", Label: "The hub decides: the listing stays"}, {Name: "amend", Label: "The hub decides: the listing stays, with milder advice"}, {Name: "overturn", Label: "The hub decides: the listing ends"},
-	{Name: "share", Label: "More institutions can read the text"}}
+var stepLabels = []web.Field{
+	{Name: "open", Label: "Somebody objects"},
+	{Name: "concede", Label: "The reporter accepts the objection"},
+	{Name: "confirm", Label: "The reporter stands by the listing"},
+	{Name: "ask_papers", Label: "The reporter asks for papers"},
+	{Name: "send_papers", Label: "The papers have arrived"},
+	{Name: "cancel", Label: "The complaint is taken back"},
+	{Name: "uphold", Label: "The hub decides: the listing stays"},
+	{Name: "amend", Label: "The hub decides: the listing stays, with milder advice"},
+	{Name: "overturn", Label: "The hub decides: the listing ends"},
+	{Name: "share", Label: "More institutions can read the text"},
+}
 
 func (h *Handlers) complaintPage(pc *web.Page) error {
 	return h.showComplaint(pc, &complaintView{}, nil)
@@ -62,7 +70,13 @@ func (h *Handlers) showComplaintFault(pc *web.Page, formErr error) error {
 // retype anything.
 func viewFromAnswerForm(form url.Values) *complaintView {
 	papers, _ := parseHiddenPapers(form) // on error, the user must select the files again
-	return &complaintView{complaintRow: complaintRow{ID: form.Get("id")}, ChosenAnswer: form.Get("act"), Receipt: form.Get("receipt"), Note: form.Get("note"), Papers: toHiddenPapers(papers)}
+	return &complaintView{
+		complaintRow: complaintRow{ID: form.Get("id")},
+		ChosenAnswer: form.Get("act"),
+		Receipt:      form.Get("receipt"),
+		Note:         form.Get("note"),
+		Papers:       toHiddenPapers(papers),
+	}
 }
 
 // findComplaint fetches a complaint by id. The optional query parameter "size" is the minimum
@@ -107,8 +121,10 @@ func (h *Handlers) showComplaint(pc *web.Page, page *complaintView, formErr erro
 	if complaint.Basis != "" {
 		page.Basis = pc.LookupLabel(basisLabels, complaint.Basis)
 	}
-	page.MissingAnswerText, page.Steps = missingAnswerText(pc.Locale, complaint), h.decryptSteps(pc, complaint)
-	if h.role() != web.RoleHub && slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.DecryptionNote != "" }) {
+	page.MissingAnswerText = missingAnswerText(pc.Locale, complaint)
+	page.Steps = h.decryptSteps(pc, complaint)
+	if h.role() != web.RoleHub &&
+		slices.ContainsFunc(page.Steps, func(s complaintStep) bool { return s.DecryptionNote != "" }) {
 		page.AccessHint = accessRequestText(pc.Locale, complaint)
 		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
@@ -154,7 +170,8 @@ func (h *Handlers) decryptSteps(pc *web.Page, complaint *apiv1.Complaint) (steps
 		case decrypted[i].Err != nil:
 			step.DecryptionNote = pc.Translate("This text is encrypted, and only other institutions can read it.")
 		case decrypted[i].Words != nil:
-			step.Text, step.Papers = decrypted[i].Words.Text, decrypted[i].Words.Papers
+			step.Text = decrypted[i].Words.Text
+			step.Papers = decrypted[i].Words.Papers
 		}
 		steps = append(steps, step)
 	}
@@ -171,9 +188,11 @@ func missingAnswerText(l web.Locale, complaint *apiv1.Complaint) string {
 	switch complaint.State {
 	case risk.Open.String():
 		if complaint.Late {
-			return l.Translate("The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.", web.FormatTime(complaint.EndsMs))
+			return l.Translate("The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.",
+				web.FormatTime(complaint.EndsMs))
 		}
-		return l.Translate("If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.", web.FormatTime(complaint.DueMs), web.FormatTime(complaint.EndsMs))
+		return l.Translate("If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.",
+			web.FormatTime(complaint.DueMs), web.FormatTime(complaint.EndsMs))
 	case risk.AwaitingDocuments.String():
 		return l.Translate("The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.")
 	case risk.Confirmed.String(), risk.Referred.String():
@@ -197,24 +216,42 @@ func (h *Handlers) possibleAnswers(pc *web.Page, complaint *apiv1.Complaint, hub
 	for _, act := range client.AllowedActs(complaint, h.Node.Profile().Reporter, hub, canReporterAnswer) {
 		switch act {
 		case risk.Concede:
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Accept the objection: the listing ends")})
+			answers = append(answers, web.Option{
+				Value: act.String(),
+				Text:  pc.Translate("Accept the objection: the listing ends"),
+			})
 		case risk.ConfirmListing:
 			for _, basis := range basisLabels {
-				answers = append(answers, web.Option{Value: act.String() + " " + basis.Name, Text: pc.Translate("Stand by the listing: %s", pc.Translate(basis.Label))})
+				answers = append(answers, web.Option{
+					Value: act.String() + " " + basis.Name,
+					Text:  pc.Translate("Stand by the listing: %s", pc.Translate(basis.Label)),
+				})
 			}
 		case risk.AskPapers:
 			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Ask for papers")})
 		case risk.SendPapers:
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Confirm that the papers have arrived")})
+			answers = append(answers, web.Option{
+				Value: act.String(),
+				Text:  pc.Translate("Confirm that the papers have arrived"),
+			})
 		case risk.Cancel:
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("Take the complaint back, as the person wishes")})
+			answers = append(answers, web.Option{
+				Value: act.String(),
+				Text:  pc.Translate("Take the complaint back, as the person wishes"),
+			})
 		case risk.Uphold:
 			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing stays as it is")})
 		case risk.Amend: // one option for each possible cap on the listing's advice
 			for strictest := risk.HoldFunds; strictest >= risk.Observe; strictest-- {
-				answers = append(answers, web.Option{Value: act.String() + " " + strictest.String(), Text: pc.Translate("The listing stays, and advises at most: %s", pc.TermLabel(strictest.String()))})
+				answers = append(answers, web.Option{
+					Value: act.String() + " " + strictest.String(),
+					Text:  pc.Translate("The listing stays, and advises at most: %s", pc.TermLabel(strictest.String())),
+				})
 			}
-			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The person is a victim: the listing stops no payment")})
+			answers = append(answers, web.Option{
+				Value: act.String(),
+				Text:  pc.Translate("The person is a victim: the listing stops no payment"),
+			})
 		case risk.Overturn:
 			answers = append(answers, web.Option{Value: act.String(), Text: pc.Translate("The listing ends")})
 		}
@@ -253,7 +290,10 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 		}
 		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, falseReports))
 	case risk.ConfirmListing:
-		return []string{l.Translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.Translate("If the hub ends the listing:") + " " + penaltyText(l, complaint, 3)}
+		return []string{
+			l.Translate("The listing stays as it is. The hub decides within 14 days, and reads your text."),
+			l.Translate("If the hub ends the listing:") + " " + penaltyText(l, complaint, 3),
+		}
 	case risk.AskPapers:
 		return []string{l.Translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
 	case risk.SendPapers:
@@ -264,9 +304,15 @@ func describeEffects(l web.Locale, complaint *apiv1.Complaint, answer risk.Compl
 		return []string{l.Translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
 	case risk.Amend:
 		if answer.AtMost == 0 {
-			return []string{l.Translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."), penaltyText(l, complaint, 1)}
+			return []string{
+				l.Translate("The listing stays, and says that its subject is a victim, so no institution stops a payment because of it."),
+				penaltyText(l, complaint, 1),
+			}
 		}
-		return []string{l.Translate("The listing stays. Its strictest advice is then: %s.", adviceText), penaltyText(l, complaint, 1)}
+		return []string{
+			l.Translate("The listing stays. Its strictest advice is then: %s.", adviceText),
+			penaltyText(l, complaint, 1),
+		}
 	case risk.Overturn:
 		return append(describeLiftEffects(l, complaint), penaltyText(l, complaint, 3))
 	}
@@ -303,8 +349,12 @@ func (h *Handlers) searchListing(pc *web.Page) error {
 	}
 	lang := pc.Locale
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
-		foundURL, readCount := "", uint64(0)
-		_, err := h.Node.Find(ctx, &apiv1.FindListingsRequest{Reporter: complaint.Reporter, Ended: true}, func(response *apiv1.FindListingsResponse) error {
+		var foundURL string
+		var readCount uint64
+		_, err := h.Node.Find(ctx, &apiv1.FindListingsRequest{
+			Reporter: complaint.Reporter,
+			Ended:    true,
+		}, func(response *apiv1.FindListingsResponse) error {
 			readCount += uint64(response.Read)
 			t.SetProgress(web.Progress{Text: lang.Translate("The listings are being searched."), Done: readCount})
 			for _, listing := range response.Listings {

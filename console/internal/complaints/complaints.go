@@ -17,16 +17,32 @@ import (
 
 // Display labels for complaint grounds, complaint states, and reasons for confirming a listing.
 var (
-	groundLabels = []web.Field{{Name: "not_me", Label: "The identifier is somebody else's"}, {Name: "identity_stolen", Label: "Somebody acted under the person's name"},
-		{Name: "wrong_facts", Label: "It did not happen as reported"}, {Name: "cured", Label: "It was true, and is not any more"}, {Name: "no_reason_given", Label: "Nobody told the person why"}}
-	StateLabels = []web.Field{{Name: "open", Label: "Waiting for the reporter's answer"}, {Name: "more_papers", Label: "Waiting for papers"},
-		{Name: "confirmed", Label: "The reporter stands by the listing: the hub decides"}, {Name: "referred", Label: "The reporter is not allowed to answer: the hub decides"},
-		{Name: "conceded", Label: "Ended: the reporter has accepted the objection, and the listing has ended"}, {Name: "upheld", Label: "Ended: the listing stays"},
-		{Name: "amended", Label: "Ended: the listing stays, with milder advice"}, {Name: "overturned", Label: "Ended: the hub has ended the listing"},
-		{Name: "cancelled", Label: "Ended: the complaint was taken back"}, {Name: "lapsed", Label: "Ended: the reporter did not answer, so the listing has ended"},
-		{Name: "void", Label: "Ended: the listing has ended for another reason"}}
-	basisLabels = []web.Field{{Name: "identity_checked", Label: "the identity was checked"}, {Name: "facts_checked", Label: "the facts were checked"},
-		{Name: "with_police", Label: "a case is open with the police or a court"}, {Name: "not_cured", Label: "nothing was corrected"}}
+	groundLabels = []web.Field{
+		{Name: "not_me", Label: "The identifier is somebody else's"},
+		{Name: "identity_stolen", Label: "Somebody acted under the person's name"},
+		{Name: "wrong_facts", Label: "It did not happen as reported"},
+		{Name: "cured", Label: "It was true, and is not any more"},
+		{Name: "no_reason_given", Label: "Nobody told the person why"},
+	}
+	StateLabels = []web.Field{
+		{Name: "open", Label: "Waiting for the reporter's answer"},
+		{Name: "more_papers", Label: "Waiting for papers"},
+		{Name: "confirmed", Label: "The reporter stands by the listing: the hub decides"},
+		{Name: "referred", Label: "The reporter is not allowed to answer: the hub decides"},
+		{Name: "conceded", Label: "Ended: the reporter has accepted the objection, and the listing has ended"},
+		{Name: "upheld", Label: "Ended: the listing stays"},
+		{Name: "amended", Label: "Ended: the listing stays, with milder advice"},
+		{Name: "overturned", Label: "Ended: the hub has ended the listing"},
+		{Name: "cancelled", Label: "Ended: the complaint was taken back"},
+		{Name: "lapsed", Label: "Ended: the reporter did not answer, so the listing has ended"},
+		{Name: "void", Label: "Ended: the listing has ended for another reason"},
+	}
+	basisLabels = []web.Field{
+		{Name: "identity_checked", Label: "the identity was checked"},
+		{Name: "facts_checked", Label: "the facts were checked"},
+		{Name: "with_police", Label: "a case is open with the police or a court"},
+		{Name: "not_cured", Label: "nothing was corrected"},
+	}
 )
 
 // complaintRow is one complaint in a table. The reporter is the institution that created the
@@ -41,17 +57,30 @@ type complaintRow struct {
 	IsOurTurn                            bool
 }
 
-func (h *Handlers) newComplaintRow(pc *web.Page, complaint *apiv1.Complaint, reporterNames web.NamesByReporter, hub string) complaintRow {
+func (h *Handlers) newComplaintRow(
+	pc *web.Page, complaint *apiv1.Complaint, reporterNames web.NamesByReporter, hub string,
+) complaintRow {
 	ownReporter := h.Node.Profile().Reporter
-	row := complaintRow{ID: complaint.Id, Listing: complaint.Listing, Ground: pc.LookupLabel(groundLabels, complaint.Ground), State: pc.LookupLabel(StateLabels, complaint.State), Reporter: reporterNames.DisplayName(complaint.Reporter),
-		Due: web.FormatTime(complaint.DueMs), DueMS: complaint.DueMs, IsLate: complaint.Late}
+	row := complaintRow{
+		ID:       complaint.Id,
+		Listing:  complaint.Listing,
+		Ground:   pc.LookupLabel(groundLabels, complaint.Ground),
+		State:    pc.LookupLabel(StateLabels, complaint.State),
+		Reporter: reporterNames.DisplayName(complaint.Reporter),
+		Due:      web.FormatTime(complaint.DueMs),
+		DueMS:    complaint.DueMs,
+		IsLate:   complaint.Late,
+	}
 	switch complaint.WaitsFor {
 	case "reporter":
-		row.WaitingFor, row.IsOurTurn = row.Reporter, ownReporter == complaint.Reporter
+		row.WaitingFor = row.Reporter
+		row.IsOurTurn = ownReporter == complaint.Reporter
 	case "hub":
-		row.WaitingFor, row.IsOurTurn = pc.Translate("the hub"), ownReporter == hub
+		row.WaitingFor = pc.Translate("the hub")
+		row.IsOurTurn = ownReporter == hub
 	case "filer":
-		row.WaitingFor, row.IsOurTurn = pc.Translate("the institution that filed it"), ownReporter == complaint.Filer && ownReporter != ""
+		row.WaitingFor = pc.Translate("the institution that filed it")
+		row.IsOurTurn = ownReporter == complaint.Filer && ownReporter != ""
 	}
 	if row.IsOurTurn {
 		row.WaitingFor = pc.Translate("you")
@@ -99,7 +128,12 @@ func (h *Handlers) showComplaints(pc *web.Page, formErr error) error {
 		return err
 	}
 	role := h.role()
-	page := &complaintsView{IsTruncated: isPartial, Receipt: strings.TrimSpace(pc.PostForm.Get("receipt")), CanCosign: role == web.RoleAuditor, CanObject: role != web.RoleAuditor}
+	page := &complaintsView{
+		IsTruncated: isPartial,
+		Receipt:     strings.TrimSpace(pc.PostForm.Get("receipt")),
+		CanCosign:   role == web.RoleAuditor,
+		CanObject:   role != web.RoleAuditor,
+	}
 	for _, r := range rows {
 		if r.IsOurTurn {
 			page.OurTurnCount++
@@ -112,7 +146,8 @@ func (h *Handlers) showComplaints(pc *web.Page, formErr error) error {
 	if err := page.SelectPage(web.RowsPerPage); err != nil {
 		return err
 	}
-	page.Views, page.ShowsClosed = h.complaintFilterLinks(pc), showsClosedComplaints(pc)
+	page.Views = h.complaintFilterLinks(pc)
+	page.ShowsClosed = showsClosedComplaints(pc)
 	if page.CanObject {
 		if page.KeyNotice, err = h.missingKeyNotice(pc, ""); err != nil {
 			return err
@@ -134,7 +169,12 @@ func (h *Handlers) role() string {
 
 func (h *Handlers) complaintFilterLinks(pc *web.Page) (links []web.ViewLink) {
 	current := pc.URL.Query().Get("view")
-	for _, view := range []struct{ name, title string }{{"", pc.Translate("Open")}, {"all", pc.Translate("Open at all institutions")}, {viewClosed, pc.Translate("Closed")}, {viewLate, pc.Translate("{complaints}Late")}} {
+	for _, view := range []struct{ name, title string }{
+		{"", pc.Translate("Open")},
+		{"all", pc.Translate("Open at all institutions")},
+		{viewClosed, pc.Translate("Closed")},
+		{viewLate, pc.Translate("{complaints}Late")},
+	} {
 		if view.name == "all" && h.role() != web.RoleMember {
 			continue // for the hub and auditors, "Open" already shows all
 		}
@@ -174,7 +214,10 @@ func (h *Handlers) readComplaints(pc *web.Page) (rows []complaintRow, isPartial 
 	case "":
 		if isMember { // complaints about our listings, and complaints we filed that await documents
 			// The Passed flag also selects complaints that we forwarded to the hub.
-			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.AwaitingDocuments.String()}}}
+			filters = []*apiv1.ListComplaintsRequest{
+				{Reporter: ownReporter, Passed: true},
+				{States: []string{risk.AwaitingDocuments.String()}},
+			}
 		}
 	case "all":
 	case viewClosed:
@@ -189,7 +232,8 @@ func (h *Handlers) readComplaints(pc *web.Page) (rows []complaintRow, isPartial 
 	}
 	if isMember && showsClosedComplaints(pc) {
 		for _, filter := range filters {
-			filter.Reporter, filter.Passed = ownReporter, true
+			filter.Reporter = ownReporter
+			filter.Passed = true
 		}
 	}
 	reporterNames, err := h.LoadNames(pc)
@@ -266,7 +310,8 @@ func (h *Handlers) findByReceipt(pc *web.Page) error {
 	text := strings.TrimSpace(pc.PostForm.Get("receipt"))
 	id, err := client.ParseReceipt(text)
 	if err == nil {
-		if _, err = h.Node.Complaint(pc.Context(), id.String(), 0); web.IsNotFound(err) && h.FindForwardedObjection(pc.Context(), id.String()) != nil {
+		_, err = h.Node.Complaint(pc.Context(), id.String(), 0)
+		if web.IsNotFound(err) && h.FindForwardedObjection(pc.Context(), id.String()) != nil {
 			err = nil // the objection has been forwarded, but the hub has not opened the complaint yet
 		}
 	}

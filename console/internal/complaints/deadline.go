@@ -16,7 +16,8 @@ import (
 func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
 	due = holidays.AddDays(openedAt, risk.AnswerDays)
-	waitedForReporter, documentsDue := complaint.State == risk.Lapsed.String(), int64(0)
+	waitedForReporter := complaint.State == risk.Lapsed.String()
+	var documentsDue int64
 	for _, step := range complaint.Steps[1:] {
 		switch step.Act {
 		case risk.ConfirmListing.String(): // the reporter confirmed the listing, so the hub's deadline starts
@@ -24,7 +25,8 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 		case risk.Concede.String():
 			waitedForReporter = true
 		case risk.AskPapers.String(): // a request for documents extends the deadline
-			waitedForReporter, documentsDue = true, holidays.AddDays(step.AtMs, risk.PapersDays)
+			waitedForReporter = true
+			documentsDue = holidays.AddDays(step.AtMs, risk.PapersDays)
 			due += documentsDue - step.AtMs
 		case risk.SendPapers.String(): // the unused part of the extension is removed
 			due -= documentsDue - step.AtMs
@@ -67,20 +69,25 @@ func (r *complaintRow) addLastDeadline(l web.Locale, complaint *apiv1.Complaint,
 		holidays.Periods = append(holidays.Periods, risk.Holiday{From: p.FromMs, To: p.ToMs})
 	}
 	due, isUpperBound := lastDeadline(complaint, holidays)
-	if r.DueMS, r.Due = due, web.FormatTime(due); isUpperBound {
+	r.DueMS = due
+	r.Due = web.FormatTime(due)
+	if isUpperBound {
 		r.Due = l.Translate("%s at the latest", r.Due)
 	}
-	if r.IsLate = closedAt >= due; r.IsLate {
-		r.TimeLeft = l.WithCount(web.Phrase("was late by %d days"), web.DaysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
+	r.IsLate = closedAt >= due
+	if r.IsLate {
+		r.TimeLeft = l.WithCount(web.Phrase("was late by %d days"),
+			web.DaysLate(min(-1, time.Duration(due-closedAt)*time.Millisecond)))
 	}
 }
 
 // fetchHolidays returns the periods, such as holidays, that do not count towards complaint
 // deadlines.
 func (h *Handlers) fetchHolidays(pc *web.Page) (holidays []*apiv1.ClosedPeriod, err error) {
-	_, err = h.Node.Complaints(pc.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
-		holidays = page.Closed
-		return nil
-	})
+	_, err = h.Node.Complaints(pc.Context(), &apiv1.ListComplaintsRequest{Limit: 1},
+		func(page *apiv1.ListComplaintsResponse) error {
+			holidays = page.Closed
+			return nil
+		})
 	return holidays, err
 }

@@ -84,8 +84,12 @@ func (h *Handlers) FindForwardedObjection(ctx context.Context, complaintID strin
 	if _, tab := h.FindMenuEntry("inbox"); tab == "" || complaintID == "" {
 		return nil
 	}
-	entries, err := h.InboxEntries(ctx, true)                                                                                                // includes entries that a colleague has closed
-	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaintID }) // "passed" means forwarded to the hub
+	// Includes entries that a colleague has closed.
+	entries, err := h.InboxEntries(ctx, true)
+	// "passed" means forwarded to the hub.
+	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool {
+		return e.What == "complaint_passed" && e.Complaint == complaintID
+	})
 	if err != nil || index < 0 {
 		return nil
 	}
@@ -94,7 +98,11 @@ func (h *Handlers) FindForwardedObjection(ctx context.Context, complaintID strin
 
 // showWaitingObjection shows an objection that the hub has not opened yet.
 func showWaitingObjection(pc *web.Page, e *apiv1.InboxEntry) error {
-	page := &web.Verdict{Badge: pc.Translate("with the hub"), Tone: "info", Text: pc.Translate("The hub has received the objection but has not opened the complaint yet."),
-		Explanation: pc.Translate("The objection concerns listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", e.Listing)}
+	page := &web.Verdict{
+		Badge:       pc.Translate("with the hub"),
+		Tone:        "info",
+		Text:        pc.Translate("The hub has received the objection but has not opened the complaint yet."),
+		Explanation: pc.Translate("The objection concerns listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", e.Listing),
+	}
 	return pc.Render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }

@@ -109,7 +109,8 @@ func (h *Handlers) addKey(pc *web.Page) error {
 // possibleReaders returns the institutions with which the hub can share a complaint's encrypted
 // texts.
 func (h *Handlers) possibleReaders(pc *web.Page, complaint *apiv1.Complaint, hub string) ([]web.InstitutionChoice, error) {
-	hasTexts := slices.ContainsFunc(complaint.Steps, func(s *apiv1.ComplaintStep) bool { return len(s.Words) > 0 }) // Words is the encrypted text
+	// Words is the encrypted text.
+	hasTexts := slices.ContainsFunc(complaint.Steps, func(s *apiv1.ComplaintStep) bool { return len(s.Words) > 0 })
 	if !hasTexts || h.Node.Profile().Reporter != hub {
 		return nil, nil
 	}
@@ -136,11 +137,18 @@ func (h *Handlers) institutionsWithKeys(pc *web.Page, hub string) (auditors, oth
 	}
 	for _, institution := range institutions {
 		switch {
-		case institution.Stage != risk.StageLive.String() || keys[institution.Reporter] == nil || institution.Reporter == hub:
+		case institution.Stage != risk.StageLive.String() || keys[institution.Reporter] == nil ||
+			institution.Reporter == hub:
 		case institution.Role == risk.RoleAuditor.String():
-			auditors = append(auditors, web.InstitutionChoice{Value: institution.Reporter, Name: reporterNames.DisplayName(institution.Reporter)})
+			auditors = append(auditors, web.InstitutionChoice{
+				Value: institution.Reporter,
+				Name:  reporterNames.DisplayName(institution.Reporter),
+			})
 		default:
-			others = append(others, web.InstitutionChoice{Value: institution.Reporter, Name: reporterNames.DisplayName(institution.Reporter)})
+			others = append(others, web.InstitutionChoice{
+				Value: institution.Reporter,
+				Name:  reporterNames.DisplayName(institution.Reporter),
+			})
 		}
 	}
 	return auditors, others, nil

@@ -101,7 +101,14 @@ func (h *Handlers) objectionFormPage(pc *web.Page) error {
 }
 
 func (h *Handlers) showObjectionForm(pc *web.Page, form url.Values, formErr error) error {
-	page := &objectionFormView{Decision: form.Get("decision"), Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty), IsHub: h.role() == web.RoleHub, Ground: form.Get("ground"), Note: form.Get("note"), Error: pc.ExplainError(formErr)}
+	page := &objectionFormView{
+		Decision: form.Get("decision"),
+		Listings: slices.DeleteFunc(slices.Clone(form["listing"]), isEmpty),
+		IsHub:    h.role() == web.RoleHub,
+		Ground:   form.Get("ground"),
+		Note:     form.Get("note"),
+		Error:    pc.ExplainError(formErr),
+	}
 	chosenPapers, _ := parseHiddenPapers(form) // on error, the user must select the files again
 	page.Papers = toHiddenPapers(chosenPapers)
 	ids, answer, err := h.disputedListings(pc, form)
@@ -142,7 +149,9 @@ func isEmpty(text string) bool { return text == "" }
 
 // disputedListings returns the listings specified in the form. If the form specifies a decision (a
 // stored check result) instead, it returns the listings that caused that decision.
-func (h *Handlers) disputedListings(pc *web.Page, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
+func (h *Handlers) disputedListings(
+	pc *web.Page, form url.Values,
+) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
 	if h.role() == web.RoleAuditor {
 		return nil, nil, web.Errorf("profile: an auditor cannot take objections; the institution that has stopped the payment can")
 	}
@@ -196,7 +205,9 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 	}
 	obj := &objection{decision: form.Get("decision"), ground: ground.String(), note: message.Text, papers: message.Papers}
 	var keylessReporters []string
-	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) { keylessReporters = append(keylessReporters, reporter) })
+	obj.complaints, err = sealer.PrepareComplaints(ids, ground, message, func(reporter string) {
+		keylessReporters = append(keylessReporters, reporter)
+	})
 	if err != nil {
 		return explainMissingReaderKey(err)
 	}
@@ -206,7 +217,8 @@ func (h *Handlers) prepareObjection(pc *web.Page, form url.Values) error {
 	obj.keylessReaders = readerDisplayNames(pc.Locale, sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
 	// Skip the preview if the user asked to send immediately and there is nothing to warn about.
-	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
+	if form.Get("send") != "" && len(obj.keylessReaders) == 0 &&
+		len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
 		pc.SetPathValue("number", number)
 		if err := h.sendObjection(pc); err != nil {
 			return h.showObjection(pc, err) // a retry has to use the same receipts
@@ -242,17 +254,33 @@ func (h *Handlers) showObjection(pc *web.Page, formErr error) error {
 	}
 	obj.mu.Lock()
 	defer obj.mu.Unlock()
-	page := &objectionView{Number: pc.PathValue("number"), Decision: obj.decision, Ground: pc.LookupLabel(groundLabels, obj.ground), Note: obj.note, Papers: obj.papers, KeylessReaders: obj.keylessReaders,
-		IsSent: obj.isSent, IsHub: h.role() == web.RoleHub, HubNode: obj.hubNode, Error: pc.ExplainError(formErr)}
+	page := &objectionView{
+		Number:         pc.PathValue("number"),
+		Decision:       obj.decision,
+		Ground:         pc.LookupLabel(groundLabels, obj.ground),
+		Note:           obj.note,
+		Papers:         obj.papers,
+		KeylessReaders: obj.keylessReaders,
+		IsSent:         obj.isSent,
+		IsHub:          h.role() == web.RoleHub,
+		HubNode:        obj.hubNode,
+		Error:          pc.ExplainError(formErr),
+	}
 	var listings []string
 	for _, complaint := range obj.complaints {
 		if complaint.Refusal == "" {
 			listings = append(listings, complaint.Listing.String())
 		}
-		page.Receipts = append(page.Receipts, receiptView{client.ReceiptText(complaint.Receipt), complaint.Complaint.String(), complaint.Listing.String(), complaintRefusalText(pc.Locale, complaint.Refusal)})
+		page.Receipts = append(page.Receipts, receiptView{
+			client.ReceiptText(complaint.Receipt),
+			complaint.Complaint.String(),
+			complaint.Listing.String(),
+			complaintRefusalText(pc.Locale, complaint.Refusal),
+		})
 	}
 	page.Listings = strings.Join(listings, ", ")
-	title, status := pc.Translate("Send the objection"), http.StatusOK
+	title := pc.Translate("Send the objection")
+	status := http.StatusOK
 	if obj.isSent {
 		title = pc.Translate("Receipt for the person")
 	}
@@ -287,7 +315,8 @@ func (h *Handlers) sendObjectionOnce(pc *web.Page, obj *objection) error {
 		return err
 	}
 	obj.hubNode, _, err = client.FileComplaints(pc.Context(), h.Node, author, obj.complaints, false)
-	if obj.isSent = err == nil; errors.Is(err, client.ErrNoHubKey) {
+	obj.isSent = err == nil
+	if errors.Is(err, client.ErrNoHubKey) {
 		return errNoHubKey
 	}
 	return err

@@ -115,7 +115,8 @@ func cleanFileName(name string) string {
 func readNoteAndAttachments(form url.Values) (message client.ComplaintContent, err error) {
 	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
 	if len(message.Text) > maxNoteSize {
-		return message, web.Errorf("note: the text is too long (%d bytes, but at most %d are allowed); attach the rest as a file", len(message.Text), maxNoteSize)
+		return message, web.Errorf("note: the text is too long (%d bytes, but at most %d are allowed); attach the rest as a file",
+			len(message.Text), maxNoteSize)
 	}
 	message.Text = mask.Text(message.Text)
 	message.Papers, err = parseHiddenPapers(form)

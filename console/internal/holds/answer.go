@@ -36,28 +36,57 @@ func holdForms(l web.Locale, hold *apiv1.Hold, now int64, values url.Values) (fo
 		forms = append(forms, confirmHeldForm(l, hold, values))
 	case fields.IsHeld(hold) && !hold.Withdrawn:
 		correctionForm := confirmHeldForm(l, hold, values)
-		correctionForm.Title, correctionForm.Explanation, correctionForm.Button = l.Translate("Correct the amount"), l.Translate("Use this if the amount held differs from the amount on this page."), l.Translate("Correct it")
+		correctionForm.Title = l.Translate("Correct the amount")
+		correctionForm.Explanation = l.Translate("Use this if the amount held differs from the amount on this page.")
+		correctionForm.Button = l.Translate("Correct it")
 		forms = append(forms, correctionForm)
 	}
 	switch {
 	case hold.State == partner.Asked, hold.State == partner.Refused && hold.ToDo == partner.ToHold:
-		forms = append(forms, holdForm{Action: partner.Refused, Title: l.Translate("Refuse"), Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."), Button: l.Translate("Refuse"),
-			Fields: prefixFields(l, partner.Refused, values, reasonField(l, fields.RefusalReasons), web.Field{Name: "words", Label: "Words for the partner"})})
+		forms = append(forms, holdForm{
+			Action:      partner.Refused,
+			Title:       l.Translate("Refuse"),
+			Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."),
+			Button:      l.Translate("Refuse"),
+			Fields: prefixFields(l, partner.Refused, values, reasonField(l, fields.RefusalReasons),
+				web.Field{Name: "words", Label: "Words for the partner"}),
+		})
 	case isExtensionRequested || hold.ToDo == partner.ToExtend:
-		forms = append(forms, holdForm{Action: partner.Refused, Title: l.Translate("Refuse the later end"), Explanation: l.Translate("The money stays held until %s, as before.", web.FormatTime(hold.HeldUntilMs)), Button: l.Translate("Refuse the later end"),
-			Fields: prefixFields(l, partner.Refused, values, web.Field{Name: "words", Label: "Words for the partner"})})
+		forms = append(forms, holdForm{
+			Action:      partner.Refused,
+			Title:       l.Translate("Refuse the later end"),
+			Explanation: l.Translate("The money stays held until %s, as before.", web.FormatTime(hold.HeldUntilMs)),
+			Button:      l.Translate("Refuse the later end"),
+			Fields:      prefixFields(l, partner.Refused, values, web.Field{Name: "words", Label: "Words for the partner"}),
+		})
 	}
 	if partner.WentToMerchant(hold) { // the hold has ended, but the money can still be returned
-		forms = append(forms, holdForm{Action: partner.Returned, Title: l.Translate("Return the money to the payer"), Button: l.Translate("It is returned"),
+		forms = append(forms, holdForm{
+			Action:      partner.Returned,
+			Title:       l.Translate("Return the money to the payer"),
+			Button:      l.Translate("It is returned"),
 			Explanation: l.Translate("The hold has ended. Press this only if the whole amount has since been returned to the payer."),
-			Fields:      prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Words for the partner"})})
+			Fields:      prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Words for the partner"}),
+		})
 	}
 	if fields.IsHeld(hold) {
 		forms = append(forms,
-			holdForm{Action: partner.Released, Title: l.Translate("Release the money"), Explanation: l.Translate("Press this when the merchant can have the money."), Button: l.Translate("It is released"),
-				Fields: prefixFields(l, partner.Released, values, reasonField(l, fields.ReleaseReasons), web.Field{Name: "words", Label: "Words for the partner"})},
-			holdForm{Action: partner.Returned, Title: l.Translate("Return the money to the payer"), Explanation: l.Translate("Press this when the money is on its way back. That ends the hold."), Button: l.Translate("It is returned"),
-				Fields: prefixFields(l, partner.Returned, values, web.Field{Name: "words", Label: "Words for the partner"})})
+			holdForm{
+				Action:      partner.Released,
+				Title:       l.Translate("Release the money"),
+				Explanation: l.Translate("Press this when the merchant can have the money."),
+				Button:      l.Translate("It is released"),
+				Fields: prefixFields(l, partner.Released, values, reasonField(l, fields.ReleaseReasons),
+					web.Field{Name: "words", Label: "Words for the partner"}),
+			},
+			holdForm{
+				Action:      partner.Returned,
+				Title:       l.Translate("Return the money to the payer"),
+				Explanation: l.Translate("Press this when the money is on its way back. That ends the hold."),
+				Button:      l.Translate("It is returned"),
+				Fields: prefixFields(l, partner.Returned, values,
+					web.Field{Name: "words", Label: "Words for the partner"}),
+			})
 	}
 	return forms
 }
@@ -71,7 +100,8 @@ func allowForm(l web.Locale, hold *apiv1.Hold) holdForm {
 		Explanation: l.Translate("If you allow it, your settlement system holds up to %s of order %s at once, %s. The merchant does not get this money meanwhile. If no system is connected, hold the money yourself, then confirm it here.",
 			partner.Amount(hold.Amount, hold.Currency), hold.Order, durationText)}
 	if fields.IsHeld(hold) {
-		f.Explanation = l.Translate("Police or a court want the money held until %s. Reference: %s", web.FormatTime(hold.WantedUntilMs), hold.Reference)
+		f.Explanation = l.Translate("Police or a court want the money held until %s. Reference: %s",
+			web.FormatTime(hold.WantedUntilMs), hold.Reference)
 	}
 	return f
 }
@@ -79,14 +109,26 @@ func allowForm(l web.Locale, hold *apiv1.Hold) holdForm {
 // confirmHeldForm returns the form for confirming that the money is held. It is needed only if the
 // settlement system does not confirm automatically.
 func confirmHeldForm(l web.Locale, h *apiv1.Hold, values url.Values) holdForm {
-	return holdForm{Action: partner.Held, Title: l.Translate("Confirm that the money is held"), Button: l.Translate("It is held"),
+	return holdForm{
+		Action:      partner.Held,
+		Title:       l.Translate("Confirm that the money is held"),
+		Button:      l.Translate("It is held"),
 		Explanation: l.Translate("Press this when your settlement system holds the money. Look up the order first: you may hold the money only if a customer of %s paid it.", h.Partner),
 		Fields: prefixFields(l, partner.Held, values,
 			web.Field{Name: "amount", Label: "Amount held", Value: figures.Money(cmp.Or(h.Held, h.Amount), h.Currency)},
 			web.Field{Name: "whole", Label: "Whole amount of the order", Example: "500.00"},
-			web.Field{Name: "payer", Label: "Whose customer paid the order?", Options: []web.Option{{}, {Value: "theirs", Text: h.Partner}, {Value: "another", Text: l.Translate("another institution's")}}},
+			web.Field{
+				Name:  "payer",
+				Label: "Whose customer paid the order?",
+				Options: []web.Option{
+					{},
+					{Value: "theirs", Text: h.Partner},
+					{Value: "another", Text: l.Translate("another institution's")},
+				},
+			},
 			web.Field{Name: "until", Label: "Held until, if that is earlier than asked for", Type: "datetime-local"},
-			web.Field{Name: "words", Label: "Words for the partner"})}
+			web.Field{Name: "words", Label: "Words for the partner"}),
+	}
 }
 
 func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []holdForm) {
@@ -94,24 +136,39 @@ func requesterForms(l web.Locale, hold *apiv1.Hold, values url.Values) (forms []
 		return nil
 	}
 	if fields.IsHeld(hold) {
-		forms = append(forms, holdForm{Action: partner.Extend, Title: l.Translate("Extend the hold"), Button: l.Translate("Ask for a later end"),
-			Explanation: l.Translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHoldHours, hold.Partner),
-			Fields: prefixFields(l, partner.Extend, values, web.Field{Name: "reference", Label: "Reference of police or court"},
-				web.Field{Name: "until", Label: "End date in the document", Type: "date"})})
+		forms = append(forms, holdForm{
+			Action: partner.Extend,
+			Title:  l.Translate("Extend the hold"),
+			Button: l.Translate("Ask for a later end"),
+			Explanation: l.Translate("Only police or a court can have money held for more than %d hours. A person at %s decides.",
+				partner.MaxHoldHours, hold.Partner),
+			Fields: prefixFields(l, partner.Extend, values,
+				web.Field{Name: "reference", Label: "Reference of police or court"},
+				web.Field{Name: "until", Label: "End date in the document", Type: "date"}),
+		})
 	}
-	return append(forms, holdForm{Action: partner.Withdraw, Title: l.Translate("Take the request back"), Button: l.Translate("It is not needed any more"),
-		Explanation: l.Translate("Do this as soon as the suspicion is gone. The money is then released.")})
+	return append(forms, holdForm{
+		Action:      partner.Withdraw,
+		Title:       l.Translate("Take the request back"),
+		Button:      l.Translate("It is not needed any more"),
+		Explanation: l.Translate("Do this as soon as the suspicion is gone. The money is then released."),
+	})
 }
 
 func reasonField(l web.Locale, reasons fields.EnumValues) web.Field {
-	return web.Field{Name: "reason", Label: "The reason", Options: l.EnumOptions(reasons, web.Option{Value: "", Text: l.Translate("Choose one")})}
+	return web.Field{
+		Name:    "reason",
+		Label:   "The reason",
+		Options: l.EnumOptions(reasons, web.Option{Value: "", Text: l.Translate("Choose one")}),
+	}
 }
 
 // prefixFields prefixes the field names with act and fills in the submitted values.
 func prefixFields(l web.Locale, act string, values url.Values, fields ...web.Field) []web.Field {
 	for i := range fields {
 		f := &fields[i]
-		if f.Name = act + "-" + f.Name; values.Has(f.Name) {
+		f.Name = act + "-" + f.Name
+		if values.Has(f.Name) {
 			f.Value = values.Get(f.Name)
 		}
 	}
@@ -148,7 +205,8 @@ func (h *Handlers) changeHold(pc *web.Page, hold *apiv1.Hold, act string, formVa
 
 func (h *Handlers) answerHold(pc *web.Page, hold *apiv1.Hold, act string, formValue func(string) string) (err error) {
 	request := &apiv1.AnswerHoldRequest{Id: hold.Id, Answer: act, Reason: formValue("reason"), Words: formValue("words")}
-	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil { // number of messages that the user has seen
+	// Number of messages that the user has seen.
+	if seenMessages, err := strconv.ParseUint(pc.PostForm.Get("said"), 10, 32); err == nil {
 		request.Said = uint32(seenMessages) // lets the node detect newer messages
 	}
 	if (act == partner.Refused && hold.State == partner.Asked || act == partner.Released) && request.Reason == "" {
@@ -173,7 +231,9 @@ var (
 	errPayerNotPartnersCustomer = web.Errorf("payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
 )
 
-func parseConfirmHeldForm(l web.Locale, request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
+func parseConfirmHeldForm(
+	l web.Locale, request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string,
+) (err error) {
 	if request.Amount, err = fields.Amount("amount", formValue("amount"), hold.Currency); err != nil {
 		return err
 	}
@@ -184,7 +244,8 @@ func parseConfirmHeldForm(l web.Locale, request *apiv1.AnswerHoldRequest, hold *
 		return err
 	}
 	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
-		return web.Errorf("amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
+		return web.Errorf("amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)",
+			partner.Amount(maxAmount, hold.Currency))
 	}
 	switch formValue("payer") {
 	case "theirs": // the payer is the partner's customer
@@ -204,6 +265,12 @@ func parseConfirmHeldForm(l web.Locale, request *apiv1.AnswerHoldRequest, hold *
 
 // repeatRequestValues returns the form values for repeating an earlier request.
 func repeatRequestValues(h *apiv1.Hold) url.Values {
-	return url.Values{"partner": {h.Partner}, "order": {h.Order}, "amount": {figures.Money(h.Amount, h.Currency)}, "currency": {h.Currency},
-		"code": {strconv.Itoa(int(h.Code))}, "note": {h.Words}}
+	return url.Values{
+		"partner":  {h.Partner},
+		"order":    {h.Order},
+		"amount":   {figures.Money(h.Amount, h.Currency)},
+		"currency": {h.Currency},
+		"code":     {strconv.Itoa(int(h.Code))},
+		"note":     {h.Words},
+	}
 }

@@ -32,7 +32,11 @@ func (h *Handlers) showAskHold(pc *web.Page, values url.Values, summary []string
 	if err != nil {
 		return err
 	}
-	page := &holdRequestView{Summary: summary, Error: pc.ExplainError(formErr), Fields: partnerFormFields(pc.Locale, fields.HoldRequestForm, values, partners)}
+	page := &holdRequestView{
+		Summary: summary,
+		Error:   pc.ExplainError(formErr),
+		Fields:  partnerFormFields(pc.Locale, fields.HoldRequestForm, values, partners),
+	}
 	if page.PartnerWarning, err = pc.UnavailablePartnerText(values.Get("partner")); err != nil {
 		return err
 	}
@@ -81,19 +85,24 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	if err := fields.HoldRequestForm.Read(request, form); err != nil {
 		return nil, err
 	}
-	if request.Hours = cmp.Or(request.Hours, partner.MaxHoldHours); request.Reference != "" || request.UntilMs != 0 {
+	request.Hours = cmp.Or(request.Hours, partner.MaxHoldHours)
+	if request.Reference != "" || request.UntilMs != 0 {
 		request.Hours = 0
 	}
 	// Mask personal numbers as the node does, so that the preview matches what is sent. Words is the
 	// user's note. The reference is masked only if the entire value is a personal number.
-	request.Words, request.Reference = mask.Text(request.Words), mask.IfPersonalNumber(request.Reference)
+	request.Words = mask.Text(request.Words)
+	request.Reference = mask.IfPersonalNumber(request.Reference)
 	return request, fields.ValidHoldRequest(request)
 }
 
 // requestSummary describes a request's effects, for confirmation.
 func requestSummary(l web.Locale, request *apiv1.AskHoldRequest) []string {
-	texts := []string{l.Translate("%s is asked to hold %s of order %s.", request.Partner, partner.Amount(request.Amount, request.Currency), request.Order),
-		l.Translate("Risk type: %s", cmp.Or(l.RiskTypeName(request.Code), strconv.Itoa(int(request.Code))))}
+	texts := []string{
+		l.Translate("%s is asked to hold %s of order %s.", request.Partner,
+			partner.Amount(request.Amount, request.Currency), request.Order),
+		l.Translate("Risk type: %s", cmp.Or(l.RiskTypeName(request.Code), strconv.Itoa(int(request.Code)))),
+	}
 	if request.Merchant != "" {
 		texts = append(texts, l.Translate("Merchant: %s. The partner gets only its token.", request.Merchant))
 	}
@@ -101,7 +110,9 @@ func requestSummary(l web.Locale, request *apiv1.AskHoldRequest) []string {
 		texts = append(texts, l.Translate("Words for the partner: %s", request.Words))
 	}
 	if request.Reference != "" {
-		texts = append(texts, l.Translate("The money is to be held until %s, for police or a court: %s", web.FormatTime(request.UntilMs), request.Reference))
+		texts = append(texts,
+			l.Translate("The money is to be held until %s, for police or a court: %s", web.FormatTime(request.UntilMs),
+				request.Reference))
 	} else {
 		texts = append(texts, l.Translate("The money is held for %d hours at most.", request.Hours))
 	}

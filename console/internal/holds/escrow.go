@@ -74,9 +74,17 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 		return err
 	}
 	now := pc.Now().UnixMilli()
-	page := &escrowView{Escrow: record, Form: pc.PostForm, Error: pc.ExplainError(formErr), CanDecide: h.CanWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
-		HasExcess: slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 })}
-	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{Id: record.Id, Language: pc.Translate("en")}); err != nil {
+	page := &escrowView{
+		Escrow:    record,
+		Form:      pc.PostForm,
+		Error:     pc.ExplainError(formErr),
+		CanDecide: h.CanWrite() && (escrow.NeedsDecision(record, now) || escrow.ExpiresSoon(record, now)),
+		HasExcess: slices.ContainsFunc(record.Sums, func(sum *apiv1.EscrowSum) bool { return sum.Excess > 0 }),
+	}
+	if page.Notice, err = node.EscrowNotice(pc.Context(), &apiv1.GetEscrowNoticeRequest{
+		Id:       record.Id,
+		Language: pc.Translate("en"),
+	}); err != nil {
 		return err
 	}
 	path := "escrows/" + record.Id
@@ -86,14 +94,17 @@ func (h *Handlers) showEscrow(pc *web.Page, formErr error) error {
 		return err
 	}
 	// The column "words" holds the user's note.
-	facts := fields.Escrow.Sheet([]*apiv1.Escrow{record}, pc.Format, "state", "end_reason", "ended_at", "suspended_until", "decide_by", "expires_at", "words", "code", "clause", "started_at", "started_by", "id")
+	facts := fields.Escrow.Sheet([]*apiv1.Escrow{record}, pc.Format, "state", "end_reason", "ended_at", "suspended_until",
+		"decide_by", "expires_at", "words", "code", "clause", "started_at", "started_by", "id")
 	for i, value := range facts[1] {
 		if value != "" {
 			page.Facts = append(page.Facts, web.Option{Value: value, Text: facts[0][i]})
 		}
 	}
-	page.SumRows = fields.EscrowSum.Sheet(record.Sums, pc.Format, "currency", "taken_in", "open", "paid_out", "refunded", "returned")
-	page.OrderRows = fields.EscrowOrder.Sheet(page.Rows, pc.Format, "order", "paid_by", "amount", "open", "currency", "state", "reason", "hold")
+	page.SumRows = fields.EscrowSum.Sheet(record.Sums, pc.Format,
+		"currency", "taken_in", "open", "paid_out", "refunded", "returned")
+	page.OrderRows = fields.EscrowOrder.Sheet(page.Rows, pc.Format, "order", "paid_by", "amount", "open", "currency",
+		"state", "reason", "hold")
 	return pc.Render(web.StatusOf(formErr), "escrow.html", "Escrow", path, page)
 }
 
@@ -105,7 +116,12 @@ func (h *Handlers) decideEscrow(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")} // Words is the user's note
+	// Words is the user's note.
+	request := &apiv1.ChangeEscrowRequest{
+		Id:     record.Id,
+		Change: pc.PostForm.Get("decision"),
+		Words:  pc.PostForm.Get("words"),
+	}
 	switch {
 	case request.Change == escrow.Postpone:
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {

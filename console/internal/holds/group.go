@@ -55,8 +55,12 @@ func (h *Handlers) newHoldGroupView(pc *web.Page, id string, values url.Values) 
 		return nil, web.ErrNoPartnerRecord
 	}
 	first := group[0]
-	page := &holdGroupView{ID: id, RiskType: pc.RiskTypeName(first.Code), Note: first.Words, // Words is a free-text note
-		Summary: pc.Translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
+	page := &holdGroupView{
+		ID:       id,
+		RiskType: pc.RiskTypeName(first.Code),
+		Note:     first.Words, // Words is a free-text note
+		Summary:  pc.Translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group)),
+	}
 	if first.Received {
 		page.Summary = pc.Translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
 	}
@@ -74,15 +78,28 @@ func (h *Handlers) newHoldGroupView(pc *web.Page, id string, values url.Values) 
 func holdGroupForms(l web.Locale, group []*apiv1.Hold, values url.Values) (forms []holdGroupForm) {
 	if pending := partner.Answerable(group, partner.Allow); len(pending) > 0 {
 		sum, currency := partner.Sum(pending)
-		forms = append(forms, holdGroupForm{holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow all %d", len(pending)),
-			Explanation: l.Translate("If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.",
-				partner.Amount(sum, currency), pending[0].Hours)}, len(pending), sum})
+		forms = append(forms, holdGroupForm{
+			holdForm{Action: partner.Allow, Title: l.Translate("Allow"), Button: l.Translate("Allow all %d", len(pending)),
+				Explanation: l.Translate("If you allow them, your settlement system holds up to %s for %d hours at most, and confirms each order. The merchant does not get this money meanwhile.",
+					partner.Amount(sum, currency), pending[0].Hours)},
+			len(pending),
+			sum,
+		})
 	}
 	if pending := partner.Answerable(group, partner.Refused); len(pending) > 0 {
 		sum, _ := partner.Sum(pending)
-		forms = append(forms, holdGroupForm{holdForm{Action: partner.Refused, Title: l.Translate("Refuse"), Button: l.Translate("Refuse all %d", len(pending)),
-			Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."),
-			Fields:      prefixFields(l, "all", values, reasonField(l, fields.RefusalReasons), web.Field{Name: "words", Label: "Words for the partner"})}, len(pending), sum})
+		forms = append(forms, holdGroupForm{
+			holdForm{
+				Action:      partner.Refused,
+				Title:       l.Translate("Refuse"),
+				Button:      l.Translate("Refuse all %d", len(pending)),
+				Explanation: l.Translate("If you refuse, no money is held, and the partner sees your reason."),
+				Fields: prefixFields(l, "all", values, reasonField(l, fields.RefusalReasons),
+					web.Field{Name: "words", Label: "Words for the partner"}),
+			},
+			len(pending),
+			sum,
+		})
 	}
 	return forms
 }
@@ -96,8 +113,14 @@ func (h *Handlers) answerHoldGroup(pc *web.Page) error {
 	if !canAnswer || countErr != nil || amountErr != nil || count == 0 {
 		return web.ErrUnreadableForm
 	}
-	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
-		Count: uint32(count), Amount: amount}
+	request := &apiv1.AnswerHoldGroupRequest{
+		Group:  form.Get("group"),
+		Answer: form.Get("act"),
+		Reason: form.Get("all-reason"),
+		Words:  strings.TrimSpace(form.Get("all-words")),
+		Count:  uint32(count),
+		Amount: amount,
+	}
 	err := errNoReason // a refusal is sent only if it has a reason
 	if request.Answer != partner.Refused || request.Reason != "" {
 		_, err = node.AnswerHoldGroup(pc.Context(), request)

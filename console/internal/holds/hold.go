@@ -47,10 +47,20 @@ type partnerStep struct {
 	Note               string
 }
 
-var messageLabels = []web.Field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
-	{Name: partner.Allow, Label: "allows it"}, {Name: partner.Held, Label: "holds the money"}, {Name: partner.Refused, Label: "refuses"}, {Name: partner.Released, Label: "has released the money"},
-	{Name: partner.Returned, Label: "has returned the money to the payer"}, {Name: partner.Warn, Label: "warns"}, {Name: partner.Seen, Label: "is looking into it"},
-	{Name: partner.Confirmed, Label: "has done something about it"}, {Name: partner.NotConfirmed, Label: "has found nothing wrong"}}
+var messageLabels = []web.Field{
+	{Name: partner.Ask, Label: "asks for the hold"},
+	{Name: partner.Withdraw, Label: "does not need the hold any more"},
+	{Name: partner.Extend, Label: "asks for a later end"},
+	{Name: partner.Allow, Label: "allows it"},
+	{Name: partner.Held, Label: "holds the money"},
+	{Name: partner.Refused, Label: "refuses"},
+	{Name: partner.Released, Label: "has released the money"},
+	{Name: partner.Returned, Label: "has returned the money to the payer"},
+	{Name: partner.Warn, Label: "warns"},
+	{Name: partner.Seen, Label: "is looking into it"},
+	{Name: partner.Confirmed, Label: "has done something about it"},
+	{Name: partner.NotConfirmed, Label: "has found nothing wrong"},
+}
 
 // partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns
 // nil for read-only users.
@@ -70,7 +80,13 @@ func (h *Handlers) partnerSteps(pc *web.Page, id string) (steps []partnerStep, e
 		case m.What == partner.Allow:
 			sender = m.By
 		}
-		steps = append(steps, partnerStep{SentMS: m.AtMs, ReceivedMS: stored.GetReceipt().GetAtMs(), Sender: sender, Text: pc.LookupLabel(messageLabels, m.What), Note: m.Words})
+		steps = append(steps, partnerStep{
+			SentMS:     m.AtMs,
+			ReceivedMS: stored.GetReceipt().GetAtMs(),
+			Sender:     sender,
+			Text:       pc.LookupLabel(messageLabels, m.What),
+			Note:       m.Words,
+		})
 		return nil
 	})
 	slices.SortStableFunc(steps, func(a, b partnerStep) int { return cmp.Compare(a.SentMS, b.SentMS) })
@@ -106,7 +122,14 @@ func (h *Handlers) showHold(pc *web.Page, formErr error) error {
 }
 
 func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
-	page = &holdView{HoldRow: NewHoldRow(pc.Locale, hold), RequestedAmount: pc.FormatMoney(hold.Amount, hold.Currency), DeliveryProblem: pc.UndeliveredReason(hold), HasNotice: hold.Received && fields.IsHeld(hold), Root: pc.Root(), ExpandedForm: values.Get("act")}
+	page = &holdView{
+		HoldRow:         NewHoldRow(pc.Locale, hold),
+		RequestedAmount: pc.FormatMoney(hold.Amount, hold.Currency),
+		DeliveryProblem: pc.UndeliveredReason(hold),
+		HasNotice:       hold.Received && fields.IsHeld(hold),
+		Root:            pc.Root(),
+		ExpandedForm:    values.Get("act"),
+	}
 	page.Summary = pc.Translate("You have asked %s to hold the funds for this order.", hold.Partner)
 	if hold.Received {
 		page.Summary = pc.Translate("%s asks you to hold the funds for this order.", hold.Partner)
@@ -130,7 +153,8 @@ func (h *Handlers) newHoldView(pc *web.Page, hold *apiv1.Hold, values url.Values
 	}
 	if len(hold.MerchantTokens) > 0 {
 		merchant := &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: hold.MerchantTokens}
-		page.MerchantURL, page.MerchantNumber = web.SubjectURL(merchant), h.Identifiers.Lookup(merchant)
+		page.MerchantURL = web.SubjectURL(merchant)
+		page.MerchantNumber = h.Identifiers.Lookup(merchant)
 	}
 	h.addPaymentLink(pc, page)
 	return page, nil
@@ -145,9 +169,13 @@ func (h *Handlers) addPaymentLink(pc *web.Page, page *holdView) {
 	}
 	page.PaymentURL = "decisions/" + decisions[0].Id
 	for i, s := range decisions[0].Subjects {
-		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 && (len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
-			page.MerchantURL, page.MerchantNumber = web.SubjectURL(s), h.Identifiers.Lookup(s)
-			page.WasListed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Listing != "" && int(r.Subject) == i })
+		if s.Role == risk.RolePayee.String() && len(s.Tokens) > 0 &&
+			(len(page.MerchantTokens) == 0 || partner.SameMerchant(page.MerchantTokens, s.Tokens)) {
+			page.MerchantURL = web.SubjectURL(s)
+			page.MerchantNumber = h.Identifiers.Lookup(s)
+			page.WasListed = slices.ContainsFunc(decisions[0].Answer.GetReasons(), func(r *apiv1.Reason) bool {
+				return r.Listing != "" && int(r.Subject) == i
+			})
 			return
 		}
 	}
@@ -161,7 +189,8 @@ func (h *Handlers) describeTrackRecord(pc *web.Page, institution string) (string
 		return "", err
 	}
 	r := partners[index].Received
-	return pc.Translate("proved right: %d, proved wrong: %d, not their customer or no such order: %d", r.GetRight(), r.GetWrong(), r.GetNotTheirs()), err
+	return pc.Translate("proved right: %d, proved wrong: %d, not their customer or no such order: %d", r.GetRight(),
+		r.GetWrong(), r.GetNotTheirs()), err
 }
 
 type holdNoticeView struct {
@@ -178,14 +207,26 @@ func (h *Handlers) holdNotice(pc *web.Page) error {
 	if query.Has("in") {
 		noticeLocale = web.ParseLocale(query.Get("in"))
 	}
-	request := &apiv1.GetHoldNoticeRequest{Id: pc.PathValue("id"), Language: "en", Contact: strings.TrimSpace(query.Get("contact"))}
+	request := &apiv1.GetHoldNoticeRequest{
+		Id:       pc.PathValue("id"),
+		Language: "en",
+		Contact:  strings.TrimSpace(query.Get("contact")),
+	}
 	if noticeLocale.Chinese {
 		request.Language = "zh"
 	}
 	text, err := h.Node.HoldNotice(pc.Context(), request)
-	page := &holdNoticeView{Language: noticeLocale.LanguageTag(), ID: request.Id, Contact: request.Contact, Error: pc.ExplainError(err)}
+	page := &holdNoticeView{
+		Language: noticeLocale.LanguageTag(),
+		ID:       request.Id,
+		Contact:  request.Contact,
+		Error:    pc.ExplainError(err),
+	}
 	page.Title, page.Text, _ = strings.Cut(text, "\n\n")
 	noticeURL := "holds/" + url.PathEscape(request.Id) + "/notice"
-	page.OtherLanguageURL = web.URL(noticeURL, url.Values{"in": {noticeLocale.OtherLanguage().LanguageTag()}, "contact": {request.Contact}})
+	page.OtherLanguageURL = web.URL(noticeURL, url.Values{
+		"in":      {noticeLocale.OtherLanguage().LanguageTag()},
+		"contact": {request.Contact},
+	})
 	return pc.Render(web.StatusOf(err), "holdnotice.html", "Notice for the merchant", web.URL(noticeURL, query), page)
 }

@@ -33,7 +33,16 @@ type HoldRow struct {
 func NewHoldRow(l web.Locale, h *apiv1.Hold) HoldRow {
 	text := func(name string) string { return l.Format(fields.Hold.Text(h, name)) }
 	// A holdRank below 2 means that this institution must act.
-	row := HoldRow{Hold: h, StateText: text("state"), ReasonText: text("reason"), RiskType: text("code"), DirectionText: text("direction"), AmountText: l.FormatMoney(cmp.Or(h.Held, h.Amount), h.Currency), NextStep: text("next"), IsOurTurn: holdRank(h) < 2}
+	row := HoldRow{
+		Hold:          h,
+		StateText:     text("state"),
+		ReasonText:    text("reason"),
+		RiskType:      text("code"),
+		DirectionText: text("direction"),
+		AmountText:    l.FormatMoney(cmp.Or(h.Held, h.Amount), h.Currency),
+		NextStep:      text("next"),
+		IsOurTurn:     holdRank(h) < 2,
+	}
 	_, row.DeadlineMS = fields.NextStep(h)
 	return row
 }
@@ -64,10 +73,28 @@ func (h *Handlers) partnerFilter(pc *web.Page, states fields.EnumValues) ([]web.
 	query := pc.URL.Query()
 	partners, err := pc.PartnerChoices(query.Get("partner"))
 	return []web.Field{
-		{Name: "state", Label: "State", Value: query.Get("state"), Options: pc.EnumOptions(states, web.Option{Value: "", Text: pc.Translate("Open")}, web.Option{Value: "all", Text: pc.Translate("All")})},
-		{Name: "partner", Label: "Partner", Value: query.Get("partner"), Example: pc.Translate("All"), Institutions: partners},
-		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: pc.EnumOptions(fields.Directions, web.Option{Value: "", Text: pc.Translate("All")})},
-		{Name: "order", Label: "Order", Value: query.Get("order")}}, err
+		{
+			Name:  "state",
+			Label: "State",
+			Value: query.Get("state"),
+			Options: pc.EnumOptions(states, web.Option{Value: "", Text: pc.Translate("Open")},
+				web.Option{Value: "all", Text: pc.Translate("All")}),
+		},
+		{
+			Name:         "partner",
+			Label:        "Partner",
+			Value:        query.Get("partner"),
+			Example:      pc.Translate("All"),
+			Institutions: partners,
+		},
+		{
+			Name:    "direction",
+			Label:   "Direction",
+			Value:   query.Get("direction"),
+			Options: pc.EnumOptions(fields.Directions, web.Option{Value: "", Text: pc.Translate("All")}),
+		},
+		{Name: "order", Label: "Order", Value: query.Get("order")},
+	}, err
 }
 
 // statesForFilter converts the value of the "state" filter to a list of states. An empty value
@@ -89,9 +116,15 @@ func (h *Handlers) findHolds(pc *web.Page) (holds []*apiv1.Hold, isPartial bool,
 	if err := pc.ResolvePartner(query); err != nil {
 		return nil, false, err
 	}
-	request := &apiv1.ListHoldsRequest{States: statesForFilter(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld), Partner: query.Get("partner"),
-		Direction: query.Get("direction"), Order: strings.TrimSpace(query.Get("order")), NewestFirst: true,
-		Group: query.Get("group"), Complaint: query.Get("complaint")}
+	request := &apiv1.ListHoldsRequest{
+		States:      statesForFilter(query.Get("state"), partner.Asked, partner.Held, partner.PartlyHeld),
+		Partner:     query.Get("partner"),
+		Direction:   query.Get("direction"),
+		Order:       strings.TrimSpace(query.Get("order")),
+		NewestFirst: true,
+		Group:       query.Get("group"),
+		Complaint:   query.Get("complaint"),
+	}
 	if request.Order != "" && query.Get("state") == "" { // a search by order includes closed holds
 		request.States = nil
 	}
@@ -99,7 +132,8 @@ func (h *Handlers) findHolds(pc *web.Page) (holds []*apiv1.Hold, isPartial bool,
 		if len(holds) == MaxPartnerRecords {
 			return web.ErrLimitReached
 		}
-		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, web.TranslatePartnerFault(hold.Waits)) // Waits explains why the last message is undelivered
+		// Waits explains why the last message is undelivered.
+		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, web.TranslatePartnerFault(hold.Waits))
 		holds = append(holds, hold)
 		return nil
 	})
@@ -140,7 +174,10 @@ var holdFilters = []struct {
 }{
 	{"{hold filter}All open", "", func(*apiv1.Hold) bool { return true }},
 	{"{hold filter}Waiting for you", "ours", func(h *apiv1.Hold) bool { return holdRank(h) < 2 }},
-	{"{hold filter}Waiting for the partner", "partners", func(h *apiv1.Hold) bool { return holdRank(h) == 2 && h.State == partner.Asked }},
+	{
+		"{hold filter}Waiting for the partner", "partners",
+		func(h *apiv1.Hold) bool { return holdRank(h) == 2 && h.State == partner.Asked },
+	},
 	{"{hold filter}Money held", "held", fields.IsHeld},
 }
 
@@ -166,7 +203,12 @@ func filterHolds(pc *web.Page, holds []*apiv1.Hold) (choices []web.FilterLink, s
 		if filter.name != "" {
 			query.Set("kind", filter.name)
 		}
-		choices = append(choices, web.FilterLink{Text: pc.Translate(filter.title), URL: web.URL("holds", query), Count: explain.FormatNumber(len(matching)), IsSelected: filter.name == filterName})
+		choices = append(choices, web.FilterLink{
+			Text:       pc.Translate(filter.title),
+			URL:        web.URL("holds", query),
+			Count:      explain.FormatNumber(len(matching)),
+			IsSelected: filter.name == filterName,
+		})
 		if filter.name == filterName {
 			selected, err = matching, nil
 		}
@@ -183,7 +225,11 @@ func (h *Handlers) holdsPage(pc *web.Page) error { return h.showHolds(pc, url.Va
 // the user's input.
 func (h *Handlers) showHolds(pc *web.Page, values url.Values, groupErr error) error {
 	query := pc.URL.Query()
-	page := &holdsView{CanRequest: h.CanWrite(), HasFilter: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") || query.Has("partner") || query.Has("direction")}
+	page := &holdsView{
+		CanRequest: h.CanWrite(),
+		HasFilter: query.Has("state") && !query.Has("group") && !query.Has("complaint") || query.Has("order") ||
+			query.Has("partner") || query.Has("direction"),
+	}
 	var err error
 	if page.Filter, err = h.partnerFilter(pc, fields.HoldStates); err != nil {
 		return err
@@ -210,9 +256,12 @@ func (h *Handlers) showHolds(pc *web.Page, values url.Values, groupErr error) er
 	}
 	status := http.StatusOK
 	if err != nil {
-		status, page.Error, table.Rows = web.StatusOf(err), pc.ExplainError(err), nil
+		status = web.StatusOf(err)
+		page.Error = pc.ExplainError(err)
+		table.Rows = nil
 	} else if groupErr != nil {
-		status, page.Error = web.StatusOf(groupErr), pc.ExplainError(groupErr)
+		status = web.StatusOf(groupErr)
+		page.Error = pc.ExplainError(groupErr)
 	}
 	page.Table = web.MapRows(table, func(hold *apiv1.Hold) selectableHoldRow {
 		query.Set("open", hold.Id)
@@ -246,6 +295,8 @@ func (h *Handlers) holdsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return pc.SendSheet(web.CSVName("holds", isPartial), fields.Hold.Sheet(holds, pc.Format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
-		"reference", "answer_words", "ended_at", "waits", "returned_at"))
+	return pc.SendSheet(web.CSVName("holds", isPartial),
+		fields.Hold.Sheet(holds, pc.Format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held",
+			"state", "reason", "next", "by_when", "code", "words",
+			"reference", "answer_words", "ended_at", "waits", "returned_at"))
 }

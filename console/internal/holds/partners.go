@@ -55,7 +55,11 @@ func (h *Handlers) showPartners(pc *web.Page, formErr error) error {
 	page := &partnersView{Tables: partnerTables(pc.Locale, list), Error: pc.ExplainError(formErr)}
 	for _, p := range list {
 		for _, a := range p.Acceptances {
-			page.AutoApprovals = append(page.AutoApprovals, autoApprovalRow{p.Institution, partner.Amount(a.Amount, a.Currency), a})
+			page.AutoApprovals = append(page.AutoApprovals, autoApprovalRow{
+				p.Institution,
+				partner.Amount(a.Amount, a.Currency),
+				a,
+			})
 		}
 	}
 	if h.CanWrite() {
@@ -65,7 +69,8 @@ func (h *Handlers) showPartners(pc *web.Page, formErr error) error {
 }
 
 func partnerTables(l web.Locale, list []*apiv1.Partner) []partnerTable {
-	received, sent := partnerTable{Title: l.Translate("Requests from partners")}, partnerTable{Title: l.Translate("Requests to partners")}
+	received := partnerTable{Title: l.Translate("Requests from partners")}
+	sent := partnerTable{Title: l.Translate("Requests to partners")}
 	for _, p := range list {
 		received.Rows = append(received.Rows, partnerRow{p.Institution, cmp.Or(p.Received, &apiv1.PartnerRecord{})})
 		sent.Rows = append(sent.Rows, partnerRow{p.Institution, cmp.Or(p.Sent, &apiv1.PartnerRecord{})})
@@ -75,7 +80,9 @@ func partnerTables(l web.Locale, list []*apiv1.Partner) []partnerTable {
 
 // partnerFormFields converts the definition of a partner message into form fields, prefilled from
 // values.
-func partnerFormFields[M any](l web.Locale, form fields.Form[M], values url.Values, partners []web.InstitutionChoice) (list []web.Field) {
+func partnerFormFields[M any](
+	l web.Locale, form fields.Form[M], values url.Values, partners []web.InstitutionChoice,
+) (list []web.Field) {
 	for _, f := range form {
 		input := web.Field{Name: f.Name, Label: f.EnglishLabel, Type: f.Type, Value: f.Default, Example: f.Example}
 		switch f.Name {

@@ -45,8 +45,14 @@ func (h *Handlers) findWarnings(pc *web.Page) (warnings []*apiv1.OrderWarning, i
 	if err := pc.ResolvePartner(query); err != nil {
 		return nil, false, err
 	}
-	request := &apiv1.ListWarningsRequest{States: statesForFilter(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen), Partner: query.Get("partner"), Direction: query.Get("direction"), NewestFirst: true}
-	order, openOnly := strings.TrimSpace(query.Get("order")), query.Get("state") == ""
+	request := &apiv1.ListWarningsRequest{
+		States:      statesForFilter(query.Get("state"), partner.Sent, partner.Delivered, partner.Seen),
+		Partner:     query.Get("partner"),
+		Direction:   query.Get("direction"),
+		NewestFirst: true,
+	}
+	order := strings.TrimSpace(query.Get("order"))
+	openOnly := query.Get("state") == ""
 	if order != "" && openOnly {
 		request.States, openOnly = nil, false
 	}
@@ -106,7 +112,9 @@ func (h *Handlers) warningsCSV(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return pc.SendSheet(web.CSVName("warnings", isPartial), fields.Warning.Sheet(warnings, pc.Format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
+	return pc.SendSheet(web.CSVName("warnings", isPartial),
+		fields.Warning.Sheet(warnings, pc.Format, "id", "sent_at", "direction", "partner", "orders", "state", "code",
+			"words", "result", "answer_words", "ended_at", "waits"))
 }
 
 // sendWarningView is the form for a new warning.
@@ -126,7 +134,11 @@ func (h *Handlers) showSendWarning(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	page := &sendWarningView{Orders: values.Get("orders"), Error: pc.ExplainError(formErr), Fields: partnerFormFields(pc.Locale, fields.WarningRequestForm, values, partners)}
+	page := &sendWarningView{
+		Orders: values.Get("orders"),
+		Error:  pc.ExplainError(formErr),
+		Fields: partnerFormFields(pc.Locale, fields.WarningRequestForm, values, partners),
+	}
 	return pc.Render(web.StatusOf(formErr), "warningsend.html", "Warn a partner", "warnings/send", page)
 }
 
@@ -187,14 +199,28 @@ func (h *Handlers) showWarning(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	page := &warningView{WarningRow: NewWarningRow(pc.Locale, warning), DeliveryProblem: pc.UndeliveredReason(warning), CanAskForHold: h.CanWrite() && !warning.Received, Error: pc.ExplainError(formErr)}
+	page := &warningView{
+		WarningRow:      NewWarningRow(pc.Locale, warning),
+		DeliveryProblem: pc.UndeliveredReason(warning),
+		CanAskForHold:   h.CanWrite() && !warning.Received,
+		Error:           pc.ExplainError(formErr),
+	}
 	if page.Steps, err = h.partnerSteps(pc, warning.Id); err != nil {
 		return err
 	}
 	if page.IsOurTurn && h.CanWrite() {
 		page.CanMarkAsSeen = warning.State == partner.Delivered
-		page.AnswerForm = []web.Field{{Name: "result", Label: "What was done", Value: values.Get("result"),
-			Options: append(append([]web.Option{{Value: "", Text: pc.Translate("Choose one")}}, pc.HandlingOptions()[1:]...), web.Option{Value: partner.NotConfirmed, Text: pc.Translate("Nothing, because nothing is wrong")})},
+		page.AnswerForm = []web.Field{{
+			Name:  "result",
+			Label: "What was done",
+			Value: values.Get("result"),
+			Options: append(append([]web.Option{
+				{Value: "", Text: pc.Translate("Choose one")},
+			}, pc.HandlingOptions()[1:]...), web.Option{
+				Value: partner.NotConfirmed,
+				Text:  pc.Translate("Nothing, because nothing is wrong"),
+			}),
+		},
 			{Name: "words", Label: "Words for the partner", Value: values.Get("words")}}
 	}
 	return pc.Render(web.StatusOf(formErr), "warning.html", "Warning", "warnings/"+warning.Id, page)
@@ -207,7 +233,8 @@ var errNoResult = web.Errorf("result: no result was selected; choose what was do
 func (h *Handlers) answerWarning(pc *web.Page) error {
 	request := &apiv1.AnswerWarningRequest{Id: pc.PathValue("id"), Answer: partner.Seen}
 	if pc.PostForm.Get("act") != partner.Seen {
-		request.Answer, request.Words = partner.Confirmed, strings.TrimSpace(pc.PostForm.Get("words"))
+		request.Answer = partner.Confirmed
+		request.Words = strings.TrimSpace(pc.PostForm.Get("words"))
 		if selected := pc.PostForm.Get("result"); selected == partner.NotConfirmed {
 			request.Answer = selected
 		} else {

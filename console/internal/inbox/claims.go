@@ -11,7 +11,8 @@ import (
 
 // SetUserName sets the user's name, which colleagues see in the shared inbox.
 func (h *Handlers) SetUserName(name string) {
-	if name = strings.TrimSpace(name); name != "" {
+	name = strings.TrimSpace(name)
+	if name != "" {
 		h.userName.Store(&name)
 	}
 }
@@ -35,7 +36,10 @@ func isTakenBy(e *apiv1.InboxEntry, name string) bool {
 // changed since the page was loaded, the user must confirm again before taking over the entry.
 func (h *Handlers) isStillTakenBy(ctx context.Context, id, colleague string) bool {
 	entries, err := h.InboxEntries(ctx, false)
-	return err == nil && slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool { return e.Id == id && e.State == "taken" && e.By == colleague })
+	return err == nil &&
+		slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool {
+			return e.Id == id && e.State == "taken" && e.By == colleague
+		})
 }
 
 // changeUserName handles the form that changes the user's name.
@@ -59,7 +63,8 @@ func claimSummary(l web.Locale, entries []*apiv1.InboxEntry) string {
 		if entry.State != "taken" {
 			continue
 		}
-		if takenCount++; entry.By != "" && !slices.Contains(names, entry.By) {
+		takenCount++
+		if entry.By != "" && !slices.Contains(names, entry.By) {
 			names = append(names, entry.By)
 		}
 	}
@@ -99,7 +104,11 @@ func (h *Handlers) FindRelatedEntry(pc *web.Page, page string) *web.RelatedEntry
 		return nil
 	}
 	sortByDeadline(entries, pc.Now())
-	entry := &web.RelatedEntry{InboxEntry: entries[0], Text: describeEntry(pc.Locale, entries[0]), UserName: h.resolveUserName("")}
+	entry := &web.RelatedEntry{
+		InboxEntry: entries[0],
+		Text:       describeEntry(pc.Locale, entries[0]),
+		UserName:   h.resolveUserName(""),
+	}
 	entry.IsClaimedByUser = isTakenBy(entry.InboxEntry, entry.UserName)
 	return entry
 }

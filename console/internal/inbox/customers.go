@@ -47,9 +47,10 @@ func (h *Handlers) watchCustomers(pc *web.Page) error {
 func (h *Handlers) readCustomers(pc *web.Page, kind risk.Kind) (client.IdentifiersByToken, []*apiv1.AskedToken, error) {
 	var lineErrors []error
 	// NameSubjects parses the identifiers and converts them to keyed hashes, called tokens.
-	identifiers, tokens, err := h.Node.NameSubjects(pc.Context(), kind, strings.NewReader(pc.PostForm.Get("values")), func(line int, err error) {
-		lineErrors = append(lineErrors, web.Errorf("{console}line %d: %w", line, err))
-	})
+	identifiers, tokens, err := h.Node.NameSubjects(pc.Context(), kind, strings.NewReader(pc.PostForm.Get("values")),
+		func(line int, err error) {
+			lineErrors = append(lineErrors, web.Errorf("{console}line %d: %w", line, err))
+		})
 	if err == nil && len(lineErrors) > 0 && (pc.PostForm.Get("partial") == "" || len(tokens) == 0) {
 		err = errors.Join(errInvalidCustomerLines, errors.Join(lineErrors[:min(len(lineErrors), 5)]...))
 	}
@@ -67,7 +68,13 @@ type linkNode interface {
 	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
 	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
 	// ReadWatched parses a table of customers to watch, including any company credit codes.
-	ReadWatched(ctx context.Context, kind risk.Kind, rows *client.RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *client.CreditCodes, error)
+	ReadWatched(
+		ctx context.Context,
+		kind risk.Kind,
+		rows *client.RowReader,
+		exact bool,
+		reject func(line int, err error),
+	) ([]risk.TokenLookup, *client.CreditCodes, error)
 	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error)
 }
 
@@ -75,12 +82,16 @@ var _ linkNode = (*client.Client)(nil)
 
 // linkChoices returns the decision buttons for a link's inbox entry.
 func linkChoices(l web.Locale, link *apiv1.MerchantLink) (choices []web.Option) {
-	yes, no := web.Option{Value: "yes", Text: l.Translate("Yes, it belongs to the case")}, web.Option{Value: "no", Text: l.Translate("No, it does not")}
+	yes := web.Option{Value: "yes", Text: l.Translate("Yes, it belongs to the case")}
+	no := web.Option{Value: "no", Text: l.Translate("No, it does not")}
 	switch state := link.GetState(); {
 	case link.GetInstitution() != "" && state == "yes": // only the hub's copy names the requesting institution
 		choices = []web.Option{{Value: "enter", Text: l.Translate("Enter the link")}}
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
-			choices = append(choices, web.Option{Value: reason, Text: l.Translate("Refuse: ") + l.Format(explain.LinkReason(reason))})
+			choices = append(choices, web.Option{
+				Value: reason,
+				Text:  l.Translate("Refuse: ") + l.Format(explain.LinkReason(reason)),
+			})
 		}
 	case link.GetInstitution() != "": // the hub has nothing to decide
 	case state == "asked":
@@ -126,7 +137,8 @@ func (h *Handlers) watchCreditCodes(pc *web.Page, page *View) error {
 	list := &client.CreditCodes{}
 	if pc.PostForm.Get("none") == "" {
 		var rows *client.RowReader
-		rows, err = client.SubjectRows(strings.NewReader(pc.PostForm.Get("values")), risk.KindMerchant, client.RowOptions{Format: client.FormatValues, Guess: true})
+		rows, err = client.SubjectRows(strings.NewReader(pc.PostForm.Get("values")), risk.KindMerchant,
+			client.RowOptions{Format: client.FormatValues, Guess: true})
 		if err == nil {
 			_, list, err = node.ReadWatched(pc.Context(), risk.KindMerchant, rows, false, func(int, error) {})
 		}
@@ -135,8 +147,10 @@ func (h *Handlers) watchCreditCodes(pc *web.Page, page *View) error {
 		_, _, err = node.WatchCreditCodes(pc.Context(), list)
 	}
 	// list.Unreadable is the number of credit codes that could not be parsed.
-	if page.Error = pc.ExplainError(err); err == nil && list.Unreadable > 0 {
-		page.Confirmation += " " + pc.WithCount(web.Phrase("Invalid credit codes (not checked against fraud cases): %d."), list.Unreadable)
+	page.Error = pc.ExplainError(err)
+	if err == nil && list.Unreadable > 0 {
+		page.Confirmation += " " +
+			pc.WithCount(web.Phrase("Invalid credit codes (not checked against fraud cases): %d."), list.Unreadable)
 	}
 	return h.Show(pc, http.StatusOK, page)
 }

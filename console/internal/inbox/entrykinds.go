@@ -37,19 +37,30 @@ var (
 	escrowTopic  = &entryTopic{"escrows", web.Phrase("Escrow"), ""}
 	warningTopic = &entryTopic{"warnings", web.Phrase("Partner warning"), ""}
 	// lookBackTopic covers payments that went through ("passed") before their payee was listed.
-	lookBackTopic = &entryTopic{"passed", web.Phrase("Look-back"), web.Phrase("Delay settlement of any payments that have not settled yet")}
+	lookBackTopic = &entryTopic{
+		"passed",
+		web.Phrase("Look-back"),
+		web.Phrase("Delay settlement of any payments that have not settled yet"),
+	}
 	// waitingComplaintTopic is complaintTopic with a reminder of the deadline.
-	waitingComplaintTopic = &entryTopic{"complaints", web.Phrase("{entrykinds}Complaint"), web.Phrase("If you miss the deadline, the listing has less effect")}
-	complaintTopic        = &entryTopic{"complaints", waitingComplaintTopic.badge, ""}
-	customerTopic         = &entryTopic{"customers", web.Phrase("Your customers"), ""}
-	linkTopic             = &entryTopic{"links", web.Phrase("Moved merchants"), ""}
-	reportTopic           = &entryTopic{"reports", web.Phrase("Your reports"), ""}
-	paymentTopic          = &entryTopic{"payments", web.Phrase("{entrykinds}Payments"), ""}
-	productTopic          = &entryTopic{"products", web.Phrase("{entrykinds}Products"), ""}
-	ruleTopic             = &entryTopic{"rules", web.Phrase("{entrykinds}Rules"), ""}
-	otherTopic            = &entryTopic{"others", web.Phrase("Notice"), ""}
+	waitingComplaintTopic = &entryTopic{
+		"complaints",
+		web.Phrase("{entrykinds}Complaint"),
+		web.Phrase("If you miss the deadline, the listing has less effect"),
+	}
+	complaintTopic = &entryTopic{"complaints", waitingComplaintTopic.badge, ""}
+	customerTopic  = &entryTopic{"customers", web.Phrase("Your customers"), ""}
+	linkTopic      = &entryTopic{"links", web.Phrase("Moved merchants"), ""}
+	reportTopic    = &entryTopic{"reports", web.Phrase("Your reports"), ""}
+	paymentTopic   = &entryTopic{"payments", web.Phrase("{entrykinds}Payments"), ""}
+	productTopic   = &entryTopic{"products", web.Phrase("{entrykinds}Products"), ""}
+	ruleTopic      = &entryTopic{"rules", web.Phrase("{entrykinds}Rules"), ""}
+	otherTopic     = &entryTopic{"others", web.Phrase("Notice"), ""}
 
-	decideButton, viewButton, answerButton, openButton = web.Phrase("Decide"), web.Phrase("Look"), web.Phrase("{entrykinds}Answer"), web.Phrase("{entrykinds}Open")
+	decideButton = web.Phrase("Decide")
+	viewButton   = web.Phrase("Look")
+	answerButton = web.Phrase("{entrykinds}Answer")
+	openButton   = web.Phrase("{entrykinds}Open")
 )
 
 const (
@@ -61,83 +72,409 @@ const (
 )
 
 var entryKinds = []entryKind{
-	{"payments_stopped", paymentTopic, web.Phrase("More payments are stopped than usual"), web.Phrase("More payments are stopped than usual"), viewButton, oneMinute, true},
-	{"data_lost", otherTopic,
-		web.Phrase("A node has lost your own data"),
-		web.Phrase("Your nodes have lost own data %d times"),
-		viewButton, oneMinute, true},
-	{"data_restored", otherTopic,
-		web.Phrase("A node was restored from a backup"),
-		web.Phrase("Your nodes were restored from backups %d times"),
-		viewButton, oneMinute, true},
-	{"steps_conflict", otherTopic,
-		web.Phrase("Two of your nodes have accepted conflicting steps"),
-		web.Phrase("Your nodes have accepted conflicting steps %d times"),
-		viewButton, threeHours, true},
-	{"hold_asked", holdTopic, web.Phrase("Hold the money of an order"), web.Phrase("Hold the money of %d orders"), decideButton, threeHours, true},
-	{"hold_longer", holdTopic, web.Phrase("Police or a court want a hold extended"), web.Phrase("Police or a court want %d holds extended"), decideButton, threeHours, true},
-	{"hold_allowed", holdTopic, web.Phrase("A hold was allowed: hold the money, then confirm it"), web.Phrase("%d holds were allowed: hold the money, then confirm it"), openButton, threeHours, true},
-	{"hold_withdrawn", holdTopic, web.Phrase("A hold is not needed any more: release the money"), web.Phrase("%d holds are not needed any more: release the money"), openButton, threeHours, true},
-	{"hold_ending", holdTopic, web.Phrase("A hold ends soon"), web.Phrase("%d holds end soon"), viewButton, twelveHours, true},
-	{"holds_doubted", holdTopic, web.Phrase("A merchant was cleared: review your holds"), web.Phrase("%d merchants were cleared: review your holds"), viewButton, threeHours, true},
-	{"holds_kept", holdTopic, web.Phrase("A complaint succeeded, but holds ordered by police or a court remain"), web.Phrase("%d complaints succeeded, but holds ordered by police or a court remain"), viewButton, threeHours, true},
-	{"holds_unmatched", holdTopic, web.Phrase("Holds may be affected by a successful complaint"), web.Phrase("Holds may be affected by %d successful complaints"), viewButton, threeHours, true},
-	{"holds_conceded", holdTopic, web.Phrase("Holds were withdrawn after a successful complaint"), web.Phrase("Holds were withdrawn after %d successful complaints"), viewButton, sevenDays, true},
-	{"payments_passed", lookBackTopic, web.Phrase("%d payments passed before the payee was listed"), web.Phrase("%d payees were listed after payments had passed"), viewButton, threeHours, false},
-	{"warning_received", warningTopic, web.Phrase("A partner warns of %d orders"), web.Phrase("%d warnings from partners await an answer"), answerButton, twelveHours, true},
-	{"holds_not_theirs", holdTopic, web.Phrase("A partner asks for holds on orders that were not paid by its customers"), web.Phrase("%d partners ask for holds on orders that were not paid by their customers"), viewButton, twelveHours, false},
-	{"escrow_possible", escrowTopic, web.Phrase("You can withhold a reported merchant's funds until delivery"), web.Phrase("You can withhold funds from %d merchants until delivery"), decideButton, threeHours, false},
-	{"escrow_decide", escrowTopic, web.Phrase("Decide about %d orders in an escrow"), web.Phrase("%d escrows await your decision"), decideButton, twelveHours, true},
-	{"escrow_expiring", escrowTopic, web.Phrase("An escrow ends soon, because its listings expire"), web.Phrase("%d escrows end soon, because their listings expire"), viewButton, twelveHours, false},
-	{"escrow_due", escrowTopic, web.Phrase("Pay out or return the funds for %d orders in an escrow"), web.Phrase("%d escrows have orders to pay out or return"), viewButton, twelveHours, false},
-	{"escrow_ended", escrowTopic, web.Phrase("An escrow has ended: the merchant gets its money"), web.Phrase("%d escrows have ended: the merchants get their money"), viewButton, twelveHours, false},
-	{"escrow_suspended", escrowTopic, web.Phrase("An escrow is suspended and accepts no new orders"), web.Phrase("%d escrows are suspended and accept no new orders"), viewButton, twelveHours, false},
-	{"escrow_needs_merchant", escrowTopic, web.Phrase("The token key has changed: enter an escrow's merchant again"), web.Phrase("The token key has changed: enter the merchants of %d escrows again"), viewButton, twelveHours, false},
-	{"complaint_waits", waitingComplaintTopic, web.Phrase("A complaint about a report needs your response"), web.Phrase("%d complaints about reports need your response"), answerButton, twelveHours, true},
-	{"complaint_late", complaintTopic, web.Phrase("Your response to a complaint is overdue"), web.Phrase("Overdue complaints that need your response: %d"), answerButton, oneMinute, true},
-	{"complaints_passed", complaintTopic, web.Phrase("Institutions have forwarded complaints to you"), web.Phrase("Institutions have forwarded complaints to you"), openButton, twelveHours, false},
-	{"products_asked", productTopic, web.Phrase("Acquirers have requested products"), web.Phrase("Acquirers have requested products"), openButton, twelveHours, false},
-	{"subject_listed", customerTopic, web.Phrase("One of your customers was listed"), web.Phrase("%d of your customers were listed"), viewButton, twelveHours, false},
-	{"link_asked", linkTopic, web.Phrase("Is one of your merchants part of a reported case?"), web.Phrase("Are %d of your merchants part of reported cases?"), answerButton, twelveHours, false},
-	{"link_requested", linkTopic, web.Phrase("An acquirer has found a reported merchant under a new number"), web.Phrase("Acquirers have found %d reported merchants under new numbers"), decideButton, twelveHours, false},
-	{"link_entered", linkTopic, web.Phrase("The hub has linked one of your merchants to a case"), web.Phrase("The hub has linked %d of your merchants to cases"), viewButton, sevenDays, false},
-	{"link_refused", linkTopic, web.Phrase("The hub has refused to link a merchant to a case"), web.Phrase("The hub has refused to link %d merchants to cases"), viewButton, sevenDays, false},
-	{"link_ended", linkTopic, web.Phrase("A merchant is no longer linked to a case"), web.Phrase("%d merchants are no longer linked to cases"), viewButton, sevenDays, false},
-	{"link_passed", linkTopic, web.Phrase("You have asked the hub to link a merchant to a case"), web.Phrase("You have asked the hub to link %d merchants to cases"), viewButton, thirtyDays, false},
-	{"listings_doubted", reportTopic, web.Phrase("New listings may be wrong"), web.Phrase("%d imports may be wrong"), viewButton, threeHours, true},
-	{"suspension_open", reportTopic, web.Phrase("Suspended listings await a decision"), web.Phrase("%d suspensions of listings await a decision"), viewButton, twelveHours, false},
-	{"member_takes_back", reportTopic, web.Phrase("A member often takes back its imports"), web.Phrase("%d members often take back their imports"), viewButton, twelveHours, false},
-	{"member_silenced", reportTopic, web.Phrase("A member's listings no longer stop payments"), web.Phrase("The listings of %d members no longer stop payments"), viewButton, twelveHours, false},
-	{"import_hits_payees", reportTopic, web.Phrase("A list that you imported contains many recent payees"), web.Phrase("%d lists that you imported contain many recent payees"), viewButton, threeHours, true},
-	{"payments_can_go_on", paymentTopic, web.Phrase("%d payments stopped by rules can now proceed"), web.Phrase("Payments stopped by rules can now proceed"), viewButton, threeHours, false},
-	{"payments_cleared", paymentTopic, web.Phrase("The payee of earlier payments was listed by mistake"), web.Phrase("%d listings of earlier payees were mistakes"), viewButton, sevenDays, false},
-	{"subject_suspended", customerTopic, web.Phrase("The listing for one of your customers is suspended"), web.Phrase("The listings for %d of your customers are suspended"), viewButton, sevenDays, false},
-	{"subject_cleared", customerTopic, web.Phrase("One of your customers is no longer listed"), web.Phrase("%d of your customers are no longer listed"), viewButton, sevenDays, false},
-	{"report_lifted", reportTopic, web.Phrase("Someone else has lifted one of your listings"), web.Phrase("Others have lifted %d of your listings"), viewButton, sevenDays, false},
-	{"report_suspended", reportTopic, web.Phrase("The hub has suspended one of your listings"), web.Phrase("The hub has suspended %d of your listings"), viewButton, sevenDays, false},
-	{"report_resumed", reportTopic, web.Phrase("One of your listings is in force again"), web.Phrase("%d of your listings are in force again"), viewButton, thirtyDays, false},
-	{"reports_undone", reportTopic, web.Phrase("The hub has undone reports that you submitted"), web.Phrase("The hub has undone %d of your imports"), viewButton, sevenDays, true},
-	{"word_lost_weight", reportTopic, web.Phrase("Your reports now carry less weight"), web.Phrase("Your reports now carry less weight"), viewButton, sevenDays, false},
-	{"hold_answered", holdTopic, web.Phrase("A partner has answered your request"), web.Phrase("Partners have answered %d of your requests"), viewButton, sevenDays, false},
-	{"hold_lapsed", holdTopic, web.Phrase("Your request was not answered in time"), web.Phrase("%d of your requests were not answered in time"), viewButton, sevenDays, false},
-	{"hold_ended", holdTopic, web.Phrase("A hold that you have asked for has ended"), web.Phrase("%d holds that you requested have ended"), viewButton, sevenDays, false},
-	{"warning_answered", warningTopic, web.Phrase("A partner has answered your warning"), web.Phrase("Partners have answered %d of your warnings"), viewButton, sevenDays, false},
-	{"complaint_moved", complaintTopic, web.Phrase("A complaint has a new step"), web.Phrase("%d complaints have new steps"), viewButton, sevenDays, false},
-	{"complaint_ended", complaintTopic, web.Phrase("A complaint has ended"), web.Phrase("%d complaints have ended"), viewButton, sevenDays, false},
-	{"complaint_passed", complaintTopic, web.Phrase("You have forwarded a complaint to the hub"), web.Phrase("You have forwarded %d complaints to the hub"), viewButton, thirtyDays, false},
-	{"product_asked", productTopic, web.Phrase("You have asked the hub for a product"), web.Phrase("You have asked the hub for %d products"), viewButton, thirtyDays, false},
-	{"product_decided", productTopic, web.Phrase("The hub has decided on a product request"), web.Phrase("The hub has decided on requests for %d products"), viewButton, sevenDays, false},
-	{"exceptions_unneeded", customerTopic, web.Phrase("Some of your exceptions are no longer needed"), web.Phrase("Some of your exceptions are no longer needed"), viewButton, sevenDays, false},
-	{"rule_refuses_good_customers", ruleTopic, web.Phrase("A rule is refusing mostly legitimate customers"), web.Phrase("%d rules are refusing mostly legitimate customers"), viewButton, twelveHours, true},
+	{
+		name: "payments_stopped", topic: paymentTopic,
+		singular: web.Phrase("More payments are stopped than usual"),
+		plural:   web.Phrase("More payments are stopped than usual"),
+		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
+		name: "data_lost", topic: otherTopic,
+		singular: web.Phrase("A node has lost your own data"),
+		plural:   web.Phrase("Your nodes have lost own data %d times"),
+		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
+		name: "data_restored", topic: otherTopic,
+		singular: web.Phrase("A node was restored from a backup"),
+		plural:   web.Phrase("Your nodes were restored from backups %d times"),
+		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
+		name: "steps_conflict", topic: otherTopic,
+		singular: web.Phrase("Two of your nodes have accepted conflicting steps"),
+		plural:   web.Phrase("Your nodes have accepted conflicting steps %d times"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "hold_asked", topic: holdTopic,
+		singular: web.Phrase("Hold the money of an order"),
+		plural:   web.Phrase("Hold the money of %d orders"),
+		button:   decideButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "hold_longer", topic: holdTopic,
+		singular: web.Phrase("Police or a court want a hold extended"),
+		plural:   web.Phrase("Police or a court want %d holds extended"),
+		button:   decideButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "hold_allowed", topic: holdTopic,
+		singular: web.Phrase("A hold was allowed: hold the money, then confirm it"),
+		plural:   web.Phrase("%d holds were allowed: hold the money, then confirm it"),
+		button:   openButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "hold_withdrawn", topic: holdTopic,
+		singular: web.Phrase("A hold is not needed any more: release the money"),
+		plural:   web.Phrase("%d holds are not needed any more: release the money"),
+		button:   openButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "hold_ending", topic: holdTopic,
+		singular: web.Phrase("A hold ends soon"),
+		plural:   web.Phrase("%d holds end soon"),
+		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "holds_doubted", topic: holdTopic,
+		singular: web.Phrase("A merchant was cleared: review your holds"),
+		plural:   web.Phrase("%d merchants were cleared: review your holds"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "holds_kept", topic: holdTopic,
+		singular: web.Phrase("A complaint succeeded, but holds ordered by police or a court remain"),
+		plural:   web.Phrase("%d complaints succeeded, but holds ordered by police or a court remain"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "holds_unmatched", topic: holdTopic,
+		singular: web.Phrase("Holds may be affected by a successful complaint"),
+		plural:   web.Phrase("Holds may be affected by %d successful complaints"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "holds_conceded", topic: holdTopic,
+		singular: web.Phrase("Holds were withdrawn after a successful complaint"),
+		plural:   web.Phrase("Holds were withdrawn after %d successful complaints"),
+		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
+	},
+	{
+		name: "payments_passed", topic: lookBackTopic,
+		singular: web.Phrase("%d payments passed before the payee was listed"),
+		plural:   web.Phrase("%d payees were listed after payments had passed"),
+		button:   viewButton, defaultDeadline: threeHours,
+	},
+	{
+		name: "warning_received", topic: warningTopic,
+		singular: web.Phrase("A partner warns of %d orders"),
+		plural:   web.Phrase("%d warnings from partners await an answer"),
+		button:   answerButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "holds_not_theirs", topic: holdTopic,
+		singular: web.Phrase("A partner asks for holds on orders that were not paid by its customers"),
+		plural:   web.Phrase("%d partners ask for holds on orders that were not paid by their customers"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "escrow_possible", topic: escrowTopic,
+		singular: web.Phrase("You can withhold a reported merchant's funds until delivery"),
+		plural:   web.Phrase("You can withhold funds from %d merchants until delivery"),
+		button:   decideButton, defaultDeadline: threeHours,
+	},
+	{
+		name: "escrow_decide", topic: escrowTopic,
+		singular: web.Phrase("Decide about %d orders in an escrow"),
+		plural:   web.Phrase("%d escrows await your decision"),
+		button:   decideButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "escrow_expiring", topic: escrowTopic,
+		singular: web.Phrase("An escrow ends soon, because its listings expire"),
+		plural:   web.Phrase("%d escrows end soon, because their listings expire"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "escrow_due", topic: escrowTopic,
+		singular: web.Phrase("Pay out or return the funds for %d orders in an escrow"),
+		plural:   web.Phrase("%d escrows have orders to pay out or return"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "escrow_ended", topic: escrowTopic,
+		singular: web.Phrase("An escrow has ended: the merchant gets its money"),
+		plural:   web.Phrase("%d escrows have ended: the merchants get their money"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "escrow_suspended", topic: escrowTopic,
+		singular: web.Phrase("An escrow is suspended and accepts no new orders"),
+		plural:   web.Phrase("%d escrows are suspended and accept no new orders"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "escrow_needs_merchant", topic: escrowTopic,
+		singular: web.Phrase("The token key has changed: enter an escrow's merchant again"),
+		plural:   web.Phrase("The token key has changed: enter the merchants of %d escrows again"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "complaint_waits", topic: waitingComplaintTopic,
+		singular: web.Phrase("A complaint about a report needs your response"),
+		plural:   web.Phrase("%d complaints about reports need your response"),
+		button:   answerButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "complaint_late", topic: complaintTopic,
+		singular: web.Phrase("Your response to a complaint is overdue"),
+		plural:   web.Phrase("Overdue complaints that need your response: %d"),
+		button:   answerButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
+		name: "complaints_passed", topic: complaintTopic,
+		singular: web.Phrase("Institutions have forwarded complaints to you"),
+		plural:   web.Phrase("Institutions have forwarded complaints to you"),
+		button:   openButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "products_asked", topic: productTopic,
+		singular: web.Phrase("Acquirers have requested products"),
+		plural:   web.Phrase("Acquirers have requested products"),
+		button:   openButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "subject_listed", topic: customerTopic,
+		singular: web.Phrase("One of your customers was listed"),
+		plural:   web.Phrase("%d of your customers were listed"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "link_asked", topic: linkTopic,
+		singular: web.Phrase("Is one of your merchants part of a reported case?"),
+		plural:   web.Phrase("Are %d of your merchants part of reported cases?"),
+		button:   answerButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "link_requested", topic: linkTopic,
+		singular: web.Phrase("An acquirer has found a reported merchant under a new number"),
+		plural:   web.Phrase("Acquirers have found %d reported merchants under new numbers"),
+		button:   decideButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "link_entered", topic: linkTopic,
+		singular: web.Phrase("The hub has linked one of your merchants to a case"),
+		plural:   web.Phrase("The hub has linked %d of your merchants to cases"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "link_refused", topic: linkTopic,
+		singular: web.Phrase("The hub has refused to link a merchant to a case"),
+		plural:   web.Phrase("The hub has refused to link %d merchants to cases"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "link_ended", topic: linkTopic,
+		singular: web.Phrase("A merchant is no longer linked to a case"),
+		plural:   web.Phrase("%d merchants are no longer linked to cases"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "link_passed", topic: linkTopic,
+		singular: web.Phrase("You have asked the hub to link a merchant to a case"),
+		plural:   web.Phrase("You have asked the hub to link %d merchants to cases"),
+		button:   viewButton, defaultDeadline: thirtyDays,
+	},
+	{
+		name: "listings_doubted", topic: reportTopic,
+		singular: web.Phrase("New listings may be wrong"),
+		plural:   web.Phrase("%d imports may be wrong"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "suspension_open", topic: reportTopic,
+		singular: web.Phrase("Suspended listings await a decision"),
+		plural:   web.Phrase("%d suspensions of listings await a decision"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "member_takes_back", topic: reportTopic,
+		singular: web.Phrase("A member often takes back its imports"),
+		plural:   web.Phrase("%d members often take back their imports"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "member_silenced", topic: reportTopic,
+		singular: web.Phrase("A member's listings no longer stop payments"),
+		plural:   web.Phrase("The listings of %d members no longer stop payments"),
+		button:   viewButton, defaultDeadline: twelveHours,
+	},
+	{
+		name: "import_hits_payees", topic: reportTopic,
+		singular: web.Phrase("A list that you imported contains many recent payees"),
+		plural:   web.Phrase("%d lists that you imported contain many recent payees"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "payments_can_go_on", topic: paymentTopic,
+		singular: web.Phrase("%d payments stopped by rules can now proceed"),
+		plural:   web.Phrase("Payments stopped by rules can now proceed"),
+		button:   viewButton, defaultDeadline: threeHours,
+	},
+	{
+		name: "payments_cleared", topic: paymentTopic,
+		singular: web.Phrase("The payee of earlier payments was listed by mistake"),
+		plural:   web.Phrase("%d listings of earlier payees were mistakes"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "subject_suspended", topic: customerTopic,
+		singular: web.Phrase("The listing for one of your customers is suspended"),
+		plural:   web.Phrase("The listings for %d of your customers are suspended"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "subject_cleared", topic: customerTopic,
+		singular: web.Phrase("One of your customers is no longer listed"),
+		plural:   web.Phrase("%d of your customers are no longer listed"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "report_lifted", topic: reportTopic,
+		singular: web.Phrase("Someone else has lifted one of your listings"),
+		plural:   web.Phrase("Others have lifted %d of your listings"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "report_suspended", topic: reportTopic,
+		singular: web.Phrase("The hub has suspended one of your listings"),
+		plural:   web.Phrase("The hub has suspended %d of your listings"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "report_resumed", topic: reportTopic,
+		singular: web.Phrase("One of your listings is in force again"),
+		plural:   web.Phrase("%d of your listings are in force again"),
+		button:   viewButton, defaultDeadline: thirtyDays,
+	},
+	{
+		name: "reports_undone", topic: reportTopic,
+		singular: web.Phrase("The hub has undone reports that you submitted"),
+		plural:   web.Phrase("The hub has undone %d of your imports"),
+		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
+	},
+	{
+		name: "word_lost_weight", topic: reportTopic,
+		singular: web.Phrase("Your reports now carry less weight"),
+		plural:   web.Phrase("Your reports now carry less weight"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "hold_answered", topic: holdTopic,
+		singular: web.Phrase("A partner has answered your request"),
+		plural:   web.Phrase("Partners have answered %d of your requests"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "hold_lapsed", topic: holdTopic,
+		singular: web.Phrase("Your request was not answered in time"),
+		plural:   web.Phrase("%d of your requests were not answered in time"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "hold_ended", topic: holdTopic,
+		singular: web.Phrase("A hold that you have asked for has ended"),
+		plural:   web.Phrase("%d holds that you requested have ended"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "warning_answered", topic: warningTopic,
+		singular: web.Phrase("A partner has answered your warning"),
+		plural:   web.Phrase("Partners have answered %d of your warnings"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "complaint_moved", topic: complaintTopic,
+		singular: web.Phrase("A complaint has a new step"),
+		plural:   web.Phrase("%d complaints have new steps"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "complaint_ended", topic: complaintTopic,
+		singular: web.Phrase("A complaint has ended"),
+		plural:   web.Phrase("%d complaints have ended"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "complaint_passed", topic: complaintTopic,
+		singular: web.Phrase("You have forwarded a complaint to the hub"),
+		plural:   web.Phrase("You have forwarded %d complaints to the hub"),
+		button:   viewButton, defaultDeadline: thirtyDays,
+	},
+	{
+		name: "product_asked", topic: productTopic,
+		singular: web.Phrase("You have asked the hub for a product"),
+		plural:   web.Phrase("You have asked the hub for %d products"),
+		button:   viewButton, defaultDeadline: thirtyDays,
+	},
+	{
+		name: "product_decided", topic: productTopic,
+		singular: web.Phrase("The hub has decided on a product request"),
+		plural:   web.Phrase("The hub has decided on requests for %d products"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "exceptions_unneeded", topic: customerTopic,
+		singular: web.Phrase("Some of your exceptions are no longer needed"),
+		plural:   web.Phrase("Some of your exceptions are no longer needed"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
+	{
+		name: "rule_refuses_good_customers", topic: ruleTopic,
+		singular: web.Phrase("A rule is refusing mostly legitimate customers"),
+		plural:   web.Phrase("%d rules are refusing mostly legitimate customers"),
+		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
 	// In the next two names, "braked" means that nodes automatically reverted new rules.
-	{"members_braked", ruleTopic, web.Phrase("A new rule set is stopping legitimate payments"), web.Phrase("%d new rule sets are stopping legitimate payments"), viewButton, oneMinute, true},
-	{"rules_braked", ruleTopic, web.Phrase("New rules stopped too many legitimate payments and were reverted"), web.Phrase("New rules stopped too many legitimate payments and were reverted"), viewButton, threeHours, true},
-	{"purposes_changed", otherTopic, web.Phrase("The hub has changed the purposes for which you may use the data"), web.Phrase("The hub has changed the purposes for which you may use the data"), viewButton, threeHours, true},
-	{"auditor_key_new", otherTopic, web.Phrase("An auditor has a new sealing key"), web.Phrase("%d auditors have new sealing keys"), viewButton, sevenDays, true},
-	{"partner_suspended", otherTopic, web.Phrase("A partner is suspended"), web.Phrase("%d partners are suspended"), viewButton, twelveHours, true},
-	{"partner_exited", otherTopic, web.Phrase("A partner has left the network"), web.Phrase("%d partners have left the network"), viewButton, sevenDays, true},
-	{"partner_resumed", otherTopic, web.Phrase("A partner is no longer suspended"), web.Phrase("%d partners are no longer suspended"), viewButton, sevenDays, true},
-	{"rules_changed", ruleTopic, web.Phrase("The rules have changed"), web.Phrase("The rules have changed %d times"), viewButton, sevenDays, false},
+	{
+		name: "members_braked", topic: ruleTopic,
+		singular: web.Phrase("A new rule set is stopping legitimate payments"),
+		plural:   web.Phrase("%d new rule sets are stopping legitimate payments"),
+		button:   viewButton, defaultDeadline: oneMinute, showsEntriesSeparately: true,
+	},
+	{
+		name: "rules_braked", topic: ruleTopic,
+		singular: web.Phrase("New rules stopped too many legitimate payments and were reverted"),
+		plural:   web.Phrase("New rules stopped too many legitimate payments and were reverted"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "purposes_changed", topic: otherTopic,
+		singular: web.Phrase("The hub has changed the purposes for which you may use the data"),
+		plural:   web.Phrase("The hub has changed the purposes for which you may use the data"),
+		button:   viewButton, defaultDeadline: threeHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "auditor_key_new", topic: otherTopic,
+		singular: web.Phrase("An auditor has a new sealing key"),
+		plural:   web.Phrase("%d auditors have new sealing keys"),
+		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
+	},
+	{
+		name: "partner_suspended", topic: otherTopic,
+		singular: web.Phrase("A partner is suspended"),
+		plural:   web.Phrase("%d partners are suspended"),
+		button:   viewButton, defaultDeadline: twelveHours, showsEntriesSeparately: true,
+	},
+	{
+		name: "partner_exited", topic: otherTopic,
+		singular: web.Phrase("A partner has left the network"),
+		plural:   web.Phrase("%d partners have left the network"),
+		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
+	},
+	{
+		name: "partner_resumed", topic: otherTopic,
+		singular: web.Phrase("A partner is no longer suspended"),
+		plural:   web.Phrase("%d partners are no longer suspended"),
+		button:   viewButton, defaultDeadline: sevenDays, showsEntriesSeparately: true,
+	},
+	{
+		name: "rules_changed", topic: ruleTopic,
+		singular: web.Phrase("The rules have changed"),
+		plural:   web.Phrase("The rules have changed %d times"),
+		button:   viewButton, defaultDeadline: sevenDays,
+	},
 }
 
 // lookupEntryKind looks up an entry kind by name. It returns a generic kind for unknown names,
@@ -191,10 +528,18 @@ func (h *Handlers) SplitNotices(entries []*apiv1.InboxEntry) (tasks, notices []*
 
 // partnerEntryTitles holds the titles of inbox entries about partners. A partner is another
 // institution with which this one exchanges fraud warnings and hold requests.
-var partnerEntryTitles = []web.Field{{Name: "hold_asked", Label: "A partner asks for a hold: decide"}, {Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"}, {Name: "hold_longer", Label: "Police or a court want a hold extended: decide"},
-	{Name: "hold_withdrawn", Label: "A hold is not needed any more: release the money"}, {Name: "hold_answered", Label: "Your hold request was answered"}, {Name: "hold_lapsed", Label: "Nobody has answered your hold request"}, {Name: "hold_ended", Label: "A hold that you have asked for has ended"},
+var partnerEntryTitles = []web.Field{
+	{Name: "hold_asked", Label: "A partner asks for a hold: decide"},
+	{Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"},
+	{Name: "hold_longer", Label: "Police or a court want a hold extended: decide"},
+	{Name: "hold_withdrawn", Label: "A hold is not needed any more: release the money"},
+	{Name: "hold_answered", Label: "Your hold request was answered"},
+	{Name: "hold_lapsed", Label: "Nobody has answered your hold request"},
+	{Name: "hold_ended", Label: "A hold that you have asked for has ended"},
 	{Name: "holds_not_theirs", Label: "A partner asks for holds on orders that its customers have not paid"},
-	{Name: "warning_received", Label: "A partner warns of orders"}, {Name: "warning_answered", Label: "Your warning was answered"}}
+	{Name: "warning_received", Label: "A partner warns of orders"},
+	{Name: "warning_answered", Label: "Your warning was answered"},
+}
 
 // partnerLink returns the URL for an entry about a hold, a warning or a partner, and "" for other
 // entries.
@@ -237,14 +582,19 @@ func fillPartnerTexts(l web.Locale, entry *inboxEntry) {
 	entry.Summary = strings.Join(about, l.Translate(", "))
 	switch {
 	case entry.Hold != "", entry.Group != "" && entry.Outcome != "":
-		if entry.OutcomeText = l.Format(fields.HoldStates.Text(entry.Outcome)); isPendingHoldRequest(entry.InboxEntry) && entry.What == "hold_allowed" {
+		entry.OutcomeText = l.Format(fields.HoldStates.Text(entry.Outcome))
+		if isPendingHoldRequest(entry.InboxEntry) && entry.What == "hold_allowed" {
 			entry.OutcomeText = l.Format(fields.AllowedHoldState)
 		}
 		if entry.Reason != "" {
-			entry.OutcomeText += l.Translate(": ") + l.Format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
+			entry.OutcomeText += l.Translate(": ") +
+				l.Format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
 		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer holds the answer to an extension request
-			entry.OutcomeText += l.Translate(", ") + l.LookupLabel([]web.Field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
+			entry.OutcomeText += l.Translate(", ") + l.LookupLabel([]web.Field{
+				{Name: partner.Granted, Label: "for as long as police or a court want it"},
+				{Name: partner.Refused, Label: "a later end was refused"},
+			}, entry.Longer)
 		}
 	case entry.Warning != "":
 		entry.OutcomeText = l.Format(fields.WarningStates.Text(entry.Outcome))

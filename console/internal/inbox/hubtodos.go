@@ -46,7 +46,8 @@ func (h *Handlers) hubTodosOutsideInbox(pc *web.Page) ([]web.Todo, int) {
 // profile has no signing key.
 func (h *Handlers) AddPendingDrafts(pc *web.Page, todos *HubTodos) {
 	if drafts, err := h.signing.ReadDrafts(pc, maxDraftRows); err == nil {
-		todos.drafts, todos.draftCount = drafts.Rows, drafts.TotalRows
+		todos.drafts = drafts.Rows
+		todos.draftCount = drafts.TotalRows
 	}
 }
 
@@ -57,29 +58,46 @@ const restartPeriod = 2 * time.Minute
 // HubTodoRows returns the start page rows for todos.
 func HubTodoRows(pc *web.Page, todos *HubTodos) (rows []TodoRow) {
 	if down := todos.DownNodes; len(down) > 0 {
-		row := web.Todo{Kind: pc.Translate("Node"), DueText: pc.Translate("now"), Link: pc.AbsoluteURL("network"), ButtonText: pc.WithCount(viewButton, 0), Details: []string{down[0].Name, pc.Translate("Contact the node's operator")}}
-		if since := down[0].DownSinceMS; since == 0 || pc.Now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
+		row := web.Todo{
+			Kind:       pc.Translate("Node"),
+			DueText:    pc.Translate("now"),
+			Link:       pc.AbsoluteURL("network"),
+			ButtonText: pc.WithCount(viewButton, 0),
+			Details:    []string{down[0].Name, pc.Translate("Contact the node's operator")},
+		}
+		// 0 means that the outage was only just noticed.
+		if since := down[0].DownSinceMS; since == 0 || pc.Now().Sub(time.UnixMilli(since)) < restartPeriod {
 			row.Details[1] = pc.Translate("The node may be restarting")
 		}
 		if since := network.DownSinceText(pc.Locale, &down[0]); since != "" {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
-		if row.Text = pc.Translate("The node of %s does not answer", down[0].Institution); len(down) > 1 {
-			row.Text = pc.Translate("%s nodes are not answering, including a node of %s", explain.FormatNumber(len(down)), down[0].Institution)
+		row.Text = pc.Translate("The node of %s does not answer", down[0].Institution)
+		if len(down) > 1 {
+			row.Text = pc.Translate("%s nodes are not answering, including a node of %s", explain.FormatNumber(len(down)),
+				down[0].Institution)
 		}
 		rows = append(rows, TodoRow{Todo: row})
 	}
-	draftTodo := web.Todo{Kind: pc.Translate("Second signature"), Link: pc.AbsoluteURL("drafts"), ButtonText: pc.Translate("Review")}
+	draftTodo := web.Todo{
+		Kind:       pc.Translate("Second signature"),
+		Link:       pc.AbsoluteURL("drafts"),
+		ButtonText: pc.Translate("Review"),
+	}
 	for _, d := range todos.drafts {
 		row := draftTodo
-		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Summary), pc.Translate("Unreadable command")), d.ExpiresMS, pc.AbsoluteURL("drafts/"+d.ID)
+		row.Text = cmp.Or(capitalize(d.Summary), pc.Translate("Unreadable command"))
+		row.DueMS = d.ExpiresMS
+		row.Link = pc.AbsoluteURL("drafts/" + d.ID)
 		if d.Author != "" {
 			row.Details = []string{pc.Translate("on behalf of %s", d.Author)}
 		}
 		rows = append(rows, TodoRow{row, d.ExpiresMS, 0})
 	}
 	if otherDrafts := todos.draftCount - len(todos.drafts); otherDrafts > 0 {
-		draftTodo.Text, draftTodo.DueMS, draftTodo.ButtonText = pc.WithCount(web.Phrase("%d more commands awaiting a signature"), otherDrafts), todos.drafts[len(todos.drafts)-1].ExpiresMS, pc.Translate("All")
+		draftTodo.Text = pc.WithCount(web.Phrase("%d more commands awaiting a signature"), otherDrafts)
+		draftTodo.DueMS = todos.drafts[len(todos.drafts)-1].ExpiresMS
+		draftTodo.ButtonText = pc.Translate("All")
 		rows = append(rows, TodoRow{draftTodo, draftTodo.DueMS, 1})
 	}
 	return rows
@@ -103,7 +121,8 @@ func (h *Handlers) AddMissedDeadlines(ctx context.Context, entries []*apiv1.Inbo
 			continue
 		}
 		requestCount++
-		if complaint, err := h.Node.Complaint(ctx, e.Complaint, 0); err == nil && complaint != nil { // without the deadline, the entry is still useful
+		// Without the deadline, the entry is still useful.
+		if complaint, err := h.Node.Complaint(ctx, e.Complaint, 0); err == nil && complaint != nil {
 			entries[i] = proto.CloneOf(e)
 			entries[i].DueMs = complaint.DueMs
 		}

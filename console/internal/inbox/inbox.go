@@ -63,7 +63,10 @@ type inboxEntry struct {
 
 // resultOptions returns the results that the user can record when closing an entry.
 func resultOptions(l web.Locale) []web.Option {
-	options := []web.Option{{Value: "confirmed", Text: l.Translate("it was right")}, {Value: "wrong", Text: l.Translate("it was wrong")}}
+	options := []web.Option{
+		{Value: "confirmed", Text: l.Translate("it was right")},
+		{Value: "wrong", Text: l.Translate("it was wrong")},
+	}
 	for _, r := range risk.HandlingResults() {
 		options = append(options, web.Option{Value: strconv.Itoa(int(r.Code)), Text: l.Localize(r.English, r.Chinese)})
 	}
@@ -77,7 +80,10 @@ func (h *Handlers) showInboxError(pc *web.Page, err error) error {
 // Show fills in the rest of page and renders it.
 func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 	query := pc.URL.Query()
-	page.ShowsClosed, page.Results, page.Kinds, page.UserName = query.Get("all") == "yes", resultOptions(pc.Locale), web.AllSubjectOptions.Kinds, h.resolveUserName("")
+	page.ShowsClosed = query.Get("all") == "yes"
+	page.Results = resultOptions(pc.Locale)
+	page.Kinds = web.AllSubjectOptions.Kinds
+	page.UserName = h.resolveUserName("")
 	for a := risk.Allow; a.Valid(); a++ {
 		page.Actions = append(page.Actions, a.String())
 	}
@@ -112,7 +118,15 @@ func (h *Handlers) Show(pc *web.Page, status int, page *View) error {
 }
 
 func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) inboxEntry {
-	row := inboxEntry{InboxEntry: e, Title: entryTitle(pc.Locale, e), Identifier: h.Identifiers.LookupEntry(e), RiskType: pc.RiskTypeName(e.Code), Link: entryURL(e), IsActionShared: client.IsSharedEntry(e), NeedsDecision: partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e)}
+	row := inboxEntry{
+		InboxEntry:     e,
+		Title:          entryTitle(pc.Locale, e),
+		Identifier:     h.Identifiers.LookupEntry(e),
+		RiskType:       pc.RiskTypeName(e.Code),
+		Link:           entryURL(e),
+		IsActionShared: client.IsSharedEntry(e),
+		NeedsDecision:  partner.WaitsForAnswer(e) || escrow.WaitsForDecision(e),
+	}
 	switch {
 	case e.Partner != "":
 		fillPartnerTexts(pc.Locale, &row)
@@ -122,7 +136,8 @@ func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) 
 	case e.Outcome != "":
 		row.OutcomeText = pc.LookupLabel(complaints.StateLabels, e.Outcome)
 	}
-	row.LinkChoices, row.NeedsDecision = linkChoices(pc.Locale, e.MerchantLink), row.NeedsDecision || e.MerchantLink.WaitsForDecision()
+	row.LinkChoices = linkChoices(pc.Locale, e.MerchantLink)
+	row.NeedsDecision = row.NeedsDecision || e.MerchantLink.WaitsForDecision()
 	row.CanTakeOver = e.State == "taken" && !isTakenBy(e, userName)
 	row.Details = pc.FormatAll(entryHints(e))
 	row.UndoCommand = explain.UndoCommandOf(e)
@@ -131,7 +146,8 @@ func (h *Handlers) newEntry(pc *web.Page, e *apiv1.InboxEntry, userName string) 
 }
 
 func entryTitle(l web.Locale, e *apiv1.InboxEntry) string {
-	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" || explain.IsAboutComplaintHolds(e) {
+	if lookupEntryKind(e.What).topic == escrowTopic || e.Group != "" || e.What == "hold_ending" ||
+		explain.IsAboutComplaintHolds(e) {
 		return describeEntry(l, e)
 	}
 	if len(e.Steps) > 0 || e.Loss != nil {
@@ -173,10 +189,16 @@ func entryURL(e *apiv1.InboxEntry) string {
 // handleEntry records that the user claimed or closed an entry. If a colleague changed the entry in
 // the meantime, it asks whether to override that change.
 func (h *Handlers) handleEntry(pc *web.Page) error {
-	request := &apiv1.HandleEntryRequest{Id: pc.PathValue("id"), State: pc.PostForm.Get("state"), By: strings.TrimSpace(pc.PostForm.Get("by")),
-		Result: pc.PostForm.Get("result"), Anyway: pc.PostForm.Get("anyway") != ""}
+	request := &apiv1.HandleEntryRequest{
+		Id:     pc.PathValue("id"),
+		State:  pc.PostForm.Get("state"),
+		By:     strings.TrimSpace(pc.PostForm.Get("by")),
+		Result: pc.PostForm.Get("result"),
+		Anyway: pc.PostForm.Get("anyway") != "",
+	}
 	if request.State == "taken" {
-		if request.By = h.resolveUserName(request.By); request.By == "" {
+		request.By = h.resolveUserName(request.By)
+		if request.By == "" {
 			return h.Show(pc, http.StatusOK, &View{EntryToClaim: request.Id, ClaimForm: pc.PostForm})
 		}
 		if pc.PostForm.Has("from") && h.isStillTakenBy(pc.Context(), request.Id, pc.PostForm.Get("from")) {
@@ -192,7 +214,13 @@ func (h *Handlers) handleEntry(pc *web.Page) error {
 	}
 	entry, err := client.CloseEntry(pc.Context(), h.Node, request, actionTaken)
 	if call, ok := errors.AsType[*client.CallError](err); ok && call.Status.Code().String() == "AlreadyExists" {
-		resubmitForm := url.Values{"id": {request.Id}, "state": {request.State}, "by": {request.By}, "result": {request.Result}, "action": {pc.PostForm.Get("action")}}
+		resubmitForm := url.Values{
+			"id":     {request.Id},
+			"state":  {request.State},
+			"by":     {request.By},
+			"result": {request.Result},
+			"action": {pc.PostForm.Get("action")},
+		}
 		return h.Show(pc, http.StatusConflict, &View{Error: pc.ExplainError(err), OverrideForm: resubmitForm})
 	}
 	if err != nil {
@@ -244,8 +272,11 @@ func (h *Handlers) inboxCSV(pc *web.Page) error {
 // filterEntries returns the inbox's filter links and the entries that match the "what" parameter.
 // That parameter is either one kind, such as "hold_asked", or a topic covering several kinds, such
 // as "holds".
-func (h *Handlers) filterEntries(pc *web.Page, page *View, entries []*apiv1.InboxEntry, query url.Values) (choices []web.FilterLink, selected []*apiv1.InboxEntry) {
-	filter, showAll := query.Get("what"), "no"
+func (h *Handlers) filterEntries(
+	pc *web.Page, page *View, entries []*apiv1.InboxEntry, query url.Values,
+) (choices []web.FilterLink, selected []*apiv1.InboxEntry) {
+	filter := query.Get("what")
+	showAll := "no"
 	if page.ShowsClosed {
 		showAll = "yes"
 	}
@@ -256,30 +287,51 @@ func (h *Handlers) filterEntries(pc *web.Page, page *View, entries []*apiv1.Inbo
 		}
 		return web.URL("inbox", query)
 	}
-	if page.ToggleClosedURL = link("yes", filter); page.ShowsClosed {
+	page.ToggleClosedURL = link("yes", filter)
+	if page.ShowsClosed {
 		page.ToggleClosedURL = link("no", filter)
 	}
 	counts, noticeCount := map[string]int{}, 0 // a notice is an entry that needs no action
 	for _, entry := range entries {
-		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.ShowsClosed && h.isNotice(entry)
+		topicName := lookupEntryKind(entry.What).topic.name
+		isNotice := !page.ShowsClosed && h.isNotice(entry)
 		if isNotice {
 			noticeCount++
 		} else {
 			counts[topicName]++
 		}
-		if filter == entry.What || isNotice && filter == noticeFilter || !isNotice && (filter == "" || filter == topicName) {
+		if filter == entry.What || isNotice && filter == noticeFilter ||
+			!isNotice && (filter == "" || filter == topicName) {
 			selected = append(selected, entry)
 		}
 	}
-	choices = []web.FilterLink{{Text: pc.Translate("All"), URL: link(showAll, ""), Count: explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), IsSelected: filter == ""}}
+	choices = []web.FilterLink{
+		{
+			Text:       pc.Translate("All"),
+			URL:        link(showAll, ""),
+			Count:      explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount),
+			IsSelected: filter == "",
+		},
+	}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, web.FilterLink{Text: pc.WithCount(k.topic.badge, 0), URL: link(showAll, k.topic.name), Count: explain.FormatNumber(n), IsSelected: filter == k.topic.name}) // the badge has no %d, so the count is ignored
+			// The badge has no %d, so the count is ignored.
+			choices = append(choices, web.FilterLink{
+				Text:       pc.WithCount(k.topic.badge, 0),
+				URL:        link(showAll, k.topic.name),
+				Count:      explain.FormatNumber(n),
+				IsSelected: filter == k.topic.name,
+			})
 			delete(counts, k.topic.name)
 		}
 	}
 	if noticeCount > 0 {
-		choices = append(choices, web.FilterLink{Text: pc.Translate("Good to know"), URL: link(showAll, noticeFilter), Count: explain.FormatNumber(noticeCount), IsSelected: filter == noticeFilter})
+		choices = append(choices, web.FilterLink{
+			Text:       pc.Translate("Good to know"),
+			URL:        link(showAll, noticeFilter),
+			Count:      explain.FormatNumber(noticeCount),
+			IsSelected: filter == noticeFilter,
+		})
 	}
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
 		page.SelectedKind = pc.WithCount(k.plural, len(selected))

@@ -30,7 +30,8 @@ type menuCounts struct {
 func (m *menuCounts) set(counts map[string]int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.byPath, m.countedAt = counts, time.Now()
+	m.byPath = counts
+	m.countedAt = time.Now()
 }
 
 // expire forces a recount on the next page load.
@@ -45,7 +46,8 @@ func (m *menuCounts) expire() {
 func (m *menuCounts) read() (counts map[string]int, isStale bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if isStale = time.Since(m.countedAt) >= countsMaxAge; isStale {
+	isStale = time.Since(m.countedAt) >= countsMaxAge
+	if isStale {
 		m.countedAt = time.Now()
 	}
 	return m.byPath, isStale
@@ -57,11 +59,13 @@ func (h *Handlers) CountTasks(entries []*apiv1.InboxEntry, extraTasks int) map[s
 	startPath := h.Menu[0].Path()
 	entries, _ = h.SplitNotices(entries)
 	// counts is keyed by menu path. paths caches the menu path of each kind of inbox entry.
-	counts, paths := map[string]int{startPath: len(entries) + extraTasks}, map[string]string{}
+	counts := map[string]int{startPath: len(entries) + extraTasks}
+	paths := map[string]string{}
 	for _, entry := range entries {
 		path, ok := paths[entry.What]
 		if !ok {
-			if menuItem, tab := h.FindMenuEntry(entryURL(entry)); tab != "" && lookupEntryKind(entry.What).button != viewButton {
+			if menuItem, tab := h.FindMenuEntry(entryURL(entry)); tab != "" &&
+				lookupEntryKind(entry.What).button != viewButton {
 				path = menuItem.Path()
 			}
 			paths[entry.What] = path

@@ -34,7 +34,9 @@ type TodoRow struct {
 // deadline only if they need action, such as answering a request for an extension ("hold_longer").
 // Otherwise, DueMs is merely the time at which the hold ends.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
-	if (e.Hold != "" || e.Group != "") && !isPendingHoldRequest(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
+	if (e.Hold != "" || e.Group != "") && !isPendingHoldRequest(e) && e.What != "hold_allowed" &&
+		e.What != "hold_longer" &&
+		e.What != "hold_ending" {
 		return 0
 	}
 	return e.DueMs
@@ -88,7 +90,16 @@ func MostUrgentRows(rows []TodoRow) (todos []web.Todo) {
 // newTodoRow returns a row with the badge, deadline, age and link of e.
 func newTodoRow(pc *web.Page, e *apiv1.InboxEntry, now time.Time) TodoRow {
 	kind := lookupEntryKind(e.What)
-	return TodoRow{web.Todo{Kind: pc.WithCount(kind.topic.badge, 0), DueMS: entryDeadline(e), DueText: formatWaitingTime(pc.Locale, e.AtMs, now), Link: pc.AbsoluteURL(web.URL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
+	return TodoRow{
+		web.Todo{
+			Kind:    pc.WithCount(kind.topic.badge, 0),
+			DueMS:   entryDeadline(e),
+			DueText: formatWaitingTime(pc.Locale, e.AtMs, now),
+			Link:    pc.AbsoluteURL(web.URL("inbox", url.Values{"what": {e.What}})),
+		},
+		effectiveDeadline(e, now),
+		e.AtMs,
+	}
 }
 
 // formatWaitingTime formats how long an entry has been waiting. Zero yields "".
@@ -117,8 +128,11 @@ func AllEntriesText(l web.Locale, openCount int) string {
 }
 
 func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now time.Time) TodoRow {
-	l, kind, row := pc.Locale, lookupEntryKind(entry.What), newTodoRow(pc, entry, now)
-	row.Text, row.ButtonText = describeEntry(l, entry), l.WithCount(kind.button, 0)
+	l := pc.Locale
+	kind := lookupEntryKind(entry.What)
+	row := newTodoRow(pc, entry, now)
+	row.Text = describeEntry(l, entry)
+	row.ButtonText = l.WithCount(kind.button, 0)
 	if h.Role == web.RoleHub && kind.topic.name == complaintTopic.name && kind.button == answerButton {
 		row.ButtonText = l.WithCount(decideButton, 0)
 	}
@@ -126,7 +140,8 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 		row.Link = pc.AbsoluteURL(page)
 	}
 	if entry.State == "taken" {
-		row.Assignee, row.ButtonText = cmp.Or(entry.By, l.Translate("A colleague")), l.WithCount(openButton, 0)
+		row.Assignee = cmp.Or(entry.By, l.Translate("A colleague"))
+		row.ButtonText = l.WithCount(openButton, 0)
 	}
 	if subject := l.JoinWords(h.Identifiers.LookupEntry(entry), l.RiskTypeName(entry.Code)); subject != "" {
 		row.Text += l.Translate(": ") + subject
@@ -147,15 +162,19 @@ func (h *Handlers) singleEntryRow(pc *web.Page, entry *apiv1.InboxEntry, now tim
 // groupedEntriesRow returns a single row for several entries of one kind. isRemainder means that
 // other entries of that kind have their own rows, so the text starts with "Others".
 func (h *Handlers) groupedEntriesRow(pc *web.Page, entries []*apiv1.InboxEntry, isRemainder bool, now time.Time) TodoRow {
-	l, row, n := pc.Locale, newTodoRow(pc, entries[0], now), len(entries)
+	l := pc.Locale
+	row := newTodoRow(pc, entries[0], now)
+	n := len(entries)
 	for _, entry := range entries {
 		if entry.Group != "" {
 			n += int(entry.Count) - 1
 		}
 	}
-	row.Text, row.ButtonText = l.WithCount(lookupEntryKind(entries[0].What).plural, n), l.Translate("All")
+	row.Text = l.WithCount(lookupEntryKind(entries[0].What).plural, n)
+	row.ButtonText = l.Translate("All")
 	if entries[0].What == "payments_passed" {
-		row.Text, row.Link = h.allowedBeforeListingText(pc, entries), pc.AbsoluteURL("alerts")
+		row.Text = h.allowedBeforeListingText(pc, entries)
+		row.Link = pc.AbsoluteURL("alerts")
 	}
 	if isRemainder {
 		row.Text = l.Translate("Others: ") + row.Text
@@ -172,7 +191,8 @@ func (h *Handlers) groupedEntriesRow(pc *web.Page, entries []*apiv1.InboxEntry, 
 	if claimText := claimSummary(l, entries); claimText != "" {
 		row.Details = append(row.Details, claimText)
 	}
-	if row.Amount = strings.Join(l.FormatTotals(sums), " + "); row.Amount != "" {
+	row.Amount = strings.Join(l.FormatTotals(sums), " + ")
+	if row.Amount != "" {
 		row.Amount = l.Translate("Total ") + row.Amount
 	}
 	return row
@@ -182,7 +202,8 @@ func (h *Handlers) groupedEntriesRow(pc *web.Page, entries []*apiv1.InboxEntry, 
 // counts until the money has been withheld.
 func CountExpiringHoldRequests(entries []*apiv1.InboxEntry, now time.Time) (n int) {
 	for _, e := range entries {
-		if isPendingHoldRequest(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(holdExpiryWarningPeriod).UnixMilli() {
+		if isPendingHoldRequest(e) && e.State == "new" && now.UnixMilli() < e.DueMs &&
+			e.DueMs <= now.Add(holdExpiryWarningPeriod).UnixMilli() {
 			n++
 		}
 	}
@@ -192,12 +213,16 @@ func CountExpiringHoldRequests(entries []*apiv1.InboxEntry, now time.Time) (n in
 // CountPayees counts the distinct payees in the given inbox entries. There is one entry per
 // listing, so a payee with several listings occurs in several entries.
 func (h *Handlers) CountPayees(pc *web.Page, entries []*apiv1.InboxEntry) int {
-	payees, payeeByListing := map[string]bool{}, map[string]string{}
+	payees := map[string]bool{}
+	payeeByListing := map[string]string{}
 	if len(entries) > 1 && h.Node.Profile().Role() != web.RoleHub { // the hub's node has no alerts
 		alerts, _, _, _ := h.payments.Alerts.Read(pc.Context(), h.Node) // on error, each listing counts as one payee
 		for _, a := range alerts {
 			if a.Token != nil {
-				payeeByListing[a.Listing] = web.EncodeSubject(&apiv1.Subject{Kind: a.Kind, Tokens: []*apiv1.AskedToken{a.Token}})
+				payeeByListing[a.Listing] = web.EncodeSubject(&apiv1.Subject{
+					Kind:   a.Kind,
+					Tokens: []*apiv1.AskedToken{a.Token},
+				})
 			}
 		}
 	}
@@ -213,5 +238,7 @@ func (h *Handlers) allowedBeforeListingText(pc *web.Page, entries []*apiv1.Inbox
 	if n := h.CountPayees(pc, entries); n > 1 {
 		return pc.WithCount(lookupEntryKind(entries[0].What).plural, n)
 	}
-	return describeEntry(pc.Locale, slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
+	return describeEntry(pc.Locale, slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int {
+		return cmp.Compare(a.Payments, b.Payments)
+	}))
 }

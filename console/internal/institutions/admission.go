@@ -28,8 +28,18 @@ func (h *Handlers) showAdmission(pc *web.Page, formErr error) error {
 		return err
 	}
 	cosignerKeys, _ := h.signing.FindCosignerSet(pc, author) // the error is reported later, by SubmitCommand
-	page := &admissionView{Name: pc.PostForm.Get("name"), MissingSignatures: max(0, cosignerKeys.MissingCount), Cosigners: cosignerKeys.Choices(), Error: pc.ExplainError(formErr),
-		Role: web.Field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
+	page := &admissionView{
+		Name:              pc.PostForm.Get("name"),
+		MissingSignatures: max(0, cosignerKeys.MissingCount),
+		Cosigners:         cosignerKeys.Choices(),
+		Error:             pc.ExplainError(formErr),
+		Role: web.Field{
+			Name:  "role",
+			Label: "Institution's role",
+			Value: risk.RoleMember.String(),
+			Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()},
+		},
+	}
 	return pc.Render(web.StatusOf(formErr), "newcomer.html", "Take in an institution", "institutions/new", page)
 }
 
@@ -61,12 +71,16 @@ func (h *Handlers) writeApplicationOrAdmit(pc *web.Page, name, fileName string, 
 	}
 	admission := client.Admission{Name: name, Role: role, Keys: []risk.PublicKey{key}}
 	if pc.PostForm.Get("do") == "admit" {
-		return h.signing.SubmitCommand(pc, &signing.Command{NeedsQuorum: true, ResultURL: "institutions"}, func(author *client.Author) error {
+		return h.signing.SubmitCommand(pc, &signing.Command{
+			NeedsQuorum: true,
+			ResultURL:   "institutions",
+		}, func(author *client.Author) error {
 			opening, _, err := client.Admit(pc.Context(), author, admission)
 			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDraft {
 				return err
 			}
-			if openingErr := client.AddOpening(h.InstitutionNamesPath, client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
+			if openingErr := client.AddOpening(h.InstitutionNamesPath,
+				client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
 				return openingErr // the opening is the only link between name and reporter id
 			}
 			return err
@@ -107,7 +121,10 @@ func (h *Handlers) sendApplication(pc *web.Page, name string, text []byte) error
 	if _, err := application.Send(pc.Context(), author); err != nil {
 		return err
 	}
-	opening := client.NamedCommitmentOpening{Opening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
+	opening := client.NamedCommitmentOpening{
+		Opening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt},
+		Name:    name,
+	}
 	if err := client.AddOpening(h.InstitutionNamesPath, opening); err != nil {
 		return err
 	}

@@ -74,7 +74,14 @@ func (h *Handlers) handleConformance(pc *web.Page) error {
 // conformanceTimeout is how long to wait for the test listings to reach the institution's node.
 const conformanceTimeout = time.Minute
 
-func (h *Handlers) runConformance(ctx context.Context, t *web.Task, l web.Locale, author *client.Author, node *apiv1.Node, reporter string) (*client.Conformance, error) {
+func (h *Handlers) runConformance(
+	ctx context.Context,
+	t *web.Task,
+	l web.Locale,
+	author *client.Author,
+	node *apiv1.Node,
+	reporter string,
+) (*client.Conformance, error) {
 	t.SetProgress(web.Progress{Text: l.Translate("Identifiers that only the test uses are being listed.")})
 	keys, err := h.Node.FreshKeyring(ctx)
 	if err != nil {
@@ -127,5 +134,9 @@ func (h *Handlers) conformancePage(pc *web.Page) error {
 		return err
 	}
 	reporter := pc.PathValue("reporter")
-	return pc.Render(http.StatusOK, "conformance.html", "Conformance test", "", &conformanceView{report, reporter, h.conformanceReportPath(reporter)})
+	return pc.Render(http.StatusOK, "conformance.html", "Conformance test", "", &conformanceView{
+		report,
+		reporter,
+		h.conformanceReportPath(reporter),
+	})
 }

@@ -57,7 +57,13 @@ func (h *Handlers) showInstitution(pc *web.Page, formErr error) error {
 	}
 	stage, _ := risk.ParseStage(rows[index].Stage)
 	hasNode := len(rows[index].Nodes) > 0
-	page := &institutionView{institutionRow: rows[index], Title: pc.StageTitle(stage), Steps: admissionSteps(pc.Locale, stage), NeedsTest: stage == risk.StageSandbox && hasNode, Error: pc.ExplainError(formErr)}
+	page := &institutionView{
+		institutionRow: rows[index],
+		Title:          pc.StageTitle(stage),
+		Steps:          admissionSteps(pc.Locale, stage),
+		NeedsTest:      stage == risk.StageSandbox && hasNode,
+		Error:          pc.ExplainError(formErr),
+	}
 	if page.Errors > 0 {
 		if page.PrecisionText, err = h.precisionText(pc, page.Institution); err != nil {
 			return err
@@ -80,7 +86,11 @@ func (h *Handlers) showInstitution(pc *web.Page, formErr error) error {
 		if !hasNode && (to == risk.StageShadow || to == risk.StageSigned) {
 			continue // these stages require a node
 		}
-		page.StageChanges = append(page.StageChanges, stageChangeView{to.String(), pc.StageTitle(to), to == stage+1 && to <= risk.StageLive})
+		page.StageChanges = append(page.StageChanges, stageChangeView{
+			to.String(),
+			pc.StageTitle(to),
+			to == stage+1 && to <= risk.StageLive,
+		})
 	}
 	if page.NeedsTest {
 		if _, err := os.Stat(h.conformanceReportPath(reporter)); err == nil {
@@ -114,7 +124,9 @@ func (h *Handlers) findOpening(pc *web.Page, reporter string) (client.NamedCommi
 	if err != nil {
 		return client.NamedCommitmentOpening{}, err
 	}
-	index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Reporter.String() == reporter })
+	index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool {
+		return o.Reporter.String() == reporter
+	})
 	if index < 0 {
 		return client.NamedCommitmentOpening{}, web.Errorf("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in")
 	}
@@ -135,7 +147,8 @@ func (h *Handlers) findInstitutionNode(pc *web.Page, reporter string) (*apiv1.No
 	if index < 0 {
 		return nil, web.Errorf("node: %s has no node in the network yet; ask an operator to invite one (risknet node invite)", opening.Name)
 	}
-	return h.Node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name) // verifies that the node belongs to the institution
+	// Verifies that the node belongs to the institution.
+	return h.Node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name)
 }
 
 // commonLedgerHead returns the latest ledger size and root hash on which the institution's node and
@@ -174,9 +187,15 @@ func (h *Handlers) buildStageCommand(pc *web.Page, values url.Values) (*signing.
 		return nil, web.ErrPageNotFound
 	}
 	institutionURL := "institutions/" + reporter.String()
-	cmd := &signing.Command{Title: "Move an institution", FormURL: institutionURL + "/move", ResultURL: institutionURL, Params: params, NeedsQuorum: params.To.NeedsThreshold() || values.Get("quorate") != "",
+	cmd := &signing.Command{
+		Title:          "Move an institution",
+		FormURL:        institutionURL + "/move",
+		ResultURL:      institutionURL,
+		Params:         params,
+		NeedsQuorum:    params.To.NeedsThreshold() || values.Get("quorate") != "",
 		HiddenFields:   []web.Field{{Name: "to", Value: params.To.String()}, {Name: "comment", Value: params.Comment}},
-		EditableFields: []web.Field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}}}
+		EditableFields: []web.Field{{Name: "comment", Label: "Comment for the ledger", Value: params.Comment}},
+	}
 	institution, err := h.Node.FindInstitution(pc.Context(), reporter.String())
 	if err != nil {
 		return nil, err
@@ -240,13 +259,19 @@ func (h *Handlers) reportsByWeek(pc *web.Page, reporter risk.ID) (result *web.Ch
 		return nil, true
 	}
 	result = &web.Chart{Height: 84, HasScale: true}
-	reported, falseReports := uint64(0), uint64(0)
+	var reported uint64
+	var falseReports uint64
 	for i := range displayedWeeks {
 		weekStart := thisWeek.AddDate(0, 0, 7*(i-displayedWeeks+1))
 		week := counts.Weeks[ledgercount.ReporterWeek{Reporter: reporter, StartMs: weekStart.UnixMilli()}]
-		reported, falseReports = reported+week.Reported, falseReports+week.Errors
-		weekColumn := web.Column{Parts: []web.ColumnPart{{Class: "stop", Count: week.Errors}, {Class: "all", Count: week.Reported}}, // "stop" and "all" are CSS classes
-			Tooltip: pc.Translate("week of %s: %d reported, %d withdrawn as false reports", pc.FormatDay(weekStart, thisWeek), week.Reported, week.Errors)}
+		reported += week.Reported
+		falseReports += week.Errors
+		// "stop" and "all" are CSS classes.
+		weekColumn := web.Column{
+			Parts: []web.ColumnPart{{Class: "stop", Count: week.Errors}, {Class: "all", Count: week.Reported}},
+			Tooltip: pc.Translate("week of %s: %d reported, %d withdrawn as false reports", pc.FormatDay(weekStart, thisWeek),
+				week.Reported, week.Errors),
+		}
 		if i%3 == 0 {
 			weekColumn.AxisLabel = weekStart.Format(pc.Translate("2 Jan"))
 		}

@@ -43,8 +43,10 @@ type institutionRow struct {
 
 // stagesInOrder lists the admission stages in order, followed by the stages that can come after
 // going live.
-var stagesInOrder = []risk.Stage{risk.StageApplied, risk.StageVetted, risk.StageSandbox, risk.StageShadow, risk.StageSigned, risk.StageLive,
-	risk.StageQuarantined, risk.StageSuspended, risk.StageExited}
+var stagesInOrder = []risk.Stage{
+	risk.StageApplied, risk.StageVetted, risk.StageSandbox, risk.StageShadow, risk.StageSigned, risk.StageLive,
+	risk.StageQuarantined, risk.StageSuspended, risk.StageExited,
+}
 
 // describeMissingRequirements describes what an institution still needs for its next stage. hasName
 // reports whether openings.txt contains the institution's name, which is needed to find its nodes.
@@ -69,7 +71,8 @@ func describeMissingRequirements(l web.Locale, institution *apiv1.Institution, h
 	case risk.StageSandbox:
 		return strings.TrimSpace(l.Translate("Its node has to pass the conformance test.") + " " + nodeProblem)
 	case risk.StageShadow:
-		return strings.TrimSpace(l.Translate("A contract that says what the institution may use the data for. Two persons have to sign.") + " " + nodeProblem)
+		return strings.TrimSpace(l.Translate("A contract that says what the institution may use the data for. Two persons have to sign.") +
+			" " + nodeProblem)
 	case risk.StageSigned:
 		return l.Translate("Two persons have to sign. The institution is then live.")
 	case risk.StageQuarantined:
@@ -129,7 +132,8 @@ func (h *Handlers) readAllInstitutions(pc *web.Page) ([]institutionRow, error) {
 		return slices.Index(stagesInOrder, stage)
 	}
 	slices.SortFunc(rows, func(a, b institutionRow) int {
-		return cmp.Or(cmp.Compare(stageIndex(a), stageIndex(b)), strings.Compare(a.Name, b.Name), strings.Compare(a.Reporter, b.Reporter))
+		return cmp.Or(cmp.Compare(stageIndex(a), stageIndex(b)), strings.Compare(a.Name, b.Name),
+			strings.Compare(a.Reporter, b.Reporter))
 	})
 	return rows, nil
 }

@@ -53,9 +53,15 @@ func (h *Handlers) permitsPage(pc *web.Page) error { return h.showPermits(pc, ni
 func (h *Handlers) showPermits(pc *web.Page, formErr error) error {
 	values := pc.Input()
 	role := h.Node.Profile().Role()
-	page := &permitsView{IsHub: role == web.RoleHub, CanRequest: role != web.RoleHub && role != web.RoleAuditor, ReceivingNode: values.Get("asked"), Error: pc.ExplainError(formErr)}
+	page := &permitsView{
+		IsHub:         role == web.RoleHub,
+		CanRequest:    role != web.RoleHub && role != web.RoleAuditor,
+		ReceivingNode: values.Get("asked"),
+		Error:         pc.ExplainError(formErr),
+	}
 	if ownCode := h.ownInstitutionCode(pc); ownCode != "" {
-		if page.ShowsAll = values.Get("all") != ""; !page.ShowsAll {
+		page.ShowsAll = values.Get("all") != ""
+		if !page.ShowsAll {
 			page.OwnCode = ownCode
 		}
 	}
@@ -63,7 +69,8 @@ func (h *Handlers) showPermits(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	titles, products := map[string]string{}, web.Field{Name: "product", Label: "Product"}
+	titles := map[string]string{}
+	products := web.Field{Name: "product", Label: "Product"}
 	for _, p := range response.Products {
 		title := p.Name
 		if pc.Chinese {
@@ -71,9 +78,16 @@ func (h *Handlers) showPermits(pc *web.Page, formErr error) error {
 		}
 		titles[p.Id] = title
 		products.Options = append(products.Options, web.Option{Value: p.Id, Text: title})
-		page.Products = append(page.Products, productPermits{ID: p.Id, Title: title, Rows: permitRows(pc, response.Permits, p.Id)})
+		page.Products = append(page.Products, productPermits{
+			ID:    p.Id,
+			Title: title,
+			Rows:  permitRows(pc, response.Permits, p.Id),
+		})
 	}
-	page.RequestForm = []web.Field{products, {Name: "acquirer", Label: "Acquirer's code", Value: page.OwnCode, Example: "0102"}}
+	page.RequestForm = []web.Field{
+		products,
+		{Name: "acquirer", Label: "Acquirer's code", Value: page.OwnCode, Example: "0102"},
+	}
 	if page.IsHub || page.CanRequest {
 		readRequests := h.Node.AskedPermits
 		if page.IsHub {
@@ -108,7 +122,12 @@ func permitRows(pc *web.Page, permits []*apiv1.Permit, product string) (rows []p
 		if permit.Product != product {
 			continue
 		}
-		row := permitRow{Permit: permit, AcquirerText: strings.Join(append([]string{permit.Acquirer}, permit.Names...), " = "), IsGranted: permit.State == risk.PermitGranted.String(), NextStep: permit.WayOut}
+		row := permitRow{
+			Permit:       permit,
+			AcquirerText: strings.Join(append([]string{permit.Acquirer}, permit.Names...), " = "),
+			IsGranted:    permit.State == risk.PermitGranted.String(),
+			NextStep:     permit.WayOut,
+		}
 		if pc.Chinese {
 			row.NextStep = permit.WayOutZh
 		}
@@ -180,7 +199,9 @@ func (h *Handlers) warnAboutRemainingPermits(pc *web.Page, reporter string) ([]s
 	case code == "":
 		return []string{pc.Translate("The directory of institution codes has no code for this institution, so its products cannot be shown here. If any are open to it, take them away on the Products page.")}, nil
 	}
-	return []string{pc.Translate("The institution (code %s) can still use these products until you take them away on the Products page: %s", code, strings.Join(products, ", "))}, nil
+	return []string{
+		pc.Translate("The institution (code %s) can still use these products until you take them away on the Products page: %s", code, strings.Join(products, ", ")),
+	}, nil
 }
 
 // buildPermitCommand builds the hub's decision on one acquirer and product. The command's params
@@ -200,19 +221,29 @@ func (h *Handlers) buildPermitCommand(pc *web.Page, values url.Values) (*signing
 	}
 	currentExpiry := int64(0) // expiry of the current permit, or 0
 	for _, permit := range response.Permits {
-		if permit.Product == change.Product && permit.Acquirer == change.Acquirer && permit.State == risk.PermitGranted.String() {
+		if permit.Product == change.Product && permit.Acquirer == change.Acquirer &&
+			permit.State == risk.PermitGranted.String() {
 			currentExpiry = permit.UntilMs
 		}
 	}
-	cmd := &signing.Command{Title: permitTitle(pc.Locale, change.Act, currentExpiry != 0), FormURL: "permits/change", ResultURL: "permits",
-		HiddenFields: []web.Field{{Name: "product", Value: change.Product}, {Name: "acquirer", Value: change.Acquirer}, {Name: "act", Value: change.Act.String()}}}
+	cmd := &signing.Command{
+		Title:     permitTitle(pc.Locale, change.Act, currentExpiry != 0),
+		FormURL:   "permits/change",
+		ResultURL: "permits",
+		HiddenFields: []web.Field{
+			{Name: "product", Value: change.Product},
+			{Name: "acquirer", Value: change.Acquirer},
+			{Name: "act", Value: change.Act.String()},
+		},
+	}
 	var input web.Field
 	if change.Act == risk.GrantPermit {
 		input = lastDayField(pc, cmd, &change, values.Get("until"), currentExpiry)
 	} else {
 		input = permitReasonField(pc, cmd, &change, values.Get("reason"))
 	}
-	cmd.EditableFields, cmd.HiddenFields = []web.Field{input}, append(cmd.HiddenFields, web.Field{Name: input.Name, Value: input.Value})
+	cmd.EditableFields = []web.Field{input}
+	cmd.HiddenFields = append(cmd.HiddenFields, web.Field{Name: input.Name, Value: input.Value})
 	if change.Until == 0 && change.Reason == 0 {
 		return cmd, nil
 	}
@@ -273,7 +304,8 @@ func lastDayField(pc *web.Page, cmd *signing.Command, change *risk.PermitChange,
 		cmd.Err = web.Errorf("until: %s is the last day already; choose another one", input.Value)
 		return input
 	case until < currentExpiry:
-		cmd.ExtraWarnings = append(cmd.ExtraWarnings, pc.Translate("This shortens the permission, which currently lasts until %s.", formatLastDay(currentExpiry)))
+		cmd.ExtraWarnings = append(cmd.ExtraWarnings,
+			pc.Translate("This shortens the permission, which currently lasts until %s.", formatLastDay(currentExpiry)))
 	}
 	change.Until = until
 	return input
@@ -283,7 +315,12 @@ func lastDayField(pc *web.Page, cmd *signing.Command, change *risk.PermitChange,
 // change.Reason. The field has no default. The user must choose the reason deliberately, because it
 // is shown to the acquirer and recorded in the ledger.
 func permitReasonField(pc *web.Page, cmd *signing.Command, change *risk.PermitChange, text string) web.Field {
-	input := web.Field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []web.Option{{Value: "", Text: pc.Translate("Choose one")}}}
+	input := web.Field{
+		Name:    "reason",
+		Label:   "What the acquirer has to do",
+		Value:   text,
+		Options: []web.Option{{Value: "", Text: pc.Translate("Choose one")}},
+	}
 	for _, reason := range risk.PermitReasons() {
 		english, chinese := reason.NextStep()
 		input.Options = append(input.Options, web.Option{Value: reason.String(), Text: pc.Localize(english, chinese)})

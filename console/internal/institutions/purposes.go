@@ -18,7 +18,8 @@ func addPurposeFields(cmd *signing.Command, chosen []string) {
 	for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {
 		f := web.Field{Name: "purposes", Label: name, Type: "checkbox", Value: name}
 		if slices.Contains(chosen, name) {
-			cmd.HiddenFields, f.Example = append(cmd.HiddenFields, web.Field{Name: "purposes", Value: name}), "checked" // for a checkbox, Example holds the initial state
+			cmd.HiddenFields = append(cmd.HiddenFields, web.Field{Name: "purposes", Value: name})
+			f.Example = "checked" // for a checkbox, Example holds the initial state
 		}
 		cmd.EditableFields = append(cmd.EditableFields, f)
 	}
@@ -43,7 +44,8 @@ func (h *Handlers) buildPurposesCommand(pc *web.Page, values url.Values) (*signi
 	if minProtocol := risk.KindSetPurposes.Protocol(); network.Protocol < minProtocol {
 		return nil, web.Errorf("protocol: changing purposes requires protocol %d; upgrade the network first with `risknet cluster protocol`", minProtocol)
 	}
-	params, chosen := &risk.SetPurposes{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}, values["purposes"]
+	params := &risk.SetPurposes{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}
+	chosen := values["purposes"]
 	if !values.Has("comment") && len(chosen) == 0 { // the form has not been submitted yet
 		chosen = strings.Split(institution.Purposes, "+")
 	} else if params.To, err = client.ParsePurposes(chosen); err != nil {
@@ -53,10 +55,19 @@ func (h *Handlers) buildPurposesCommand(pc *web.Page, values url.Values) (*signi
 		return nil, err
 	}
 	institutionURL := "institutions/" + reporter.String()
-	cmd := &signing.Command{Title: "Change the purposes", FormURL: institutionURL + "/purposes", ResultURL: institutionURL, NeedsQuorum: true,
-		HiddenFields: []web.Field{{Name: "from", Value: institution.Purposes}, {Name: "comment", Value: params.Comment}}}
+	cmd := &signing.Command{
+		Title:        "Change the purposes",
+		FormURL:      institutionURL + "/purposes",
+		ResultURL:    institutionURL,
+		NeedsQuorum:  true,
+		HiddenFields: []web.Field{{Name: "from", Value: institution.Purposes}, {Name: "comment", Value: params.Comment}},
+	}
 	addPurposeFields(cmd, chosen)
-	cmd.EditableFields = append(cmd.EditableFields, web.Field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
+	cmd.EditableFields = append(cmd.EditableFields, web.Field{
+		Name:  "comment",
+		Label: "Comment for the ledger",
+		Value: params.Comment,
+	})
 	switch {
 	case len(chosen) == 0:
 		cmd.Err = web.Errorf("purposes: at least one must remain; to stop the institution from using any data, suspend it")

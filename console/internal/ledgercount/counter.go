@@ -114,9 +114,11 @@ func (c *Counts) add(index uint64, leaf *risk.Leaf, command *risk.Command) {
 }
 
 func (c *Counts) addListings(leaf *risk.Leaf, command *risk.Command) {
-	code, reports := uint16(0), weekCounts{}
+	var code uint16
+	reports := weekCounts{}
 	for i, outcome := range leaf.Outcomes {
-		if i < len(command.Items) && command.Items[i].Op != risk.ItemAddIdentifier { // an ItemAddIdentifier inherits the previous item's code
+		// An ItemAddIdentifier inherits the previous item's code.
+		if i < len(command.Items) && command.Items[i].Op != risk.ItemAddIdentifier {
 			code = command.Items[i].Code
 		}
 		key := ListingKey{command.Author, code}
@@ -158,7 +160,8 @@ func (c *Counts) merge(other *Counts) {
 		c.OldestMs = other.OldestMs
 	}
 	c.NewestMs = max(c.NewestMs, other.NewestMs)
-	c.LeafCount, c.DroppedEvents = c.LeafCount+other.LeafCount, c.DroppedEvents+other.DroppedEvents
+	c.LeafCount += other.LeafCount
+	c.DroppedEvents += other.DroppedEvents
 	if c.Listings == nil {
 		c.Listings = map[ListingKey]*ListingCount{}
 	}
@@ -178,7 +181,14 @@ func (c *Counts) merge(other *Counts) {
 		}
 		c.Listings[key] = &ListingCount{sum.Created + delta.Created, sum.Lifted + delta.Lifted, sum.Refused + delta.Refused}
 	}
-	for _, lists := range []struct{ into, from *[]Event }{{&c.StageChanges, &other.StageChanges}, {&c.Rules, &other.Rules}, {&c.Products, &other.Products}, {&c.Refused, &other.Refused}, {&c.Undone, &other.Undone}, {&c.Decisions, &other.Decisions}} {
+	for _, lists := range []struct{ into, from *[]Event }{
+		{&c.StageChanges, &other.StageChanges},
+		{&c.Rules, &other.Rules},
+		{&c.Products, &other.Products},
+		{&c.Refused, &other.Refused},
+		{&c.Undone, &other.Undone},
+		{&c.Decisions, &other.Decisions},
+	} {
 		for _, event := range *lists.from {
 			c.addEvent(lists.into, event)
 		}
@@ -189,8 +199,12 @@ func (c *Counts) merge(other *Counts) {
 // merge replaces their values instead of modifying them.
 func (c *Counts) clone() Counts {
 	result := *c
-	result.Listings, result.Days, result.Weeks = maps.Clone(c.Listings), maps.Clone(c.Days), maps.Clone(c.Weeks)
-	for _, list := range []*[]Event{&result.StageChanges, &result.Rules, &result.Products, &result.Refused, &result.Undone, &result.Decisions} {
+	result.Listings = maps.Clone(c.Listings)
+	result.Days = maps.Clone(c.Days)
+	result.Weeks = maps.Clone(c.Weeks)
+	for _, list := range []*[]Event{
+		&result.StageChanges, &result.Rules, &result.Products, &result.Refused, &result.Undone, &result.Decisions,
+	} {
 		*list = slices.Clone(*list)
 		slices.SortFunc(*list, func(a, b Event) int { return int(int64(b.leaf) - int64(a.leaf)) })
 	}
@@ -211,7 +225,12 @@ func (c *Counter) StartReading(ctx context.Context, spawn func(func()), since in
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.sinceMs != since && c.readDone == nil {
-		c.sinceMs, c.countedStart, c.countedEnd, c.isComplete, c.counts, c.err = since, 0, 0, false, Counts{}, nil
+		c.sinceMs = since
+		c.countedStart = 0
+		c.countedEnd = 0
+		c.isComplete = false
+		c.counts = Counts{}
+		c.err = nil
 	}
 	if c.readDone == nil {
 		done := make(chan struct{})
@@ -258,8 +277,10 @@ func (c *Counter) read(ctx context.Context, open func() (web.LeafReader, error))
 		return err
 	}
 	c.mu.Lock()
-	if c.size = checkpoint.Size; c.countedEnd == 0 {
-		c.countedStart, c.countedEnd = checkpoint.Size, checkpoint.Size
+	c.size = checkpoint.Size
+	if c.countedEnd == 0 {
+		c.countedStart = checkpoint.Size
+		c.countedEnd = checkpoint.Size
 	}
 	c.mu.Unlock()
 	for c.countedEnd < checkpoint.Size {
@@ -281,11 +302,16 @@ func (c *Counter) read(ctx context.Context, open func() (web.LeafReader, error))
 		c.mu.Lock()
 		c.isComplete = hasOlder || from == 0
 		c.mu.Unlock()
-		if readTime := time.Since(start); c.isComplete {
+		if c.isComplete {
 			break
-		} else if readTime > targetStepDuration {
+		}
+		readTime := time.Since(start)
+		if readTime > targetStepDuration {
 			bundles = max(bundles/2, 1)
-		} else if bundles = min(2*bundles, maxBundles); readTime < targetStepDuration/4 {
+		} else {
+			bundles = min(2*bundles, maxBundles)
+		}
+		if readTime < targetStepDuration/4 {
 			continue
 		}
 		select {
@@ -326,7 +352,8 @@ func (c *Counter) countRange(ctx context.Context, log web.LeafReader, from, to u
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts.merge(&counts)
-	c.countedStart, c.countedEnd = min(c.countedStart, from), max(c.countedEnd, to)
+	c.countedStart = min(c.countedStart, from)
+	c.countedEnd = max(c.countedEnd, to)
 	return hasOlder, nil
 }
 

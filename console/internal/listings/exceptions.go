@@ -43,8 +43,9 @@ type exceptionsView struct {
 type exceptionRow struct {
 	Kind, Advice, Comment, ExtendURL, EndURL string
 	ExpiresMS                                int64
-	ClearedMS                                int64 // time of the latest withdrawal if the subject is no longer listed; otherwise 0
-	IsIneffective                            bool  // the key used to compute its tokens has been retired
+	// Time of the latest withdrawal if the subject is no longer listed; otherwise 0.
+	ClearedMS     int64
+	IsIneffective bool // the key used to compute its tokens has been retired
 
 	override *apiv1.Override
 }
@@ -52,7 +53,8 @@ type exceptionRow struct {
 // readExceptions returns the exceptions, sorted by [exceptionRow.rank] and then by expiry. It skips
 // those created by an import, because they expire with their listings.
 func (h *Handlers) readExceptions(pc *web.Page) (rows []exceptionRow, hasMore, isPartial bool, err error) {
-	exceptions, hasMore, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead) // skips exceptions created by imports
+	// Skips exceptions created by imports.
+	exceptions, hasMore, err := h.Node.OverridesWithoutListing(pc.Context(), MaxExceptionsToRead)
 	if err != nil {
 		return nil, false, false, err
 	}
@@ -62,9 +64,16 @@ func (h *Handlers) readExceptions(pc *web.Page) (rows []exceptionRow, hasMore, i
 	}
 	for _, exception := range exceptions {
 		query := url.Values{"subject": {exceptionSubject(exception)}}
-		rows = append(rows, exceptionRow{Kind: pc.SubjectLabel("", exception.Kind), Advice: exception.Advice, Comment: exception.Comment, ExpiresMS: exception.ExpiresAtMs, override: exception,
+		rows = append(rows, exceptionRow{
+			Kind:          pc.SubjectLabel("", exception.Kind),
+			Advice:        exception.Advice,
+			Comment:       exception.Comment,
+			ExpiresMS:     exception.ExpiresAtMs,
+			override:      exception,
 			IsIneffective: client.HasEndedWithEpoch(exception, network.Epochs),
-			ExtendURL:     web.URL("exceptions/extend", query), EndURL: web.URL("exceptions/end", query)})
+			ExtendURL:     web.URL("exceptions/extend", query),
+			EndURL:        web.URL("exceptions/end", query),
+		})
 	}
 	slices.SortStableFunc(rows, func(a, b exceptionRow) int { return cmp.Compare(a.ExpiresMS, b.ExpiresMS) })
 	isPartial, err = h.compareWithListings(pc, rows)
@@ -109,7 +118,8 @@ func (h *Handlers) compareWithListings(pc *web.Page, rows []exceptionRow) (isPar
 		if rows[i].IsIneffective || rows[i].Advice == risk.Observe.String() {
 			continue
 		}
-		if compared++; compared > maxComparedExceptions || groupContext.Err() != nil {
+		compared++
+		if compared > maxComparedExceptions || groupContext.Err() != nil {
 			isPartial = true
 			break
 		}
@@ -125,7 +135,8 @@ func (h *Handlers) compareWithListings(pc *web.Page, rows []exceptionRow) (isPar
 			return err
 		})
 	}
-	if err = group.Wait(); ctx.Err() != nil && pc.Context().Err() == nil {
+	err = group.Wait()
+	if ctx.Err() != nil && pc.Context().Err() == nil {
 		return true, nil
 	}
 	return isPartial, err
@@ -142,7 +153,8 @@ func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	page.IsTruncated, page.IsPartlyCompared = hasMore, isPartial
+	page.IsTruncated = hasMore
+	page.IsPartlyCompared = isPartial
 	for _, r := range rows {
 		switch {
 		case r.IsIneffective:
@@ -157,7 +169,8 @@ func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
 	page.SelectFromOffset(web.RowsPerPage)
 	status := http.StatusOK
 	if formErr != nil {
-		status, page.Error = web.StatusOf(formErr), pc.ExplainError(formErr)
+		status = web.StatusOf(formErr)
+		page.Error = pc.ExplainError(formErr)
 		for i := range page.AddForm {
 			page.AddForm[i].Value = pc.PostForm.Get(page.AddForm[i].Name)
 		}
@@ -166,13 +179,25 @@ func (h *Handlers) showExceptions(pc *web.Page, formErr error) error {
 }
 
 func exceptionForm(l web.Locale) []web.Field {
-	return []web.Field{{Name: "kind", Label: "Kind", Options: l.KindOptions()[1:], Value: risk.KindMerchant.String()}, {Name: "value", Label: "Identifier"},
+	return []web.Field{
+		{Name: "kind", Label: "Kind", Options: l.KindOptions()[1:], Value: risk.KindMerchant.String()},
+		{Name: "value", Label: "Identifier"},
 		{Name: "advice", Label: "Advice at your own nodes", Terms: web.AdviceNames()},
-		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Reason; shown with the answer"}}
+		{
+			Name:  "until",
+			Label: "Until the end of",
+			Type:  "date",
+			Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly),
+		},
+		{Name: "comment", Label: "Reason; shown with the answer"},
+	}
 }
 
 func (h *Handlers) addException(pc *web.Page) error {
-	exception := client.Exception{Value: strings.TrimSpace(pc.PostForm.Get("value")), Comment: strings.TrimSpace(pc.PostForm.Get("comment"))}
+	exception := client.Exception{
+		Value:   strings.TrimSpace(pc.PostForm.Get("value")),
+		Comment: strings.TrimSpace(pc.PostForm.Get("comment")),
+	}
 	var errs [3]error
 	exception.Kind, errs[0] = risk.ParseKind(pc.PostForm.Get("kind"))
 	exception.Advice, errs[1] = risk.ParseAdvice(pc.PostForm.Get("advice"))
@@ -214,10 +239,24 @@ func (h *Handlers) showExtendException(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend an exception", Texts: []string{pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
-		pc.Translate("The exception ends on %s. If you extend it, all nodes of your institution give this advice until the day that you choose, whether the subject is listed or not.", web.FormatTime(exception.ExpiresAtMs))},
-		Fields:     []web.Field{{Name: "until", Label: "Until the end of", Type: "date", Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly)}},
-		ButtonText: pc.Translate("Extend it"), BackURL: "exceptions"}, formErr)
+	return pc.ShowConfirm(&web.ConfirmView{
+		Title: "Extend an exception",
+		Texts: []string{
+			pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
+			pc.Translate("The exception ends on %s. If you extend it, all nodes of your institution give this advice until the day that you choose, whether the subject is listed or not.",
+				web.FormatTime(exception.ExpiresAtMs)),
+		},
+		Fields: []web.Field{
+			{
+				Name:  "until",
+				Label: "Until the end of",
+				Type:  "date",
+				Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly),
+			},
+		},
+		ButtonText: pc.Translate("Extend it"),
+		BackURL:    "exceptions",
+	}, formErr)
 }
 
 func (h *Handlers) extendException(pc *web.Page) error {
@@ -244,9 +283,15 @@ func (h *Handlers) endExceptionPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	return pc.ShowConfirm(&web.ConfirmView{Title: "Take back an exception", Texts: []string{pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
-		pc.Translate("Without the exception, the nodes of your institution use the listings for this subject again, as they do for all others.")},
-		ButtonText: pc.Translate("Take it back"), BackURL: "exceptions"}, nil)
+	return pc.ShowConfirm(&web.ConfirmView{
+		Title: "Take back an exception",
+		Texts: []string{
+			pc.Translate("%s, %s: %s.", pc.SubjectLabel("", exception.Kind), pc.TermLabel(exception.Advice), exception.Comment),
+			pc.Translate("Without the exception, the nodes of your institution use the listings for this subject again, as they do for all others."),
+		},
+		ButtonText: pc.Translate("Take it back"),
+		BackURL:    "exceptions",
+	}, nil)
 }
 
 func (h *Handlers) endException(pc *web.Page) error {

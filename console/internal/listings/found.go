@@ -28,11 +28,15 @@ func (h *Handlers) startListingSearch(pc *web.Page) error {
 	request.Limit = maxFoundListings
 	lang := pc.Locale
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
-		result, readCount := &listingSearchResult{}, uint64(0)
+		result := &listingSearchResult{}
+		var readCount uint64
 		next, err := h.Node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
 			readCount += uint64(page.Read)
 			result.listings = append(result.listings, page.Listings...)
-			t.SetProgress(web.Progress{Text: lang.Translate("The records are being searched. Listings found so far: %d.", len(result.listings)), Done: readCount})
+			t.SetProgress(web.Progress{
+				Text: lang.Translate("The records are being searched. Listings found so far: %d.", len(result.listings)),
+				Done: readCount,
+			})
 			return nil
 		})
 		result.hasMore = next != ""

@@ -64,14 +64,19 @@ func (h *Handlers) importTask(r *report, l web.Locale, isDryRun bool) func(conte
 		}
 		importer.Stage = func(_ string, total int) func(int) {
 			return func(done int) {
-				t.SetProgress(web.Progress{Text: l.Translate("Earlier listings are being compared."), Done: uint64(done), Total: uint64(total)})
+				t.SetProgress(web.Progress{
+					Text:  l.Translate("Earlier listings are being compared."),
+					Done:  uint64(done),
+					Total: uint64(total),
+				})
 			}
 		}
 		if isDryRun && r.file != nil && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
 			result.Preview = previewRows(l, rows)
 		}
 		result.ImportResult, err = importer.Run(ctx, rows)
-		result.Item, result.Tier = importer.Template.Item, importer.Template.Body.Tier
+		result.Item = importer.Template.Item
+		result.Tier = importer.Template.Body.Tier
 		result.recordFormat(rows)
 		if !isDryRun && err == nil && r.file == nil {
 			h.rememberReportedIdentifier(ctx, importer.Template.Kind, r.values.Get("value"))
@@ -90,8 +95,12 @@ func (h *Handlers) rememberReportedIdentifier(ctx context.Context, kind risk.Kin
 
 // recordFormat records how the file was interpreted. Call it after the file has been read.
 func (r *importResult) recordFormat(rows *client.RowReader) {
-	r.SkippedSheets, r.UnknownStates = rows.OtherSheets, rows.UnknownStatusValues
-	r.FileFormat, r.UnusedColumns, r.SkippedByReason, r.Columns = rows.LayoutText(), rows.Unused, rows.SkippedByReason(), rows.Columns
+	r.SkippedSheets = rows.OtherSheets
+	r.UnknownStates = rows.UnknownStatusValues
+	r.FileFormat = rows.LayoutText()
+	r.UnusedColumns = rows.Unused
+	r.SkippedByReason = rows.SkippedByReason()
+	r.Columns = rows.Columns
 	slices.SortFunc(r.Rejects, func(a, b client.Reject) int { return cmp.Compare(a.Line, b.Line) })
 }
 
@@ -101,9 +110,11 @@ func (h *Handlers) prepareImport(ctx context.Context, r *report, isDryRun bool) 
 	if err != nil {
 		return nil, nil, err
 	}
-	input, source := io.Reader(strings.NewReader(r.values.Get("value"))), ""
+	input := io.Reader(strings.NewReader(r.values.Get("value")))
+	var source string
 	if r.file != nil {
-		input, source = r.file.open(), client.SourceOf(r.file.Name)
+		input = r.file.open()
+		source = client.SourceOf(r.file.Name)
 	}
 	rows, err := template.OpenRows(input, time.Time{}, options)
 	if err != nil {
@@ -159,8 +170,11 @@ func (h *Handlers) prepareImport(ctx context.Context, r *report, isDryRun bool) 
 func describeCommonValues(l web.Locale, r *importResult) string {
 	var texts []string
 	for _, value := range []struct{ field, text string }{
-		{"code", l.RiskTypeName(uint32(r.Item.Code))}, {"level", l.Translate("Risk level") + " " + strconv.Itoa(int(r.Item.Level))},
-		{"tier", l.TierText(uint32(r.Tier))}, {"list", l.TermLabel(r.Item.List.String())}, {"expires", l.Translate("Ends") + " " + web.FormatTime(r.Item.Expiry)},
+		{"code", l.RiskTypeName(uint32(r.Item.Code))},
+		{"level", l.Translate("Risk level") + " " + strconv.Itoa(int(r.Item.Level))},
+		{"tier", l.TierText(uint32(r.Tier))},
+		{"list", l.TermLabel(r.Item.List.String())},
+		{"expires", l.Translate("Ends") + " " + web.FormatTime(r.Item.Expiry)},
 	} {
 		if !slices.ContainsFunc(r.Columns, func(c client.Column) bool { return c.Field == value.field }) {
 			texts = append(texts, value.text)
@@ -175,13 +189,19 @@ func importNotes(l web.Locale, result *importResult) (notes []string) {
 		notes = append(notes, l.Translate("Read as: %s.", result.FileFormat))
 	}
 	if len(result.UnusedColumns) > 0 {
-		notes = append(notes, l.Translate("Columns that are not used: %s. To use one, assign it to a field under “Columns”, such as %s=note.", strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
+		notes = append(notes,
+			l.Translate("Columns that are not used: %s. To use one, assign it to a field under “Columns”, such as %s=note.",
+				strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
 	}
 	if len(result.SkippedSheets) > 0 {
-		notes = append(notes, l.Translate("Sheets that were not read: %s. To read one, enter its name under “Sheet of the workbook”.", strings.Join(result.SkippedSheets, ", ")))
+		notes = append(notes,
+			l.Translate("Sheets that were not read: %s. To read one, enter its name under “Sheet of the workbook”.",
+				strings.Join(result.SkippedSheets, ", ")))
 	}
 	if len(result.UnknownStates) > 0 {
-		notes = append(notes, l.Translate("The file has states that were not recognised: %s. Rows with these states are not left out.", strings.Join(result.UnknownStates, ", ")))
+		notes = append(notes,
+			l.Translate("The file has states that were not recognised: %s. Rows with these states are not left out.",
+				strings.Join(result.UnknownStates, ", ")))
 	}
 	if len(result.Preview) > 0 {
 		notes = append(notes, l.Translate("The first rows are understood as: %s.", strings.Join(result.Preview, l.Translate("; "))))
@@ -193,14 +213,17 @@ func importNotes(l web.Locale, result *importResult) (notes []string) {
 		notes = append(notes, l.Translate("Personal numbers are masked in the notes of %d records, because every member can read the notes.", result.Masked))
 	}
 	if result.Ended+result.Lifted > 0 {
-		notes = append(notes, l.Translate("Records that the source of the list has withdrawn: %d. Listings that end as a result: %d.", result.Ended, result.Lifted))
+		notes = append(notes,
+			l.Translate("Records that the source of the list has withdrawn: %d. Listings that end as a result: %d.", result.Ended, result.Lifted))
 	}
 	if result.Stale > 0 {
 		notes = append(notes, l.Translate("This copy of a list is too old to renew its listings. Download the list again."))
 	}
 	if result.Unnamed != nil {
 		for _, code := range slices.Sorted(maps.Keys(result.Unnamed.Records)) {
-			notes = append(notes, l.Translate("Code %d, used in %d records, is not a known risk type. The nearest known code is %d.", code, result.Unnamed.Records[code], rules.NearestRiskCode(int64(code))))
+			notes = append(notes,
+				l.Translate("Code %d, used in %d records, is not a known risk type. The nearest known code is %d.", code,
+					result.Unnamed.Records[code], rules.NearestRiskCode(int64(code))))
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(result.SkippedByReason)) {

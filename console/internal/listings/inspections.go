@@ -41,7 +41,8 @@ func showInspections(pc *web.Page, page *inspectionsView, formErr error) error {
 		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes' text for these counts does not apply to inspections
 		page.Notes = importNotes(pc.Locale, &shownResult)
 		if len(sent.Preview) > 0 && sent.Undated > 0 {
-			page.Notes = append(page.Notes, pc.Translate("Results without a date: %d. They are treated as if the inspection took place now. So send older files before newer ones, or add a column with the day of each inspection.", sent.Undated))
+			page.Notes = append(page.Notes,
+				pc.Translate("Results without a date: %d. They are treated as if the inspection took place now. So send older files before newer ones, or add a column with the day of each inspection.", sent.Undated))
 		}
 		page.OmittedRejects = max(0, len(sent.Rejects)-maxInspectionRejects)
 		sent.Rejects = sent.Rejects[:len(sent.Rejects)-page.OmittedRejects]
@@ -66,7 +67,14 @@ func (h *Handlers) showInspectionsFault(pc *web.Page, formErr error) error {
 }
 
 func submittedInspection(pc *web.Page) *inspectionsView {
-	return &inspectionsView{Inspection: client.Inspection{Merchant: pc.PostForm.Get("merchant"), Result: pc.PostForm.Get("result"), Next: pc.PostForm.Get("next"), Note: pc.PostForm.Get("note")}}
+	return &inspectionsView{
+		Inspection: client.Inspection{
+			Merchant: pc.PostForm.Get("merchant"),
+			Result:   pc.PostForm.Get("result"),
+			Next:     pc.PostForm.Get("next"),
+			Note:     pc.PostForm.Get("note"),
+		},
+	}
 }
 
 // inspectionRows returns a reader for file or, if file is empty, for the single inspection typed
@@ -79,7 +87,12 @@ func inspectionRows(pc *web.Page, inspection client.Inspection, file []byte) (*c
 	if err != nil {
 		return nil, err
 	}
-	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{Format: client.FormatCSV, Guess: true, Columns: columns, Sheet: pc.PostForm.Get(sheetField.Name)})
+	rows, err := client.OpenInspections(bytes.NewReader(file), client.RowOptions{
+		Format:  client.FormatCSV,
+		Guess:   true,
+		Columns: columns,
+		Sheet:   pc.PostForm.Get(sheetField.Name),
+	})
 	if problem.FieldOf(err) == "column" {
 		return nil, web.Errorf("%w. A file of inspections has the headers merchant, result, next and note", err)
 	}

@@ -66,14 +66,24 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 		return err
 	}
 	subjectQuery := url.Values{"subject": {pc.URL.Query().Get("subject")}}
-	page := &listingView{ListingRow: h.NewListingRow(pc, listing, reporterNames), StateReason: listing.Why, IsCurrent: slices.Contains(web.CurrentListingStates, listing.State),
-		ExtendURL: web.URL("listings/"+listing.Id+"/extend", subjectQuery), SubjectURL: web.URL("about", subjectQuery),
-		ObjectionURL: h.ObjectionLink([]*apiv1.Listing{listing})}
+	page := &listingView{
+		ListingRow:   h.NewListingRow(pc, listing, reporterNames),
+		StateReason:  listing.Why,
+		IsCurrent:    slices.Contains(web.CurrentListingStates, listing.State),
+		ExtendURL:    web.URL("listings/"+listing.Id+"/extend", subjectQuery),
+		SubjectURL:   web.URL("about", subjectQuery),
+		ObjectionURL: h.ObjectionLink([]*apiv1.Listing{listing}),
+	}
 	if _, tab := h.FindMenuEntry("ledger"); tab != "" {
 		page.LedgerEntry, _, _ = strings.Cut(listing.Id, ".")
 	}
-	for _, f := range []web.Field{{Label: "Note", Value: listingNote(pc.Locale, listing)}, {Label: "Number of the case", Value: listing.Reference}, {Label: "Category", Value: listing.Category},
-		{Label: "Legal basis", Value: listing.LegalBasis}, {Label: "Other identifiers of the same case", Value: OtherIdentifiers(pc.Locale, listing)}} {
+	for _, f := range []web.Field{
+		{Label: "Note", Value: listingNote(pc.Locale, listing)},
+		{Label: "Number of the case", Value: listing.Reference},
+		{Label: "Category", Value: listing.Category},
+		{Label: "Legal basis", Value: listing.LegalBasis},
+		{Label: "Other identifiers of the same case", Value: OtherIdentifiers(pc.Locale, listing)},
+	} {
 		if f.Value != "" {
 			page.ReportTexts = append(page.ReportTexts, f)
 		}
@@ -88,7 +98,11 @@ func (h *Handlers) listingPage(pc *web.Page) error {
 		page.ActionsTaken = append(page.ActionsTaken, pc.Translate("%s: %d institutions", pc.TermLabel(t.Action), t.Institutions))
 	}
 	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit holds the appeal instructions
-		page.Appeals = []payments.AppealView{{Listings: []string{listing.Id}, EN: *appeal, ZH: client.ExitInChinese(*appeal)}}
+		page.Appeals = []payments.AppealView{{
+			Listings: []string{listing.Id},
+			EN:       *appeal,
+			ZH:       client.ExitInChinese(*appeal),
+		}}
 	}
 	return pc.Render(http.StatusOK, "listing.html", "Listing", web.URL("listings/"+listing.Id, subjectQuery), page)
 }
@@ -145,8 +159,10 @@ func (h *Handlers) ownReportWeight(pc *web.Page) (current, afterFalseReport stri
 	precision := func(confirmedReports, falseReports uint64) uint32 {
 		return uint32(policy.Precision(risk.Reputation{Reported: confirmedReports + falseReports, Errors: falseReports}))
 	}
-	confirmedReports, falseReports := institutions[index].Good, institutions[index].Errors
-	if precision(confirmedReports, falseReports) != institutions[index].Precision { // older nodes omit the count of confirmed reports
+	confirmedReports := institutions[index].Good
+	falseReports := institutions[index].Errors
+	// Older nodes omit the count of confirmed reports.
+	if precision(confirmedReports, falseReports) != institutions[index].Precision {
 		return current, ""
 	}
 	return current, percent(precision(confirmedReports-min(confirmedReports, 1), falseReports+1))
@@ -175,7 +191,12 @@ func (h *Handlers) showExtend(pc *web.Page, formErr error) error {
 	return pc.ShowConfirm(&web.ConfirmView{Title: "Extend a listing", Texts: []string{
 		pc.Translate("%s, listing %s: %s.", pc.SubjectLabel("", listing.Kind), listing.Id, pc.RiskTypeName(listing.Code)),
 		pc.Translate("The listing ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", web.FormatTime(listing.ExpiresAtMs)),
-	}, Fields: []web.Field{{Name: "until", Label: "Listed until the end of", Type: "date", Value: until.Format(time.DateOnly)}},
+	}, Fields: []web.Field{{
+		Name:  "until",
+		Label: "Listed until the end of",
+		Type:  "date",
+		Value: until.Format(time.DateOnly),
+	}},
 		ButtonText: pc.Translate("Extend it"), BackURL: h.NewListingRow(pc, listing, nil).URL}, formErr)
 }
 
@@ -203,7 +224,8 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 		return err
 	}
 	row := h.NewListingRow(pc, listing, nil)
-	texts := []string{pc.Translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Identifier), listing.Id, row.RiskType)}
+	texts := []string{pc.Translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+
+		row.Identifier), listing.Id, row.RiskType)}
 	if h.canUndo(pc) {
 		texts = append(texts, pc.Translate("If you take the listing back, it ends at all institutions. If you choose “the case is over”, you can restore the listing within 7 days; the next page says how. If you choose “it was a mistake”, you cannot restore it."))
 	} else {
@@ -220,8 +242,16 @@ func (h *Handlers) showWithdraw(pc *web.Page, formErr error) error {
 	if otherIdentifiers := OtherIdentifiers(pc.Locale, listing); otherIdentifiers != "" {
 		texts = append(texts, pc.Translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
 	}
-	return pc.ShowConfirm(&web.ConfirmView{Title: "Take back a listing", Texts: texts, Fields: []web.Field{{Name: "note", Label: "Note; personal numbers are masked"}},
-		ReasonButtons: []web.Option{{Value: "error", Text: pc.Translate("Take it back: it was a mistake")}, {Value: "withdrawn", Text: pc.Translate("Take it back: the case is over")}}, BackURL: row.URL}, formErr)
+	return pc.ShowConfirm(&web.ConfirmView{
+		Title:  "Take back a listing",
+		Texts:  texts,
+		Fields: []web.Field{{Name: "note", Label: "Note; personal numbers are masked"}},
+		ReasonButtons: []web.Option{
+			{Value: "error", Text: pc.Translate("Take it back: it was a mistake")},
+			{Value: "withdrawn", Text: pc.Translate("Take it back: the case is over")},
+		},
+		BackURL: row.URL,
+	}, formErr)
 }
 
 // canUndo reports whether the network's protocol supports undoing a withdrawal.
@@ -249,7 +279,9 @@ func (h *Handlers) withdrawListing(pc *web.Page) error {
 
 // actOnListing calls action with the listing identified by the request URL and a sender that signs
 // with the user's profile.
-func (h *Handlers) actOnListing(pc *web.Page, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
+func (h *Handlers) actOnListing(
+	pc *web.Page, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error,
+) error {
 	listing, err := h.listingFromURL(pc)
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -54,9 +53,22 @@ type ListingRow struct {
 }
 
 func (h *Handlers) NewListingRow(pc *web.Page, listing *apiv1.Listing, reporterNames web.NamesByReporter) ListingRow {
-	row := ListingRow{Identifier: h.Identifiers.Lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}), ID: listing.Id, Kind: pc.SubjectLabel("", listing.Kind), RiskType: cmp.Or(pc.RiskTypeName(listing.Code), strconv.Itoa(int(listing.Code))), Level: strconv.Itoa(int(listing.Level)),
-		List: listing.List, Advice: listing.Advice, State: listing.State, Reporter: reporterNames.DisplayName(listing.Reporter), ReportedMS: listing.ReportedAtMs, ExpiresMS: listing.ExpiresAtMs,
-		IsOwn: listing.Reporter == h.Node.Profile().Reporter, URL: ListingURL(listing), Case: pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing))}
+	row := ListingRow{
+		Identifier: h.Identifiers.Lookup(&apiv1.Subject{Tokens: []*apiv1.AskedToken{{Token: listing.Token}}}),
+		ID:         listing.Id,
+		Kind:       pc.SubjectLabel("", listing.Kind),
+		RiskType:   cmp.Or(pc.RiskTypeName(listing.Code), strconv.Itoa(int(listing.Code))),
+		Level:      strconv.Itoa(int(listing.Level)),
+		List:       listing.List,
+		Advice:     listing.Advice,
+		State:      listing.State,
+		Reporter:   reporterNames.DisplayName(listing.Reporter),
+		ReportedMS: listing.ReportedAtMs,
+		ExpiresMS:  listing.ExpiresAtMs,
+		IsOwn:      listing.Reporter == h.Node.Profile().Reporter,
+		URL:        ListingURL(listing),
+		Case:       pc.JoinWords(listing.Reference, listingNote(pc.Locale, listing)),
+	}
 	if ListingHasEnded(listing) {
 		row.ExpiresMS = cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs)
 	}
@@ -82,12 +94,22 @@ func listingSubject(l *apiv1.Listing) string {
 }
 
 func listingViews(pc *web.Page, current string) (links []web.ViewLink) {
-	for _, view := range []struct{ name, title string }{{"ending", pc.Translate("Ending within 7 days")}, {"newest", pc.Translate("Newest reports")}, {"review", pc.Translate("Review due")}, {"suspended", pc.Translate("Suspended")}, {"all", pc.Translate("All current listings")}} {
+	for _, view := range []struct{ name, title string }{
+		{"ending", pc.Translate("Ending within 7 days")},
+		{"newest", pc.Translate("Newest reports")},
+		{"review", pc.Translate("Review due")},
+		{"suspended", pc.Translate("Suspended")},
+		{"all", pc.Translate("All current listings")},
+	} {
 		query := url.Values{"view": {view.name}}
 		if reporter := pc.URL.Query().Get("reporter"); reporter != "" {
 			query.Set("reporter", reporter)
 		}
-		links = append(links, web.ViewLink{Title: view.title, URL: web.URL("listings", query), IsSelected: view.name == current})
+		links = append(links, web.ViewLink{
+			Title:      view.title,
+			URL:        web.URL("listings", query),
+			IsSelected: view.name == current,
+		})
 	}
 	return links
 }
@@ -96,10 +118,17 @@ func listingViews(pc *web.Page, current string) (links []web.ViewLink) {
 // form.
 func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []web.Field, error) {
 	query := pc.URL.Query()
-	request := &apiv1.FindListingsRequest{Reporter: h.Node.Profile().Reporter, Kind: query.Get("kind"), List: query.Get("list"), After: query.Get("after")}
-	form := []web.Field{{Name: "kind", Label: "Kind", Options: append([]web.Option{{}}, pc.KindOptions()[1:]...), Value: request.Kind},
+	request := &apiv1.FindListingsRequest{
+		Reporter: h.Node.Profile().Reporter,
+		Kind:     query.Get("kind"),
+		List:     query.Get("list"),
+		After:    query.Get("after"),
+	}
+	form := []web.Field{
+		{Name: "kind", Label: "Kind", Options: append([]web.Option{{}}, pc.KindOptions()[1:]...), Value: request.Kind},
 		{Name: "code", Label: "Risk type", Options: append([]web.Option{{}}, pc.RiskTypeOptions()...), Value: query.Get("code")},
-		{Name: "list", Label: "List", Options: append([]web.Option{{}}, listOptions(pc.Locale)...), Value: request.List}}
+		{Name: "list", Label: "List", Options: append([]web.Option{{}}, listOptions(pc.Locale)...), Value: request.List},
+	}
 	switch query.Get("view") {
 	case "ending", "":
 		request.EndsBeforeMs = wallclock.Now().Add(endingSoonPeriod).UnixMilli()
@@ -133,12 +162,16 @@ func (h *Handlers) listingFilter(pc *web.Page) (*apiv1.FindListingsRequest, []we
 
 // findListings runs a search and stops it after roughly maxTime, but never before the node's first
 // response. next is the cursor for resuming the search. scanned is the number of records examined.
-func (h *Handlers) findListings(pc *web.Page, request *apiv1.FindListingsRequest, maxTime time.Duration) (listings []*apiv1.Listing, next string, scanned int, err error) {
+func (h *Handlers) findListings(
+	pc *web.Page, request *apiv1.FindListingsRequest, maxTime time.Duration,
+) (listings []*apiv1.Listing, next string, scanned int, err error) {
 	ctx, cancel := context.WithCancelCause(pc.Context())
 	defer cancel(nil)
 	start := time.Now()
 	_, err = h.Node.Find(ctx, request, func(page *apiv1.FindListingsResponse) error {
-		listings, next, scanned = append(listings, page.Listings...), page.Next, scanned+int(page.Read)
+		listings = append(listings, page.Listings...)
+		next = page.Next
+		scanned += int(page.Read)
 		timeLeft := maxTime - time.Since(start)
 		if next != "" && timeLeft <= 0 {
 			return web.ErrTimeBudgetExceeded
@@ -147,7 +180,8 @@ func (h *Handlers) findListings(pc *web.Page, request *apiv1.FindListingsRequest
 		time.AfterFunc(timeLeft, func() { cancel(web.ErrTimeBudgetExceeded) })
 		return nil
 	})
-	if errors.Is(err, web.ErrTimeBudgetExceeded) || next != "" && errors.Is(context.Cause(ctx), web.ErrTimeBudgetExceeded) {
+	if errors.Is(err, web.ErrTimeBudgetExceeded) ||
+		next != "" && errors.Is(context.Cause(ctx), web.ErrTimeBudgetExceeded) {
 		err = nil
 	}
 	sortByExpiry(listings)
@@ -164,9 +198,14 @@ func (h *Handlers) listingsPage(pc *web.Page) error {
 		return h.showSubjectListings(pc)
 	}
 	request, form, err := h.listingFilter(pc)
-	page := &listingsView{Filter: form, View: cmp.Or(query.Get("view"), "ending"), Subject: web.SubjectRow{Kind: risk.KindPhone.String()}}
+	page := &listingsView{
+		Filter:  form,
+		View:    cmp.Or(query.Get("view"), "ending"),
+		Subject: web.SubjectRow{Kind: risk.KindPhone.String()},
+	}
 	if err == nil {
-		if page.OtherName = h.otherReporterName(pc, request); page.OtherName != "" || page.View == "newest" {
+		page.OtherName = h.otherReporterName(pc, request)
+		if page.OtherName != "" || page.View == "newest" {
 			return h.showNewestListings(pc, request, page)
 		}
 		start := time.Now()
@@ -182,7 +221,8 @@ func (h *Handlers) listingsPage(pc *web.Page) error {
 		if next == "" && err == nil && len(page.Rows) == 0 && page.View == "ending" {
 			allQuery := maps.Clone(query)
 			allQuery.Set("view", "all")
-			page.CurrentCount, page.AllURL = h.currentCountLabel(pc, request), web.URL("listings", allQuery)
+			page.CurrentCount = h.currentCountLabel(pc, request)
+			page.AllURL = web.URL("listings", allQuery)
 			if page.CurrentCount != "" && !query.Has("view") {
 				return pc.Redirect(page.AllURL)
 			}
@@ -209,7 +249,14 @@ func (h *Handlers) otherReporterName(pc *web.Page, request *apiv1.FindListingsRe
 // currentCountLabel returns a label with the number of current listings that match request,
 // ignoring the request's expiry filter. It returns "" if there are none.
 func (h *Handlers) currentCountLabel(pc *web.Page, request *apiv1.FindListingsRequest) string {
-	allRequest := &apiv1.FindListingsRequest{Reporter: request.Reporter, Kind: request.Kind, List: request.List, Code: request.Code, States: web.CurrentListingStates, Limit: web.MaxCSVRows}
+	allRequest := &apiv1.FindListingsRequest{
+		Reporter: request.Reporter,
+		Kind:     request.Kind,
+		List:     request.List,
+		Code:     request.Code,
+		States:   web.CurrentListingStates,
+		Limit:    web.MaxCSVRows,
+	}
 	listings, next, _, err := h.findListings(pc, allRequest, web.SlowDataTimeout)
 	if err != nil || len(listings) == 0 {
 		return ""
@@ -222,19 +269,18 @@ func (h *Handlers) currentCountLabel(pc *web.Page, request *apiv1.FindListingsRe
 }
 
 func showListings(pc *web.Page, page *listingsView, err error) error {
-	status := http.StatusOK
-	if err != nil {
-		status = web.StatusOf(err)
-	}
-	page.Error, page.SubjectOptions, page.Views = pc.ExplainError(err), web.AllSubjectOptions, listingViews(pc, page.View)
+	page.Error = pc.ExplainError(err)
+	page.SubjectOptions = web.AllSubjectOptions
+	page.Views = listingViews(pc, page.View)
 	title := "Our listings"
 	if pc.Session.Role == web.RoleHub {
-		title, page.IsHub = web.HubListingsTab.Title, page.OtherName == ""
+		title = web.HubListingsTab.Title
+		page.IsHub = page.OtherName == ""
 	}
 	if page.OtherName != "" {
 		title = pc.Translate("Reports by ") + page.OtherName
 	}
-	return pc.Render(status, "listings.html", title, web.URL("listings", pc.URL.Query()), page)
+	return pc.Render(web.StatusOf(err), "listings.html", title, web.URL("listings", pc.URL.Query()), page)
 }
 
 // showSubjectListings shows all institutions' listings of one identifier.
@@ -245,7 +291,8 @@ func (h *Handlers) showSubjectListings(pc *web.Page) error {
 	if err != nil {
 		return showListings(pc, page, err)
 	}
-	page.SearchedKind, page.Subject.Kind = pc.SubjectLabel("", s.Kind), s.Kind
+	page.SearchedKind = pc.SubjectLabel("", s.Kind)
+	page.Subject.Kind = s.Kind
 	page.ExportURL = web.URL("listings.csv", pc.URL.Query())
 	page.Rows, err = h.subjectListingRows(pc, s)
 	return showListings(pc, page, err)
@@ -336,7 +383,9 @@ func (h *Handlers) sendListingsCSV(pc *web.Page, name string, listings []*apiv1.
 }
 
 // withListingRows converts the listings of a table for display. reporterNames may be nil.
-func (h *Handlers) withListingRows(pc *web.Page, table web.Table[*apiv1.Listing], reporterNames web.NamesByReporter) web.Table[ListingRow] {
+func (h *Handlers) withListingRows(
+	pc *web.Page, table web.Table[*apiv1.Listing], reporterNames web.NamesByReporter,
+) web.Table[ListingRow] {
 	return web.MapRows(table, func(l *apiv1.Listing) ListingRow { return h.NewListingRow(pc, l, reporterNames) })
 }
 
@@ -344,7 +393,11 @@ func (h *Handlers) withListingRows(pc *web.Page, table web.Table[*apiv1.Listing]
 // of SlowDataTimeout. It returns false if there are none. With so few listings, sorting is cheap, so the
 // listings page shows the newest first by default.
 func (h *Handlers) hasFewListings(pc *web.Page, reporter string) bool {
-	listings, next, _, err := h.findListings(pc, &apiv1.FindListingsRequest{Reporter: reporter, States: web.CurrentListingStates, Limit: maxFoundListings}, web.SlowDataTimeout/5)
+	listings, next, _, err := h.findListings(pc, &apiv1.FindListingsRequest{
+		Reporter: reporter,
+		States:   web.CurrentListingStates,
+		Limit:    maxFoundListings,
+	}, web.SlowDataTimeout/5)
 	return err == nil && next == "" && len(listings) > 0
 }
 
@@ -361,7 +414,8 @@ func (h *Handlers) showNewestListings(pc *web.Page, request *apiv1.FindListingsR
 		listings, next, page.ScannedCount, err = h.findListings(pc, request, web.SlowDataTimeout)
 	}
 	table := web.NewTable(pc, "listings", listings)
-	if page.IsNewestFirst = next == "" && err == nil; page.IsNewestFirst {
+	page.IsNewestFirst = next == "" && err == nil
+	if page.IsNewestFirst {
 		slices.SortStableFunc(listings, func(a, b *apiv1.Listing) int {
 			return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs)
 		})

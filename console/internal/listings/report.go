@@ -78,7 +78,8 @@ type reportView struct {
 func showReportForm(pc *web.Page, values url.Values, file *upload, previousNumber string, err error) error {
 	page := reportView{Value: values.Get("value"), Error: pc.ExplainError(err), MaxMiB: web.MaxUploadBytes >> 20}
 	if file != nil {
-		page.FileName, page.PreviousNumber = file.Name, previousNumber
+		page.FileName = file.Name
+		page.PreviousNumber = previousNumber
 	}
 	page.MainFields, page.OtherFields = reportForm(pc.Locale, wallclock.Now())
 	if pc.URL.Query().Has("subject") {
@@ -126,7 +127,8 @@ func (h *Handlers) startReportDryRun(pc *web.Page) error {
 		return err
 	}
 	previousNumber := values.Get("again")
-	if previous := h.reports.get(previousNumber); previous != nil && file == nil && previous.file != nil && values.Get("value") == "" {
+	if previous := h.reports.get(previousNumber); previous != nil && file == nil && previous.file != nil &&
+		values.Get("value") == "" {
 		if file, err = newUpload(previous.file.Name, previous.file.open()); err != nil {
 			return web.Errorf("file: the earlier upload is no longer available; choose the file again")
 		}
@@ -220,8 +222,16 @@ func (h *Handlers) reportResultPage(pc *web.Page) error {
 	if !isSent && reportErr != nil {
 		return showReportForm(pc, r.values, r.file, number, reportErr)
 	}
-	page := &reportResultView{importResult: result, IsSent: isSent, Number: number, Error: pc.ExplainError(t.Err), Notes: importNotes(pc.Locale, result), CommonValues: describeCommonValues(pc.Locale, result),
-		AcceptedCount: result.Accepted, ShownRejects: slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)])}
+	page := &reportResultView{
+		importResult:  result,
+		IsSent:        isSent,
+		Number:        number,
+		Error:         pc.ExplainError(t.Err),
+		Notes:         importNotes(pc.Locale, result),
+		CommonValues:  describeCommonValues(pc.Locale, result),
+		AcceptedCount: result.Accepted,
+		ShownRejects:  slices.Clone(result.Rejects[:min(len(result.Rejects), maxShownRejects)]),
+	}
 	if r.file == nil {
 		page.Subject = pc.KindTitle(r.values.Get("kind")) + " " + r.values.Get("value")
 	}

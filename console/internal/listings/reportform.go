@@ -28,18 +28,68 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 	mainFields = []web.Field{
 		{Name: "kind", Label: "Kind", Options: l.KindOptions(), Value: risk.KindPhone.String()},
 		{Name: "code", Label: "Risk type", Options: l.RiskTypeOptions(), Value: "99"},
-		{Name: "level", Label: "Risk level", Value: "2", Options: []web.Option{{Value: "1", Text: l.Translate("1, the most severe")}, {Value: "2", Text: "2"}, {Value: "3", Text: "3"}}},
+		{
+			Name:  "level",
+			Label: "Risk level",
+			Value: "2",
+			Options: []web.Option{
+				{Value: "1", Text: l.Translate("1, the most severe")},
+				{Value: "2", Text: "2"},
+				{Value: "3", Text: "3"},
+			},
+		},
 		{Name: "list", Label: "List", Value: "black", Options: listOptions(l)},
-		{Name: "tier", Label: "How well it is proven", Value: "2", Options: []web.Option{{Value: "0", Text: l.Translate("suspicion")}, {Value: "1", Text: l.Translate("probable")}, {Value: "2", Text: l.Translate("established by an inquiry")}, {Value: "3", Text: l.Translate("judged or confessed")}}},
-		{Name: "expires", Label: "Listed until the end of", Type: "date", Value: now.Add(defaultListingPeriod).Format(time.DateOnly)},
+		{
+			Name:  "tier",
+			Label: "How well it is proven",
+			Value: "2",
+			Options: []web.Option{
+				{Value: "0", Text: l.Translate("suspicion")},
+				{Value: "1", Text: l.Translate("probable")},
+				{Value: "2", Text: l.Translate("established by an inquiry")},
+				{Value: "3", Text: l.Translate("judged or confessed")},
+			},
+		},
+		{
+			Name:  "expires",
+			Label: "Listed until the end of",
+			Type:  "date",
+			Value: now.Add(defaultListingPeriod).Format(time.DateOnly),
+		},
 		{Name: "note", Label: "Note; personal numbers are masked"},
 		{Name: "reference", Label: "Number of the case"},
 	}
 	otherFields = []web.Field{
-		{Name: "format", Label: "Layout of the file", Options: []web.Option{{Value: "", Text: l.Translate("detect it automatically")}, {Value: "ipsum", Text: "IPsum"}, {Value: "un-xml", Text: l.Translate("UN Security Council, XML")}, {Value: "ofac-sdn", Text: l.Translate("US Treasury, sdn.csv")}}},
-		columnsField, sheetField,
-		{Name: "code_table", Label: "Numbers of risk types in the file", Options: []web.Option{{Value: "", Text: l.Translate("ask me if the file lists persons")}, {Value: risk.MerchantTable.String(), Text: l.Translate("are those of merchants")}, {Value: risk.PersonTable.String(), Text: l.Translate("are those of persons")}}},
-		{Name: "origin", Label: "Source of the information", Options: []web.Option{{Value: "", Text: l.Translate("an own case")}, {Value: "authority", Text: l.Translate("an authority")}, {Value: "copy", Text: l.Translate("a copy of another list")}}},
+		{
+			Name:  "format",
+			Label: "Layout of the file",
+			Options: []web.Option{
+				{Value: "", Text: l.Translate("detect it automatically")},
+				{Value: "ipsum", Text: "IPsum"},
+				{Value: "un-xml", Text: l.Translate("UN Security Council, XML")},
+				{Value: "ofac-sdn", Text: l.Translate("US Treasury, sdn.csv")},
+			},
+		},
+		columnsField,
+		sheetField,
+		{
+			Name:  "code_table",
+			Label: "Numbers of risk types in the file",
+			Options: []web.Option{
+				{Value: "", Text: l.Translate("ask me if the file lists persons")},
+				{Value: risk.MerchantTable.String(), Text: l.Translate("are those of merchants")},
+				{Value: risk.PersonTable.String(), Text: l.Translate("are those of persons")},
+			},
+		},
+		{
+			Name:  "origin",
+			Label: "Source of the information",
+			Options: []web.Option{
+				{Value: "", Text: l.Translate("an own case")},
+				{Value: "authority", Text: l.Translate("an authority")},
+				{Value: "copy", Text: l.Translate("a copy of another list")},
+			},
+		},
 		{Name: "source", Label: "Name of that authority or list"},
 		{Name: "advice", Label: "Advice to all institutions", Terms: web.AdviceNames()},
 		{Name: "here", Label: "Advice at your own nodes only", Terms: web.AdviceNames()[1:]},
@@ -48,16 +98,33 @@ func reportForm(l web.Locale, now time.Time) (mainFields, otherFields []web.Fiel
 		{Name: "channel", Label: "Source channel", Options: channelOptions(l)},
 		{Name: "handling", Label: "What your institution did", Options: l.HandlingOptions()},
 		{Name: "legal_basis", Label: "Legal basis"},
-		{Name: "occurred_from", Label: "It began on", Type: "date"}, {Name: "occurred_to", Label: "It ended on", Type: "date"},
-		{Name: "found", Label: "It was found on", Type: "date"}, {Name: "effective", Label: "In force from", Type: "date"}, {Name: "review", Label: "To be reviewed on", Type: "date"},
-		{Name: "exit_how", Label: "How to appeal"}, {Name: "exit_papers", Label: "Papers for an appeal"}, {Name: "exit_whom", Label: "Contact for an appeal"}, {Name: "exit_days", Label: "Days to answer an appeal", Example: "7"},
-		{Name: "exact", Label: "Long numbers that end in zeros", Options: []web.Option{{Value: "", Text: l.Translate("were rounded by a spreadsheet: refuse them")}, {Value: "yes", Text: l.Translate("are real")}}},
+		{Name: "occurred_from", Label: "It began on", Type: "date"},
+		{Name: "occurred_to", Label: "It ended on", Type: "date"},
+		{Name: "found", Label: "It was found on", Type: "date"},
+		{Name: "effective", Label: "In force from", Type: "date"},
+		{Name: "review", Label: "To be reviewed on", Type: "date"},
+		{Name: "exit_how", Label: "How to appeal"},
+		{Name: "exit_papers", Label: "Papers for an appeal"},
+		{Name: "exit_whom", Label: "Contact for an appeal"},
+		{Name: "exit_days", Label: "Days to answer an appeal", Example: "7"},
+		{
+			Name:  "exact",
+			Label: "Long numbers that end in zeros",
+			Options: []web.Option{
+				{Value: "", Text: l.Translate("were rounded by a spreadsheet: refuse them")},
+				{Value: "yes", Text: l.Translate("are real")},
+			},
+		},
 	}
 	return mainFields, otherFields
 }
 
 func listOptions(l web.Locale) []web.Option {
-	return []web.Option{{Value: "black", Text: l.Translate("black list")}, {Value: "hint", Text: l.Translate("hint: verify the person again")}, {Value: "watch", Text: l.Translate("watch list: observe")}}
+	return []web.Option{
+		{Value: "black", Text: l.Translate("black list")},
+		{Value: "hint", Text: l.Translate("hint: verify the person again")},
+		{Value: "watch", Text: l.Translate("watch list: observe")},
+	}
 }
 
 // personKinds are the identifier kinds that usually belong to individuals.
@@ -91,7 +158,8 @@ type submittedReport struct {
 // override them.
 func (r *submittedReport) recordDefaults(now time.Time) (client.Report, client.RowOptions, error) {
 	options := client.RowOptions{Format: client.FormatValues, Guess: r.file != nil && r.values.Get("format") == ""}
-	kind, err := risk.Kind(0), error(nil)
+	var kind risk.Kind
+	var err error
 	if name := r.values.Get("kind"); name != "" {
 		kind, err = risk.ParseKind(name)
 	}
@@ -115,7 +183,8 @@ func (r *submittedReport) recordDefaults(now time.Time) (client.Report, client.R
 				continue // if unset, the role follows from the risk type
 			}
 		case "sheet":
-			if options.Sheet = value; r.file == nil {
+			options.Sheet = value
+			if r.file == nil {
 				options.Sheet = ""
 			}
 			continue

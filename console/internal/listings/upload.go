@@ -58,7 +58,8 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 	if err != nil {
 		return nil, nil, web.ErrUnreadableForm
 	}
-	values, file := url.Values{}, (*upload)(nil)
+	values := url.Values{}
+	var file *upload
 	for range web.MaxFormParts {
 		part, err := parts.NextPart()
 		if errors.Is(err, io.EOF) {

@@ -108,12 +108,13 @@ func (h *Handlers) startCountingNetworkActivity(month string) func(time.Duration
 		return func(time.Duration) ([]figures.RiskStatistic, int64) { return nil, 1 }
 	}
 	cached, _ := h.monthCounts.LoadOrStore(month, &web.BackgroundValue[[]figures.RiskStatistic]{})
-	return cached.(*web.BackgroundValue[[]figures.RiskStatistic]).Refresh(networkCountsMaxAge, h.Tasks.Running.Go, func() ([]figures.RiskStatistic, error) {
-		ctx, cancel := context.WithTimeout(h.Tasks.Context, web.RequestTimeout)
-		defer cancel()
-		counts, _ := client.RiskStatistics(ctx, node, month) // only exports and the printable page show this error
-		return counts, nil
-	})
+	return cached.(*web.BackgroundValue[[]figures.RiskStatistic]).Refresh(networkCountsMaxAge, h.Tasks.Running.Go,
+		func() ([]figures.RiskStatistic, error) {
+			ctx, cancel := context.WithTimeout(h.Tasks.Context, web.RequestTimeout)
+			defer cancel()
+			counts, _ := client.RiskStatistics(ctx, node, month) // only exports and the printable page show this error
+			return counts, nil
+		})
 }
 
 // readMonthWithCounts returns a month's submitted figures together with the network's own counts,
@@ -137,9 +138,11 @@ func (h *Handlers) monthPage(pc *web.Page) error {
 	page := &monthView{Month: pc.URL.Query().Get("month"), Months: recentMonths(wallclock.Now())}
 	status := http.StatusOK
 	if m, err := h.readSelectedMonth(pc); err != nil {
-		status, page.Error = web.StatusOf(err), pc.ExplainError(err)
+		status = web.StatusOf(err)
+		page.Error = pc.ExplainError(err)
 	} else {
-		if page.Month = m.Name; !slices.Contains(page.Months, page.Month) {
+		page.Month = m.Name
+		if !slices.Contains(page.Months, page.Month) {
 			page.Months = append(page.Months, page.Month)
 		}
 		lang := figuresLanguage(pc)
@@ -150,7 +153,10 @@ func (h *Handlers) monthPage(pc *web.Page) error {
 		if m.IsUnreadable() {
 			page.Error = pc.ExplainError(errFiguresUndecryptable)
 		}
-		page.IsEmpty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Error == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)
+		page.IsEmpty = m.Closed == 0 && page.Error == nil
+		page.Charts = m.Charts(lang)
+		page.Tables = m.Tables(lang)
+		page.Remarks = m.Remarks(lang)
 	}
 	return pc.Render(status, "month.html", "Month", web.URL("month", pc.URL.Query()), page)
 }
@@ -198,7 +204,9 @@ func (h *Handlers) monthPrintPage(pc *web.Page) error {
 		return err
 	}
 	style := sha256.Sum256([]byte(figures.Style))
-	pc.Out.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(style[:])+"'; form-action 'none'; base-uri 'none'; frame-ancestors 'none'")
+	pc.Out.Header().Set("Content-Security-Policy",
+		"default-src 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(style[:])+
+			"'; form-action 'none'; base-uri 'none'; frame-ancestors 'none'")
 	pc.Out.Header().Set("Content-Type", "text/html; charset=utf-8")
 	_, _ = pc.Out.Write(out.Bytes())
 	return nil

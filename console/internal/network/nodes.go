@@ -57,7 +57,8 @@ func newNodeView(r *apiv1.StatusRow, now time.Time) NodeView {
 	age := time.Duration(min(r.AgeMs, int64(1<<62/time.Millisecond))) * time.Millisecond
 	n := NodeView{StatusRow: r, IsDown: r.Role == "down", Root: hex.EncodeToString(r.Root), Age: formatAge(age)}
 	n.IsStale = !n.IsDown && age > staleAfter
-	if n.ListingsInForce = "≤ " + strconv.FormatUint(r.Listings, 10); r.InForce != nil {
+	n.ListingsInForce = "≤ " + strconv.FormatUint(r.Listings, 10)
+	if r.InForce != nil {
 		n.ListingsInForce = strconv.FormatUint(*r.InForce, 10)
 	}
 	n.CertExpiresSoon = r.CertificateExpiresAtMs != 0 && time.UnixMilli(r.CertificateExpiresAtMs).Sub(now) < renewalPeriod
@@ -84,7 +85,8 @@ func (h *Handlers) networkPage(pc *web.Page) error {
 	h.Outages.record(status.Rows, wallclock.Now())
 	page := &networkView{Nodes: NewNodeViews(status.Rows, wallclock.Now())}
 	h.Outages.Annotate(page.Nodes)
-	page.PastOutages, page.DisabledRules = h.Outages.describePastOutages(pc.Locale, page.Nodes), DescribeRulesOff(pc.Locale, page.Nodes)
+	page.PastOutages = h.Outages.describePastOutages(pc.Locale, page.Nodes)
+	page.DisabledRules = DescribeRulesOff(pc.Locale, page.Nodes)
 	if page.Expiries, err = h.findExpiries(pc, page.Nodes); err != nil {
 		return err
 	}
@@ -98,7 +100,8 @@ func (h *Handlers) networkPage(pc *web.Page) error {
 			return err
 		}
 		if institution.Stage != risk.StageLive.String() {
-			page.Notices = append(page.Notices, pc.Translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", pc.TermLabel(institution.Stage)))
+			page.Notices = append(page.Notices,
+				pc.Translate("Your institution is not live (%s): answers of its nodes must not stop a payment.", pc.TermLabel(institution.Stage)))
 		}
 	}
 	for _, n := range page.Nodes {
@@ -119,10 +122,13 @@ func NodeNotices(l web.Locale, n *NodeView) (notices []string) {
 		return []string{text}
 	}
 	if n.IsStale {
-		notices = append(notices, l.Translate("%s (%s) has lost contact with the other nodes, so its answers may be out of date.", n.Name, n.Institution))
+		notices = append(notices,
+			l.Translate("%s (%s) has lost contact with the other nodes, so its answers may be out of date.", n.Name, n.Institution))
 	}
 	if n.CertExpiresSoon {
-		notices = append(notices, l.Translate("The certificate of %s (%s) ends at %s. Ask the node's operator to renew it before then.", n.Name, n.Institution, web.FormatTime(n.CertificateExpiresAtMs)))
+		notices = append(notices,
+			l.Translate("The certificate of %s (%s) ends at %s. Ask the node's operator to renew it before then.", n.Name,
+				n.Institution, web.FormatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
 		if !ruleOffAlarmPattern.MatchString(alarm) {
@@ -155,7 +161,9 @@ func (h *Handlers) networkCSV(pc *web.Page) error {
 	table.AddColumn("Age", ifUp(func(n NodeView) string { return n.Age }))
 	table.AddColumn("Listings in force", ifUp(func(n NodeView) string { return n.ListingsInForce }))
 	table.AddColumn("Rule set", ifUp(func(n NodeView) string { return web.NumberCell(n.RulesVersion) }))
-	table.AddColumn("Certificate ends", ifUp(func(n NodeView) string { return apiv1.FormatMillis(n.CertificateExpiresAtMs) }))
+	table.AddColumn("Certificate ends", ifUp(func(n NodeView) string {
+		return apiv1.FormatMillis(n.CertificateExpiresAtMs)
+	}))
 	return table.SendCSV("network")
 }
 
@@ -218,7 +226,11 @@ type expiry struct {
 func (h *Handlers) findExpiries(pc *web.Page, nodes []NodeView) (expiries []expiry, err error) {
 	for _, n := range nodes {
 		if n.CertificateExpiresAtMs != 0 {
-			expiries = append(expiries, expiry{pc.Translate("Certificate of %s (%s)", n.Name, n.Institution), n.CertificateExpiresAtMs, n.CertExpiresSoon})
+			expiries = append(expiries, expiry{
+				pc.Translate("Certificate of %s (%s)", n.Name, n.Institution),
+				n.CertificateExpiresAtMs,
+				n.CertExpiresSoon,
+			})
 		}
 	}
 	institutions, err := h.Node.Institutions(pc.Context())
@@ -233,7 +245,11 @@ func (h *Handlers) findExpiries(pc *web.Page, nodes []NodeView) (expiries []expi
 	for _, institution := range institutions {
 		for _, key := range institution.AuthorKeys {
 			if key.RetiredAtMs > now.UnixMilli() {
-				expiries = append(expiries, expiry{pc.Translate("Signing key %.8s… of %s", key.Id, reporterNames.DisplayName(institution.Reporter)), key.RetiredAtMs, time.UnixMilli(key.RetiredAtMs).Sub(now) < renewalPeriod})
+				expiries = append(expiries, expiry{
+					pc.Translate("Signing key %.8s… of %s", key.Id, reporterNames.DisplayName(institution.Reporter)),
+					key.RetiredAtMs,
+					time.UnixMilli(key.RetiredAtMs).Sub(now) < renewalPeriod,
+				})
 			}
 		}
 	}

@@ -35,7 +35,8 @@ func (t *outageTracker) record(rows []*apiv1.StatusRow, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.latestOutage == nil {
-		t.latestOutage, t.lastStatus = map[string]outage{}, map[string]*apiv1.StatusRow{}
+		t.latestOutage = map[string]outage{}
+		t.lastStatus = map[string]*apiv1.StatusRow{}
 	}
 	for _, row := range rows {
 		latest, ok := t.latestOutage[row.Name]
@@ -62,7 +63,8 @@ func (t *outageTracker) RecoveredSince(since int64, nodes []NodeView) (recovered
 	defer t.mu.Unlock()
 	for _, n := range nodes {
 		if failedMs := t.latestOutage[n.Name].lastFailureMs; failedMs >= since && failedMs != 0 && !n.IsDown {
-			recovered, lastMs = append(recovered, n), max(lastMs, failedMs)
+			recovered = append(recovered, n)
+			lastMs = max(lastMs, failedMs)
 		}
 	}
 	return recovered, lastMs
@@ -78,12 +80,15 @@ func (t *outageTracker) Annotate(nodes []NodeView) {
 			continue
 		}
 		latest := t.latestOutage[n.Name]
-		n.DownSinceMS, n.WasAlreadyDown = latest.firstFailureMs, latest.wasDownAtFirstPoll
+		n.DownSinceMS = latest.firstFailureMs
+		n.WasAlreadyDown = latest.wasDownAtFirstPoll
 		if lastStatus := t.lastStatus[n.Name]; lastStatus != nil {
 			status := proto.CloneOf(lastStatus)
 			status.Role, status.Alarms = n.Role, nil
 			*n = newNodeView(status, time.UnixMilli(latest.firstFailureMs))
-			n.DownSinceMS, n.ShowsLastStatus, n.IsStale = latest.firstFailureMs, true, false
+			n.DownSinceMS = latest.firstFailureMs
+			n.ShowsLastStatus = true
+			n.IsStale = false
 		}
 	}
 }
@@ -114,7 +119,9 @@ func (t *outageTracker) describePastOutages(l web.Locale, nodes []NodeView) (sen
 			format = l.Translate("%s (%s) was already down at %s and came back at %s. The observed outage lasted %s.")
 		}
 		duration := time.Duration(latest.recoveredMs-latest.firstFailureMs) * time.Millisecond
-		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.FormatDayTimeMillis(latest.firstFailureMs), l.FormatDayTimeMillis(latest.recoveredMs), formatRoughDuration(l, duration)))
+		sentences = append(sentences,
+			fmt.Sprintf(format, n.Name, n.Institution, l.FormatDayTimeMillis(latest.firstFailureMs),
+				l.FormatDayTimeMillis(latest.recoveredMs), formatRoughDuration(l, duration)))
 	}
 	return sentences
 }

@@ -67,15 +67,26 @@ type alertPayment struct {
 
 func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 	newestAlert := g.Newest
-	view := AlertView{ID: g.id(), Title: pc.SubjectLabel("", newestAlert.Kind) + ", " + cmp.Or(pc.RiskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))), Level: strconv.Itoa(int(newestAlert.Level)),
-		Advice: newestAlert.AdviceNow, AlertState: g.state(), AtMS: newestAlert.AtMs, PaymentCount: len(g.Payments)}
+	view := AlertView{
+		ID: g.id(),
+		Title: pc.SubjectLabel("", newestAlert.Kind) + ", " +
+			cmp.Or(pc.RiskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))),
+		Level:        strconv.Itoa(int(newestAlert.Level)),
+		Advice:       newestAlert.AdviceNow,
+		AlertState:   g.state(),
+		AtMS:         newestAlert.AtMs,
+		PaymentCount: len(g.Payments),
+	}
 	if newestAlert.What == paymentReleased {
-		view.Title, view.ReleaseText = pc.Translate("Payments that can now proceed"), pc.Format(explain.ReleasedPayments(newestAlert.Cause))
+		view.Title = pc.Translate("Payments that can now proceed")
+		view.ReleaseText = pc.Format(explain.ReleasedPayments(newestAlert.Cause))
 	}
 	if newestAlert.Token != nil {
 		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
 		query := url.Values{"subject": {web.EncodeSubject(subject)}}
-		view.ListingURL, view.SubjectURL, view.Identifier = web.URL("listings/"+newestAlert.Listing, query), web.URL("about", query), pc.Session.Identifiers.Lookup(subject)
+		view.ListingURL = web.URL("listings/"+newestAlert.Listing, query)
+		view.SubjectURL = web.URL("about", query)
+		view.Identifier = pc.Session.Identifiers.Lookup(subject)
 	}
 	sums := map[string]int64{}
 	for _, p := range g.Payments {
@@ -87,7 +98,14 @@ func NewAlertView(pc *web.Page, g *AlertGroup, maxPayments int) AlertView {
 		view.Amounts = append(view.Amounts, client.AmountText(sums[currency], currency))
 	}
 	for _, p := range g.Payments[:min(maxPayments, len(g.Payments))] {
-		payment := alertPayment{Transaction: p.TransactionId, OriginalAdvice: p.AdviceThen, CurrentAdvice: p.AdviceNow, CheckedAtMS: p.CheckedAtMs, URL: web.URL("decisions", decisionsQueryForAlert(p)), Rules: strings.Join(p.Rules, ", ")}
+		payment := alertPayment{
+			Transaction:    p.TransactionId,
+			OriginalAdvice: p.AdviceThen,
+			CurrentAdvice:  p.AdviceNow,
+			CheckedAtMS:    p.CheckedAtMs,
+			URL:            web.URL("decisions", decisionsQueryForAlert(p)),
+			Rules:          strings.Join(p.Rules, ", "),
+		}
 		if p.Amount != 0 {
 			payment.Amount = client.AmountText(p.Amount, p.Currency)
 		}
@@ -103,7 +121,10 @@ func decisionsQueryForAlert(a *apiv1.Alert) url.Values {
 		return url.Values{"transaction": {a.TransactionId}}
 	}
 	checkedAt := time.UnixMilli(a.CheckedAtMs)
-	return url.Values{"from": {checkedAt.Add(-time.Second).Format(time.RFC3339)}, "to": {checkedAt.Add(2 * time.Second).Format(time.RFC3339)}}
+	return url.Values{
+		"from": {checkedAt.Add(-time.Second).Format(time.RFC3339)},
+		"to":   {checkedAt.Add(2 * time.Second).Format(time.RFC3339)},
+	}
 }
 
 func (h *Handlers) alertsPage(pc *web.Page) error {
@@ -113,10 +134,13 @@ func (h *Handlers) alertsPage(pc *web.Page) error {
 	}
 	page := &alertsView{NodeEndpoint: h.Node.Profile().Endpoint}
 	if !isComplete {
-		page.Notes = append(page.Notes, pc.Translate("There are many alerts, so this page shows only those up to %s. Reload it to see newer ones.", web.FormatTime(alerts[len(alerts)-1].AtMs)))
+		page.Notes = append(page.Notes,
+			pc.Translate("There are many alerts, so this page shows only those up to %s. Reload it to see newer ones.",
+				web.FormatTime(alerts[len(alerts)-1].AtMs)))
 	}
 	if lostAlerts > 0 {
-		page.Notes = append(page.Notes, pc.Translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
+		page.Notes = append(page.Notes,
+			pc.Translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
 	}
 	groups := web.NewTable(pc, "alerts", GroupAlerts(alerts))
 	groups.SelectFromOffset(groupsPerPage)
@@ -143,7 +167,8 @@ func (h *Handlers) addCurrentStates(pc *web.Page, groups []*AlertGroup, views []
 				return nil //nolint:nilerr // the page is useful without this state
 			}
 			listing := listings[index]
-			views[i].ListingState, views[i].ListingNote = listing.State, cmp.Or(pc.Localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
+			views[i].ListingState = listing.State
+			views[i].ListingNote = cmp.Or(pc.Localize(listing.Note, listing.NoteZh), listing.Note, listing.NoteZh)
 			if !slices.Contains(web.CurrentListingStates, listing.State) || listing.State == risk.Suspended.String() {
 				views[i].AlertState = listing.State
 			}
@@ -179,7 +204,8 @@ func (h *Handlers) showAlert(pc *web.Page, confirmation string, formErr error) e
 	page := &views[0]
 	page.ActionField = web.Field{Name: "action", Terms: web.AdviceNames()}
 	page.ResultField = web.Field{Name: "result", Terms: client.PaymentResults}
-	page.Error, page.Confirmation = pc.ExplainError(formErr), confirmation
+	page.Error = pc.ExplainError(formErr)
+	page.Confirmation = confirmation
 	return pc.Render(web.StatusOf(formErr), "alert.html", "Look-back alert", "alerts/"+page.ID, page)
 }
 
@@ -230,7 +256,8 @@ func (h *Handlers) recordResults(pc *web.Page, group *AlertGroup) (string, error
 	result := pc.PostForm.Get("result")
 	var outcomes []*apiv1.PaymentOutcome
 	for _, transaction := range pc.PostForm["transaction"] {
-		if transaction == "" || !slices.ContainsFunc(group.Payments, func(p *apiv1.Alert) bool { return p.TransactionId == transaction }) {
+		if transaction == "" ||
+			!slices.ContainsFunc(group.Payments, func(p *apiv1.Alert) bool { return p.TransactionId == transaction }) {
 			continue
 		}
 		outcome := &apiv1.PaymentOutcome{TransactionId: transaction}
@@ -343,12 +370,16 @@ type alertCache struct {
 
 // Read fetches new alerts from the node and returns all cached alerts. To keep the page responsive,
 // it stops fetching after SlowDataTimeout. In that case isComplete is false.
-func (c *alertCache) Read(ctx context.Context, node web.Node) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
+func (c *alertCache) Read(
+	ctx context.Context, node web.Node,
+) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	start := time.Now()
 	err = node.WatchAlerts(ctx, c.lastCursor, false, func(a *apiv1.Alert) error {
-		c.alerts, c.lastCursor, c.lostAlerts = append(c.alerts, a), a.Cursor, c.lostAlerts+a.Lost
+		c.alerts = append(c.alerts, a)
+		c.lastCursor = a.Cursor
+		c.lostAlerts += a.Lost
 		if len(c.alerts)%1000 == 0 && time.Since(start) > web.SlowDataTimeout {
 			return web.ErrTimeBudgetExceeded
 		}
@@ -382,7 +413,9 @@ func GroupAlerts(alerts []*apiv1.Alert) (groups []*AlertGroup) {
 		id, transaction string
 		checkedAtMs     int64
 	}
-	groupsByID, isSeen, hasListingAlert := map[string]*AlertGroup{}, map[payment]bool{}, map[string]bool{}
+	groupsByID := map[string]*AlertGroup{}
+	isSeen := map[payment]bool{}
+	hasListingAlert := map[string]bool{}
 	for _, a := range slices.Backward(alerts) {
 		switch a.What {
 		case "listed", "risen": // "risen" means stricter advice or a more severe risk level

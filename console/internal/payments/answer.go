@@ -78,12 +78,18 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	if len(view.BrakedRules) > 0 { // rules that the node rolled back for stopping too many payments
 		view.RollbackNotice = pc.Format(explain.BrakedRules(view.BrakedRules))
 	}
-	if view.WarningText = pc.Localize(view.PayerWarning, view.PayerWarningZH); view.Settlement != "" {
+	view.WarningText = pc.Localize(view.PayerWarning, view.PayerWarningZH)
+	if view.Settlement != "" {
 		view.SettlementText = settlementText(pc.Locale, response)
 	}
 	rulesByID := h.cachedRuleSet(pc, view.RulesVersion)
 	for _, r := range view.Answer.Reasons {
-		reason := reasonView{AnswerReason: r, SourceID: cmp.Or(r.Rule, r.Listing), RiskType: pc.RiskTypeName(r.Code), Text: pc.Localize(r.Text, r.TextZH)}
+		reason := reasonView{
+			AnswerReason: r,
+			SourceID:     cmp.Or(r.Rule, r.Listing),
+			RiskType:     pc.RiskTypeName(r.Code),
+			Text:         pc.Localize(r.Text, r.TextZH),
+		}
 		if r.Listing != "" && web.ContainsChinese(r.Text) { // prefer the listing's Chinese note to the generic TextZH
 			reason.Text = r.Text
 		}
@@ -104,7 +110,9 @@ func (h *Handlers) NewAnswerView(pc *web.Page, response *apiv1.CheckResponse, su
 	for _, t := range view.Trace {
 		rule := ruleView{ID: t.Rule, Matched: t.Value, Error: t.Error, IsShadow: slices.Contains(view.Shadow, t.Rule)}
 		if definition := rulesByID[t.Rule]; definition != nil {
-			rule.Text, rule.Condition, rule.Advice = pc.Localize(definition.ReasonEN, definition.ReasonZH), definition.When, definition.Advice.String()
+			rule.Text = pc.Localize(definition.ReasonEN, definition.ReasonZH)
+			rule.Condition = definition.When
+			rule.Advice = definition.Advice.String()
 		}
 		view.Rules = append(view.Rules, rule)
 	}

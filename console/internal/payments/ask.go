@@ -60,7 +60,11 @@ func ParseCheckForm(values url.Values) *CheckForm {
 		return ""
 	}
 	for i := range min(len(values["value"]), risk.MaxSubjects) {
-		f.Subjects = append(f.Subjects, web.SubjectRow{Role: valueAt("role", i), Kind: valueAt("kind", i), Value: valueAt("value", i)})
+		f.Subjects = append(f.Subjects, web.SubjectRow{
+			Role:  valueAt("role", i),
+			Kind:  valueAt("kind", i),
+			Value: valueAt("value", i),
+		})
 	}
 	for i := range f.Payment {
 		f.Payment[i].Value = valueAt(f.Payment[i].Name, 0)
@@ -164,7 +168,9 @@ func (h *Handlers) answerPage(pc *web.Page) error {
 		permalink = "decisions/" + check.Answer.DecisionId
 	}
 	answer := h.NewAnswerView(pc, check.Answer, subjects)
-	answer.HasDevice = slices.ContainsFunc(check.Form.FilledRows(), func(s web.SubjectRow) bool { return s.Kind == risk.KindDevice.String() })
+	answer.HasDevice = slices.ContainsFunc(check.Form.FilledRows(), func(s web.SubjectRow) bool {
+		return s.Kind == risk.KindDevice.String()
+	})
 	return showCheckForm(pc, http.StatusOK, check.Form, permalink, answer, nil)
 }
 

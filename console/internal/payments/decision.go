@@ -86,13 +86,29 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	if answer == nil {
 		answer = &apiv1.CheckResponse{}
 	}
-	page := &paymentView{ID: decision.Id, Transaction: p.GetTransactionId(), AtMS: decision.AtMs, Channel: p.GetChannel(), Program: checkOrigin(decision), Node: decision.Node, Note: strings.TrimSpace(pc.PostForm.Get("note")), Error: pc.ExplainError(formErr),
-		Results: []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"}, IdentityRecorded: pc.URL.Query().Has("identified")}
+	page := &paymentView{
+		ID:               decision.Id,
+		Transaction:      p.GetTransactionId(),
+		AtMS:             decision.AtMs,
+		Channel:          p.GetChannel(),
+		Program:          checkOrigin(decision),
+		Node:             decision.Node,
+		Note:             strings.TrimSpace(pc.PostForm.Get("note")),
+		Error:            pc.ExplainError(formErr),
+		Results:          []string{"confirmed_fraud", "confirmed_good", "charged_back", "approved", "declined"},
+		IdentityRecorded: pc.URL.Query().Has("identified"),
+	}
 	if p.GetAmount() != 0 {
 		page.Amount = pc.FormatMoney(p.Amount, p.Currency)
 	}
-	for _, f := range []web.Field{{Label: "Scene", Value: p.GetScene()}, {Label: "Phase", Value: p.GetPhase()}, {Label: "Merchant category code", Value: p.GetMcc()},
-		{Label: "Country of acceptance", Value: p.GetCountry()}, {Label: "Country of the payer's account", Value: p.GetPayerCountry()}, {Label: "Purpose", Value: p.GetPurpose()}} {
+	for _, f := range []web.Field{
+		{Label: "Scene", Value: p.GetScene()},
+		{Label: "Phase", Value: p.GetPhase()},
+		{Label: "Merchant category code", Value: p.GetMcc()},
+		{Label: "Country of acceptance", Value: p.GetCountry()},
+		{Label: "Country of the payer's account", Value: p.GetPayerCountry()},
+		{Label: "Purpose", Value: p.GetPurpose()},
+	} {
 		if f.Value != "" {
 			page.Details = append(page.Details, f)
 		}
@@ -105,8 +121,11 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 		page.Facts = append(page.Facts, factsView{f.About, factsText(f)})
 	}
 	page.Answer = h.NewAnswerView(pc, answer, names)
-	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool { return s.Kind == risk.KindDevice.String() })
-	page.Answer.IsOnSite = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" && decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
+	page.Answer.HasDevice = slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
+		return s.Kind == risk.KindDevice.String()
+	})
+	page.Answer.IsOnSite = !page.Answer.HasDevice && decision.Payment.GetTransactionId() != "" &&
+		decision.Payment.GetAmount() > 0 && decision.Payment.GetCurrency() != "" &&
 		slices.ContainsFunc(decision.Subjects, func(s *apiv1.Subject) bool {
 			return s.Kind == risk.KindTerminal.String() || s.Kind == risk.KindStore.String()
 		})
@@ -114,11 +133,13 @@ func (h *Handlers) showDecision(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	page.Parties, page.OpposingReasons = h.paymentParties(pc, decision, names), reasonRows(pc.Locale, page.Answer, reporterNames)
+	page.Parties = h.paymentParties(pc, decision, names)
+	page.OpposingReasons = reasonRows(pc.Locale, page.Answer, reporterNames)
 	if page.Transaction != "" && h.Role == web.RoleMember && h.CanWrite() {
 		page.HoldRequestURL = web.URL("holds/ask", holdRequestValues(decision))
 	}
-	page.Verdict, page.CallerInfo = verdictSentence(pc.Locale, decision, page.Answer), h.newCustomerGuidance(pc, decision, page.Answer)
+	page.Verdict = verdictSentence(pc.Locale, decision, page.Answer)
+	page.CallerInfo = h.newCustomerGuidance(pc, decision, page.Answer)
 	sameOrderDecisions, err := h.DecisionsWithTransactionID(pc.Context(), page.Transaction)
 	if err != nil {
 		return err
@@ -178,8 +199,17 @@ func reasonRows(l web.Locale, a *AnswerView, reporterNames web.NamesByReporter) 
 			continue
 		}
 		strictest = max(strictest, advice)
-		row := reasonRow{Advice: r.Advice, Text: cmp.Or(r.SubjectName, r.Listing), RiskType: r.RiskType, Note: r.Text, AtMS: parseMillis(r.ReportedAt), ExpiresMS: parseMillis(r.ExpiresAt), SourceID: r.Listing}
-		if row.Reporter = r.Reporter; r.Reporter != "" {
+		row := reasonRow{
+			Advice:    r.Advice,
+			Text:      cmp.Or(r.SubjectName, r.Listing),
+			RiskType:  r.RiskType,
+			Note:      r.Text,
+			AtMS:      parseMillis(r.ReportedAt),
+			ExpiresMS: parseMillis(r.ExpiresAt),
+			SourceID:  r.Listing,
+		}
+		row.Reporter = r.Reporter
+		if r.Reporter != "" {
 			row.Reporter = reporterNames.DisplayName(r.Reporter)
 		}
 		rows = append(rows, row)
@@ -194,10 +224,13 @@ func reasonRows(l web.Locale, a *AnswerView, reporterNames web.NamesByReporter) 
 			rows = append(rows, reasonRow{Advice: r.Advice, Text: r.Text, URL: sharedRow.URL, SourceID: r.Rule})
 			continue
 		}
-		texts, ids = append(texts, strings.TrimRight(r.Text, ".。")), append(ids, r.Rule)
+		texts = append(texts, strings.TrimRight(r.Text, ".。"))
+		ids = append(ids, r.Rule)
 	}
-	if sharedRow.SharedRules = len(ids); sharedRow.SharedRules > 0 {
-		sharedRow.Text, sharedRow.SourceID = strings.Join(texts, " · "), strings.Join(ids, ", ")
+	sharedRow.SharedRules = len(ids)
+	if sharedRow.SharedRules > 0 {
+		sharedRow.Text = strings.Join(texts, " · ")
+		sharedRow.SourceID = strings.Join(ids, ", ")
 		rows = append(rows, sharedRow)
 	}
 	return rows
@@ -242,7 +275,9 @@ func mainReasonSentence(l web.Locale, decision *apiv1.Decision, a *AnswerView) w
 	}
 	reasons := a.Reasons
 	if a.Advice == risk.StepUp.String() || a.Advice == risk.Limit.String() {
-		if matching := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool { return r.Advice != a.Advice }); len(matching) > 0 {
+		if matching := slices.DeleteFunc(slices.Clone(reasons), func(r reasonView) bool {
+			return r.Advice != a.Advice
+		}); len(matching) > 0 {
 			reasons = matching
 		}
 	}
@@ -320,7 +355,10 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	info := &customerGuidance{Text: pc.Translate("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule."), CanObject: len(a.Appeals) > 0}
+	info := &customerGuidance{
+		Text:      pc.Translate("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule."),
+		CanObject: len(a.Appeals) > 0,
+	}
 	if !info.CanObject {
 		return info
 	}
@@ -335,9 +373,19 @@ func (h *Handlers) newCustomerGuidance(pc *web.Page, decision *apiv1.Decision, a
 
 // paymentTimeline returns a timeline of the order's checks and outcomes, newest first.
 func paymentTimeline(l web.Locale, decision *apiv1.Decision, related []*apiv1.Decision) (events []web.TimelineEvent) {
-	tones := map[string]string{"confirmed_fraud": "bad", "charged_back": "bad", "confirmed_good": "good", "approved": "good"}
+	tones := map[string]string{
+		"confirmed_fraud": "bad",
+		"charged_back":    "bad",
+		"confirmed_good":  "good",
+		"approved":        "good",
+	}
 	for _, outcome := range decision.Outcomes {
-		events = append(events, web.TimelineEvent{AtMS: outcome.AtMs, Tone: tones[outcome.Result], Text: l.TermLabel(outcome.Result), Note: outcome.Note})
+		events = append(events, web.TimelineEvent{
+			AtMS: outcome.AtMs,
+			Tone: tones[outcome.Result],
+			Text: l.TermLabel(outcome.Result),
+			Note: outcome.Note,
+		})
 	}
 	addAnswer := func(answer *apiv1.Decision, text string) {
 		e := web.TimelineEvent{AtMS: answer.AtMs, Text: text + l.TermLabel(answer.Answer.GetAdvice()), Actor: answer.Node}
@@ -449,11 +497,16 @@ func (h *Handlers) saveOutcome(ctx context.Context, decision *apiv1.Decision, ou
 }
 
 // DecisionsWithTransactionID returns all decisions with the given transaction id.
-func (h *Handlers) DecisionsWithTransactionID(ctx context.Context, transactionID string) (decisions []*apiv1.Decision, err error) {
+func (h *Handlers) DecisionsWithTransactionID(
+	ctx context.Context, transactionID string,
+) (decisions []*apiv1.Decision, err error) {
 	if transactionID == "" {
 		return nil, nil
 	}
-	_, err = h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, Limit: web.MaxCSVRows}, func(page *apiv1.ListDecisionsResponse) error {
+	_, err = h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
+		TransactionId: transactionID,
+		Limit:         web.MaxCSVRows,
+	}, func(page *apiv1.ListDecisionsResponse) error {
 		decisions = append(decisions, page.GetDecisions()...)
 		return nil
 	})

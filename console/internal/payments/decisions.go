@@ -53,8 +53,16 @@ func NewDecisionRow(d *apiv1.Decision) DecisionRow {
 	for _, r := range d.Answer.GetReasons() {
 		reasons = append(reasons, cmp.Or(r.Rule, r.Listing))
 	}
-	row := DecisionRow{ID: d.Id, AtMS: d.AtMs, Advice: d.Answer.GetAdvice(), Transaction: d.Payment.GetTransactionId(), Phase: d.Payment.GetPhase(), Reasons: strings.Join(reasons, " "),
-		Authorization: d.Authorization().GetResult(), LatestOutcome: d.LastFinding().GetResult()}
+	row := DecisionRow{
+		ID:            d.Id,
+		AtMS:          d.AtMs,
+		Advice:        d.Answer.GetAdvice(),
+		Transaction:   d.Payment.GetTransactionId(),
+		Phase:         d.Payment.GetPhase(),
+		Reasons:       strings.Join(reasons, " "),
+		Authorization: d.Authorization().GetResult(),
+		LatestOutcome: d.LastFinding().GetResult(),
+	}
 	if d.Payment.GetAmount() != 0 {
 		row.Amount, row.Currency, _ = strings.Cut(client.AmountText(d.Payment.Amount, d.Payment.Currency), " ")
 	}
@@ -90,7 +98,8 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 	}
 	if err == nil {
 		if request.Subject != nil {
-			page.EncodedSubject, page.SubjectLabel = query.Get("subject"), pc.SubjectLabel(request.Subject.Role, request.Subject.Kind)
+			page.EncodedSubject = query.Get("subject")
+			page.SubjectLabel = pc.SubjectLabel(request.Subject.Role, request.Subject.Kind)
 			page.Subject = web.SubjectRow{Role: request.Subject.Role, Kind: request.Subject.Kind}
 		}
 		request.Limit = web.RowsPerPage
@@ -104,7 +113,8 @@ func (h *Handlers) decisionsPage(pc *web.Page) error {
 }
 
 func showDecisions(pc *web.Page, page *decisionsView, err error) error {
-	page.Error, page.SubjectOptions = pc.ExplainError(err), web.AllSubjectOptions
+	page.Error = pc.ExplainError(err)
+	page.SubjectOptions = web.AllSubjectOptions
 	return pc.Render(web.StatusOf(err), "decisions.html", "Decisions", web.URL("decisions", pc.URL.Query()), page)
 }
 
@@ -114,15 +124,19 @@ func explainMissingDecisions(pc *web.Page, request *apiv1.ListDecisionsRequest, 
 		gaps = append(gaps, pc.Translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
 	}
 	if results.lastResponse.LeftOut > 0 {
-		gaps = append(gaps, pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
+		gaps = append(gaps,
+			pc.Translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
 	}
 	// Decisions that allowed a payment can have their own retention period.
 	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowKeptSince > 0 && othersKeptSince > 0:
-		gaps = append(gaps, pc.Translate("Stored answers with the advice “allow” go back to %s, and all other answers to %s.", web.FormatTime(allowKeptSince), web.FormatTime(othersKeptSince)))
+		gaps = append(gaps,
+			pc.Translate("Stored answers with the advice “allow” go back to %s, and all other answers to %s.",
+				web.FormatTime(allowKeptSince), web.FormatTime(othersKeptSince)))
 	case allowKeptSince > 0:
-		gaps = append(gaps, pc.Translate("Stored answers with the advice “allow” go back to %s. No other answers have been deleted.", web.FormatTime(allowKeptSince)))
+		gaps = append(gaps,
+			pc.Translate("Stored answers with the advice “allow” go back to %s. No other answers have been deleted.", web.FormatTime(allowKeptSince)))
 	default:
 		gaps = append(gaps, pc.Translate("Stored answers go back to %s.", web.FormatTime(results.lastResponse.KeptFromMs)))
 	}
@@ -154,7 +168,11 @@ func readSearchForm(pc *web.Page) (url.Values, web.SubjectRow) {
 			query.Set(f.Name, value)
 		}
 	}
-	subject := web.SubjectRow{Role: pc.PostForm.Get("role"), Kind: pc.PostForm.Get("kind"), Value: strings.TrimSpace(pc.PostForm.Get("value"))}
+	subject := web.SubjectRow{
+		Role:  pc.PostForm.Get("role"),
+		Kind:  pc.PostForm.Get("kind"),
+		Value: strings.TrimSpace(pc.PostForm.Get("value")),
+	}
 	if subjectTokens := pc.PostForm.Get("subject"); subjectTokens != "" {
 		query.Set("subject", subjectTokens)
 	}
@@ -221,8 +239,15 @@ func DecisionFilterForm() []web.Field {
 // parseDecisionFilter parses a decision search. It returns the request and the form filled with the
 // parsed values.
 func parseDecisionFilter(query url.Values) (*apiv1.ListDecisionsRequest, []web.Field, error) {
-	request := &apiv1.ListDecisionsRequest{TransactionId: query.Get("transaction"), Advice: query.Get("advice"), Rule: query.Get("rule"),
-		Listing: query.Get("listing"), Phase: query.Get("phase"), Outcome: query.Get("outcome"), After: query.Get("after")}
+	request := &apiv1.ListDecisionsRequest{
+		TransactionId: query.Get("transaction"),
+		Advice:        query.Get("advice"),
+		Rule:          query.Get("rule"),
+		Listing:       query.Get("listing"),
+		Phase:         query.Get("phase"),
+		Outcome:       query.Get("outcome"),
+		After:         query.Get("after"),
+	}
 	form := DecisionFilterForm()
 	var errs []error
 	for i := range form {
@@ -283,15 +308,28 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 	} {
 		since := time.UnixMilli(counts.SinceMs)
 		if !since.Before(period.to) {
-			totals = append(totals, web.Stat{Label: period.label, Number: "–", Note: pc.Translate("not counted; counting began %s", pc.FormatDay(since, now))})
+			totals = append(totals, web.Stat{
+				Label:  period.label,
+				Number: "–",
+				Note:   pc.Translate("not counted; counting began %s", pc.FormatDay(since, now)),
+			})
 			continue
 		}
 		stopped, refused, checked := sumCountsBetween(counts, period.from, period.to)
-		total := web.Stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: pc.Translate("including %s refused; %s payments checked in total", explain.FormatNumber(refused), explain.FormatNumber(checked))}
+		total := web.Stat{
+			Label:  period.label,
+			Number: explain.FormatNumber(stopped),
+			Note: pc.Translate("including %s refused; %s payments checked in total", explain.FormatNumber(refused),
+				explain.FormatNumber(checked)),
+		}
 		if since.After(period.from) {
 			total.Note += pc.Translate(", counted since %s", pc.FormatDay(since, now))
 		}
-		total.Link = pc.AbsoluteURL(web.URL("decisions", url.Values{"advice": {risk.StepUp.String()}, "from": {period.from.Format(time.RFC3339)}, "to": {period.to.Format(time.RFC3339)}}))
+		total.Link = pc.AbsoluteURL(web.URL("decisions", url.Values{
+			"advice": {risk.StepUp.String()},
+			"from":   {period.from.Format(time.RFC3339)},
+			"to":     {period.to.Format(time.RFC3339)},
+		}))
 		totals = append(totals, total)
 	}
 	return totals
@@ -301,7 +339,9 @@ func (h *Handlers) stoppedTotals(pc *web.Page) (totals []web.Stat) {
 func sumCountsBetween(counts *apiv1.CountPaymentsResponse, from, to time.Time) (stopped, refused, checked uint64) {
 	for _, h := range counts.GetHours() {
 		if from.UnixMilli() <= h.AtMs && h.AtMs < to.UnixMilli() {
-			stopped, refused, checked = stopped+h.Stopped(), refused+h.Deny, checked+h.Payments()
+			stopped += h.Stopped()
+			refused += h.Deny
+			checked += h.Payments()
 		}
 	}
 	return stopped, refused, checked

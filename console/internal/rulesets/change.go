@@ -38,7 +38,12 @@ func (h *Handlers) buildRuleCommand(pc *web.Page, values url.Values) (*signing.C
 	}
 	// The form field "quorate" means that a second signature is required. signCommand sets it
 	// after the network refuses a command with only one signature.
-	cmd := &signing.Command{Title: "Change the rules in force", FormURL: "rules/change", ResultURL: "rules", NeedsQuorum: values.Get("quorate") != ""}
+	cmd := &signing.Command{
+		Title:       "Change the rules in force",
+		FormURL:     "rules/change",
+		ResultURL:   "rules",
+		NeedsQuorum: values.Get("quorate") != "",
+	}
 	action := values.Get("do")
 	cmd.HiddenFields = []web.Field{{Name: "do", Value: action}, {Name: "active", Value: active}}
 	switch action {
@@ -55,7 +60,13 @@ func (h *Handlers) buildRuleCommand(pc *web.Page, values url.Values) (*signing.C
 
 // prepareActivation fills in the command that activates a rule set. From minProtocolForApproval on, a
 // new set needs two signatures. A previously active set always needs only one.
-func (h *Handlers) prepareActivation(pc *web.Page, cmd *signing.Command, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
+func (h *Handlers) prepareActivation(
+	pc *web.Page,
+	cmd *signing.Command,
+	values url.Values,
+	network *apiv1.NetworkResponse,
+	sets *apiv1.RuleSetsResponse,
+) error {
 	version, err := parseVersion(pc, "version", values.Get("version"), sets)
 	if err != nil {
 		return err
@@ -77,7 +88,9 @@ func (h *Handlers) prepareActivation(pc *web.Page, cmd *signing.Command, values 
 	}
 	// Show the second signer the result of the latest trial, which replayed past payments against
 	// this rule set.
-	cmd.Params, cmd.NeedsQuorum, cmd.Trial = &risk.ActivateRules{Version: version}, true, h.signing.LastTrial(source)
+	cmd.Params = &risk.ActivateRules{Version: version}
+	cmd.NeedsQuorum = true
+	cmd.Trial = h.signing.LastTrial(source)
 	return nil
 }
 
@@ -105,6 +118,10 @@ func (h *Handlers) prepareRuleSwitch(pc *web.Page, cmd *signing.Command, values 
 	}
 	cmd.EditableFields = []web.Field{{Name: "hours", Label: "Hours", Type: "number", Value: strconv.Itoa(hours)}}
 	cmd.HiddenFields = append(cmd.HiddenFields, web.Field{Name: "hours", Value: strconv.Itoa(hours)})
-	cmd.Params = &risk.SwitchRule{Version: sets.Active, Rule: rule, Millis: (time.Duration(hours) * time.Hour).Milliseconds()}
+	cmd.Params = &risk.SwitchRule{
+		Version: sets.Active,
+		Rule:    rule,
+		Millis:  (time.Duration(hours) * time.Hour).Milliseconds(),
+	}
 	return nil
 }

@@ -23,7 +23,8 @@ type compareView struct {
 // the form field in the error message.
 func parseVersion(pc *web.Page, fieldName, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
 	number, err := strconv.ParseUint(text, 10, 32)
-	if err != nil || !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
+	if err != nil ||
+		!slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
 		return 0, web.Errorf("%s: there is no rule set %q; choose one from the history", fieldName, text)
 	}
 	return uint32(number), nil
@@ -39,7 +40,10 @@ func (h *Handlers) readComparison(pc *web.Page) (*compareView, error) {
 	if len(sets.RuleSets) == 0 {
 		return nil, web.Errorf("version: no rule set was published yet")
 	}
-	view := &compareView{From: web.Field{Name: "from", Label: "From rule set"}, To: web.Field{Name: "to", Label: "To rule set"}}
+	view := &compareView{
+		From: web.Field{Name: "from", Label: "From rule set"},
+		To:   web.Field{Name: "to", Label: "To rule set"},
+	}
 	query := pc.URL.Query()
 	defaultVersion := sets.Active
 	for _, set := range sets.RuleSets {
@@ -49,7 +53,8 @@ func (h *Handlers) readComparison(pc *web.Page) (*compareView, error) {
 		}
 	}
 	view.To.Terms = view.From.Terms
-	view.From.Value, view.To.Value = query.Get("from"), query.Get("to")
+	view.From.Value = query.Get("from")
+	view.To.Value = query.Get("to")
 	if view.To.Value == "" {
 		view.To.Value = fmt.Sprint(defaultVersion)
 	}

@@ -42,7 +42,16 @@ type ruleProblem struct {
 var trialDayOptions = []string{"1", "7", "30"}
 
 func (h *Handlers) newEditView(source []byte) *editView {
-	return &editView{Source: string(source), CanChangeRules: h.Node.Profile().Role() == web.RoleHub, TrialDays: web.Field{Name: "days", Label: "Payments of the last days", Terms: trialDayOptions, Value: trialDayOptions[0]}}
+	return &editView{
+		Source:         string(source),
+		CanChangeRules: h.Node.Profile().Role() == web.RoleHub,
+		TrialDays: web.Field{
+			Name:  "days",
+			Label: "Payments of the last days",
+			Terms: trialDayOptions,
+			Value: trialDayOptions[0],
+		},
+	}
 }
 
 func (h *Handlers) editPage(pc *web.Page) error {
@@ -134,7 +143,8 @@ func (h *Handlers) compileSource(pc *web.Page, source []byte) (*editView, *rules
 			return page, nil, page.addProblems(pc, err)
 		}
 		page.MergedRules = append(merged.Added, merged.Replaced...)
-		source, page.Source = merged.Source, string(merged.Source)
+		source = merged.Source
+		page.Source = string(merged.Source)
 	}
 	program, err := rules.CompileNew(source)
 	if err != nil {

@@ -41,7 +41,11 @@ func (h *Handlers) startHitCount(pc *web.Page) error {
 }
 
 func newHitsView(pc *web.Page, r *apiv1.HitsResult) *hitsView {
-	view := &hitsView{TaskNumber: pc.PathValue("number"), Coverage: pc.Format(explain.TrialCoverage(r.Reach)), Caveats: describeGaps(pc.Locale, r.Reach)}
+	view := &hitsView{
+		TaskNumber: pc.PathValue("number"),
+		Coverage:   pc.Format(explain.TrialCoverage(r.Reach)),
+		Caveats:    describeGaps(pc.Locale, r.Reach),
+	}
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {
@@ -53,11 +57,13 @@ func newHitsView(pc *web.Page, r *apiv1.HitsResult) *hitsView {
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := newTallyRow(pc.Locale, pc.Translate("in force"), rule.Rule, rule.Live)
 			row.AdviceCounts = adviceCounts(pc.Locale, rule.ByAdvice)
-			view.Rows, suppressedCount = append(view.Rows, row), suppressedCount+rule.Live.GetAll().GetFew()
+			view.Rows = append(view.Rows, row)
+			suppressedCount += rule.Live.GetAll().GetFew()
 		}
 		if isShadow || rule.Shadow.GetAll().GetPayments() > 0 {
 			row := newTallyRow(pc.Locale, pc.Translate("in shadow mode, without effect"), rule.Rule, rule.Shadow)
-			view.Rows, suppressedCount = append(view.Rows, row), suppressedCount+rule.Shadow.GetAll().GetFew()
+			view.Rows = append(view.Rows, row)
+			suppressedCount += rule.Shadow.GetAll().GetFew()
 		}
 	}
 	slices.SortStableFunc(view.Rows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })

@@ -112,9 +112,11 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 		return page, nil // no rule set is active yet
 	}
 	if staged := sets.Staged; staged != nil && staged.Version == sets.Running {
-		page.Notices = append(page.Notices, pc.Translate("Rule set %d is in force at your institution first. The other institutions still run rule set %d.", sets.Running, sets.Active))
+		page.Notices = append(page.Notices,
+			pc.Translate("Rule set %d is in force at your institution first. The other institutions still run rule set %d.", sets.Running, sets.Active))
 	} else if sets.Running != sets.Active {
-		page.Notices = append(page.Notices, pc.Translate("This node still runs rule set %d, because its program cannot read the newer set. Ask its operator to update risknet.", sets.Running))
+		page.Notices = append(page.Notices,
+			pc.Translate("This node still runs rule set %d, because its program cannot read the newer set. Ask its operator to update risknet.", sets.Running))
 	}
 	source, err := h.Node.RuleSource(pc.Context(), page.Version)
 	if err != nil {
@@ -135,7 +137,8 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 		page.Rules = append(page.Rules, ruleRow{Rule: r, IsShadow: r.Mode == rules.Shadow, OffUntil: offUntil[r.ID]})
 	}
 	query := pc.URL.Query()
-	page.ExportURL, page.CanCountHits = web.URL("rules.csv", query), page.IsActive && !query.Has("hits") && role != web.RoleAuditor
+	page.ExportURL = web.URL("rules.csv", query)
+	page.CanCountHits = page.IsActive && !query.Has("hits") && role != web.RoleAuditor
 	page.CanAskMembers = page.IsActive && role == web.RoleHub
 	if page.IsActive && query.Has("hits") {
 		return page, h.countHits(pc, page)
@@ -145,7 +148,10 @@ func (h *Handlers) readRules(pc *web.Page) (*rulesView, error) {
 
 // countHits fills in each rule's hit count, based on the institution's own payments.
 func (h *Handlers) countHits(pc *web.Page, page *rulesView) error {
-	result, err := h.Node.CountHits(pc.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: hitsTimeoutSeconds})
+	result, err := h.Node.CountHits(pc.Context(), &apiv1.CountHitsRequest{
+		FromMs:  wallclock.Now().Add(-hitsWindow).UnixMilli(),
+		Seconds: hitsTimeoutSeconds,
+	})
 	if err != nil {
 		return err
 	}
@@ -159,7 +165,9 @@ func (h *Handlers) countHits(pc *web.Page, page *rulesView) error {
 	}
 	page.HasHitCounts = true
 	// result.Reach describes which payments were examined.
-	page.Notices = append(page.Notices, pc.Translate("Hits were counted in your institution's payments since %s. Payments examined: %d.", web.FormatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
+	page.Notices = append(page.Notices,
+		pc.Translate("Hits were counted in your institution's payments since %s. Payments examined: %d.",
+			web.FormatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
 	for _, m := range result.Reach.GetMissing() {
 		page.Notices = append(page.Notices, pc.Translate("%s cannot be reached, so its answers are missing here.", m.Name))
 	}

@@ -96,7 +96,12 @@ func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error
 	if err != nil || !slices.Contains(trialDayOptions, strconv.Itoa(days)) {
 		return web.Errorf("days: choose one of %s", strings.Join(trialDayOptions, ", "))
 	}
-	request := &apiv1.TryRulesRequest{Source: source, FromMs: wallclock.Now().AddDate(0, 0, -days).UnixMilli(), Seconds: trialTimeoutSeconds, Examples: web.RowsPerPage}
+	request := &apiv1.TryRulesRequest{
+		Source:   source,
+		FromMs:   wallclock.Now().AddDate(0, 0, -days).UnixMilli(),
+		Seconds:  trialTimeoutSeconds,
+		Examples: web.RowsPerPage,
+	}
 	lang := pc.Locale
 	number := h.Tasks.Start(func(ctx context.Context, t *web.Task) (any, error) {
 		t.SetProgress(web.Progress{Text: lang.Translate("The past payments are being read.")})
@@ -111,8 +116,14 @@ func (h *Handlers) startTrial(pc *web.Page, source []byte, signURL string) error
 }
 
 func newTrialView(pc *web.Page, r *trialResult) *trialView {
-	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: describeGaps(pc.Locale, r.Reach),
-		Summary: []string{pc.Format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.Translate("Payments in the last 24 hours")}
+	view := &trialView{
+		TaskNumber: pc.PathValue("number"),
+		Source:     string(r.source),
+		Caveats:    describeGaps(pc.Locale, r.Reach),
+		Summary:    []string{pc.Format(explain.TrialCoverage(r.Reach))},
+		SignURL:    r.signURL,
+		Period:     pc.Translate("Payments in the last 24 hours"),
+	}
 	if r.days > 1 {
 		view.Period = pc.WithCount(web.Phrase("Payments in the last %d days"), r.days)
 	}
@@ -120,19 +131,31 @@ func newTrialView(pc *web.Page, r *trialResult) *trialView {
 		return view
 	}
 	view.HasNoise = pc.Session.Node.Profile().Role() == web.RoleHub
-	view.Summary = append(view.Summary, pc.Format(explain.NewlyStopped(r.TrialResult)), pc.Format(explain.NewlyAllowed(r.TrialResult)))
+	view.Summary = append(view.Summary, pc.Format(explain.NewlyStopped(r.TrialResult)),
+		pc.Format(explain.NewlyAllowed(r.TrialResult)))
 	for _, b := range r.Blind { // Blind lists the rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
-			view.Caveats = append(view.Caveats, pc.Translate("Rule %s may apply more often than this trial shows. It uses payment counters, which had no data yet for %s of the payments.", b.Name, pc.Format(explain.Payments(b.All))))
+			view.Caveats = append(view.Caveats,
+				pc.Translate("Rule %s may apply more often than this trial shows. It uses payment counters, which had no data yet for %s of the payments.",
+					b.Name, pc.Format(explain.Payments(b.All))))
 		}
 	}
 	view.Charts = newTrialCharts(pc.Locale, r.Stopped)
-	view.Tallies = append(changeRows(pc.Locale, pc.Translate("would stop"), r.Stopped), changeRows(pc.Locale, pc.Translate("would let through"), r.Released)...)
+	view.Tallies = append(changeRows(pc.Locale, pc.Translate("would stop"), r.Stopped),
+		changeRows(pc.Locale, pc.Translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
 		view.SuppressionNote = pc.Format(explain.ExplanationOfFew) // explains why small counts are shown as "few"
 	}
 	for _, e := range r.Examples {
-		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
+		view.Examples = append(view.Examples, exampleRow{
+			e.DecisionId,
+			e.Advice,
+			e.TransactionId,
+			client.AmountText(e.Amount, e.Currency),
+			strings.Join(e.Rules, " "),
+			e.Outcome,
+			e.AtMs,
+		})
 	}
 	return view
 }
@@ -165,7 +188,12 @@ func changeRows(l web.Locale, effect string, change *apiv1.Change) (rows []tally
 	for _, group := range []struct {
 		name string
 		list []*apiv1.Tally
-	}{{l.Translate("Rule"), change.GetByRule()}, {l.Translate("Advice"), change.GetByAdvice()}, {l.Translate("Channel"), change.GetByChannel()}, {l.Translate("Amount"), change.GetByAmount()}} {
+	}{
+		{l.Translate("Rule"), change.GetByRule()},
+		{l.Translate("Advice"), change.GetByAdvice()},
+		{l.Translate("Channel"), change.GetByChannel()},
+		{l.Translate("Amount"), change.GetByAmount()},
+	} {
 		var groupRows []tallyRow
 		for _, t := range group.list {
 			if t.GetAll().GetPayments() > 0 {
@@ -180,8 +208,17 @@ func changeRows(l web.Locale, effect string, change *apiv1.Change) (rows []tally
 
 func newTallyRow(l web.Locale, effect, name string, t *apiv1.Tally) tallyRow {
 	count := func(c *apiv1.Count) string { return l.Format(explain.Payments(c)) }
-	return tallyRow{Effect: effect, Name: name, Payments: count(t.GetAll()), Fraud: count(t.GetConfirmedFraud()), ChargedBack: count(t.GetChargedBack()),
-		Good: count(t.GetConfirmedGood()), Approved: count(t.GetApproved()), Declined: count(t.GetDeclined()), count: t.GetAll().GetPayments()}
+	return tallyRow{
+		Effect:      effect,
+		Name:        name,
+		Payments:    count(t.GetAll()),
+		Fraud:       count(t.GetConfirmedFraud()),
+		ChargedBack: count(t.GetChargedBack()),
+		Good:        count(t.GetConfirmedGood()),
+		Approved:    count(t.GetApproved()),
+		Declined:    count(t.GetDeclined()),
+		count:       t.GetAll().GetPayments(),
+	}
 }
 
 func (h *Handlers) trialPage(pc *web.Page) error {
@@ -242,17 +279,31 @@ func newTrialCharts(l web.Locale, stopped *apiv1.Change) *trialCharts {
 	}
 	// Institutions suppress small counts for privacy. The Few field is the number of counts that
 	// were suppressed.
-	fraud := &apiv1.Count{Payments: tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(), Few: tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew()}
-	good, total := tally.GetConfirmedGood(), tally.All.Payments
+	fraud := &apiv1.Count{
+		Payments: tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(),
+		Few:      tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew(),
+	}
+	good := tally.GetConfirmedGood()
+	total := tally.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
 	// "stop", "all" and "main" are CSS classes that set the colors.
-	charts := &trialCharts{Legend: []legendRow{{"stop", l.Translate("fraud or charged back: ") + l.Format(explain.Payments(fraud))},
-		{"all", l.Translate("outcome unknown: ") + explain.FormatNumber(unknown)}, {"main", l.Translate("good customers: ") + l.Format(explain.Payments(good))}}}
-	charts.OutcomeBar = sharesSVG([]web.ColumnPart{{Class: "stop", Count: fraud.Payments}, {Class: "all", Count: unknown}, {Class: "main", Count: good.GetPayments()}}, charts.Legend)
+	charts := &trialCharts{
+		Legend: []legendRow{
+			{"stop", l.Translate("fraud or charged back: ") + l.Format(explain.Payments(fraud))},
+			{"all", l.Translate("outcome unknown: ") + explain.FormatNumber(unknown)},
+			{"main", l.Translate("good customers: ") + l.Format(explain.Payments(good))},
+		},
+	}
+	charts.OutcomeBar = sharesSVG([]web.ColumnPart{
+		{Class: "stop", Count: fraud.Payments},
+		{Class: "all", Count: unknown},
+		{Class: "main", Count: good.GetPayments()},
+	}, charts.Legend)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))
 	})
-	charts.ByAmount, charts.ByChannel = tallyBars(l, byAmount), tallyBars(l, stopped.ByChannel)
+	charts.ByAmount = tallyBars(l, byAmount)
+	charts.ByChannel = tallyBars(l, stopped.ByChannel)
 	return charts
 }
 
@@ -265,7 +316,12 @@ func tallyBars(l web.Locale, tallies []*apiv1.Tally) (bars []web.Bar) {
 	}
 	for _, t := range tallies {
 		if n := t.GetAll().GetPayments(); n > 0 {
-			bars = append(bars, web.Bar{Text: l.TermLabel(t.Name), Number: l.Format(explain.Payments(t.All)), Class: "main", Width: web.FormatPercent(100 * float64(n) / float64(maxPayments))})
+			bars = append(bars, web.Bar{
+				Text:   l.TermLabel(t.Name),
+				Number: l.Format(explain.Payments(t.All)),
+				Class:  "main",
+				Width:  web.FormatPercent(100 * float64(n) / float64(maxPayments)),
+			})
 		}
 	}
 	return bars
@@ -277,16 +333,19 @@ func sharesSVG(parts []web.ColumnPart, legend []legendRow) template.HTML {
 	for _, row := range legend {
 		label = append(label, row.Text)
 	}
-	total, x := uint64(0), 0.0
+	var total uint64
+	x := 0.0
 	for _, p := range parts {
 		total += p.Count
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, `<svg class="chart" height="16" role="img" aria-label="%s">`, template.HTMLEscapeString(strings.Join(label, ", ")))
+	fmt.Fprintf(&out, `<svg class="chart" height="16" role="img" aria-label="%s">`,
+		template.HTMLEscapeString(strings.Join(label, ", ")))
 	for _, p := range parts {
 		width := 100 * float64(p.Count) / float64(max(1, total))
 		if p.Count > 0 {
-			fmt.Fprintf(&out, `<rect class="%s" x="%s%%" width="%s%%" height="16"/>`, template.HTMLEscapeString(p.Class), web.FormatPercent(x), web.FormatPercent(width))
+			fmt.Fprintf(&out, `<rect class="%s" x="%s%%" width="%s%%" height="16"/>`, template.HTMLEscapeString(p.Class),
+				web.FormatPercent(x), web.FormatPercent(width))
 		}
 		x += width
 	}

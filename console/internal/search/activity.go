@@ -79,21 +79,26 @@ func (h *Handlers) startReadingActivity(s *apiv1.Subject) func(time.Duration) (*
 
 func (h *Handlers) readActivity(ctx context.Context, subject *apiv1.Subject) *activity {
 	result := &activity{stoppedSums: map[string]int64{}, fraudSums: map[string]int64{}}
-	orderIDs, today := map[string]bool{}, web.StartOfDay(wallclock.Now())
-	nextPage, err := h.Node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
-		for _, decision := range page.Decisions {
-			result.add(decision, today)
-			orderIDs[decision.Payment.GetTransactionId()] = true
-		}
-		return nil
-	})
-	result.hasMore, result.errs = nextPage != "", append(result.errs, err)
-	if delete(orderIDs, ""); len(orderIDs) > 0 {
+	orderIDs := map[string]bool{}
+	today := web.StartOfDay(wallclock.Now())
+	nextPage, err := h.Node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments),
+		func(page *apiv1.ListDecisionsResponse) error {
+			for _, decision := range page.Decisions {
+				result.add(decision, today)
+				orderIDs[decision.Payment.GetTransactionId()] = true
+			}
+			return nil
+		})
+	result.hasMore = nextPage != ""
+	result.errs = append(result.errs, err)
+	delete(orderIDs, "")
+	if len(orderIDs) > 0 {
 		result.errs = append(result.errs, h.addHolds(ctx, orderIDs, result))
 	}
 	exceptions, _, err := h.Node.OverridesWithoutListing(ctx, listings.MaxExceptionsToRead)
 	for _, exception := range exceptions {
-		if exception.Kind == subject.Kind && slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) }) {
+		if exception.Kind == subject.Kind &&
+			slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) }) {
 			result.exceptions = append(result.exceptions, exception)
 		}
 	}
@@ -105,7 +110,8 @@ func (h *Handlers) readActivity(ctx context.Context, subject *apiv1.Subject) *ac
 func (h *Handlers) addHolds(ctx context.Context, orderIDs map[string]bool, result *activity) error {
 	readCount := 0
 	err := h.Node.Holds(ctx, &apiv1.ListHoldsRequest{NewestFirst: true}, func(hold *apiv1.Hold) error {
-		if readCount++; readCount > holds.MaxPartnerRecords || len(result.holds) == maxHits {
+		readCount++
+		if readCount > holds.MaxPartnerRecords || len(result.holds) == maxHits {
 			return web.ErrLimitReached
 		}
 		if orderIDs[hold.Order] {
@@ -128,16 +134,19 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	if len(a.newestDecisions) < maxShownPayments {
 		a.newestDecisions = append(a.newestDecisions, decision)
 	}
-	if daysAgo := web.DaysBetween(web.StartOfDay(time.UnixMilli(decision.AtMs)), today); 0 <= daysAgo && daysAgo < web.ActivityDays {
+	if daysAgo := web.DaysBetween(web.StartOfDay(time.UnixMilli(decision.AtMs)),
+		today); 0 <= daysAgo && daysAgo < web.ActivityDays {
 		a.days[web.ActivityDays-1-daysAgo].add(decision.Answer.GetAdvice())
 	}
-	currency, amount := decision.Payment.GetCurrency(), decision.Payment.GetAmount()
+	currency := decision.Payment.GetCurrency()
+	amount := decision.Payment.GetAmount()
 	if amount != 0 {
 		a.stoppedSums[currency] += amount
 	}
 	switch decision.LastFinding().GetResult() {
 	case "confirmed_fraud", "charged_back":
-		if a.fraudCount++; amount != 0 {
+		a.fraudCount++
+		if amount != 0 {
 			a.fraudSums[currency] += amount
 		}
 	}

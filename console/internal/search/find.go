@@ -57,7 +57,8 @@ func (h *Handlers) searchLine(pc *web.Page, s *client.SearchText, isConfirmedOrd
 // searchText searches all applicable kinds of records concurrently.
 func (h *Handlers) searchText(pc *web.Page, s *client.SearchText, isConfirmedOrderNumber bool) resultGroup {
 	sources := h.searchSources(pc, s, isConfirmedOrderNumber)
-	results, errs := make([][]searchHit, len(sources)), make([]error, len(sources))
+	results := make([][]searchHit, len(sources))
+	errs := make([]error, len(sources))
 	var wg sync.WaitGroup
 	for i, source := range sources {
 		wg.Go(func() { results[i], errs[i] = source.find(pc, s) })
@@ -69,9 +70,11 @@ func (h *Handlers) searchText(pc *web.Page, s *client.SearchText, isConfirmedOrd
 		if !slices.Contains(names, source.name) {
 			names = append(names, source.name)
 		}
-		if group.Hits = append(group.Hits, results[i]...); errs[i] != nil && !web.IsNotFound(errs[i]) {
+		group.Hits = append(group.Hits, results[i]...)
+		if errs[i] != nil && !web.IsNotFound(errs[i]) {
 			errView := pc.ExplainError(errs[i])
-			group.Failures = append(group.Failures, pc.Translate("%s cannot be searched now. ", source.name)+errView.Hint+errView.Text)
+			group.Failures = append(group.Failures,
+				pc.Translate("%s cannot be searched now. ", source.name)+errView.Hint+errView.Text)
 		}
 	}
 	group.SearchedKinds = strings.Join(names, pc.Translate("{cases}, "))
@@ -151,7 +154,10 @@ func (h *Handlers) searchSources(pc *web.Page, s *client.SearchText, isConfirmed
 
 func (h *Handlers) findPayments(pc *web.Page, s *client.SearchText) (hits []searchHit, err error) {
 	var decisions []*apiv1.Decision
-	_, err = h.Node.Decisions(pc.Context(), &apiv1.ListDecisionsRequest{TransactionId: s.Order, Limit: 100}, func(page *apiv1.ListDecisionsResponse) error {
+	_, err = h.Node.Decisions(pc.Context(), &apiv1.ListDecisionsRequest{
+		TransactionId: s.Order,
+		Limit:         100,
+	}, func(page *apiv1.ListDecisionsResponse) error {
 		decisions = append(decisions, page.Decisions...)
 		return nil
 	})
@@ -168,7 +174,8 @@ func (h *Handlers) findPayments(pc *web.Page, s *client.SearchText) (hits []sear
 }
 
 func paymentHit(pc *web.Page, d *apiv1.Decision) searchHit {
-	r, badgeClass := payments.NewDecisionRow(d), "badge good"
+	r := payments.NewDecisionRow(d)
+	badgeClass := "badge good"
 	switch r.Advice {
 	case risk.Allow.String(), risk.Observe.String():
 	case risk.Deny.String():
@@ -176,8 +183,14 @@ func paymentHit(pc *web.Page, d *apiv1.Decision) searchHit {
 	default:
 		badgeClass = "badge warn"
 	}
-	return searchHit{Badge: pc.TermLabel(r.Advice), BadgeClass: badgeClass, Text: strings.TrimSpace(pc.Translate("Payment ") + r.Transaction),
-		AtMS: r.AtMS, Details: payments.PaymentAmount(pc.Locale, d), URL: "decisions/" + r.ID}
+	return searchHit{
+		Badge:      pc.TermLabel(r.Advice),
+		BadgeClass: badgeClass,
+		Text:       strings.TrimSpace(pc.Translate("Payment ") + r.Transaction),
+		AtMS:       r.AtMS,
+		Details:    payments.PaymentAmount(pc.Locale, d),
+		URL:        "decisions/" + r.ID,
+	}
 }
 
 func (h *Handlers) findDecision(pc *web.Page, s *client.SearchText) ([]searchHit, error) {
@@ -202,7 +215,13 @@ func (h *Handlers) holdHits(pc *web.Page, request *apiv1.ListHoldsRequest) (hits
 			return web.ErrLimitReached
 		}
 		row := holds.NewHoldRow(pc.Locale, hold)
-		hits = append(hits, searchHit{Badge: pc.Translate("hold"), BadgeClass: "badge", Text: row.StateText, Details: hold.Partner + pc.Translate(", ") + pc.FormatMoney(hold.Amount, hold.Currency), URL: "holds/" + hold.Id})
+		hits = append(hits, searchHit{
+			Badge:      pc.Translate("hold"),
+			BadgeClass: "badge",
+			Text:       row.StateText,
+			Details:    hold.Partner + pc.Translate(", ") + pc.FormatMoney(hold.Amount, hold.Currency),
+			URL:        "holds/" + hold.Id,
+		})
 		return nil
 	})
 	if errors.Is(err, web.ErrLimitReached) {
@@ -215,12 +234,19 @@ func (h *Handlers) holdHits(pc *web.Page, request *apiv1.ListHoldsRequest) (hits
 func (h *Handlers) findWarnings(pc *web.Page, s *client.SearchText) (hits []searchHit, err error) {
 	readCount := 0
 	err = h.Node.Warnings(pc.Context(), &apiv1.ListWarningsRequest{NewestFirst: true}, func(warning *apiv1.OrderWarning) error {
-		if readCount++; readCount > holds.MaxPartnerRecords || len(hits) == maxHits {
+		readCount++
+		if readCount > holds.MaxPartnerRecords || len(hits) == maxHits {
 			return web.ErrLimitReached
 		}
 		if slices.Contains(warning.Orders, s.Order) {
 			row := holds.NewWarningRow(pc.Locale, warning)
-			hits = append(hits, searchHit{Badge: pc.Translate("warning"), BadgeClass: "badge", Text: row.StateText, Details: warning.Partner + pc.Translate(", ") + row.RiskType, URL: "warnings/" + warning.Id})
+			hits = append(hits, searchHit{
+				Badge:      pc.Translate("warning"),
+				BadgeClass: "badge",
+				Text:       row.StateText,
+				Details:    warning.Partner + pc.Translate(", ") + row.RiskType,
+				URL:        "warnings/" + warning.Id,
+			})
 		}
 		return nil
 	})
@@ -238,13 +264,29 @@ func (h *Handlers) findComplaint(pc *web.Page, s *client.SearchText) ([]searchHi
 	}
 	if web.IsNotFound(err) {
 		if e := h.complaints.FindForwardedObjection(pc.Context(), s.Complaint); e != nil {
-			return []searchHit{{Badge: pc.Translate("complaint"), BadgeClass: "badge", Text: pc.Translate("Waiting for the hub to open a case"), Details: pc.Translate("listing %s", e.Listing), URL: "complaints/" + e.Complaint}}, nil
+			return []searchHit{
+				{
+					Badge:      pc.Translate("complaint"),
+					BadgeClass: "badge",
+					Text:       pc.Translate("Waiting for the hub to open a case"),
+					Details:    pc.Translate("listing %s", e.Listing),
+					URL:        "complaints/" + e.Complaint,
+				},
+			}, nil
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: pc.Translate("complaint"), BadgeClass: "badge", Text: pc.LookupLabel(complaints.StateLabels, complaint.State), Details: pc.Translate("listing %s", complaint.Listing), URL: "complaints/" + complaint.Id}}, nil
+	return []searchHit{
+		{
+			Badge:      pc.Translate("complaint"),
+			BadgeClass: "badge",
+			Text:       pc.LookupLabel(complaints.StateLabels, complaint.State),
+			Details:    pc.Translate("listing %s", complaint.Listing),
+			URL:        "complaints/" + complaint.Id,
+		},
+	}, nil
 }
 
 // findListing finds a listing by its id. Nodes index listings only by subject, so the subject is
@@ -254,7 +296,15 @@ func (h *Handlers) findListing(pc *web.Page, s *client.SearchText) ([]searchHit,
 	if err != nil || l == nil {
 		return nil, err
 	}
-	return []searchHit{{Badge: pc.Translate("listing"), BadgeClass: "badge", Text: pc.KindTitle(l.Kind) + pc.Translate(": ") + pc.RiskTypeName(l.Code), Details: pc.TermLabel(l.State), URL: listings.ListingURL(l)}}, nil
+	return []searchHit{
+		{
+			Badge:      pc.Translate("listing"),
+			BadgeClass: "badge",
+			Text:       pc.KindTitle(l.Kind) + pc.Translate(": ") + pc.RiskTypeName(l.Code),
+			Details:    pc.TermLabel(l.State),
+			URL:        listings.ListingURL(l),
+		},
+	}, nil
 }
 
 func (h *Handlers) findEntry(pc *web.Page, s *client.SearchText) ([]searchHit, error) {
@@ -269,7 +319,14 @@ func (h *Handlers) findEntry(pc *web.Page, s *client.SearchText) ([]searchHit, e
 		return nil, err
 	}
 	entry := strconv.FormatUint(number, 10) // strips leading zeros
-	return []searchHit{{Badge: pc.Translate("entry"), BadgeClass: "badge", Text: pc.Translate("Entry %s of the ledger", entry), URL: "ledger/" + entry}}, nil
+	return []searchHit{
+		{
+			Badge:      pc.Translate("entry"),
+			BadgeClass: "badge",
+			Text:       pc.Translate("Entry %s of the ledger", entry),
+			URL:        "ledger/" + entry,
+		},
+	}, nil
 }
 
 // findSubject looks up text as an identifier of the given kind. isLikely means that text is probably
@@ -291,9 +348,15 @@ func (h *Handlers) findSubject(pc *web.Page, text string, kind risk.Kind, isLike
 		return nil, nil
 	}
 	h.RememberIdentifier(s, text)
-	result := searchHit{Badge: pc.Translate("{searchfind}not listed"), BadgeClass: "badge", Text: pc.KindTitle(s.Kind), URL: web.SubjectURL(s)}
+	result := searchHit{
+		Badge:      pc.Translate("{searchfind}not listed"),
+		BadgeClass: "badge",
+		Text:       pc.KindTitle(s.Kind),
+		URL:        web.SubjectURL(s),
+	}
 	if current := slices.DeleteFunc(slices.Clone(found), listings.ListingHasEnded); len(current) > 0 {
-		result.Badge, result.BadgeClass = pc.Translate("listed"), "badge bad"
+		result.Badge = pc.Translate("listed")
+		result.BadgeClass = "badge bad"
 		result.Text += pc.Translate(": ") + summarizeRiskTypes(pc.Locale, current)
 	}
 	if stopped > 0 {
@@ -336,7 +399,12 @@ func (h *Handlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, h
 }
 
 func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisionsRequest {
-	return &apiv1.ListDecisionsRequest{Subject: s, Advice: risk.StepUp.String(), FromMs: web.StartOfDay(wallclock.Now()).AddDate(0, 0, 1-web.ActivityDays).UnixMilli(), Limit: limit}
+	return &apiv1.ListDecisionsRequest{
+		Subject: s,
+		Advice:  risk.StepUp.String(),
+		FromMs:  web.StartOfDay(wallclock.Now()).AddDate(0, 0, 1-web.ActivityDays).UnixMilli(),
+		Limit:   limit,
+	}
 }
 
 // findInstitutions finds institutions by id or by part of their name. Members can find only their
@@ -349,7 +417,13 @@ func (h *Handlers) findInstitutions(pc *web.Page, s *client.SearchText) (hits []
 		partners, err := h.Node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {
-				hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: p.Institution, Details: pc.Translate("hold requests to and from this institution"), URL: web.URL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
+				hits = append(hits, searchHit{
+					Badge:      badge,
+					BadgeClass: "badge",
+					Text:       p.Institution,
+					Details:    pc.Translate("hold requests to and from this institution"),
+					URL:        web.URL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}}),
+				})
 			}
 		}
 		return hits[:min(len(hits), maxHits)], err
@@ -419,7 +493,13 @@ func (h *Handlers) findRules(pc *web.Page, s *client.SearchText) (hits []searchH
 	query := strings.ToLower(s.Text)
 	for _, rule := range set.Rules {
 		if len(hits) < maxHits && strings.Contains(strings.ToLower(rule.ID+" "+rule.ReasonEN+" "+rule.ReasonZH), query) {
-			hits = append(hits, searchHit{Badge: pc.Translate("rule"), BadgeClass: "badge", Text: rule.ID, Details: pc.Localize(rule.ReasonEN, rule.ReasonZH), URL: "rules#rule-" + rule.ID})
+			hits = append(hits, searchHit{
+				Badge:      pc.Translate("rule"),
+				BadgeClass: "badge",
+				Text:       rule.ID,
+				Details:    pc.Localize(rule.ReasonEN, rule.ReasonZH),
+				URL:        "rules#rule-" + rule.ID,
+			})
 		}
 	}
 	return hits, nil

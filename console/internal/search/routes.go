@@ -27,7 +27,13 @@ type Handlers struct {
 }
 
 // New returns the handlers of one session.
-func New(session *web.Session, payments *payments.Handlers, listings *listings.Handlers, complaints *complaints.Handlers, signing *signing.Handlers) *Handlers {
+func New(
+	session *web.Session,
+	payments *payments.Handlers,
+	listings *listings.Handlers,
+	complaints *complaints.Handlers,
+	signing *signing.Handlers,
+) *Handlers {
 	return &Handlers{Session: session, payments: payments, listings: listings, complaints: complaints, signing: signing}
 }
 

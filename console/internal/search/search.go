@@ -57,7 +57,10 @@ func (h *Handlers) searchPage(pc *web.Page) error {
 // search stores the query and redirects to the results. The URL contains only a sequence number,
 // because the query may be a raw identifier.
 func (h *Handlers) search(pc *web.Page) error {
-	return pc.Redirect("search/" + strconv.Itoa(h.queries.Add(&searchQuery{text: pc.PostForm.Get("q"), isOrderNumber: pc.PostForm.Get("as") == "order"})))
+	return pc.Redirect("search/" + strconv.Itoa(h.queries.Add(&searchQuery{
+		text:          pc.PostForm.Get("q"),
+		isOrderNumber: pc.PostForm.Get("as") == "order",
+	})))
 }
 
 var errSearchExpired = problem.Errorf("path: this search is no longer available in the console; enter the query again")
@@ -80,7 +83,8 @@ func (h *Handlers) resultsPage(pc *web.Page) error {
 		return pc.Render(http.StatusBadRequest, "search.html", pc.Translate("Search"), "", page)
 	}
 	groups, finishedAtMS := h.startSearch(pc, query, lines)(web.SlowDataTimeout)
-	page.Groups, page.IsLoading = groups, finishedAtMS == 0
+	page.Groups = groups
+	page.IsLoading = finishedAtMS == 0
 	if len(groups) == 1 && len(groups[0].Hits) == 1 && !groups[0].AsksIfOrder && len(groups[0].Failures) == 0 {
 		return pc.Redirect(groups[0].Hits[0].URL)
 	}
@@ -92,7 +96,9 @@ const resultsMaxAge = 2 * time.Second
 
 // startSearch starts searching for every line in the background. The returned function waits for
 // the results up to a timeout.
-func (h *Handlers) startSearch(pc *web.Page, query *searchQuery, lines []client.SearchText) func(time.Duration) ([]resultGroup, int64) {
+func (h *Handlers) startSearch(
+	pc *web.Page, query *searchQuery, lines []client.SearchText,
+) func(time.Duration) ([]resultGroup, int64) {
 	language := 0
 	if pc.Chinese {
 		language = 1

@@ -77,7 +77,13 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 		}
 		title = article + title
 	}
-	page := &subjectPageView{Kind: title, Identifier: h.Identifiers.Lookup(subject), CanSeePayments: h.canSeePayments(), CanQueryPast: h.Role == web.RoleAuditor, EncodedSubject: web.EncodeSubject(subject)}
+	page := &subjectPageView{
+		Kind:           title,
+		Identifier:     h.Identifiers.Lookup(subject),
+		CanSeePayments: h.canSeePayments(),
+		CanQueryPast:   h.Role == web.RoleAuditor,
+		EncodedSubject: web.EncodeSubject(subject),
+	}
 	if page.Identifier != "" {
 		page.Kind = pc.KindTitle(subject.Kind)
 	}
@@ -89,22 +95,31 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 	if err != nil {
 		return err
 	}
-	found = slices.SortedFunc(slices.Values(found), func(a, b *apiv1.Listing) int { return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs) })
+	found = slices.SortedFunc(slices.Values(found), func(a, b *apiv1.Listing) int {
+		return cmp.Compare(b.ReportedAtMs, a.ReportedAtMs)
+	})
 	reporterNames, err := h.LoadNames(pc)
 	if err != nil {
 		return err
 	}
 	for _, listing := range found {
-		row := subjectListing{h.listings.NewListingRow(pc, listing, reporterNames), pc.TierText(listing.Tier), listings.ListingHasEnded(listing)}
-		page.ShowsLetters = page.ShowsLetters || h.InstitutionNamesPath == "" && !row.IsOwn // members have no file of institution names
+		row := subjectListing{
+			h.listings.NewListingRow(pc, listing, reporterNames),
+			pc.TierText(listing.Tier),
+			listings.ListingHasEnded(listing),
+		}
+		// Members have no file of institution names.
+		page.ShowsLetters = page.ShowsLetters || h.InstitutionNamesPath == "" && !row.IsOwn
 		page.Rows = append(page.Rows, row)
 	}
 	page.ObjectionURL = h.listings.ObjectionLink(found)
-	page.Verdict, page.Events = describeListings(pc.Locale, found, h.Node.Profile().Reporter), listingHistoryEvents(pc.Locale, found, reporterNames)
+	page.Verdict = describeListings(pc.Locale, found, h.Node.Profile().Reporter)
+	page.Events = listingHistoryEvents(pc.Locale, found, reporterNames)
 	page.Related = relatedNotes(pc.Locale, found)
 	if page.CanSeePayments {
 		subjectActivity, readAt := waitForActivity(web.SlowDataTimeout)
-		if page.IsLoading = readAt == 0; !page.IsLoading {
+		page.IsLoading = readAt == 0
+		if !page.IsLoading {
 			if err := h.addActivity(pc, page, subjectActivity, found); err != nil {
 				return err
 			}
@@ -112,7 +127,8 @@ func (h *Handlers) subjectPage(pc *web.Page) error {
 	}
 	slices.SortStableFunc(page.Events, func(a, b subjectEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })
 	page.Events = page.Events[:min(len(page.Events), maxEvents)]
-	return pc.Render(http.StatusOK, "about.html", title, web.URL("about", url.Values{"subject": {page.EncodedSubject}}), page)
+	return pc.Render(http.StatusOK, "about.html", title, web.URL("about",
+		url.Values{"subject": {page.EncodedSubject}}), page)
 }
 
 // findSecondReporterListing returns the earliest listing by a second institution, or nil if there
@@ -133,32 +149,56 @@ func findSecondReporterListing(listings []*apiv1.Listing) *apiv1.Listing {
 }
 
 func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter string) web.Verdict {
-	suspectListings := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool { return !isActiveAccusation(listing) })
+	suspectListings := slices.DeleteFunc(slices.Clone(listings), func(listing *apiv1.Listing) bool {
+		return !isActiveAccusation(listing)
+	})
 	if len(suspectListings) == 0 {
 		switch {
-		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
-			return web.Verdict{Badge: l.TermLabel("suspended"), Tone: "warn", Text: l.Translate("The listing is suspended while the hub investigates."), Explanation: l.Translate("It does not stop payments now, but it may be reinstated.")}
+		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool {
+			return listing.State == risk.Suspended.String()
+		}):
+			return web.Verdict{
+				Badge:       l.TermLabel("suspended"),
+				Tone:        "warn",
+				Text:        l.Translate("The listing is suspended while the hub investigates."),
+				Explanation: l.Translate("It does not stop payments now, but it may be reinstated."),
+			}
 		case len(listings) > 0:
-			return web.Verdict{Badge: l.Translate("ended"), Text: l.Translate("It is not listed any more."), Explanation: l.Translate("Its earlier listings have ended.")}
+			return web.Verdict{
+				Badge:       l.Translate("ended"),
+				Text:        l.Translate("It is not listed any more."),
+				Explanation: l.Translate("Its earlier listings have ended."),
+			}
 		}
-		return web.Verdict{Badge: l.Translate("{searchfind}not listed"), Text: l.Translate("It is not listed."), Explanation: l.Translate("No institution has reported it in the last six months.")}
+		return web.Verdict{
+			Badge:       l.Translate("{searchfind}not listed"),
+			Text:        l.Translate("It is not listed."),
+			Explanation: l.Translate("No institution has reported it in the last six months."),
+		}
 	}
 	var reporters []string
 	lastExpiry := int64(0)
 	for _, listing := range suspectListings {
-		if lastExpiry = max(lastExpiry, listing.ExpiresAtMs); !slices.Contains(reporters, listing.Reporter) {
+		lastExpiry = max(lastExpiry, listing.ExpiresAtMs)
+		if !slices.Contains(reporters, listing.Reporter) {
 			reporters = append(reporters, listing.Reporter)
 		}
 	}
-	result := web.Verdict{Badge: l.Translate("listed"), Tone: "bad", Explanation: l.Translate("A single report leads at most to payer verification.")}
-	if result.Text = l.Translate("One institution has reported it: ") + summarizeRiskTypes(l, suspectListings); len(reporters) > 1 {
+	result := web.Verdict{
+		Badge:       l.Translate("listed"),
+		Tone:        "bad",
+		Explanation: l.Translate("A single report leads at most to payer verification."),
+	}
+	result.Text = l.Translate("One institution has reported it: ") + summarizeRiskTypes(l, suspectListings)
+	if len(reporters) > 1 {
 		result.Text = l.Translate("%d institutions have reported it: ", len(reporters)) + summarizeRiskTypes(l, suspectListings)
 		result.Explanation = l.Translate("Your institution is not among them.")
 		if slices.Contains(reporters, ownReporter) {
 			result.Explanation = l.Translate("Your institution is among them.")
 		}
 	}
-	result.Explanation += l.Translate(" The last listing ends on ") + l.FormatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.Translate("{subjectpage}.")
+	result.Explanation += l.Translate(" The last listing ends on ") +
+		l.FormatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.Translate("{subjectpage}.")
 	return result
 }
 
@@ -166,13 +206,24 @@ func describeListings(l web.Locale, listings []*apiv1.Listing, ownReporter strin
 func listingHistoryEvents(l web.Locale, found []*apiv1.Listing, reporterNames web.NamesByReporter) (events []subjectEvent) {
 	secondReport := findSecondReporterListing(found)
 	for _, listing := range found {
-		event := subjectEvent{AtMS: listing.ReportedAtMs, Text: l.Translate("Reported by %s: %s", reporterNames.DisplayName(listing.Reporter), l.RiskTypeName(listing.Code)), URL: listings.ListingURL(listing), Class: "t-warn"}
+		event := subjectEvent{
+			AtMS:  listing.ReportedAtMs,
+			Text:  l.Translate("Reported by %s: %s", reporterNames.DisplayName(listing.Reporter), l.RiskTypeName(listing.Code)),
+			URL:   listings.ListingURL(listing),
+			Class: "t-warn",
+		}
 		if listing == secondReport {
-			event.Text, event.Class = l.Translate("Second report. ")+event.Text, "t-bad"
+			event.Text = l.Translate("Second report. ") + event.Text
+			event.Class = "t-bad"
 		}
 		events = append(events, event)
 		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); listings.ListingHasEnded(listing) && endedMs != 0 {
-			events = append(events, subjectEvent{AtMS: endedMs, Text: l.Translate("The listing reported by %s has ended: %s", reporterNames.DisplayName(listing.Reporter), l.TermLabel(listing.State)), Class: "t-good"})
+			events = append(events, subjectEvent{
+				AtMS: endedMs,
+				Text: l.Translate("The listing reported by %s has ended: %s", reporterNames.DisplayName(listing.Reporter),
+					l.TermLabel(listing.State)),
+				Class: "t-good",
+			})
 		}
 	}
 	return events
@@ -183,7 +234,11 @@ func listingHistoryEvents(l web.Locale, found []*apiv1.Listing, reporterNames we
 func relatedNotes(l web.Locale, found []*apiv1.Listing) (notes []subjectNote) {
 	for _, listing := range found {
 		if listing.Complaint != "" {
-			notes = append(notes, subjectNote{l.Translate("Complaint"), l.Translate("listing %s", listing.Id), "complaints/" + listing.Complaint})
+			notes = append(notes, subjectNote{
+				l.Translate("Complaint"),
+				l.Translate("listing %s", listing.Id),
+				"complaints/" + listing.Complaint,
+			})
 		}
 		if otherIdentifiers := listings.OtherIdentifiers(l, listing); otherIdentifiers != "" {
 			notes = append(notes, subjectNote{l.Translate("Same case"), otherIdentifiers, listings.ListingURL(listing)})
@@ -202,28 +257,48 @@ func (h *Handlers) addActivity(pc *web.Page, page *subjectPageView, subjectActiv
 	}
 	query := url.Values{"subject": {page.EncodedSubject}, "advice": {risk.StepUp.String()}}
 	for _, decision := range subjectActivity.newestDecisions {
-		page.Payments = append(page.Payments, subjectPayment{payments.NewDecisionRow(decision), payments.PaymentAmount(pc.Locale, decision)})
+		page.Payments = append(page.Payments, subjectPayment{
+			payments.NewDecisionRow(decision),
+			payments.PaymentAmount(pc.Locale, decision),
+		})
 	}
-	page.AllPaymentsURL, page.ExportURL = web.URL("decisions", query), web.URL("decisions.csv", query)
+	page.AllPaymentsURL = web.URL("decisions", query)
+	page.ExportURL = web.URL("decisions.csv", query)
 	suffix := ""
 	if subjectActivity.hasMore {
 		suffix = "+"
 	}
-	page.Figures = []web.Stat{{Label: pc.Translate("Stopped at your institution, last 30 days"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
-		{Label: pc.Translate("Amount stopped"), Number: web.PlaceholderTotal(subjectActivity.stoppedCount)}, {Label: pc.Translate("Fraud or charged back"), Number: explain.FormatNumber(subjectActivity.fraudCount)}}
+	page.Figures = []web.Stat{
+		{
+			Label:  pc.Translate("Stopped at your institution, last 30 days"),
+			Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix,
+		},
+		{Label: pc.Translate("Amount stopped"), Number: web.PlaceholderTotal(subjectActivity.stoppedCount)},
+		{Label: pc.Translate("Fraud or charged back"), Number: explain.FormatNumber(subjectActivity.fraudCount)},
+	}
 	if amounts := pc.FormatSums(subjectActivity.stoppedSums); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
 		page.Figures[1].Note = strings.Join(amounts[1:], pc.Translate(", "))
 	}
 	if subjectActivity.fraudCount > 0 {
-		page.Figures[2].Note, page.Figures[2].IsProblem = strings.Join(pc.FormatSums(subjectActivity.fraudSums), pc.Translate(", ")), true
+		page.Figures[2].Note = strings.Join(pc.FormatSums(subjectActivity.fraudSums), pc.Translate(", "))
+		page.Figures[2].IsProblem = true
 	}
 	page.DailyChart = stoppedDaysChart(pc.Locale, subjectActivity, findSecondReporterListing(listings))
 	for _, hold := range subjectActivity.holds {
-		page.Events = append(page.Events, subjectEvent{AtMS: hold.AskedAtMs, Text: pc.Translate("Hold request, %s, %s: %s", pc.FormatMoney(hold.Amount, hold.Currency), hold.Partner, pc.Format(fields.HoldStates.Text(hold.State))), URL: "holds/" + hold.Id})
+		page.Events = append(page.Events, subjectEvent{
+			AtMS: hold.AskedAtMs,
+			Text: pc.Translate("Hold request, %s, %s: %s", pc.FormatMoney(hold.Amount, hold.Currency), hold.Partner,
+				pc.Format(fields.HoldStates.Text(hold.State))),
+			URL: "holds/" + hold.Id,
+		})
 	}
 	for _, exception := range subjectActivity.exceptions {
-		page.Related = append(page.Related, subjectNote{pc.Translate("Exception"), pc.TermLabel(exception.Advice) + pc.Translate(": ") + exception.Comment, "exceptions"})
+		page.Related = append(page.Related, subjectNote{
+			pc.Translate("Exception"),
+			pc.TermLabel(exception.Advice) + pc.Translate(": ") + exception.Comment,
+			"exceptions",
+		})
 	}
 	return h.addAlerts(pc, page, listings)
 }
@@ -237,7 +312,12 @@ func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*ap
 	}
 	for _, group := range groups {
 		alert := payments.NewAlertView(pc, group, 0)
-		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: pc.Translate("Earlier payments in a look-back alert: %d", alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
+		page.Events = append(page.Events, subjectEvent{
+			AtMS:  alert.AtMS,
+			Text:  pc.Translate("Earlier payments in a look-back alert: %d", alert.PaymentCount),
+			URL:   "alerts/" + alert.ID,
+			Class: "t-warn",
+		})
 	}
 	if len(groups) > 0 {
 		passedGroup := *groups[0] // a copy without the stopped payments, which are counted separately
@@ -249,7 +329,12 @@ func (h *Handlers) addAlerts(pc *web.Page, page *subjectPageView, listings []*ap
 			return nil
 		}
 		alert := payments.NewAlertView(pc, &passedGroup, 0)
-		figure := web.Stat{Label: pc.Translate("Passed before it was listed"), Number: explain.FormatNumber(alert.PaymentCount), Link: pc.AbsoluteURL("alerts/" + alert.ID), Note: pc.Translate("look-back alert")}
+		figure := web.Stat{
+			Label:  pc.Translate("Passed before it was listed"),
+			Number: explain.FormatNumber(alert.PaymentCount),
+			Link:   pc.AbsoluteURL("alerts/" + alert.ID),
+			Note:   pc.Translate("look-back alert"),
+		}
 		if len(alert.Amounts) > 0 {
 			figure.Note = alert.Amounts[0] + pc.Translate(", ") + figure.Note
 		}

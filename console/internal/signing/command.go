@@ -115,7 +115,12 @@ type commandView struct {
 }
 
 func (h *Handlers) showCommand(pc *web.Page, cmd *Command) error {
-	page := commandView{FormURL: cmd.FormURL, ValuesHash: cmd.valuesHash(), Fields: cmd.EditableFields, Error: pc.ExplainError(cmd.Err)}
+	page := commandView{
+		FormURL:    cmd.FormURL,
+		ValuesHash: cmd.valuesHash(),
+		Fields:     cmd.EditableFields,
+		Error:      pc.ExplainError(cmd.Err),
+	}
 	if cmd.Params != nil {
 		explainer, err := h.newExplainer(pc)
 		if err != nil {
@@ -144,9 +149,11 @@ func (h *Handlers) showCommand(pc *web.Page, cmd *Command) error {
 		}
 		cosignerKeys, err := h.FindCosignerSet(pc, author)
 		if err != nil && cmd.Err == nil {
-			cmd.Err, page.Error = err, pc.ExplainError(err)
+			cmd.Err = err
+			page.Error = pc.ExplainError(err)
 		}
-		page.MissingSignatures, page.Cosigners = max(0, cosignerKeys.MissingCount), cosignerKeys.Choices()
+		page.MissingSignatures = max(0, cosignerKeys.MissingCount)
+		page.Cosigners = cosignerKeys.Choices()
 	}
 	return pc.Render(web.StatusOf(cmd.Err), "order.html", cmd.Title, cmd.url(), page)
 }
@@ -171,7 +178,10 @@ func (set CosignerSet) Choices() (signers []CosignerChoice) {
 		return nil
 	}
 	for _, id := range set.eligibleKeys {
-		signers = append(signers, CosignerChoice{ID: id.String(), IsDefault: len(set.defaultKeys) == set.MissingCount && slices.Contains(set.defaultKeys, id)})
+		signers = append(signers, CosignerChoice{
+			ID:        id.String(),
+			IsDefault: len(set.defaultKeys) == set.MissingCount && slices.Contains(set.defaultKeys, id),
+		})
 	}
 	return signers
 }
@@ -193,15 +203,18 @@ func (h *Handlers) FindCosignerSet(pc *web.Page, author *client.Author) (set Cos
 			institutionKeys = institution.AuthorKeys
 		}
 	}
-	ownKeys, now := author.KeyIDs(), wallclock.Now()
+	ownKeys := author.KeyIDs()
+	now := wallclock.Now()
 	validKeys, err := client.KeysInUse(institutionKeys, now)
 	if err != nil {
 		return set, err
 	}
 	set.defaultKeys = client.FirstSigners(institutionKeys, ownKeys, int(network.Threshold), now)
 	set.eligibleKeys = slices.DeleteFunc(validKeys, func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
-	if set.MissingCount = int(network.Threshold) - len(ownKeys); set.MissingCount > len(set.eligibleKeys) {
-		return CosignerSet{}, web.Errorf("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)", set.MissingCount, len(set.eligibleKeys))
+	set.MissingCount = int(network.Threshold) - len(ownKeys)
+	if set.MissingCount > len(set.eligibleKeys) {
+		return CosignerSet{}, web.Errorf("keys: %d more must sign, and only %d other keys are in use; have a key added (risknet key add)",
+			set.MissingCount, len(set.eligibleKeys))
 	}
 	return set, nil
 }
@@ -235,7 +248,8 @@ func (h *Handlers) selectedCosigners(pc *web.Page, author *client.Author) ([]ris
 // signCommand signs a command and sends it. If others must sign too, the node stores the command
 // as a draft instead.
 func (h *Handlers) signCommand(pc *web.Page, cmd *Command) error {
-	if postedHash := pc.PostForm.Get("read"); cmd.Params == nil || len(cmd.EditableFields) > 0 && postedHash != cmd.valuesHash() {
+	if postedHash := pc.PostForm.Get("read"); cmd.Params == nil ||
+		len(cmd.EditableFields) > 0 && postedHash != cmd.valuesHash() {
 		if postedHash == "" && cmd.Err == nil { // the user asked for a fresh preview
 			return pc.Redirect(cmd.url())
 		}
@@ -250,8 +264,10 @@ func (h *Handlers) signCommand(pc *web.Page, cmd *Command) error {
 		return err
 	}
 	err := h.SubmitCommand(pc, cmd, send)
-	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Receipt.Result == risk.NeedsCosigner.String() && !cmd.NeedsQuorum {
-		cmd.NeedsQuorum, cmd.HiddenFields = true, append(cmd.HiddenFields, web.Field{Name: "quorate", Value: "yes"}) // retry with cosigners
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok &&
+		refused.Receipt.Result == risk.NeedsCosigner.String() && !cmd.NeedsQuorum {
+		cmd.NeedsQuorum = true // retry with cosigners
+		cmd.HiddenFields = append(cmd.HiddenFields, web.Field{Name: "quorate", Value: "yes"})
 	}
 	if err != nil {
 		cmd.Err = err
@@ -308,7 +324,8 @@ func (h *Handlers) draftComment(pc *web.Page, draft *client.CommandDraft) string
 	}
 	openings, _ := client.LoadOpenings(h.InstitutionNamesPath)
 	for _, o := range openings {
-		if fullComment := strings.TrimSpace(comment + "\n" + o.String()); o.Reporter == reporter && len(fullComment) <= risk.MaxTextBytes {
+		if fullComment := strings.TrimSpace(comment + "\n" + o.String()); o.Reporter == reporter &&
+			len(fullComment) <= risk.MaxTextBytes {
 			return fullComment
 		}
 	}

@@ -123,10 +123,13 @@ func (r *DraftRow) addSigners(pc *web.Page, draft *client.CommandDraft, ownKeys 
 		return out
 	}
 	signedKeys, missingKeys := draft.Signers()
-	r.SignedBy, r.MissingSigners = signerViews(signedKeys), signerViews(missingKeys)
+	r.SignedBy = signerViews(signedKeys)
+	r.MissingSigners = signerViews(missingKeys)
 	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // drops the institution names that draftComment appended
-	r.IsFullySigned, r.NeedsOwnSignature = len(missingKeys) == 0, slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
-	r.ExpiresMS, r.TimeLeft = draft.EndsAt().UnixMilli(), timeLeftText(pc.Locale, wallclock.Until(draft.EndsAt()))
+	r.IsFullySigned = len(missingKeys) == 0
+	r.NeedsOwnSignature = slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
+	r.ExpiresMS = draft.EndsAt().UnixMilli()
+	r.TimeLeft = timeLeftText(pc.Locale, wallclock.Until(draft.EndsAt()))
 }
 
 // timeLeftText formats d in hours and minutes.
@@ -210,17 +213,26 @@ func (h *Handlers) showDraft(pc *web.Page, formErr error) error {
 	if err != nil {
 		return err
 	}
-	page := &draftView{DraftRow: DraftRow{ID: draft.ID().String()}, CommandsHash: hashCommands(draft), Subject: subject, SubjectOptions: web.AllSubjectOptions, HasSeveralKeys: len(ownKeys) > 1}
+	page := &draftView{
+		DraftRow:       DraftRow{ID: draft.ID().String()},
+		CommandsHash:   hashCommands(draft),
+		Subject:        subject,
+		SubjectOptions: web.AllSubjectOptions,
+		HasSeveralKeys: len(ownKeys) > 1,
+	}
 	page.addSigners(pc, draft, ownKeys)
 	effects, author, err := h.ExplainDraft(pc, draft, subject, nil)
 	if formErr == nil {
 		formErr = err
 	}
 	if err != nil { // nobody should sign a draft that cannot be explained
-		page.NeedsOwnSignature, page.IsFullySigned = false, false
+		page.NeedsOwnSignature = false
+		page.IsFullySigned = false
 	}
-	page.Author, page.PageError = author, pc.ExplainError(formErr)
-	page.AwaitsOthers = formErr == nil && !page.NeedsOwnSignature && !page.IsFullySigned && slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.IsInProfile })
+	page.Author = author
+	page.PageError = pc.ExplainError(formErr)
+	page.AwaitsOthers = formErr == nil && !page.NeedsOwnSignature && !page.IsFullySigned &&
+		slices.ContainsFunc(page.SignedBy, func(s signerView) bool { return s.IsInProfile })
 	commands, _ := draft.Commands()
 	for i := range effects {
 		page.Effects = append(page.Effects, h.describeDraftEffect(pc, &effects[i], commands[i].Params))
@@ -232,7 +244,9 @@ func (h *Handlers) showDraft(pc *web.Page, formErr error) error {
 // ExplainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
 // set, the draft must concern that subject. decryptionProfile provides the keys for the draft's
 // encrypted texts; if the profile is nil, those texts are omitted.
-func (h *Handlers) ExplainDraft(pc *web.Page, draft *client.CommandDraft, subject web.SubjectRow, decryptionProfile *client.Profile) ([]explain.Effect, string, error) {
+func (h *Handlers) ExplainDraft(
+	pc *web.Page, draft *client.CommandDraft, subject web.SubjectRow, decryptionProfile *client.Profile,
+) ([]explain.Effect, string, error) {
 	var expected []*explain.Subject
 	if subject.Value != "" {
 		kind, err := risk.ParseKind(subject.Kind)
@@ -328,7 +342,9 @@ func (h *Handlers) handleDraft(pc *web.Page) error {
 
 // signOrSendDraft signs a draft, sends it, or both, depending on action. It returns the ledger size
 // after sending, or zero if nothing was sent.
-func (h *Handlers) signOrSendDraft(pc *web.Page, draft *client.CommandDraft, subject web.SubjectRow, action string) (size uint64, err error) {
+func (h *Handlers) signOrSendDraft(
+	pc *web.Page, draft *client.CommandDraft, subject web.SubjectRow, action string,
+) (size uint64, err error) {
 	if _, _, err := h.ExplainDraft(pc, draft, subject, nil); err != nil {
 		return 0, err
 	}
@@ -350,7 +366,8 @@ func (h *Handlers) signOrSendDraft(pc *web.Page, draft *client.CommandDraft, sub
 	}
 	receipts, err := draft.Send(pc.Context(), signer)
 	if alreadySent, ok := errors.AsType[*client.SentBeforeError](err); ok {
-		err, receipts = nil, append(receipts, alreadySent.Receipt)
+		err = nil
+		receipts = append(receipts, alreadySent.Receipt)
 	}
 	if err != nil {
 		return 0, err

@@ -80,11 +80,14 @@ func DiffRuleSets(l web.Locale, before, after *rules.Set) *DiffView {
 		valueBefore, valueAfter := c.Before, c.After
 		switch c.Field {
 		case "advice":
-			valueBefore, valueAfter = l.TermLabel(valueBefore), l.TermLabel(valueAfter)
+			valueBefore = l.TermLabel(valueBefore)
+			valueAfter = l.TermLabel(valueAfter)
 		case "mode":
-			valueBefore, valueAfter = modeName(l, valueBefore), modeName(l, valueAfter)
+			valueBefore = modeName(l, valueBefore)
+			valueAfter = modeName(l, valueAfter)
 		case "phases":
-			valueBefore, valueAfter = formatPhases(l, before, c.Rule), formatPhases(l, after, c.Rule)
+			valueBefore = formatPhases(l, before, c.Rule)
+			valueAfter = formatPhases(l, after, c.Rule)
 		}
 		view.Changes = append(view.Changes, ChangeRow{c.Rule, ruleFieldLabel(l, c.Field), valueBefore, valueAfter})
 	}

@@ -121,7 +121,14 @@ func (h *Handlers) readToday(pc *web.Page, maxRows int, timeout time.Duration) (
 		return nil, err
 	}
 	counts := h.todayEventCounter.WaitForCounts(since.UnixMilli(), timeout-time.Since(start))
-	page := &todayView{SinceMS: since.UnixMilli(), SinceDate: since.Format(time.DateOnly), EntryCount: counts.LeafCount, DroppedEvents: counts.DroppedEvents, Error: pc.ExplainError(counts.Err), ExportURL: web.URL("today.csv", pc.URL.Query())}
+	page := &todayView{
+		SinceMS:       since.UnixMilli(),
+		SinceDate:     since.Format(time.DateOnly),
+		EntryCount:    counts.LeafCount,
+		DroppedEvents: counts.DroppedEvents,
+		Error:         pc.ExplainError(counts.Err),
+		ExportURL:     web.URL("today.csv", pc.URL.Query()),
+	}
 	switch {
 	case !counts.ReachedOldest:
 		page.CountedFromMS = cmp.Or(counts.OldestMs, pc.Now().UnixMilli())
@@ -130,15 +137,21 @@ func (h *Handlers) readToday(pc *web.Page, maxRows int, timeout time.Duration) (
 	}
 	page.Listings = listingCountRows(pc.Locale, counts.Listings, names)
 	for _, row := range page.Listings {
-		page.Created, page.Lifted = page.Created+row.Created, page.Lifted+row.Lifted
+		page.Created += row.Created
+		page.Lifted += row.Lifted
 	}
-	page.StageChanges, page.Rules, page.Refused = eventRows(pc.Locale, counts.StageChanges, names), eventRows(pc.Locale, counts.Rules, names), eventRows(pc.Locale, counts.Refused, names)
-	page.Products, page.Undone = eventRows(pc.Locale, counts.Products, names), eventRows(pc.Locale, counts.Undone, names)
+	page.StageChanges = eventRows(pc.Locale, counts.StageChanges, names)
+	page.Rules = eventRows(pc.Locale, counts.Rules, names)
+	page.Refused = eventRows(pc.Locale, counts.Refused, names)
+	page.Products = eventRows(pc.Locale, counts.Products, names)
+	page.Undone = eventRows(pc.Locale, counts.Undone, names)
 	page.ComplaintDecisions = eventRows(pc.Locale, counts.Decisions, names)
 	page.RefusedCount, page.Timeline = len(page.Refused), page.timeline()
 	page.Reporters, page.RiskTypes = newListingBarCharts(pc, page.Listings)
 	page.Listings = page.Listings[:min(maxRows, len(page.Listings))]
-	for _, list := range []*[]eventRow{&page.StageChanges, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.ComplaintDecisions} {
+	for _, list := range []*[]eventRow{
+		&page.StageChanges, &page.Rules, &page.Products, &page.Refused, &page.Undone, &page.ComplaintDecisions,
+	} {
 		*list = (*list)[:min(maxRows, len(*list))]
 	}
 	status, statusAtMs := waitForStatus(inbox.StartPageMaxWait - time.Since(start))
@@ -158,9 +171,16 @@ func (h *Handlers) readToday(pc *web.Page, maxRows int, timeout time.Duration) (
 // maxLag is how many ledger entries a node may be behind before the page mentions it.
 const maxLag = 64
 
-func listingCountRows(l web.Locale, counts map[ledgercount.ListingKey]*ledgercount.ListingCount, names web.NamesByReporter) (rows []listingCountRow) {
+func listingCountRows(
+	l web.Locale, counts map[ledgercount.ListingKey]*ledgercount.ListingCount, names web.NamesByReporter,
+) (rows []listingCountRow) {
 	for key, count := range counts {
-		row := listingCountRow{Name: names.DisplayName(key.Reporter.String()), Reporter: key.Reporter.String(), RiskType: l.RiskTypeName(uint32(key.Code)), ListingCount: *count}
+		row := listingCountRow{
+			Name:         names.DisplayName(key.Reporter.String()),
+			Reporter:     key.Reporter.String(),
+			RiskType:     l.RiskTypeName(uint32(key.Code)),
+			ListingCount: *count,
+		}
 		if key.Code != 0 {
 			row.Code = strconv.Itoa(int(key.Code))
 		}
@@ -169,7 +189,8 @@ func listingCountRows(l web.Locale, counts map[ledgercount.ListingKey]*ledgercou
 		}
 	}
 	slices.SortFunc(rows, func(a, b listingCountRow) int {
-		return cmp.Or(cmp.Compare(b.Created, a.Created), cmp.Compare(b.Lifted+b.Refused, a.Lifted+a.Refused), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Code, b.Code))
+		return cmp.Or(cmp.Compare(b.Created, a.Created), cmp.Compare(b.Lifted+b.Refused, a.Lifted+a.Refused),
+			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Code, b.Code))
 	})
 	return rows
 }
@@ -178,7 +199,8 @@ func eventRows(l web.Locale, events []ledgercount.Event, names web.NamesByReport
 	for _, e := range events {
 		row := eventRow{AtMS: e.AtMs, Actor: names.DisplayName(e.Author.String()), Text: eventText(l, e.Params, names)}
 		if e.Refusal != risk.Accepted {
-			row.Text, row.RefusalReason = l.Format(explain.Kind(e.Params.Kind())), l.RefusalText(e.Refusal.String())
+			row.Text = l.Format(explain.Kind(e.Params.Kind()))
+			row.RefusalReason = l.RefusalText(e.Refusal.String())
 		}
 		rows = append(rows, row)
 	}
@@ -205,7 +227,8 @@ func eventText(l web.Locale, params risk.Params, names web.NamesByReporter) stri
 		case risk.RulesInShadow:
 			return l.Translate("Rule set %d runs in shadow.", p.Version)
 		case risk.RulesAtSomeInstitutions:
-			return l.Translate("Rule set %d was put in force at %s.", p.Version, strings.Join(p.Institutions, l.Translate("{cases}, ")))
+			return l.Translate("Rule set %d was put in force at %s.", p.Version,
+				strings.Join(p.Institutions, l.Translate("{cases}, ")))
 		case risk.RulesNotStaged:
 			return l.Translate("Rule set %d does not run any more.", p.Version)
 		}
@@ -218,7 +241,8 @@ func eventText(l web.Locale, params risk.Params, names web.NamesByReporter) stri
 		if p.Millis == 0 {
 			return l.Translate("Rule %s was turned on again.", p.Rule)
 		}
-		return l.Translate("Rule %s was turned off for up to %g hours.", p.Rule, (time.Duration(p.Millis) * time.Millisecond).Hours())
+		return l.Translate("Rule %s was turned off for up to %g hours.", p.Rule,
+			(time.Duration(p.Millis) * time.Millisecond).Hours())
 	case *risk.Undo:
 		return l.Translate("An import by %s was undone.", l.PadForChinese(names.DisplayName(p.Reporter.String())))
 	case *risk.Permits:
@@ -248,10 +272,13 @@ func (h *Handlers) todayPage(pc *web.Page) error {
 	now := pc.Now()
 	var entries []*apiv1.InboxEntry
 	var todos inbox.HubTodos
-	waitForPaymentTotals, waitForRecentEntries := h.startReadingYesterday(now), h.startReadingLastDay() // these run in parallel with reading the ledger
+	// These two run in parallel with reading the ledger.
+	waitForPaymentTotals := h.startReadingYesterday(now)
+	waitForRecentEntries := h.startReadingLastDay()
 	group, ctx := errgroup.WithContext(pc.Context())
 	group.Go(func() (err error) {
-		if entries, err = h.InboxEntries(ctx, false); role != web.RoleHub { // for other roles, ignore inbox errors
+		entries, err = h.InboxEntries(ctx, false)
+		if role != web.RoleHub { // for other roles, ignore inbox errors
 			return nil
 		}
 		h.inbox.AddMissedDeadlines(ctx, entries)
@@ -271,7 +298,8 @@ func (h *Handlers) todayPage(pc *web.Page) error {
 	page.IsHub = isHub
 	todos.DownNodes = network.DownNodes(page.nodes)
 	tasks, notices := h.inbox.SplitNotices(entries)
-	page.Tasks, page.InboxLinkText = inbox.MostUrgentRows(append(h.inbox.TodoRows(pc, tasks, now), inbox.HubTodoRows(pc, &todos)...)), inbox.AllEntriesText(pc.Locale, len(tasks)+todos.Count())
+	page.Tasks = inbox.MostUrgentRows(append(h.inbox.TodoRows(pc, tasks, now), inbox.HubTodoRows(pc, &todos)...))
+	page.InboxLinkText = inbox.AllEntriesText(pc.Locale, len(tasks)+todos.Count())
 	page.Notices = inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now))
 	if role == web.RoleHub {
 		h.inbox.CountTasks(entries, todos.Count())
@@ -306,7 +334,13 @@ func (h *Handlers) todayCSV(pc *web.Page) error {
 	}
 	addEvents := func(what string, events []eventRow) {
 		for _, e := range events {
-			rows = append(rows, csvRow{what: what, time: web.TimeCell(e.AtMS), institution: e.Actor, event: e.Text, refused: e.RefusalReason})
+			rows = append(rows, csvRow{
+				what:        what,
+				time:        web.TimeCell(e.AtMS),
+				institution: e.Actor,
+				event:       e.Text,
+				refused:     e.RefusalReason,
+			})
 		}
 	}
 	addEvents(pc.Translate("Institutions"), page.StageChanges)
@@ -375,20 +409,30 @@ func (h *Handlers) startReadingYesterday(now time.Time) func(time.Duration) (*da
 // hubFigures returns the key figures of the hub's start page. The payment count includes only
 // institutions that have closed the day.
 func hubFigures(pc *web.Page, page *todayView, yesterday *dayTotals) []web.Stat {
-	payments := web.Stat{Label: pc.Translate("Settled payments, yesterday"), Number: "–", Note: pc.Translate("no institution has submitted figures yet")}
+	payments := web.Stat{
+		Label:  pc.Translate("Settled payments, yesterday"),
+		Number: "–",
+		Note:   pc.Translate("no institution has submitted figures yet"),
+	}
 	if yesterday == nil {
-		payments.Note, page.isLoading = pc.Translate("loading"), true
+		payments.Note = pc.Translate("loading")
+		page.isLoading = true
 	} else if len(yesterday.institutions) > 0 {
-		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), reportingSummary(pc, yesterday.institutions, page.nodes)
+		payments.Number = explain.FormatNumber(yesterday.payments)
+		payments.Note = reportingSummary(pc, yesterday.institutions, page.nodes)
 		payments.Link = pc.AbsoluteURL(yesterdaysMonthURL(pc.Now()))
 	}
 	since := pc.Translate("{hubstart}since %s", pc.FormatDay(time.UnixMilli(page.SinceMS), pc.Now()))
-	stats := []web.Stat{payments, {Label: pc.Translate("{hubstart}New listings"), Number: explain.FormatNumber(page.Created), Note: since},
+	stats := []web.Stat{
+		payments,
+		{Label: pc.Translate("{hubstart}New listings"), Number: explain.FormatNumber(page.Created), Note: since},
 		{Label: pc.Translate("Listings that ended"), Number: explain.FormatNumber(page.Lifted), Note: since},
-		{Label: pc.Translate("Refused commands"), Number: explain.FormatNumber(page.RefusedCount), Note: since}}
+		{Label: pc.Translate("Refused commands"), Number: explain.FormatNumber(page.RefusedCount), Note: since},
+	}
 	if page.isPartial() {
 		for i := range stats[1:] {
-			stats[i+1].Number, stats[i+1].Note = "–", pc.Translate("the ledger is being read")
+			stats[i+1].Number = "–"
+			stats[i+1].Note = pc.Translate("the ledger is being read")
 		}
 	}
 	if yesterday != nil && yesterday.readFailed {
@@ -406,7 +450,8 @@ func yesterdaysMonthURL(now time.Time) string {
 // omits the user's own institution.
 func institutionsWithoutFigures(pc *web.Page, reported []string, nodes []network.NodeView) (missing []string) {
 	for _, n := range nodes {
-		if n.Institution != pc.Session.Node.Profile().Institution && !slices.Contains(reported, n.Institution) && !slices.Contains(missing, n.Institution) {
+		if n.Institution != pc.Session.Node.Profile().Institution && !slices.Contains(reported, n.Institution) &&
+			!slices.Contains(missing, n.Institution) {
 			missing = append(missing, n.Institution)
 		}
 	}
@@ -419,7 +464,8 @@ func reportingSummary(pc *web.Page, reported []string, nodes []network.NodeView)
 	missing := institutionsWithoutFigures(pc, reported, nodes)
 	note := pc.Translate("%d of %d institutions have submitted figures", len(reported), len(reported)+len(missing))
 	if len(missing) > 0 {
-		note += pc.Translate("; missing: ") + strings.Join(missing[:min(len(missing), web.MaxNamedInstitutions)], pc.Translate("{cases}, "))
+		note += pc.Translate("; missing: ") +
+			strings.Join(missing[:min(len(missing), web.MaxNamedInstitutions)], pc.Translate("{cases}, "))
 	}
 	if unnamedCount := len(missing) - web.MaxNamedInstitutions; unnamedCount > 0 {
 		note += pc.WithCount(web.Phrase(" and %d others"), unnamedCount)
@@ -429,13 +475,16 @@ func reportingSummary(pc *web.Page, reported []string, nodes []network.NodeView)
 
 // newListingBarCharts returns bar charts of new listings, by institution and by risk type.
 func newListingBarCharts(pc *web.Page, rows []listingCountRow) (reporters, types []web.Bar) {
-	byName, byType, ids := map[string]uint64{}, map[string]uint64{}, map[string]string{}
+	byName := map[string]uint64{}
+	byType := map[string]uint64{}
+	ids := map[string]string{}
 	for _, row := range rows {
 		byName[row.Name] += row.Created
 		byType[cmp.Or(row.RiskType, row.Code)] += row.Created
 		ids[row.Name] = row.Reporter
 	}
-	reporters, types = topBars(byName, "main"), topBars(byType, "all")
+	reporters = topBars(byName, "main")
+	types = topBars(byType, "all")
 	for i := range reporters {
 		reporters[i].Link = pc.AbsoluteURL("institutions/" + ids[reporters[i].Text])
 	}
@@ -449,7 +498,12 @@ func topBars(counts map[string]uint64, class string) (bars []web.Bar) {
 	})
 	for _, name := range names[:min(len(names), maxBarRows)] {
 		if n := counts[name]; n > 0 {
-			bars = append(bars, web.Bar{Text: name, Number: explain.FormatNumber(n), Width: web.FormatPercent(100 * float64(n) / float64(counts[names[0]])), Class: class})
+			bars = append(bars, web.Bar{
+				Text:   name,
+				Number: explain.FormatNumber(n),
+				Width:  web.FormatPercent(100 * float64(n) / float64(counts[names[0]])),
+				Class:  class,
+			})
 		}
 	}
 	return bars
@@ -461,7 +515,8 @@ func (t *todayView) timeline() (events []web.TimelineEvent) {
 		for _, r := range rows {
 			event := web.TimelineEvent{AtMS: r.AtMS, Text: r.Text, Actor: r.Actor}
 			if r.RefusalReason != "" {
-				event.Tone, event.Text = "bad", r.Text+" – "+r.RefusalReason
+				event.Tone = "bad"
+				event.Text = r.Text + " – " + r.RefusalReason
 			}
 			events = append(events, event)
 		}

@@ -21,14 +21,19 @@ func (h *Handlers) outageParts(pc *web.Page, nodes []network.NodeView, since int
 		parts = append(parts, web.HeadlinePart{Text: fmt.Sprintf(format, args...), Link: pc.AbsoluteURL("network")})
 	}
 	if down := network.DownNodes(nodes); len(down) == 1 {
-		add(pc.Translate("%s does not answer"), auditor.FormatNode(pc.Locale, auditor.NodeIdentity{Name: down[0].Name, Institution: down[0].Institution}))
+		add(pc.Translate("%s does not answer"),
+			auditor.FormatNode(pc.Locale, auditor.NodeIdentity{Name: down[0].Name, Institution: down[0].Institution}))
 	} else if len(down) > 1 {
 		add(pc.Translate("%s nodes are not answering"), explain.FormatNumber(len(down)))
 	}
 	if recovered, lastDownMs := h.network.Outages.RecoveredSince(since, nodes); len(recovered) == 1 {
-		add(pc.Translate("%s did not answer at %s"), auditor.FormatNode(pc.Locale, auditor.NodeIdentity{Name: recovered[0].Name, Institution: recovered[0].Institution}), web.FormatTimeOfDay(lastDownMs))
+		add(pc.Translate("%s did not answer at %s"),
+			auditor.FormatNode(pc.Locale,
+				auditor.NodeIdentity{Name: recovered[0].Name, Institution: recovered[0].Institution}),
+			web.FormatTimeOfDay(lastDownMs))
 	} else if len(recovered) > 1 {
-		add(pc.Translate("%s nodes were temporarily unreachable, most recently at %s"), explain.FormatNumber(len(recovered)), web.FormatTimeOfDay(lastDownMs))
+		add(pc.Translate("%s nodes were temporarily unreachable, most recently at %s"),
+			explain.FormatNumber(len(recovered)), web.FormatTimeOfDay(lastDownMs))
 	}
 	return parts
 }
@@ -55,7 +60,9 @@ func largeReportParts(pc *web.Page, lastDay *auditor.NewestEntries) []web.Headli
 // were normal. It returns nil if page or lastDay is incomplete, or if the inbox cannot be read.
 // Once some institutions have submitted yesterday's payment figures, the headline also mentions
 // those that have not.
-func (h *Handlers) hubHeadline(pc *web.Page, page *todayView, yesterday *dayTotals, lastDay *auditor.NewestEntries) *web.Headline {
+func (h *Handlers) hubHeadline(
+	pc *web.Page, page *todayView, yesterday *dayTotals, lastDay *auditor.NewestEntries,
+) *web.Headline {
 	now := pc.Now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
 	if page.StatusAtMS == 0 { // still waiting for the node status, which is slow if a node is down
@@ -75,7 +82,9 @@ func (h *Handlers) hubHeadline(pc *web.Page, page *todayView, yesterday *dayTota
 	if err != nil {
 		return nil
 	}
-	entryKindCounts, suspectImportCount, counts := &auditor.EntryCounts{}, 0, h.todayEventCounter.WaitForCounts(page.SinceMS, 0)
+	entryKindCounts := &auditor.EntryCounts{}
+	suspectImportCount := 0
+	counts := h.todayEventCounter.WaitForCounts(page.SinceMS, 0)
 	for _, events := range [][]ledgercount.Event{counts.Refused, counts.Undone, counts.Rules} {
 		for _, e := range events {
 			if e.AtMs >= since {
@@ -88,18 +97,29 @@ func (h *Handlers) hubHeadline(pc *web.Page, page *todayView, yesterday *dayTota
 			suspectImportCount++
 		}
 	}
-	outageParts, usualParts := h.outageParts(pc, page.nodes, since), auditor.RuleChangeParts(pc, entryKindCounts)
+	outageParts := h.outageParts(pc, page.nodes, since)
+	usualParts := auditor.RuleChangeParts(pc, entryKindCounts)
 	if len(outageParts) == 0 { // the console may have missed earlier outages, so describe only the present
-		usualParts = slices.Insert(usualParts, 0, web.HeadlinePart{Text: pc.Translate("all nodes are answering now"), Link: pc.AbsoluteURL("network")})
+		usualParts = slices.Insert(usualParts, 0, web.HeadlinePart{
+			Text: pc.Translate("all nodes are answering now"),
+			Link: pc.AbsoluteURL("network"),
+		})
 	}
 	unusualParts := slices.Concat(outageParts, largeReportParts(pc, lastDay),
-		pc.PartForCount(suspectImportCount, web.Phrase("%d hints that new listings may be wrong"), "inbox?what=listings_doubted"), auditor.UnusualEntryParts(pc, entryKindCounts))
+		pc.PartForCount(suspectImportCount, web.Phrase("%d hints that new listings may be wrong"), "inbox?what=listings_doubted"),
+		auditor.UnusualEntryParts(pc, entryKindCounts))
 	if yesterday != nil && len(yesterday.institutions) > 0 {
 		if missing := institutionsWithoutFigures(pc, yesterday.institutions, page.nodes); len(missing) == 1 {
-			usualParts = append(usualParts, web.HeadlinePart{Text: pc.Translate("%s has not yet submitted the previous day's figures", pc.PadForChinese(missing[0])), Link: pc.AbsoluteURL(yesterdaysMonthURL(now))})
+			usualParts = append(usualParts, web.HeadlinePart{
+				Text: pc.Translate("%s has not yet submitted the previous day's figures", pc.PadForChinese(missing[0])),
+				Link: pc.AbsoluteURL(yesterdaysMonthURL(now)),
+			})
 		} else {
-			usualParts = append(usualParts, pc.PartForCount(len(missing), web.Phrase("%d institutions have not yet submitted the previous day's figures"), yesterdaysMonthURL(now))...)
+			usualParts = append(usualParts,
+				pc.PartForCount(len(missing), web.Phrase("%d institutions have not yet submitted the previous day's figures"),
+					yesterdaysMonthURL(now))...)
 		}
 	}
-	return pc.NewHeadline(pc.Translate("The last 24 hours were normal"), pc.Translate("Unusual events in the last 24 hours"), unusualParts, usualParts)
+	return pc.NewHeadline(pc.Translate("The last 24 hours were normal"),
+		pc.Translate("Unusual events in the last 24 hours"), unusualParts, usualParts)
 }

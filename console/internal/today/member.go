@@ -88,7 +88,12 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	}
 	h.inbox.CountTasks(entries, 0)
 	tasks, notices := h.inbox.SplitNotices(entries)
-	page := &startView{Day: pc.FormatDayAndTime(now), Tasks: inbox.MostUrgentRows(h.inbox.TodoRows(pc, tasks, now)), Notices: inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now)), InboxLinkText: inbox.AllEntriesText(pc.Locale, len(tasks))}
+	page := &startView{
+		Day:           pc.FormatDayAndTime(now),
+		Tasks:         inbox.MostUrgentRows(h.inbox.TodoRows(pc, tasks, now)),
+		Notices:       inbox.MostUrgentRows(h.inbox.TodoRows(pc, notices, now)),
+		InboxLinkText: inbox.AllEntriesText(pc.Locale, len(tasks)),
+	}
 	if n := inbox.CountExpiringHoldRequests(entries, now); n > 0 {
 		page.TitleBadge = fmt.Sprintf("(%s) ", web.FormatBadgeCount(n))
 	}
@@ -100,7 +105,8 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	}
 	summary, readAtMs := h.startLoadingStoppedPayments(now, worstHour)(web.BriefWait) // waits up to BriefWait
 	if readAtMs == 0 {
-		summary, page.IsLoading = &stoppedSummary{isComplete: true}, true
+		summary = &stoppedSummary{isComplete: true}
+		page.IsLoading = true
 	}
 	page.Error = pc.ExplainError(summary.err)
 	if countErr != nil {
@@ -111,14 +117,17 @@ func (h *Handlers) startPage(pc *web.Page) error {
 	if hours.oldestMs != 0 {
 		page.Figures = hours.figures(pc.Locale)
 		stoppedChart, allChart := hours.charts(pc.Locale, unusualHours)
-		page.StoppedChart, page.TotalChart = stoppedChart.SVG(), allChart.SVG()
+		page.StoppedChart = stoppedChart.SVG()
+		page.TotalChart = allChart.SVG()
 	}
 	page.Figures = append(page.Figures, h.allowedBeforeListingStat(pc, entries))
 	if !page.IsLoading && summary.err == nil {
 		total := hours.sum(displayedHours, 0)
 		missingReason := missingAnswersReason(pc, summary)
-		if page.Figures = append(page.Figures, summary.figures(pc.Locale, total.Deny, missingReason)...); hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
-			page.SampleCaveat = pc.Translate("Based on only %s out of %s payments, because %s.", explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
+		page.Figures = append(page.Figures, summary.figures(pc.Locale, total.Deny, missingReason)...)
+		if hasMissingAnswers(summary.stoppedCount, total.Stopped()) {
+			page.SampleCaveat = pc.Translate("Based on only %s out of %s payments, because %s.",
+				explain.FormatNumber(summary.stoppedCount), explain.FormatNumber(total.Stopped()), missingReason)
 		}
 	}
 	addStoppedPayments(pc, page, summary, now)
@@ -133,11 +142,17 @@ func newDaySummary(pc *web.Page, hours *hourlyPaymentCounts, unusualHours []unus
 		result.Text = pc.Translate("No payments have been checked yet.")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		result.Text = pc.Translate("Starting on %s this page will show whether the last 24 hours were normal. The comparison requires a week of payment history.", from.Format(pc.Translate("Monday, 2 January,")))
+		result.Text = pc.Translate("Starting on %s this page will show whether the last 24 hours were normal. The comparison requires a week of payment history.",
+			from.Format(pc.Translate("Monday, 2 January,")))
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.Locale)
-		result.UnusualHours = append(result.UnusualHours, unusualHourRow{text, summary.describeDominantCause(pc.Locale, hour.startMs), usual, pc.AbsoluteURL(hour.link())})
+		result.UnusualHours = append(result.UnusualHours, unusualHourRow{
+			text,
+			summary.describeDominantCause(pc.Locale, hour.startMs),
+			usual,
+			pc.AbsoluteURL(hour.link()),
+		})
 	}
 	return result
 }
@@ -145,16 +160,23 @@ func newDaySummary(pc *web.Page, hours *hourlyPaymentCounts, unusualHours []unus
 // allowedBeforeListingStat counts the payments that were allowed before their payee was listed. The count
 // is based on the open inbox entries.
 func (h *Handlers) allowedBeforeListingStat(pc *web.Page, entries []*apiv1.InboxEntry) web.Stat {
-	payments, lookBackEntries := 0, []*apiv1.InboxEntry{}
+	payments := 0
+	lookBackEntries := []*apiv1.InboxEntry{}
 	for _, entry := range entries {
 		if entry.What == "payments_passed" {
-			payments, lookBackEntries = payments+int(entry.Payments), append(lookBackEntries, entry)
+			payments += int(entry.Payments)
+			lookBackEntries = append(lookBackEntries, entry)
 		}
 	}
 	payees := h.inbox.CountPayees(pc, lookBackEntries)
-	figure := web.Stat{Label: pc.Translate("Allowed before the payee was listed"), Number: explain.FormatNumber(payments), Note: pc.Translate("nothing to review")}
+	figure := web.Stat{
+		Label:  pc.Translate("Allowed before the payee was listed"),
+		Number: explain.FormatNumber(payments),
+		Note:   pc.Translate("nothing to review"),
+	}
 	if payees > 0 {
-		figure.Note, figure.Link = pc.WithCount(web.Phrase("%d payees to review"), payees), pc.AbsoluteURL("alerts")
+		figure.Note = pc.WithCount(web.Phrase("%d payees to review"), payees)
+		figure.Link = pc.AbsoluteURL("alerts")
 	}
 	return figure
 }
@@ -164,14 +186,26 @@ func addStoppedPayments(pc *web.Page, page *startView, summary *stoppedSummary, 
 	sinceMs := now.Add(-displayedHours * time.Hour).UnixMilli()
 	page.AllRefusalsURL = pc.AbsoluteURL(decisionsURL(sinceMs, 0, risk.Deny))
 	for _, r := range summary.reasons[:min(len(summary.reasons), maxReasonRows)] {
-		reasonBar := web.Bar{Text: reasonText(pc.Locale, r.Reason), Number: explain.FormatNumber(r.count), Class: "main", Width: web.FormatPercent(100 * float64(r.count) / float64(summary.reasons[0].count))}
+		reasonBar := web.Bar{
+			Text:   reasonText(pc.Locale, r.Reason),
+			Number: explain.FormatNumber(r.count),
+			Class:  "main",
+			Width:  web.FormatPercent(100 * float64(r.count) / float64(summary.reasons[0].count)),
+		}
 		if r.Rule != "" {
-			reasonBar.Link = pc.AbsoluteURL(web.URL("decisions", url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
+			reasonBar.Link = pc.AbsoluteURL(web.URL("decisions",
+				url.Values{"rule": {r.Rule}, "from": {time.UnixMilli(sinceMs).Format(time.RFC3339)}}))
 		}
 		page.Reasons = append(page.Reasons, reasonBar)
 	}
 	for _, decision := range summary.newestRefused {
-		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Reason: reasonText(pc.Locale, strictestReason(decision)), LatestOutcome: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
+		row := refusalRow{
+			ID:            decision.Id,
+			Order:         decision.Payment.GetTransactionId(),
+			Reason:        reasonText(pc.Locale, strictestReason(decision)),
+			LatestOutcome: decision.LastFinding().GetResult(),
+			AtMS:          decision.AtMs,
+		}
 		if row.Order == "" {
 			row.Order = pc.Translate("no order number")
 		}

@@ -66,7 +66,9 @@ func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sp
 
 // startLoadingStoppedPayments starts reading the stopped payments in the background. Errors are
 // cached too, so that the next page load does not retry immediately.
-func (h *Handlers) startLoadingStoppedPayments(now time.Time, worstHour unusualHour) func(time.Duration) (*stoppedSummary, int64) {
+func (h *Handlers) startLoadingStoppedPayments(
+	now time.Time, worstHour unusualHour,
+) func(time.Duration) (*stoppedSummary, int64) {
 	return h.stoppedPaymentsCache.Refresh(stoppedPaymentsCacheTTL, h.Tasks.Running.Go, func() (*stoppedSummary, error) {
 		ctx, cancel := context.WithTimeout(h.Tasks.Context, web.RequestTimeout)
 		defer cancel()
@@ -83,7 +85,11 @@ func (h *Handlers) startLoadingStoppedPayments(now time.Time, worstHour unusualH
 func (h *Handlers) readStoppedPayments(ctx context.Context, now time.Time, worstHour unusualHour) (*stoppedSummary, error) {
 	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: worstHour.startMs}
 	reasons := map[string]*stopReason{}
-	next, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Limit: maxPaymentsToRead}, func(page *apiv1.ListDecisionsResponse) error {
+	next, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
+		FromMs: now.Add(-displayedHours * time.Hour).UnixMilli(),
+		Advice: risk.StepUp.String(),
+		Limit:  maxPaymentsToRead,
+	}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			s.add(d, reasons)
 		}
@@ -99,7 +105,12 @@ func (h *Handlers) readStoppedPayments(ctx context.Context, now time.Time, worst
 	slices.SortFunc(s.reasons, func(a, b stopReason) int {
 		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(reasonKey(a.Reason), reasonKey(b.Reason)))
 	})
-	if _, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: now.Add(-2 * displayedHours * time.Hour).UnixMilli(), Advice: risk.StepUp.String(), Outcome: "confirmed_good", Limit: maxPaymentsToRead}, func(page *apiv1.ListDecisionsResponse) error {
+	if _, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
+		FromMs:  now.Add(-2 * displayedHours * time.Hour).UnixMilli(),
+		Advice:  risk.StepUp.String(),
+		Outcome: "confirmed_good",
+		Limit:   maxPaymentsToRead,
+	}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			if now.UnixMilli()-decision.AtMs < dayMillis {
 				s.goodCustomers[0]++
@@ -118,7 +129,8 @@ func (h *Handlers) readStoppedPayments(ctx context.Context, now time.Time, worst
 }
 
 func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopReason) {
-	s.stoppedCount, s.oldestMs = s.stoppedCount+1, decision.AtMs
+	s.stoppedCount++
+	s.oldestMs = decision.AtMs
 	if r := strictestReason(decision); r != nil {
 		if reasons[reasonKey(r)] == nil {
 			reasons[reasonKey(r)] = &stopReason{Reason: r}
@@ -140,9 +152,17 @@ func (s *stoppedSummary) add(decision *apiv1.Decision, reasons map[string]*stopR
 // findDominantCause determines whether one payee or one reason accounts for most payments stopped
 // in an hour.
 func (h *Handlers) findDominantCause(ctx context.Context, s *stoppedSummary, hour unusualHour) error {
-	total, payees, reasons := 0, map[string]int{}, map[string]int{}
-	kinds, reasonByKey := map[string]string{}, map[string]*apiv1.Reason{}
-	next, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{FromMs: hour.startMs, ToMs: hour.startMs + hourMillis, Advice: risk.StepUp.String(), Limit: maxComparedPayments}, func(page *apiv1.ListDecisionsResponse) error {
+	total := 0
+	payees := map[string]int{}
+	reasons := map[string]int{}
+	kinds := map[string]string{}
+	reasonByKey := map[string]*apiv1.Reason{}
+	next, err := h.Node.Decisions(ctx, &apiv1.ListDecisionsRequest{
+		FromMs: hour.startMs,
+		ToMs:   hour.startMs + hourMillis,
+		Advice: risk.StepUp.String(),
+		Limit:  maxComparedPayments,
+	}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			total++
 			for _, subject := range decision.Subjects {
@@ -177,9 +197,11 @@ func (h *Handlers) findDominantCause(ctx context.Context, s *stoppedSummary, hou
 	reason, reasonShare := mostFrequent(reasons)
 	switch {
 	case payeeShare >= largeMajority || payeeShare > majority && reasonShare < largeMajority:
-		s.dominantPayeeKind, s.dominantShare = kinds[payee], payeeShare
+		s.dominantPayeeKind = kinds[payee]
+		s.dominantShare = payeeShare
 	case reasonShare > majority:
-		s.dominantReason, s.dominantShare = reasonByKey[reason], reasonShare
+		s.dominantReason = reasonByKey[reason]
+		s.dominantShare = reasonShare
 	}
 	return nil
 }
@@ -240,7 +262,8 @@ func missingAnswersReason(pc *web.Page, s *stoppedSummary) string {
 func (s *stoppedSummary) figures(l web.Locale, countedRefusals uint64, missingReason string) []web.Stat {
 	notes := []string{l.WithCount(web.Phrase("%d payments"), s.refusedCount)}
 	if hasMissingAnswers(s.refusedCount, countedRefusals) {
-		notes[0] = l.Translate("covers only %s out of %s refused payments, because %s", explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
+		notes[0] = l.Translate("covers only %s out of %s refused payments, because %s",
+			explain.FormatNumber(s.refusedCount), explain.FormatNumber(countedRefusals), missingReason)
 	}
 	refused := web.Stat{Label: l.Translate("Amount refused"), Number: web.PlaceholderTotal(s.refusedCount)}
 	if sums := l.FormatTotals(s.amounts); len(sums) > 0 {
@@ -251,7 +274,10 @@ func (s *stoppedSummary) figures(l web.Locale, countedRefusals uint64, missingRe
 		notes = append(notes, l.Translate("{ledgerheadline}since %s", web.FormatTimeOfDay(s.oldestMs)))
 	}
 	refused.Note = strings.Join(notes, " · ")
-	goodCustomers := web.Stat{Label: l.Translate("Good customers stopped"), Number: explain.FormatNumber(s.goodCustomers[0])}
+	goodCustomers := web.Stat{
+		Label:  l.Translate("Good customers stopped"),
+		Number: explain.FormatNumber(s.goodCustomers[0]),
+	}
 	switch change := s.goodCustomers[0] - s.goodCustomers[1]; {
 	case change < 0:
 		goodCustomers.Note = l.WithCount(web.Phrase("%d fewer than the day before"), -change)

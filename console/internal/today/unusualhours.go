@@ -39,7 +39,11 @@ type hourlyPaymentCounts struct {
 
 func newHourlyPaymentCounts(counts *apiv1.CountPaymentsResponse, now time.Time) *hourlyPaymentCounts {
 	nowMs := now.UnixMilli()
-	p := &hourlyPaymentCounts{startMs: nowMs - nowMs%hourMillis - (displayedHours-1)*hourMillis, oldestMs: counts.GetSinceMs(), hours: map[int64]*apiv1.PaymentHour{}}
+	p := &hourlyPaymentCounts{
+		startMs:  nowMs - nowMs%hourMillis - (displayedHours-1)*hourMillis,
+		oldestMs: counts.GetSinceMs(),
+		hours:    map[int64]*apiv1.PaymentHour{},
+	}
 	for _, h := range counts.GetHours() {
 		p.hours[h.AtMs] = h
 	}
@@ -65,8 +69,13 @@ func (p *hourlyPaymentCounts) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 	sum := &apiv1.PaymentHour{}
 	for i := range hours {
 		h := p.hours[p.startMs+int64(i)*hourMillis-int64(daysEarlier)*dayMillis]
-		sum.Allow, sum.Observe, sum.StepUp, sum.Limit = sum.Allow+h.GetAllow(), sum.Observe+h.GetObserve(), sum.StepUp+h.GetStepUp(), sum.Limit+h.GetLimit()
-		sum.DelaySettlement, sum.HoldFunds, sum.Deny = sum.DelaySettlement+h.GetDelaySettlement(), sum.HoldFunds+h.GetHoldFunds(), sum.Deny+h.GetDeny()
+		sum.Allow += h.GetAllow()
+		sum.Observe += h.GetObserve()
+		sum.StepUp += h.GetStepUp()
+		sum.Limit += h.GetLimit()
+		sum.DelaySettlement += h.GetDelaySettlement()
+		sum.HoldFunds += h.GetHoldFunds()
+		sum.Deny += h.GetDeny()
 	}
 	return sum
 }
@@ -94,7 +103,8 @@ func (p *hourlyPaymentCounts) unusualHours() (unusual []unusualHour) {
 	}
 	for i := range int64(displayedHours) {
 		startMs := p.startMs + i*hourMillis
-		mostStopped, fewestPayments := uint64(0), ^uint64(0)
+		var mostStopped uint64
+		fewestPayments := ^uint64(0)
 		for day := range int64(baselineDays) {
 			earlierHour := startMs - (day+1)*dayMillis
 			fewestPayments = min(fewestPayments, p.hours[earlierHour].Payments())
@@ -106,7 +116,12 @@ func (p *hourlyPaymentCounts) unusualHours() (unusual []unusualHour) {
 		if n := h.Stopped(); n > 2*mostStopped && n >= mostStopped+minExcessStopped {
 			unusual = append(unusual, unusualHour{startMs: startMs, payments: n, usualPayments: mostStopped})
 		} else if n := h.Payments(); i < displayedHours-1 && fewestPayments >= minUsualPayments && 2*n < fewestPayments {
-			unusual = append(unusual, unusualHour{startMs: startMs, isLowTraffic: true, payments: n, usualPayments: fewestPayments})
+			unusual = append(unusual, unusualHour{
+				startMs:       startMs,
+				isLowTraffic:  true,
+				payments:      n,
+				usualPayments: fewestPayments,
+			})
 		}
 	}
 	slices.SortStableFunc(unusual, func(a, b unusualHour) int { return int(b.deviation()) - int(a.deviation()) })
@@ -123,11 +138,15 @@ func (u *unusualHour) deviation() uint64 {
 
 // describe returns descriptions of the hour's actual count and of its baseline.
 func (u *unusualHour) describe(l web.Locale) (actual, baseline string) {
-	timeOfDay, n, usual := web.FormatTimeOfDay(u.startMs), explain.FormatNumber(u.payments), explain.FormatNumber(u.usualPayments)
+	timeOfDay := web.FormatTimeOfDay(u.startMs)
+	n := explain.FormatNumber(u.payments)
+	usual := explain.FormatNumber(u.usualPayments)
 	if u.isLowTraffic {
-		return l.Translate("Unusual activity at %s: only %s payments were checked", timeOfDay, n), l.Translate("usually at least %s", usual)
+		return l.Translate("Unusual activity at %s: only %s payments were checked", timeOfDay, n),
+			l.Translate("usually at least %s", usual)
 	}
-	return l.Translate("Unusual activity at %s: %s payments were stopped", timeOfDay, n), l.Translate("{unusualhours}usually at most %s", usual)
+	return l.Translate("Unusual activity at %s: %s payments were stopped", timeOfDay, n),
+		l.Translate("{unusualhours}usually at most %s", usual)
 }
 
 // link returns the URL of the hour's stopped payments.
@@ -147,14 +166,20 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 
 // charts returns two hourly charts: stopped payments broken down by advice, and all payments.
 func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopped, all *web.Chart) {
-	stopped, all = &web.Chart{Height: 106, HasScale: true}, &web.Chart{Height: 32, AlignsWithScale: true, Label: l.Translate("All payments by hour")}
-	busiestHour, mostStopped := p.startMs, uint64(0)
+	stopped = &web.Chart{Height: 106, HasScale: true}
+	all = &web.Chart{Height: 32, AlignsWithScale: true, Label: l.Translate("All payments by hour")}
+	busiestHour := p.startMs
+	var mostStopped uint64
 	for i := range int64(displayedHours) {
 		startMs := p.startMs + i*hourMillis
-		h, hour := p.hours[startMs], web.FormatTimeOfDay(startMs)
+		h := p.hours[startMs]
+		hour := web.FormatTimeOfDay(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
-		hourColumn := web.Column{Parts: web.StoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Tooltip: l.Translate("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
+		hourColumn := web.Column{
+			Parts: web.StoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
+			Tooltip: l.Translate("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", hour,
+				explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny())),
+		}
 		if i%6 == 0 {
 			hourColumn.AxisLabel = hour
 		}
@@ -162,14 +187,18 @@ func (p *hourlyPaymentCounts) charts(l web.Locale, unusual []unusualHour) (stopp
 			hourColumn.Annotation = l.WithCount(web.Phrase("%d stopped"), int(unusual[0].payments))
 		}
 		stopped.Columns = append(stopped.Columns, hourColumn)
-		all.Columns = append(all.Columns, web.Column{Tooltip: hour + " · " + explain.FormatNumber(h.Payments()), Parts: []web.ColumnPart{{Class: "all", Count: h.Payments()}}})
+		all.Columns = append(all.Columns, web.Column{
+			Tooltip: hour + " · " + explain.FormatNumber(h.Payments()),
+			Parts:   []web.ColumnPart{{Class: "all", Count: h.Payments()}},
+		})
 		if n := h.Stopped(); n > mostStopped {
 			busiestHour, mostStopped = startMs, n
 		}
 	}
 	stopped.Label = l.Translate("Payments stopped in the last 24 hours, by advice")
 	if mostStopped > 0 {
-		stopped.Label += l.Translate("; the peak was between %s and %s", web.FormatTimeOfDay(busiestHour), web.FormatTimeOfDay(busiestHour+hourMillis))
+		stopped.Label += l.Translate("; the peak was between %s and %s", web.FormatTimeOfDay(busiestHour),
+			web.FormatTimeOfDay(busiestHour+hourMillis))
 	}
 	return stopped, all
 }
@@ -186,11 +215,17 @@ func periodStartText(l web.Locale, startMs int64) string {
 // figures returns the totals of checked and of stopped payments.
 func (p *hourlyPaymentCounts) figures(l web.Locale) []web.Stat {
 	total := p.sum(displayedHours, 0)
-	checked := web.Stat{Label: l.Translate("Payments checked since %s", periodStartText(l, p.startMs)), Number: explain.FormatNumber(total.Payments())}
-	weekAgo, completeHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
+	checked := web.Stat{
+		Label:  l.Translate("Payments checked since %s", periodStartText(l, p.startMs)),
+		Number: explain.FormatNumber(total.Payments()),
+	}
+	// Both sums leave out the current, incomplete hour.
+	weekAgo := p.sum(displayedHours-1, baselineDays)
+	completeHours := p.sum(displayedHours-1, 0)
 	if p.hasBaseline() && weekAgo.Payments() > 0 {
 		change := 100 * (float64(completeHours.Payments())/float64(weekAgo.Payments()) - 1)
-		if checked.Note = l.Translate("%+.0f%% compared with a week ago", change); math.Abs(change) < 0.5 {
+		checked.Note = l.Translate("%+.0f%% compared with a week ago", change)
+		if math.Abs(change) < 0.5 {
 			checked.Note = l.Translate("as many as a week ago")
 		}
 	}
@@ -199,13 +234,18 @@ func (p *hourlyPaymentCounts) figures(l web.Locale) []web.Stat {
 		notes = append(notes, l.Translate("{share}%s%%", formatShare(stoppedShare(total))))
 	}
 	if lowestShare, highestShare, ok := p.usualShareRange(); ok {
-		from, to := formatShare(lowestShare), formatShare(highestShare)
+		from := formatShare(lowestShare)
+		to := formatShare(highestShare)
 		if from != to {
 			to = from + l.Translate(" to ") + to
 		}
 		notes = append(notes, l.Translate("usual: ")+to+"%")
 	}
-	stopped := web.Stat{Label: l.Translate("Stopped or sent for verification"), Number: explain.FormatNumber(total.Stopped()), Note: strings.Join(notes, l.Translate(" · "))}
+	stopped := web.Stat{
+		Label:  l.Translate("Stopped or sent for verification"),
+		Number: explain.FormatNumber(total.Stopped()),
+		Note:   strings.Join(notes, l.Translate(" · ")),
+	}
 	return []web.Stat{checked, stopped}
 }
 
@@ -217,7 +257,9 @@ func (p *hourlyPaymentCounts) usualShareRange() (lowest, highest float64, ok boo
 	lowest = 1
 	for day := range baselineDays {
 		if total := p.sum(displayedHours, day+1); total.Payments() > 0 {
-			lowest, highest, ok = min(lowest, stoppedShare(total)), max(highest, stoppedShare(total)), true
+			lowest = min(lowest, stoppedShare(total))
+			highest = max(highest, stoppedShare(total))
+			ok = true
 		}
 	}
 	return lowest, highest, ok

@@ -31,7 +31,9 @@ func (b *BackgroundValue[T]) IsRefreshing() bool {
 // younger than maxAge. If compute fails, the cached result is kept. spawn must run its argument in
 // a goroutine. The returned function waits until compute finishes or the timeout expires, then
 // returns the cached result and its timestamp.
-func (b *BackgroundValue[T]) Refresh(maxAge time.Duration, spawn func(func()), compute func() (T, error)) func(time.Duration) (T, int64) {
+func (b *BackgroundValue[T]) Refresh(
+	maxAge time.Duration, spawn func(func()), compute func() (T, error),
+) func(time.Duration) (T, int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.refreshing == nil && time.Now().UnixMilli()-b.readAtMs >= maxAge.Milliseconds() {
@@ -42,7 +44,8 @@ func (b *BackgroundValue[T]) Refresh(maxAge time.Duration, spawn func(func()), c
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			if err == nil {
-				b.cached, b.readAtMs = result, time.Now().UnixMilli()
+				b.cached = result
+				b.readAtMs = time.Now().UnixMilli()
 			}
 			b.refreshing = nil
 			close(done)

@@ -58,10 +58,13 @@ func (c *Chart) SVG() template.HTML {
 	var svg strings.Builder
 	top, height := 0, c.Height
 	if c.HasScale {
-		top, height = annotationHeight, annotationHeight+c.Height+axisLabelHeight
+		top = annotationHeight
+		height = annotationHeight + c.Height + axisLabelHeight
 	}
-	fmt.Fprintf(&svg, `<svg class="chart%s" height="%d" role="img" aria-label="%s">`, map[bool]string{true: " axis"}[c.HasScale || c.AlignsWithScale], height+1, template.HTMLEscapeString(c.Label))
-	bottom, highest := float64(top+c.Height), uint64(1)
+	fmt.Fprintf(&svg, `<svg class="chart%s" height="%d" role="img" aria-label="%s">`,
+		map[bool]string{true: " axis"}[c.HasScale || c.AlignsWithScale], height+1, template.HTMLEscapeString(c.Label))
+	bottom := float64(top + c.Height)
+	highest := uint64(1)
 	for i := range c.Columns {
 		highest = max(highest, c.Columns[i].Sum())
 	}
@@ -70,7 +73,9 @@ func (c *Chart) SVG() template.HTML {
 		for step, n := scaleStep(highest), uint64(0); n+step <= highest; {
 			n += step
 			y := bottom - float64(n)*pixelsPerUnit
-			fmt.Fprintf(&svg, `<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-6" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4, formatAxisNumber(n))
+			fmt.Fprintf(&svg,
+				`<line x1="0" x2="100%%" y1="%.1f" y2="%.1f"/><text x="-6" y="%.1f" text-anchor="end">%s</text>`, y, y, y+4,
+				formatAxisNumber(n))
 		}
 	}
 	slotWidth := 100 / float64(max(1, len(c.Columns)))
@@ -93,7 +98,9 @@ func (c *Column) write(svg *strings.Builder, x, slotWidth, bottom, pixelsPerUnit
 		}
 		height := max(minPartHeight, float64(p.Count)*pixelsPerUnit)
 		y -= height
-		fmt.Fprintf(svg, `<rect class="%s" x="%s%%" width="%s%%" y="%.1f" height="%.1f"/>`, template.HTMLEscapeString(p.Class), FormatPercent(x+slotWidth*(1-columnWidthRatio)/2), FormatPercent(slotWidth*columnWidthRatio), y, max(minPartHeight, height-partSpacing))
+		fmt.Fprintf(svg, `<rect class="%s" x="%s%%" width="%s%%" y="%.1f" height="%.1f"/>`,
+			template.HTMLEscapeString(p.Class), FormatPercent(x+slotWidth*(1-columnWidthRatio)/2),
+			FormatPercent(slotWidth*columnWidthRatio), y, max(minPartHeight, height-partSpacing))
 	}
 	svg.WriteString(`</g>`)
 	middle := x + slotWidth/2
@@ -102,14 +109,22 @@ func (c *Column) write(svg *strings.Builder, x, slotWidth, bottom, pixelsPerUnit
 		if x == 0 {
 			position, anchor = 0, "start"
 		}
-		fmt.Fprintf(svg, `<text x="%s%%" y="%.0f" text-anchor="%s">%s</text>`, FormatPercent(position), bottom+15, anchor, template.HTMLEscapeString(c.AxisLabel))
+		fmt.Fprintf(svg, `<text x="%s%%" y="%.0f" text-anchor="%s">%s</text>`, FormatPercent(position), bottom+15, anchor,
+			template.HTMLEscapeString(c.AxisLabel))
 	}
 	if c.Annotation != "" {
-		position, anchor, textPosition := x+slotWidth, "start", x+slotWidth+1
+		position := x + slotWidth
+		anchor := "start"
+		textPosition := x + slotWidth + 1
 		if middle > 50 {
-			position, anchor, textPosition = x, "end", x-1
+			position = x
+			anchor = "end"
+			textPosition = x - 1
 		}
-		fmt.Fprintf(svg, `<line class="mark" x1="%s%%" x2="%s%%" y1="0" y2="%.0f"/><text class="strong" x="%s%%" y="10" text-anchor="%s">%s</text>`, FormatPercent(position), FormatPercent(position), bottom, FormatPercent(textPosition), anchor, template.HTMLEscapeString(c.Annotation))
+		fmt.Fprintf(svg,
+			`<line class="mark" x1="%s%%" x2="%s%%" y1="0" y2="%.0f"/><text class="strong" x="%s%%" y="10" text-anchor="%s">%s</text>`,
+			FormatPercent(position), FormatPercent(position), bottom, FormatPercent(textPosition), anchor,
+			template.HTMLEscapeString(c.Annotation))
 	}
 }
 

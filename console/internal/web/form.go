@@ -32,7 +32,9 @@ func (f Field) IsTextInput() bool { return len(f.Institutions) > maxDropdownSize
 // InputText returns the text for the input: the name of the selected institution. If none is
 // selected, it returns the text that the user typed.
 func (f Field) InputText() string {
-	if index := slices.IndexFunc(f.Institutions, func(i InstitutionChoice) bool { return i.Value == f.Value }); index >= 0 {
+	if index := slices.IndexFunc(f.Institutions, func(i InstitutionChoice) bool {
+		return i.Value == f.Value
+	}); index >= 0 {
 		return f.Institutions[index].Name
 	}
 	return f.Value
@@ -141,7 +143,8 @@ func (pc *Page) readFormFile(name string, limit int64) (text []byte, filename st
 		return nil, "", ErrUnreadableForm
 	}
 	defer file.Close()
-	if text, err = io.ReadAll(io.LimitReader(file, limit+1)); int64(len(text)) > limit {
+	text, err = io.ReadAll(io.LimitReader(file, limit+1))
+	if int64(len(text)) > limit {
 		return nil, "", tooLarge()
 	}
 	return text, header.Filename, err

@@ -44,8 +44,20 @@ type guard struct {
 }
 
 func newGuard(address string) *guard {
-	g := &guard{address: address, secret: rand.Text(), crossOrigin: http.NewCrossOriginProtection(), unusedLinks: map[string]string{}, usedLinks: map[string]string{}}
-	g.cookie = http.Cookie{Name: "risknet-" + rand.Text(), Value: rand.Text(), Path: "/" + g.secret + "/", HttpOnly: true, SameSite: http.SameSiteStrictMode}
+	g := &guard{
+		address:     address,
+		secret:      rand.Text(),
+		crossOrigin: http.NewCrossOriginProtection(),
+		unusedLinks: map[string]string{},
+		usedLinks:   map[string]string{},
+	}
+	g.cookie = http.Cookie{
+		Name:     "risknet-" + rand.Text(),
+		Value:    rand.Text(),
+		Path:     "/" + g.secret + "/",
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
+	}
 	return g
 }
 
@@ -124,8 +136,9 @@ func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	if ok {
 		delete(g.unusedLinks, key)
 		g.usedLinks[key] = page
-	} else if page, ok = g.usedLinks[key]; ok { // the admitted browser may reuse its link
-		ok = g.isFromOwnBrowser(r)
+	} else { // the admitted browser may reuse its link
+		page, ok = g.usedLinks[key]
+		ok = ok && g.isFromOwnBrowser(r)
 	}
 	g.mu.Unlock()
 	if !ok {
@@ -187,7 +200,8 @@ func (b *limitedBody) Read(p []byte) (int, error) {
 		return 0, &http.MaxBytesError{}
 	}
 	n, err := b.ReadCloser.Read(p[:min(int64(len(p)), b.remaining+1)])
-	if b.remaining -= int64(n); b.remaining < 0 {
+	b.remaining -= int64(n)
+	if b.remaining < 0 {
 		return n - 1, &http.MaxBytesError{}
 	}
 	return n, err

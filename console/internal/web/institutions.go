@@ -34,11 +34,16 @@ func (s *Session) LoadNames(pc *Page) (NamesByReporter, error) {
 	return pc.buildNames(institutions, openings, s.Node.Profile()), nil
 }
 
-func (l Locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedCommitmentOpening, profile *client.Profile) NamesByReporter {
-	reporterNames, letters := NamesByReporter{}, client.InstitutionLetters(institutions)
+func (l Locale) buildNames(
+	institutions []*apiv1.Institution, openings []client.NamedCommitmentOpening, profile *client.Profile,
+) NamesByReporter {
+	reporterNames := NamesByReporter{}
+	letters := client.InstitutionLetters(institutions)
 	for _, institution := range institutions {
 		reporterNames[institution.Reporter] = l.Translate("institution %s", letters[institution.Reporter])
-		if index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Matches(institution) }); index >= 0 {
+		if index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool {
+			return o.Matches(institution)
+		}); index >= 0 {
 			reporterNames[institution.Reporter] = openings[index].Name
 		}
 		if institution.Reporter == profile.Reporter {
@@ -106,10 +111,12 @@ func ResolveInstitution(fieldName string, choices []InstitutionChoice, input str
 	if len(choices) <= maxDropdownSize { // a drop-down list submits the exact value
 		return input, nil
 	}
-	if input = strings.TrimSpace(input); input == "" {
+	input = strings.TrimSpace(input)
+	if input == "" {
 		return "", nil
 	}
-	normalize := func(text string) string { return strings.ToLower(norm.NFKC.String(text)) } // Chinese input methods produce full-width letters
+	// Chinese input methods produce full-width letters.
+	normalize := func(text string) string { return strings.ToLower(norm.NFKC.String(text)) }
 	var fullMatches, partialMatches []InstitutionChoice
 	for _, institution := range choices {
 		names := append(strings.Split(normalize(institution.Aliases), nameSeparator), normalize(institution.Name))
@@ -132,7 +139,8 @@ func ResolveInstitution(fieldName string, choices []InstitutionChoice, input str
 	case 1:
 		return matches[0].Value, nil
 	}
-	return "", Errorf("%s: %d institutions have %q in their name; enter a full name, such as %q or %q", fieldName, len(matches), input, matches[0].Name, matches[1].Name)
+	return "", Errorf("%s: %d institutions have %q in their name; enter a full name, such as %q or %q", fieldName,
+		len(matches), input, matches[0].Name, matches[1].Name)
 }
 
 // Partners returns the institutions with which this one can exchange holds and warnings. The list
@@ -164,7 +172,8 @@ func (pc *Page) PartnerChoices(selected string) ([]InstitutionChoice, error) {
 	for _, p := range partners {
 		choices = append(choices, InstitutionChoice{Value: p.Institution, Name: p.Institution})
 	}
-	if selected != "" && len(choices) <= maxDropdownSize && !slices.ContainsFunc(choices, func(c InstitutionChoice) bool { return c.Value == selected }) {
+	if selected != "" && len(choices) <= maxDropdownSize &&
+		!slices.ContainsFunc(choices, func(c InstitutionChoice) bool { return c.Value == selected }) {
 		choices = append(choices, InstitutionChoice{Value: selected, Name: selected})
 	}
 	pc.AddAliases(choices)
@@ -190,7 +199,11 @@ func (pc *Page) ResolvePartner(form url.Values) error {
 // ReporterChoices returns a choice for each reporter id. A reporter id is an institution's
 // pseudonym. The institution's name in the other language becomes an alias, if it differs.
 func (pc *Page) ReporterChoices(reporterNames NamesByReporter) ([]InstitutionChoice, error) {
-	otherLanguageNames, err := pc.Session.LoadNames(&Page{Request: pc.Request, Session: pc.Session, Locale: pc.OtherLanguage()})
+	otherLanguageNames, err := pc.Session.LoadNames(&Page{
+		Request: pc.Request,
+		Session: pc.Session,
+		Locale:  pc.OtherLanguage(),
+	})
 	var choices []InstitutionChoice
 	for reporter, name := range reporterNames {
 		institution := InstitutionChoice{Value: reporter, Name: name}

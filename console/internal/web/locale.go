@@ -41,7 +41,11 @@ func (l Locale) Translate(english string, args ...any) string {
 }
 
 // plainEnglishTerms maps protocol terms to plainer English.
-var plainEnglishTerms = map[string]string{"step_up": "verify payer", "delay_settlement": "settle later", "deny": "refuse"}
+var plainEnglishTerms = map[string]string{
+	"step_up":          "verify payer",
+	"delay_settlement": "settle later",
+	"deny":             "refuse",
+}
 
 // TermLabel returns the everyday word for a protocol term, such as "refuse" for "deny".
 func (l Locale) TermLabel(name string) string {

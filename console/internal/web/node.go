@@ -31,9 +31,13 @@ type riskNode interface {
 	partnerNode
 	Check(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)
 	Decision(ctx context.Context, id string) (*apiv1.Decision, error)
-	Decisions(ctx context.Context, filter *apiv1.ListDecisionsRequest, fn func(*apiv1.ListDecisionsResponse) error) (next string, err error)
+	Decisions(
+		ctx context.Context, filter *apiv1.ListDecisionsRequest, fn func(*apiv1.ListDecisionsResponse) error,
+	) (next string, err error)
 	DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error)
-	Find(ctx context.Context, filter *apiv1.FindListingsRequest, fn func(*apiv1.FindListingsResponse) error) (next string, err error)
+	Find(
+		ctx context.Context, filter *apiv1.FindListingsRequest, fn func(*apiv1.FindListingsResponse) error,
+	) (next string, err error)
 	ListedSubject(ctx context.Context, kind risk.Kind, value string) (*apiv1.Subject, error)
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 
@@ -44,7 +48,9 @@ type riskNode interface {
 	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, action risk.Advice, result string) (isSent bool, err error)
 	HandleEntry(ctx context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
 	// NameSubjects reads raw identifiers from in and computes their tokens.
-	NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (client.IdentifiersByToken, []*apiv1.AskedToken, error)
+	NameSubjects(
+		ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error),
+	) (client.IdentifiersByToken, []*apiv1.AskedToken, error)
 	WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error)
 	WatchAlerts(ctx context.Context, after uint64, follow bool, fn func(*apiv1.Alert) error) error
 
@@ -69,7 +75,11 @@ type complaintNode interface {
 	client.SealingNode
 	client.ForwardedRequestSource // reads the requests that were forwarded to the hub
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
-	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visitPage func(*apiv1.ListComplaintsResponse) error) (next string, err error)
+	Complaints(
+		ctx context.Context,
+		filter *apiv1.ListComplaintsRequest,
+		visitPage func(*apiv1.ListComplaintsResponse) error,
+	) (next string, err error)
 	PassToHub(ctx context.Context, r *client.ComplaintRequest) (node string, err error)
 }
 

@@ -24,7 +24,10 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"until: the money is held until %s already", "资金已止付至 %s，请选择更晚的日期"},
 	{"until: you have asked for %s already, and wait for the answer; a later date can be asked for, and another reference", "已请求延长至 %s，正在等待答复；可以改为更晚的日期或更正文书编号"},
 	{"id: the hold was withdrawn; ask for a new one", "该请求已撤回，请重新提出"},
-	{"paid_by: the order was paid by a customer of %q, and %s asks; hold nothing: refuse with not_your_customer, or release what is held", "该订单由 %s 的客户付款，而请求方为 %s：请勿止付，并以“付款人不是请求机构的客户”为由拒绝；已止付的请解除"},
+	{
+		"paid_by: the order was paid by a customer of %q, and %s asks; hold nothing: refuse with not_your_customer, or release what is held",
+		"该订单由 %s 的客户付款，而请求方为 %s：请勿止付，并以“付款人不是请求机构的客户”为由拒绝；已止付的请解除",
+	},
 	{"paid_by: is missing; name the institution whose customer paid the order", "请填写订单由哪家机构的客户付款"},
 	{"order_amount: is missing; give what the order was paid with", "请填写订单的支付金额"},
 	{"amount: %d must be more than 0, and at most what was asked for (%d) and what the order was paid with (%d)", "止付金额须大于 0，且不得超过请求金额和订单金额"},
@@ -46,13 +49,19 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"%s: has %d bytes; at most %d are allowed, in UTF-8", "内容过长：共 %[2]s 字节，最多 %[3]s 字节（一个汉字为 3 字节）"},
 	{"answer: %q is not known", "没有 %s 这种答复"},
 	{"order: %d are given; a hold is for one", "每个止付请求只能针对一笔订单"},
-	{"hours: %d must be from 1 to %d; for longer, give the reference of police or a court, and the date that it names", "止付时长须为 1 至 %[2]s 小时；如需更长，请填写公安机关或法院的文书编号及截止日期"},
+	{
+		"hours: %d must be from 1 to %d; for longer, give the reference of police or a court, and the date that it names",
+		"止付时长须为 1 至 %[2]s 小时；如需更长，请填写公安机关或法院的文书编号及截止日期",
+	},
 	{"reference: is missing; money is held for more than %d hours only with that of police or a court", "止付超过 %s 小时须填写公安机关或法院的文书编号"},
 	{"until: is missing or over; give the date that the reference names", "请填写文书载明的截止日期，且不得早于今天"},
 	{"until: %s is more than %d days ahead; have police or the court prolong it then", "%s 距今超过 %s 天；届时请由公安机关或法院续期"},
 	{"orders: %d are given; a warning names from 1 to %d", "每次通知须包含 1 至 %[2]s 笔订单，现有 %[1]s 笔"},
 	{"orders: %q is named twice", "订单 %s 重复"},
-	{"order: %q must be the number of one order: letters, digits and signs without blanks, at most %d bytes", "%s 不是单笔订单的有效订单号（仅限字母、数字和符号，不含空格，最多 %s 字节）"},
+	{
+		"order: %q must be the number of one order: letters, digits and signs without blanks, at most %d bytes",
+		"%s 不是单笔订单的有效订单号（仅限字母、数字和符号，不含空格，最多 %s 字节）",
+	},
 	{"currency: %q is not a currency of ISO 4217, such as CNY", "%s 不是 ISO 4217 币种代码，例如 CNY"},
 	{"amount: %d must be more than 0, in minor units of the currency", "金额须大于 0"},
 	{"code: %d must be the number of a risk type (risknet codes)", "请选择风险类型"},
@@ -78,12 +87,21 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 
 	{"id: %s waits for your answer, which settles the entry; give it with risknet hold or risknet warning, or on the page of the console", "%s 正在等待本机构答复，答复后该待办自动办结"},
 
-	{"order: your institution has asked %s to hold %s of it, and waits for the answer (%s); withdraw that first, to ask otherwise", "本机构已请求 %s 就该订单止付 %s，正在等待答复（%s）；如需更改，请先撤回该请求"},
+	{
+		"order: your institution has asked %s to hold %s of it, and waits for the answer (%s); withdraw that first, to ask otherwise",
+		"本机构已请求 %s 就该订单止付 %s，正在等待答复（%s）；如需更改，请先撤回该请求",
+	},
 	{"reference: %s of the order are held already (%s); have that prolonged with the reference: risknet hold extend", "该订单已止付 %s（%s），请在该请求的页面凭文书申请延长"},
 	{"paid_by: money of order %s is held for %s already, whose customer paid it as you have said; release that first if it was wrong", "订单 %s 已为 %s 止付，当时登记由其客户付款；如有误，请先解除"},
-	{"amount: %s of order %s are held already for another request, or went back to the payer; hold no more than is left", "订单 %[2]s 已有 %[1]s 为另一请求止付或已退回付款人，请仅止付剩余金额"},
+	{
+		"amount: %s of order %s are held already for another request, or went back to the payer; hold no more than is left",
+		"订单 %[2]s 已有 %[1]s 为另一请求止付或已退回付款人，请仅止付剩余金额",
+	},
 	{"currency: order %s was paid in %s, as you have said before, and this request is about %s; refuse it", "订单 %s 此前登记的支付币种为 %s，而该请求的币种为 %s，请拒绝"},
-	{"until: without a person, money of %s is held for %d hours at most; hold it until %s, or have a person allow it", "未经人工批准，%s 的请求最多止付 %s 小时（至 %s）；如需更长，请由人工批准"},
+	{
+		"until: without a person, money of %s is held for %d hours at most; hold it until %s, or have a person allow it",
+		"未经人工批准，%s 的请求最多止付 %s 小时（至 %s）；如需更长，请由人工批准",
+	},
 	{"id: the money is wanted for longer by now than was allowed; look at the hold again", "对方现在要求更长的止付时间，请重新查看后再决定"},
 	{"id: money of the order was held for another request already, and that needed no person; have a person allow this one: risknet hold allow", "该订单已为另一请求自动止付，本请求须由人工批准"},
 	{"id: the same was asked for twice, and money is held for the other request (%s); refuse this one", "对方重复提出了同一请求，资金已为另一请求（%s）止付，请拒绝本请求"},
@@ -92,7 +110,10 @@ var legacyPartnerErrors = []struct{ english, chinese string }{
 	{"until: without a person, money of %s is held for %d hours at most; have a person allow more", "未经人工批准，%s 的请求最多止付 %s 小时；如需更长，请由人工批准"},
 	{"id: %d messages about this hold are enough; end it, and ask for a new one", "该请求的往来消息过多，请先结束，再重新提出"},
 	{"id: a colleague or %s was faster; look at the hold again, which is %s now", "同事或 %s 刚刚已更新该请求（%s），请重新查看"},
-	{"paid_by: %q has no node in this network. If a customer of %s paid the order, write %s; if not, hold nothing: refuse with not_your_customer", "%s 在网络中没有节点。若订单由 %s 的客户付款，请填写 %s；否则请勿止付，并以“付款人不是请求机构的客户”为由拒绝"},
+	{
+		"paid_by: %q has no node in this network. If a customer of %s paid the order, write %s; if not, hold nothing: refuse with not_your_customer",
+		"%s 在网络中没有节点。若订单由 %s 的客户付款，请填写 %s；否则请勿止付，并以“付款人不是请求机构的客户”为由拒绝",
+	},
 	{"id: %s has asked again about this order; answer that request: %s", "%s 已就该订单重新提出请求，请答复新的请求：%s"},
 
 	{"id: a colleague has settled the warning as %s at the same moment", "同事刚刚已将该通知办结（%s）"},

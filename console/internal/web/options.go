@@ -61,7 +61,10 @@ func (l Locale) KindOptions() []Option {
 
 func (l Locale) RiskTypeOptions() (options []Option) {
 	for _, c := range append(risk.RiskTypes(), risk.PersonRiskTypes()...) {
-		options = append(options, Option{strconv.Itoa(int(c.Code)), fmt.Sprintf("%02d %s", c.Code, l.Localize(c.English, c.Chinese))})
+		options = append(options, Option{
+			strconv.Itoa(int(c.Code)),
+			fmt.Sprintf("%02d %s", c.Code, l.Localize(c.English, c.Chinese)),
+		})
 	}
 	return options
 }

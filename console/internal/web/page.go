@@ -128,9 +128,21 @@ func (pc *Page) Redirect(page string) error {
 // Render renders the named template with a translated title.
 func (pc *Page) Render(status int, name, title, sharedURL string, page any) error {
 	c := pc.Session
-	pageFrame := layoutData{Root: "/" + c.guard.secret, Language: pc.LanguageTag(), Title: pc.Translate(title), SharedURL: sharedURL,
-		Institution: cmp.Or(c.Node.Profile().Institution, c.Role), IsDemo: c.IsDemo, Node: nodeLabel(c.Node), Menu: c.Menu, Counts: c.inbox.MenuBadges(pc.Context()), Headline: pc.Headline, Page: page,
-		path: strings.TrimPrefix(pc.URL.Path, "/"), query: pc.URL.Query()}
+	pageFrame := layoutData{
+		Root:        "/" + c.guard.secret,
+		Language:    pc.LanguageTag(),
+		Title:       pc.Translate(title),
+		SharedURL:   sharedURL,
+		Institution: cmp.Or(c.Node.Profile().Institution, c.Role),
+		IsDemo:      c.IsDemo,
+		Node:        nodeLabel(c.Node),
+		Menu:        c.Menu,
+		Counts:      c.inbox.MenuBadges(pc.Context()),
+		Headline:    pc.Headline,
+		Page:        page,
+		path:        strings.TrimPrefix(pc.URL.Path, "/"),
+		query:       pc.URL.Query(),
+	}
 	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.FindMenuEntry(pageFrame.path)
 	pageFrame.RelatedEntry = c.inbox.FindRelatedEntry(pc, pageFrame.path)
 	// A progress page reloads itself, so a warning on it would vanish.
@@ -188,7 +200,7 @@ func (pc *Page) Now() time.Time { return wallclock.Now() }
 func (pc *Page) Root() string { return "/" + pc.Session.guard.secret }
 
 // AbsoluteURL returns the absolute path of a page, including the console's secret path prefix. The
-// templates of the components in this file cannot access that prefix, so their links must already
+// templates of the components in parts.go cannot access that prefix, so their links must already
 // contain it.
 func (pc *Page) AbsoluteURL(page string) string {
 	return "/" + pc.Session.guard.secret + "/" + page

@@ -119,7 +119,8 @@ func (l Locale) NewHeadline(usualIntro, unusualIntro string, unusualParts, usual
 		line.Text, line.IsUnusual = unusualIntro, true
 	}
 	for i, p := range slices.Concat(unusualParts, usualParts) {
-		switch p.Separator = l.Translate(", "); {
+		p.Separator = l.Translate(", ")
+		switch {
 		case i == len(unusualParts) && line.IsUnusual:
 			p.Separator = l.Translate(". Other news: ")
 		case i == len(unusualParts):

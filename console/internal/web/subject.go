@@ -143,4 +143,6 @@ func (s *Session) RememberIdentifier(subject *apiv1.Subject, text string) {
 }
 
 // CurrentListingStates are the states of listings that have not expired or been lifted.
-var CurrentListingStates = []string{"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended"}
+var CurrentListingStates = []string{
+	"active", "pending_second", "review_due", "renewed", "suspended", "disputed", "amended",
+}

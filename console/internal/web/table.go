@@ -171,7 +171,8 @@ func (pc *Page) SendSheet(name string, rows [][]string) error {
 	w := csv.NewWriter(out)
 	for _, row := range rows {
 		for i, cell := range row {
-			if row[i] = listfile.Cell(string(escapeControls([]byte(cell)))); isLongNumber(cell) {
+			row[i] = listfile.Cell(string(escapeControls([]byte(cell))))
+			if isLongNumber(cell) {
 				row[i] = "'" + cell
 			}
 		}

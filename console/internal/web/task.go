@@ -98,7 +98,10 @@ const (
 func (s *TaskSet) Shutdown() {
 	s.Stop()
 	done := make(chan struct{})
-	go func() { s.Running.Wait(); close(done) }()
+	go func() {
+		s.Running.Wait()
+		close(done)
+	}()
 	select {
 	case <-done:
 	case <-time.After(taskShutdownTimeout):

@@ -83,7 +83,8 @@ func (l Locale) formatDeadline(until, now time.Time) string {
 // timeElement wraps text in an HTML time element. The title attribute holds the exact time. When
 // the page is printed, that time appears after the text.
 func timeElement(t time.Time, text string) template.HTML {
-	return template.HTML(`<time datetime="` + t.Format(time.RFC3339) + `" title="` + FormatTime(t.UnixMilli()) + `">` + template.HTMLEscapeString(text) + `</time>`) //nolint:gosec // the text is escaped
+	return template.HTML(`<time datetime="` + t.Format(time.RFC3339) + `" title="` + FormatTime(t.UnixMilli()) + `">` +
+		template.HTMLEscapeString(text) + `</time>`) //nolint:gosec // the text is escaped
 }
 
 // relativeTimeHTML renders a time relative to now, for templates. Zero yields "".
@@ -112,7 +113,8 @@ func (l Locale) timeLeftHTML(millis int64) template.HTML {
 	}
 	t := time.UnixMilli(millis)
 	text, urgency := l.formatTimeLeft(t, wallclock.Now())
-	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // urgency is one of three fixed values
+	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) +
+		`</span>` //nolint:gosec // urgency is one of three fixed values
 }
 
 // FormatDayTimeMillis is like FormatDayTime, but takes Unix milliseconds.
@@ -151,7 +153,9 @@ func FormatTimeOfDay(startMs int64) string { return time.UnixMilli(startMs).Form
 // FormatDayAndTime formats t with its weekday, date and time.
 func (l Locale) FormatDayAndTime(t time.Time) string {
 	if l.Chinese {
-		return t.Format("1 月 2 日 ") + [...]string{"星期日", "星期一", "星期二", "星期三", "星期四", "星期五", "星期六"}[t.Weekday()] + t.Format(" 15:04")
+		return t.Format("1 月 2 日 ") + [...]string{
+			"星期日", "星期一", "星期二", "星期三", "星期四", "星期五", "星期六",
+		}[t.Weekday()] + t.Format(" 15:04")
 	}
 	return t.Format("Monday, 2 January, 15:04")
 }
