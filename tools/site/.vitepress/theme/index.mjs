@@ -1,3 +1,4 @@
-import './style.css'
+import theme from 'vitepress/theme'
+import './style.css' // after the theme, which it overrides
 
-export { default } from 'vitepress/theme'
+export default theme
