@@ -68,8 +68,8 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 		file, from, to string
 		periods        []time.Duration
 	}{
-		{"data-protection.md", "", "", dataProtectionPeriods},
-		{"data-protection.zh-CN.md", "", "", dataProtectionPeriods},
+		{"trust/data-protection.md", "", "", dataProtectionPeriods},
+		{"trust/data-protection.zh-CN.md", "", "", dataProtectionPeriods},
 		{"desk/complaints.md", "\n## What is forgotten", "", complaintPeriods},
 		{"desk/complaints.zh-CN.md", "\n## 数据何时删除", "", complaintPeriods},
 	} {

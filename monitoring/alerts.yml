@@ -23,7 +23,7 @@ groups:
         annotations:
           summary: "Prometheus scrapes no node, so no other alert can fire."
           description: "Look in the log of Prometheus for a file that it cannot read. The scrape job must be named risknet."
-          runbook: docs/operations.md#watch-nodes-with-prometheus
+          runbook: docs/operate/monitor.md
       - alert: RisknetNotReady
         expr: risknet_ready == 0
         for: 1m
@@ -39,7 +39,7 @@ groups:
         annotations:
           summary: "The network has no leader, so it accepts no new commands."
           description: "Make sure that a majority of the voters is up. If they are lost for good, recover the network."
-          runbook: docs/operations.md#lose-a-majority
+          runbook: docs/operate/majority.md
       - alert: RisknetBehind
         expr: risknet_size < on (job, network) group_left () max by (job, network) (risknet_size offset 1m)
         for: 2m
@@ -47,14 +47,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lacks ledger entries that another node had a minute ago."
           description: Look at its disk, then at its connection to the leader.
-          runbook: docs/operations.md#slow-follower
+          runbook: docs/operate/faults.md#slow-follower
       - alert: RisknetNeverCatchesUp
         expr: increase(risknet_raft_images_received_total[1h]) > 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps receiving snapshots, and never catches up from the Raft log."
           description: Raise raft.trailing_logs on all nodes.
-          runbook: docs/operations.md#slow-follower
+          runbook: docs/operate/faults.md#slow-follower
       - alert: RisknetDiskLow
         expr: risknet_disk_free_bytes < ignoring (name) 2 * risknet_setting{name="disk.reserve"}
         for: 5m
@@ -62,7 +62,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free. Below disk.reserve it accepts no new commands."
           description: "Free some space, or enlarge the disk."
-          runbook: docs/operations.md#full-disk
+          runbook: docs/operate/faults.md#full-disk
 
   - name: risknet-answers
     rules:
@@ -77,7 +77,7 @@ groups:
         annotations:
           summary: "The last backup of the network is {{ $value | humanizeDuration }} old."
           description: See why the daily risknet node backup fails.
-          runbook: docs/operations.md#back-up-and-verify
+          runbook: docs/operate/backup.md
       - alert: RisknetNoBackup
         expr: >-
           max by (job, network) (risknet_backup_timestamp_seconds) == 0
@@ -87,7 +87,7 @@ groups:
         annotations:
           summary: "No node of the hub has ever made a backup. If a majority of the nodes is lost, the blacklist may be lost too."
           description: Set backup.dir, or run risknet node backup once a day.
-          runbook: docs/operations.md#back-up-and-verify
+          runbook: docs/operate/backup.md
       - alert: RisknetDamage
         expr: risknet_damage_total > 0
         labels: {severity: critical}
@@ -132,21 +132,21 @@ groups:
         annotations:
           summary: "The institution of {{ $labels.instance }} is not live, so its answers must not be enforced."
           description: "If it should be live, either the setting reporter names another institution, or the hub has suspended yours."
-          runbook: docs/operations.md#let-an-institution-in
+          runbook: docs/hub/admit.md
       - alert: RisknetRulesOff
         expr: risknet_rules_off > 0
         labels: {severity: info}
         annotations:
           summary: The hub has turned off a rule for a while.
           log: the hub has turned rule
-          runbook: docs/operations.md#take-back-a-rule-set
+          runbook: docs/hub/rules.md#take-it-back
       - alert: RisknetJournalDrops
         expr: increase(risknet_journal_dropped_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not record some payments in its journal. It cannot alert you if their subjects are listed later."
           description: Look at the disk.
-          runbook: docs/operations.md#look-back-alerts
+          runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetJournalBehind
         expr: min_over_time(risknet_journal_behind[10m]) > 0
         for: 5m
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is late with its alerts about earlier payments."
           description: Look at the disk.
-          runbook: docs/operations.md#look-back-alerts
+          runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetJournalShort
         expr: risknet_journal_bytes > ignoring (name) 0.9 * risknet_setting{name="journal.bytes"} and risknet_journal_reach_seconds < ignoring (name) 0.9 * risknet_setting{name="journal.keep"}
         for: 1h
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} deletes payments from its journal earlier than journal.keep, because it has reached journal.bytes."
           description: Raise journal.bytes.
-          runbook: docs/operations.md#look-back-alerts
+          runbook: docs/operate/faults.md#look-back-alerts-are-missing
       - alert: RisknetDecisionsLost
         expr: increase(risknet_decisions_lost_total[15m]) > 0
         labels: {severity: warning}
@@ -233,14 +233,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has commands that the network lacks, because the network was restored to an older state. It advises at least stale.advice."
           log: "this node holds more than the network"
-          runbook: docs/operations.md#a-node-that-holds-more-than-the-network
+          runbook: docs/operate/majority.md#a-node-that-holds-more-than-the-network
       - alert: RisknetTwoNetworks
         expr: risknet_alarm{alarm="two_networks"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The network of {{ $labels.instance }} has split into two with the same name. All their nodes advise at least stale.advice."
           log: "two networks run under one name"
-          runbook: docs/operations.md#two-networks-under-one-name
+          runbook: docs/operate/majority.md#two-networks-under-one-name
       - alert: RisknetLeaderUnconfirmed
         expr: risknet_alarm{alarm="leader_unconfirmed"} == 1
         for: 1m
@@ -248,7 +248,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not follow the leader, because too few voters confirm that leader."
           log: "too few of the voters that this node knows confirm it"
-          runbook: docs/operations.md#lose-a-majority
+          runbook: docs/operate/majority.md
       - alert: RisknetForked
         expr: risknet_alarm{alarm="forked"} == 1
         labels: {severity: critical}
@@ -269,7 +269,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost own data, or was restored from a backup. Read its inbox entry."
           log: "this node has lost own data; the restore is not complete"
-          runbook: docs/backups.md#after-a-loss
+          runbook: docs/operate/replace.md#the-disk-is-lost
       - alert: RisknetBackupFailed
         expr: risknet_alarm{alarm="backup_failed"} == 1
         for: 5m
@@ -277,7 +277,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot make its automatic backup. Look at the disk of backup.dir."
           log: "the automatic backup has failed"
-          runbook: docs/backups.md
+          runbook: docs/operate/backup.md
       - alert: RisknetExceptionsOld
         expr: risknet_alarm{alarm="exceptions_old"} == 1
         for: 1m
@@ -285,14 +285,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} may lack exceptions that your institution added while it was down."
           log: "the own exceptions may be old"
-          runbook: docs/operations.md#your-own-exceptions
+          runbook: docs/desk/exceptions.md
       - alert: RisknetExceptionsEnded
         expr: risknet_alarm{alarm="exceptions_ended"} == 1
         labels: {severity: warning}
         annotations:
           summary: "Some of your exceptions on {{ $labels.instance }} no longer apply, because their token key is no longer in use."
           log: "own exceptions have no effect any more"
-          runbook: docs/operations.md#your-own-exceptions
+          runbook: docs/desk/exceptions.md
       - alert: RisknetPaymentsForgotten
         expr: risknet_alarm{alarm="payments_forgotten"} == 1
         for: 10m
@@ -321,63 +321,63 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} went back to the previous version of some rules, because the new rule set stopped too many good payments."
           log: "has stopped too many good payments here"
-          runbook: docs/brake.md
+          runbook: docs/hub/brake.md
       - alert: RisknetDiskFull
         expr: risknet_alarm{alarm="disk_full"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} accepts no new commands, because a disk is nearly full."
           log: "the disk of this node is nearly full; the disk of this node's anchor is full"
-          runbook: docs/operations.md#full-disk
+          runbook: docs/operate/faults.md#full-disk
       - alert: RisknetDescriptors
         expr: risknet_alarm{alarm="descriptors"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} accepts no new commands, because it has too few file descriptors."
           log: "this node has too few file descriptors"
-          runbook: docs/operations.md#file-descriptors
+          runbook: docs/operate/faults.md#file-descriptors
       - alert: RisknetDataGone
         expr: risknet_alarm{alarm="data_gone"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The data directory of {{ $labels.instance }} is gone, and the node is about to stop."
           log: "the data directory of this node is gone"
-          runbook: docs/operations.md#the-data-directory-is-gone
+          runbook: docs/operate/faults.md#the-data-directory-is-gone
       - alert: RisknetClock
         expr: risknet_alarm{alarm="clock"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The clock of {{ $labels.instance }} is wrong, so it advises at least stale.advice."
           log: "this node's clock is"
-          runbook: docs/operations.md#clocks
+          runbook: docs/operate/faults.md#clocks
       - alert: RisknetClocksApart
         expr: risknet_alarm{alarm="clocks_apart"} == 1
         labels: {severity: warning}
         annotations:
           summary: "Only two voters are up, and their clocks differ."
           log: "the clocks of"
-          runbook: docs/operations.md#clocks
+          runbook: docs/operate/faults.md#clocks
       - alert: RisknetRunsTwice
         expr: risknet_alarm{alarm="runs_twice"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Somebody has started a copy of a node."
           log: "runs twice: "
-          runbook: docs/operations.md#a-copied-machine
+          runbook: docs/operate/replace.md#move-a-node
       - alert: RisknetMoved
         expr: risknet_alarm{alarm="moved"} == 1
         labels: {severity: warning}
         annotations:
           summary: "A node is not at its registered address, so the other nodes do not follow it."
           log: "connects from the address"
-          runbook: docs/operations.md#move-a-node
+          runbook: docs/operate/replace.md#move-a-node
       - alert: RisknetMisplaced
         expr: risknet_alarm{alarm="misplaced"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The other nodes cannot reach {{ $labels.instance }} at its registered address."
           log: "this node does not listen at the address in its record"
-          runbook: docs/operations.md#move-a-node
+          runbook: docs/operate/replace.md#move-a-node
       - alert: RisknetAddressTwice
         expr: risknet_alarm{alarm="address_twice"} == 1
         labels: {severity: warning}
@@ -392,14 +392,14 @@ groups:
         annotations:
           summary: "The hub has no spare key. If it loses a key, too few remain to approve a replacement."
           log: "must sign together"
-          runbook: docs/operations.md#an-institutions-key
+          runbook: docs/operate/keys.md#an-institutions-key
       - alert: RisknetInstitutionLeft
         expr: risknet_alarm{alarm="institution_left"} == 1
         labels: {severity: warning}
         annotations:
           summary: "The institution of {{ $labels.instance }} was suspended or has left."
           log: "the institution of this node is"
-          runbook: docs/operations.md#an-institution-leaves
+          runbook: docs/hub/leave.md
       - alert: RisknetDeparture
         expr: risknet_alarm{alarm="departure"} == 1
         for: 60m
@@ -407,7 +407,7 @@ groups:
         annotations:
           summary: "An institution has left, and the hub still has tasks, such as revoking its certificates. Run risknet cluster status to see them."
           log: "has left. Still to do: "
-          runbook: docs/operations.md#an-institution-leaves
+          runbook: docs/hub/leave.md
       - alert: RisknetDiskFailing
         expr: risknet_alarm{alarm="disk_failing"} == 1
         labels: {severity: critical}
@@ -428,49 +428,49 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use its new certificate. Fix the files before you restart it."
           log: "the certificate files were changed and cannot be used; tls.certificate: was not issued by a CA in tls.ca"
-          runbook: docs/operations.md#certificates
+          runbook: docs/operate/certificates.md
       - alert: RisknetCertificateRefused
         expr: risknet_alarm{alarm="certificate_refused"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} and another node refuse each other's certificate. They lose contact when either restarts."
           log: "open connections go on until one of the two restarts"
-          runbook: docs/operations.md#renew-the-ca
+          runbook: docs/operate/certificates.md#renew-the-ca
       - alert: RisknetCertificateEnds
         expr: risknet_alarm{alarm="certificate_ends"} == 1
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires within 30 days. After that, other nodes refuse it."
           log: "this node's certificate ends at"
-          runbook: docs/operations.md#certificates
+          runbook: docs/operate/certificates.md
       - alert: RisknetCertificateHosts
         expr: risknet_alarm{alarm="certificate_hosts"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The certificate of {{ $labels.instance }} does not name the host at which the others reach it."
           log: "tls.certificate: does not name"
-          runbook: docs/operations.md#certificates
+          runbook: docs/operate/certificates.md
       - alert: RisknetCertificateRevoked
         expr: risknet_alarm{alarm="certificate_revoked"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The certificate of {{ $labels.instance }} was revoked, and no other node answers it."
           log: "this node's certificate was revoked"
-          runbook: docs/operations.md#certificates
+          runbook: docs/operate/certificates.md
       - alert: RisknetReporterMissing
         expr: risknet_alarm{alarm="reporter_missing"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot tell whether its institution is live."
           log: "reporter: is missing in node.yaml"
-          runbook: docs/operations.md#let-an-institution-in
+          runbook: docs/hub/admit.md
       - alert: RisknetTokenKey
         expr: risknet_alarm{alarm="token_key"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} lacks a token key that the network uses, and answers nothing."
           log: "token_keys: the key of epoch"
-          runbook: docs/operations.md#the-token-key
+          runbook: docs/operate/keys.md#the-token-key
       - alert: RisknetHoldWaits
         expr: risknet_hold_request_age_seconds > 3600
         labels: {severity: critical}

@@ -84,7 +84,7 @@ tests:
             exp_annotations:
               summary: Prometheus scrapes no node, so no other alert can fire.
               description: Look in the log of Prometheus for a file that it cannot read. The scrape job must be named risknet.
-              runbook: docs/operations.md#watch-nodes-with-prometheus
+              runbook: docs/operate/monitor.md
 
   - name: a node that stays behind, and gets one state after the other
     interval: 1m
@@ -115,7 +115,7 @@ tests:
             exp_annotations:
               summary: n1 has 1.5GiB free. Below disk.reserve it accepts no new commands.
               description: Free some space, or enlarge the disk.
-              runbook: docs/operations.md#full-disk
+              runbook: docs/operate/faults.md#full-disk
 
   - name: answers that are not what they should be
     interval: 1m

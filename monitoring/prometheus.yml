@@ -1,6 +1,6 @@
 # Scrapes nodes of risknet over mutual TLS. For a Prometheus of its own, copy this file with
 # alerts.yml to /etc/prometheus and write your nodes under targets; otherwise add the parts to the
-# configuration that there is. docs/operations.md says where the certificate comes from. Relative
+# configuration that there is. docs/operate/monitor.md says where the certificate comes from. Relative
 # paths begin at the directory of this file.
 global:
   scrape_interval: 15s

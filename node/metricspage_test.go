@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -104,15 +105,21 @@ A node serves its metrics for Prometheus at ` + "`/metrics`" + ` of ` + "`listen
 	docs.Check(t, "../docs/reference/metrics.md", page.String())
 }
 
-func TestOperationsGuideUsesExistingMetrics(t *testing.T) {
-	guide, err := os.ReadFile("../docs/operations.md")
-	if err != nil {
-		t.Fatal(err)
+func TestOperatorPagesUseExistingMetrics(t *testing.T) {
+	pages, _ := filepath.Glob("../docs/operate/*.md")
+	if len(pages) == 0 {
+		t.Fatal("docs/operate has no pages")
 	}
 	metrics := risknetMetrics(t)
-	for _, name := range regexp.MustCompile(`risknet_[a-z_]+`).FindAllString(string(guide), -1) {
-		if !slices.ContainsFunc(metrics, func(m metric) bool { return m.name == name }) {
-			t.Errorf("operations.md refers to the unknown metric %s", name)
+	for _, page := range append(pages, "../docs/hub/admit.md", "../docs/reference/alarms.md") {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range regexp.MustCompile(`risknet_[a-z_]+`).FindAllString(string(text), -1) {
+			if !slices.ContainsFunc(metrics, func(m metric) bool { return m.name == name }) {
+				t.Errorf("%s refers to the unknown metric %s", page, name)
+			}
 		}
 	}
 }

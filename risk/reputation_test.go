@@ -382,9 +382,9 @@ func TestReputationRecordsLossReason(t *testing.T) {
 	}
 }
 
-// The numbers in the three examples of docs/sharing.md must match the code.
+// The numbers in the three examples of docs/hub/policy.md must match the code.
 func TestSharingDocExamples(t *testing.T) {
-	text, err := os.ReadFile("../docs/sharing.md")
+	text, err := os.ReadFile("../docs/hub/policy.md")
 	if err != nil {
 		t.Fatal(err)
 	}

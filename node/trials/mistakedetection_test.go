@@ -30,8 +30,8 @@ const (
 
 // TestHarmfulMistakesAreFound injects some 400 mistakes into the starter rules, one at a time. Each
 // harmful mistake must be caught by the linter, by a trial on yesterday's payments, or by the
-// brake, which reverts bad rules in production. With -v, the test prints the table in
-// docs/trials.md.
+// brake, which reverts bad rules in production. With -v, the test prints the figures of
+// docs/hub/trials.md.
 func TestHarmfulMistakesAreFound(t *testing.T) {
 	const ordinaryPerDay, minHits = 5_000, 20
 	active := compile(t, industry.Source)

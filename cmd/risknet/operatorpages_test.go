@@ -1,0 +1,113 @@
+//go:build guides
+
+package main
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// pageScripts is the directory of the scripts that type the pages for operators; see lib.sh there.
+const pageScripts = "testdata/pages"
+
+// TestOperatorPages runs each script, and compares what the pages show with what was printed.
+func TestOperatorPages(t *testing.T) {
+	t.Parallel()
+	names := []string{"repair", "keys", "majority", "upgrade", "found", "members", "followers", "rules", "signing", "month"}
+	for i, name := range names {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel() // the scripts mostly wait for leader elections
+			env := []string{"PORTS=" + strconv.Itoa(15000+1000*i)}
+			if name == "upgrade" {
+				env = append(env, "OLDER="+releasedBinary(t))
+			}
+			compareTypedBlocks(t, runPageScript(t, name, env))
+		})
+	}
+}
+
+func runPageScript(t *testing.T, name string, env []string) string {
+	t.Helper()
+	here, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", filepath.Join(here, pageScripts, name+".sh"))
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(cmd.Environ(), env...)
+	cmd.Env = append(cmd.Env, "DOCS="+filepath.Join(here, "../../docs"), "LC_ALL=C")
+	// SIGTERM lets the script print the nodes' logs and stop its test network.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
+	cmd.WaitDelay = time.Minute
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	return string(out)
+}
+
+var typedBlock = regexp.MustCompile(`(?ms)^--- block (\S+) (\d+)\n(.*?)^--- end$`)
+
+// compareTypedBlocks verifies each text block that follows a typed block; see [matchesOutput].
+func compareTypedBlocks(t *testing.T, out string) {
+	t.Helper()
+	for _, match := range typedBlock.FindAllStringSubmatch(out, -1) {
+		path, line, printed := "../../docs/"+match[1]+".md", match[2], match[3]
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		blocks := guideBlocks(string(text))
+		next := 1 + slices.IndexFunc(blocks, func(b guideBlock) bool { return strconv.Itoa(b.line) == line })
+		if next == 0 {
+			t.Fatalf("%s has no block at line %s", path, line)
+		}
+		if next < len(blocks) && blocks[next].kind == "text" && !matchesOutput(blocks[next].text, printed) {
+			t.Errorf("%s:%s: the output differs from the page\n--- shown\n%s--- printed\n%s", path, line, blocks[next].text, printed)
+		}
+	}
+}
+
+func TestEveryOperatorPageIsTyped(t *testing.T) {
+	scripts, _ := filepath.Glob(pageScripts + "/*.sh")
+	var typed []string
+	for _, script := range append(scripts, "../../.ci/installing-inside") {
+		text, err := os.ReadFile(script)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.Lines(string(text)) {
+			if pages, ok := strings.CutPrefix(strings.TrimSpace(line), "all_typed "); ok {
+				typed = append(typed, strings.Fields(pages)...)
+			}
+		}
+	}
+	for _, folder := range []string{"hub", "deploy", "operate", "trust"} {
+		pages, _ := filepath.Glob("../../docs/" + folder + "/*.md")
+		if len(pages) == 0 {
+			t.Errorf("docs/%s has no pages", folder)
+		}
+		for _, page := range pages {
+			text, err := os.ReadFile(page)
+			if err != nil {
+				t.Fatal(err)
+			}
+			name := folder + "/" + strings.TrimSuffix(strings.TrimSuffix(filepath.Base(page), ".md"), ".zh-CN")
+			if slices.ContainsFunc(guideBlocks(string(text)), isShell) && !slices.Contains(typed, name) {
+				t.Errorf("no script in %s types the commands of %s", pageScripts, page)
+			}
+		}
+	}
+}
