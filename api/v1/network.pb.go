@@ -107,7 +107,9 @@ type Receipt struct {
 	// True if the same command was seen before; this is its first outcome.
 	Repeated bool `protobuf:"varint,11,opt,name=repeated,proto3" json:"repeated,omitempty"`
 	// The leader's promise, as a signed note; empty if the command was seen before.
-	Promise       []byte `protobuf:"bytes,12,opt,name=promise,proto3" json:"promise,omitempty"`
+	Promise []byte `protobuf:"bytes,12,opt,name=promise,proto3" json:"promise,omitempty"`
+	// The field and the text in Chinese. Nodes of earlier releases leave it out.
+	TextZh        string `protobuf:"bytes,13,opt,name=text_zh,json=textZh,proto3" json:"text_zh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -224,6 +226,13 @@ func (x *Receipt) GetPromise() []byte {
 		return x.Promise
 	}
 	return nil
+}
+
+func (x *Receipt) GetTextZh() string {
+	if x != nil {
+		return x.TextZh
+	}
+	return ""
 }
 
 // Promised is a detail of the error of a command whose outcome is not known, if the
@@ -6048,7 +6057,7 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\rSubmitRequest\x12\x16\n" +
 	"\x06signed\x18\x01 \x01(\fR\x06signed\x12\x17\n" +
 	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\x12\x18\n" +
-	"\apromise\x18\x03 \x01(\fR\apromise\"\xd6\x02\n" +
+	"\apromise\x18\x03 \x01(\fR\apromise\"\xef\x02\n" +
 	"\aReceipt\x12\x1d\n" +
 	"\n" +
 	"command_id\x18\x01 \x01(\fR\tcommandId\x12\x1a\n" +
@@ -6063,7 +6072,8 @@ const file_risknet_v1_network_proto_rawDesc = "" +
 	"\avisible\x18\n" +
 	" \x01(\bR\avisible\x12\x1a\n" +
 	"\brepeated\x18\v \x01(\bR\brepeated\x12\x18\n" +
-	"\apromise\x18\f \x01(\fR\apromise\"$\n" +
+	"\apromise\x18\f \x01(\fR\apromise\x12\x17\n" +
+	"\atext_zh\x18\r \x01(\tR\x06textZh\"$\n" +
 	"\bPromised\x12\x18\n" +
 	"\apromise\x18\x01 \x01(\fR\apromise\"X\n" +
 	"\rForwardAnswer\x12\x18\n" +

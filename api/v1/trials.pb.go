@@ -575,9 +575,11 @@ func (x *Reach) GetOutcomesCut() bool {
 }
 
 type Missing struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Why           string                 `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Why   string                 `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	// The same in Chinese. Nodes of earlier releases leave it out.
+	WhyZh         string `protobuf:"bytes,3,opt,name=why_zh,json=whyZh,proto3" json:"why_zh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -622,6 +624,13 @@ func (x *Missing) GetName() string {
 func (x *Missing) GetWhy() string {
 	if x != nil {
 		return x.Why
+	}
+	return ""
+}
+
+func (x *Missing) GetWhyZh() string {
+	if x != nil {
+		return x.WhyZh
 	}
 	return ""
 }
@@ -1690,10 +1699,11 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\finstitutions\x18\x06 \x01(\rR\finstitutions\x12-\n" +
 	"\amissing\x18\a \x03(\v2\x13.risknet.v1.MissingR\amissing\x12\x14\n" +
 	"\x05quiet\x18\b \x01(\rR\x05quiet\x12!\n" +
-	"\foutcomes_cut\x18\t \x01(\bR\voutcomesCut\"/\n" +
+	"\foutcomes_cut\x18\t \x01(\bR\voutcomesCut\"F\n" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
-	"\x03why\x18\x02 \x01(\tR\x03why\"\xfb\x02\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +
+	"\x06why_zh\x18\x03 \x01(\tR\x05whyZh\"\xfb\x02\n" +
 	"\vTrialResult\x12'\n" +
 	"\x05reach\x18\x01 \x01(\v2\x11.risknet.v1.ReachR\x05reach\x12+\n" +
 	"\apassing\x18\x02 \x01(\v2\x11.risknet.v1.CountR\apassing\x12,\n" +
