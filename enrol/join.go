@@ -270,12 +270,12 @@ func (j *joiner) completeDirectory(dir *stagedDir, a *admission) (*JoinedNode, e
 	var tokenKeys []node.TokenKey
 	for _, k := range a.TokenKeys {
 		if len(k.Secret) != 32 {
-			return nil, fmt.Errorf("admission: the token key of epoch %d has %d bytes instead of 32", k.Epoch, len(k.Secret))
+			return nil, problem.Errorf("admission: the token key of epoch %d has %d bytes instead of 32", k.Epoch, len(k.Secret))
 		}
 		tokenKeys = append(tokenKeys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 	}
 	if len(tokenKeys) == 0 {
-		return nil, errors.New("admission: the inviter sent no token key")
+		return nil, problem.Errorf("admission: the inviter sent no token key")
 	}
 	path, err := dir.complete(map[string][]byte{"ca.pem": a.CA, "tls.pem": a.Certificate,
 		"token.keys": node.FormatTokenKeys(tokenKeys), configFile: config})
@@ -292,7 +292,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 	caBlock, rest := pem.Decode(a.CA)
 	block, _ := pem.Decode(a.Certificate)
 	if caBlock == nil || block == nil || len(bytes.TrimSpace(rest)) > 0 {
-		return errors.New("the inviter did not send valid PEM certificates")
+		return problem.Errorf("the inviter did not send valid PEM certificates")
 	}
 	if sha256.Sum256(caBlock.Bytes) != j.options.Token.CA {
 		return problem.Errorf("the CA does not match the token")
@@ -306,7 +306,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 		return fmt.Errorf("certificate: %w", err)
 	}
 	if !j.keys.tls.PublicKey.Equal(leaf.PublicKey) {
-		return errors.New("certificate: it was issued for another key")
+		return problem.Errorf("certificate: it was issued for another key")
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if err := verifyChain(leaf, ca, usage); err != nil {
@@ -320,7 +320,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 	}
 	id, err := node.IdentityOf(leaf)
 	if want := (node.Identity{Network: j.network, Institution: j.terms.Institution, Role: node.RoleNode, Name: j.terms.Name}); err != nil || id != want {
-		return fmt.Errorf("certificate: it was issued for %s instead of %s", id, want)
+		return problem.Errorf("certificate: it was issued for %s instead of %s", id, want)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	backupformat "github.com/risknet/risknet/internal/backup"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -38,11 +38,11 @@ func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupI
 	}
 	defer archive.Close()
 	if err := requireSpaceToUnpack(size, scratch); err != nil {
-		return BackupInfo{}, fmt.Errorf("scratch: %w, or use another directory", err)
+		return BackupInfo{}, problem.Errorf("scratch: %w, or use another directory", err)
 	}
 	dir, err := os.MkdirTemp(scratch, verifyPrefix+"*")
 	if err != nil {
-		return BackupInfo{}, fmt.Errorf("scratch: %w; specify a writable directory", err)
+		return BackupInfo{}, problem.Errorf("scratch: %w; specify a writable directory", err)
 	}
 	defer os.RemoveAll(dir)
 	lock, err := lockData(dir)
@@ -57,7 +57,7 @@ func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupI
 // explainArchiveError adds the file name to err if the file is damaged or is not a backup.
 func explainArchiveError(path string, err error) error {
 	if errors.Is(err, store.ErrArchive) || errors.Is(err, store.ErrDamagedImage) || errors.Is(err, store.ErrChunk) {
-		return fmt.Errorf("BACKUP: %s is not a complete backup of this network (%w); use another copy, or an older backup", path, err)
+		return problem.Errorf("BACKUP: %s is not a complete backup of this network (%w); use another copy, or an older backup", path, err)
 	}
 	return err
 }
@@ -85,7 +85,7 @@ func requireSpaceToUnpack(stateBytes int64, dir string) error {
 		return err
 	}
 	if need := 2*uint64(stateBytes) + 128<<20; free < need {
-		return fmt.Errorf("%s: %d bytes are free, but %d may be needed to unpack the backup; free some space", dir, free, need)
+		return problem.Errorf("%s: %d bytes are free, but %d may be needed to unpack the backup; free some space", dir, free, need)
 	}
 	return nil
 }

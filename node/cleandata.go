@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -91,7 +92,7 @@ func requireMajorityWithout(s *store.Store, nodeID string) error {
 		}
 	}
 	if hasVote && voters < 3 {
-		return fmt.Errorf("data: the network has only %d voters, so it would have no majority without this node; add more voters first", voters)
+		return problem.Errorf("data: the network has only %d voters, so it would have no majority without this node; add more voters first", voters)
 	}
 	return nil
 }

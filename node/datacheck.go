@@ -10,6 +10,7 @@ import (
 
 	"github.com/risknet/risknet/fault"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // A node that starts from outdated data could contradict its earlier votes and acknowledgements.
@@ -156,10 +157,10 @@ func (r *recovery) readOwnIncarnation(configKey, dir string) (*incarnation, erro
 		return nil, nil
 	}
 	if inc.Network != r.network {
-		return nil, fmt.Errorf("%s: %s belongs to network %s, but this node belongs to %s; use a directory that belongs to this network", configKey, dir, inc.Network, r.network)
+		return nil, problem.Errorf("%s: %s belongs to network %s, but this node belongs to %s; use a directory that belongs to this network", configKey, dir, inc.Network, r.network)
 	}
 	if inc.Node != r.id {
-		return nil, fmt.Errorf("%s: %s belongs to node %s, but this is node %s; two nodes' directories may have been swapped; return each directory to its own node", configKey, dir, inc.Node, r.id)
+		return nil, problem.Errorf("%s: %s belongs to node %s, but this is node %s; two nodes' directories may have been swapped; return each directory to its own node", configKey, dir, inc.Node, r.id)
 	}
 	return inc, nil
 }

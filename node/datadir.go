@@ -9,6 +9,7 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/store"
@@ -111,7 +112,7 @@ func lockData(data string) (*os.File, error) { return lockDataWithTimeout(dataLo
 func lockDataWithTimeout(timeout time.Duration, data string) (*os.File, error) {
 	lock, err := durable.Lock(data, timeout)
 	if errors.Is(err, durable.ErrLocked) {
-		return nil, fmt.Errorf("data: another process uses %s; stop that process first, or use a different directory", data)
+		return nil, problem.Errorf("data: another process uses %s; stop that process first, or use a different directory", data)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("data: %w", err)

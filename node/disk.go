@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/env"
 )
 
@@ -41,7 +42,7 @@ func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
 		return nil, fmt.Errorf("data: %w", err)
 	}
 	if freeBytes < d.reserve/startReserveDivisor {
-		return nil, fmt.Errorf("data: %d bytes are free on the disk of %s; this node needs at least %d (an eighth of disk.reserve) to start; free some space", freeBytes, d.dir, d.reserve/startReserveDivisor)
+		return nil, problem.Errorf("data: %d bytes are free on the disk of %s; this node needs at least %d (an eighth of disk.reserve) to start; free some space", freeBytes, d.dir, d.reserve/startReserveDivisor)
 	}
 	return d, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/consensus"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/risk"
 )
@@ -38,7 +39,7 @@ func loadFounding(path string, network risk.Hash) ([]*risk.Signed, error) {
 	var commands []*risk.Signed
 	for len(file) > 0 {
 		if len(file) < 4 || uint64(len(file)-4) < uint64(binary.BigEndian.Uint32(file)) {
-			return nil, fmt.Errorf("founding: %s is incomplete; create it again", path)
+			return nil, problem.Errorf("founding: %s is incomplete; create it again", path)
 		}
 		size := binary.BigEndian.Uint32(file)
 		signed, err := risk.DecodeSigned(file[4 : 4+size])
@@ -49,10 +50,10 @@ func loadFounding(path string, network risk.Hash) ([]*risk.Signed, error) {
 		file = file[4+size:]
 	}
 	if len(commands) == 0 {
-		return nil, errors.New("founding: the file contains no commands")
+		return nil, problem.Errorf("founding: the file contains no commands")
 	}
 	if commands[0].ID() != network {
-		return nil, fmt.Errorf("founding: %s creates network %s, but the configuration specifies network %s", path, commands[0].ID(), network)
+		return nil, problem.Errorf("founding: %s creates network %s, but the configuration specifies network %s", path, commands[0].ID(), network)
 	}
 	return commands, nil
 }

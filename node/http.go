@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/connect"
 	"github.com/risknet/risknet/node/internal/conflicts"
 	"github.com/risknet/risknet/node/partners"
@@ -201,7 +202,7 @@ func openProbes(address string, env Environment, log *slog.Logger) (*probes, err
 	}
 	listener, err := env.Listen(address)
 	if err != nil {
-		return nil, fmt.Errorf("listen.probe: %w; use an address of this machine with a free port", err)
+		return nil, problem.Errorf("listen.probe: %w; use an address of this machine with a free port", err)
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })

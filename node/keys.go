@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/serving"
 	"github.com/risknet/risknet/risk"
 )
@@ -35,7 +36,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 		number, err := strconv.ParseUint(epoch, 10, 32)
 		raw, hexErr := hex.DecodeString(secret)
 		if err != nil || hexErr != nil || len(raw) != 32 {
-			return nil, fmt.Errorf("token_keys: %s:%d: expected an epoch number, a space and 64 hex digits", path, lineNumber)
+			return nil, problem.Errorf("token_keys: %s:%d: expected an epoch number, a space and 64 hex digits", path, lineNumber)
 		}
 		keys = append(keys, TokenKey{Epoch: risk.Epoch(number), Secret: [32]byte(raw)})
 	}
@@ -43,7 +44,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 		return nil, fmt.Errorf("token_keys: %w", err)
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("token_keys: %s contains no keys; get the network's keys from the hub", path)
+		return nil, problem.Errorf("token_keys: %s contains no keys; get the network's keys from the hub", path)
 	}
 	return keys, nil
 }

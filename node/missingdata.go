@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"sort"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/node/statemachine"
@@ -40,10 +40,10 @@ func (info *RecoverInfo) MissingDataError() error {
 	case missing.Node == "":
 		return nil
 	case missing.Forked:
-		return fmt.Errorf("data: node %s (%s) has a ledger of %d leaves, confirmed by %s. That ledger conflicts with the local one: the histories differ since %s. Find out which ledger is authoritative. To continue from the other ledger, restore a backup of that node here. To continue from the local ledger without that node's data, add --without-it",
+		return problem.Errorf("data: node %s (%s) has a ledger of %d leaves, confirmed by %s. That ledger conflicts with the local one: the histories differ since %s. Find out which ledger is authoritative. To continue from the other ledger, restore a backup of that node here. To continue from the local ledger without that node's data, add --without-it",
 			missing.Node, missing.Institution, missing.Size, missing.Cosigners, missing.since())
 	}
-	return fmt.Errorf("data: %s of %s holds %d leaves, confirmed by %s. That is %d more than this node has. The oldest missing leaf dates from %s. Add --fetch-from %s to fetch the missing leaves first, or --without-it to continue and lose those leaves",
+	return problem.Errorf("data: %s of %s holds %d leaves, confirmed by %s. That is %d more than this node has. The oldest missing leaf dates from %s. Add --fetch-from %s to fetch the missing leaves first, or --without-it to continue and lose those leaves",
 		missing.Node, missing.Institution, missing.Size, missing.Cosigners, missing.Leaves, missing.since(), missing.Node)
 }
 

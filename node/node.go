@@ -14,6 +14,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/trustedtime"
 	"github.com/risknet/risknet/node/alarms"
 	"github.com/risknet/risknet/node/brake"
@@ -95,10 +96,10 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.creds.Identity.Role != RoleNode {
-		return fmt.Errorf("tls.certificate: the certificate has the role %q, but the role \"node\" is required", n.creds.Identity.Role)
+		return problem.Errorf("tls.certificate: the certificate has the role %q, but the role \"node\" is required", n.creds.Identity.Role)
 	}
 	if n.creds.Identity.Name != n.cfg.Name {
-		return fmt.Errorf("tls.certificate: the certificate belongs to node %q, but this is node %q; use this node's own certificate", n.creds.Identity.Name, n.cfg.Name)
+		return problem.Errorf("tls.certificate: the certificate belongs to node %q, but this is node %q; use this node's own certificate", n.creds.Identity.Name, n.cfg.Name)
 	}
 	n.creds.LimitConnections(n.cfg.Limits.ConnectionsEach)
 	n.peers = newPeers(n.creds, n.gate.Dialer(n.env.Dial))
@@ -220,7 +221,7 @@ func (n *Node) listen() error {
 		}
 		listener, err := n.env.Listen(l.address)
 		if err != nil {
-			return fmt.Errorf("listen.%s: %w; use an address of this machine with a free port", l.name, err)
+			return problem.Errorf("listen.%s: %w; use an address of this machine with a free port", l.name, err)
 		}
 		*l.into = n.disk.descriptors.listeners.Listen(n.creds, listener, n.cfg.Limits.Connections)
 	}

@@ -17,6 +17,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/node/statemachine"
@@ -184,10 +186,10 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 // refers to the flag --yes.
 func (a *PeerSurvey) checkRecoveryAllowed() error {
 	if a.Live {
-		return fmt.Errorf("yes: a node with %d leaves is in contact with a majority, so the network is still running; start this node instead of recovering it. If this node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
+		return problem.Errorf("yes: a node with %d leaves is in contact with a majority, so the network is still running; start this node instead of recovering it. If this node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
 	}
 	if a.Refused > 0 {
-		return fmt.Errorf("yes: this node has left the network: %d running nodes have no record of it; ask the hub to invite a new node", a.Refused)
+		return problem.Errorf("yes: this node has left the network: %d running nodes have no record of it; ask the hub to invite a new node", a.Refused)
 	}
 	return nil
 }
@@ -226,7 +228,7 @@ func anchoredTerm(cfg *Config, self incarnation) uint64 {
 func withState(cfg *Config, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
 	hasData, err := dirHasData(cfg.Data)
 	if err != nil || !hasData {
-		return info, errors.Join(err, fmt.Errorf("data: no node state was found in %s; restore a backup first", cfg.Data))
+		return info, errors.Join(err, problem.Errorf("data: no node state was found in %s; restore a backup first", cfg.Data))
 	}
 	network, err := risk.ParseHash(cfg.Network)
 	if err != nil {
@@ -299,7 +301,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	}
 	index := slices.IndexFunc(nodes, func(r *risk.NodeRecord) bool { return r.Name == name && r.Node.String() != cfg.ID })
 	if index < 0 {
-		return nil, fmt.Errorf("fetch-from: the local data has no record of a peer named %q; choose one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
+		return nil, problem.Errorf("fetch-from: the local data has no record of a peer named %q; choose one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
 	}
 	peerClient := peerledger.New(creds, Environment{}.withDefaults().Dial, nodes[index])
 	peerLedger, err := peerClient.Checkpoint(ctx, network.Origin, nodes)
@@ -310,7 +312,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	if err != nil {
 		peerClient.Close()
 		if unreachable, ok := errors.AsType[*url.Error](err); ok {
-			err = fmt.Errorf("%s cannot be reached (%w); start it, or choose another node that is up", name, unreachable.Err)
+			err = problem.Errorf("%s cannot be reached (%w); start it, or choose another node that is up", name, unreachable.Err)
 		}
 		return nil, fmt.Errorf("fetch-from: %w", err)
 	}
@@ -336,16 +338,16 @@ func peerNames(nodes []*risk.NodeRecord, self string) string {
 // returns an error if no other institution has cosigned it, or if the ledgers have forked.
 func extendsLocalLedger(ctx context.Context, peerLedger *peerledger.SignedLedger, s *store.Store) (hasMore bool, err error) {
 	if !peerLedger.IsCosigned() {
-		return false, fmt.Errorf("no node of another institution confirms the ledger of %s. If you trust that ledger, %s", peerLedger.Node.Name, manualRecoveryAdvice)
+		return false, problem.Errorf("no node of another institution confirms the ledger of %s. If you trust that ledger, %s", peerLedger.Node.Name, manualRecoveryAdvice)
 	}
 	relation, err := peerLedger.Compare(ctx, s.Head(), s.Hashes)
 	if err == nil && relation == peerledger.Forked {
-		err = fmt.Errorf("the ledger of %s conflicts with the local ledger: the histories differ. If that node's ledger is authoritative, %s", peerLedger.Node.Name, manualRecoveryAdvice)
+		err = problem.Errorf("the ledger of %s conflicts with the local ledger: the histories differ. If that node's ledger is authoritative, %s", peerLedger.Node.Name, manualRecoveryAdvice)
 	}
 	return relation == peerledger.Longer, err
 }
 
-const manualRecoveryAdvice = "ask that node's institution for a backup (risknet node backup --shared-only). Then move the state and raft directories out of the local data directory, restore the backup (risknet node restore), and run the recovery again"
+var manualRecoveryAdvice = i18n.Textf("ask that node's institution for a backup (risknet node backup --shared-only). Then move the state and raft directories out of the local data directory, restore the backup (risknet node restore), and run the recovery again")
 
 // copyState downloads a peer's backup to file, and unpacks it into the directory newState. It
 // returns an error if the result does not match the signed size and root hash in peerLedger.
@@ -377,7 +379,7 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 		return err
 	}
 	if info.Size != peerLedger.Size || info.Root != risk.Hash(peerLedger.Root) {
-		return fmt.Errorf("that node sent a ledger of size %d with root %s, but other nodes have confirmed size %d with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
+		return problem.Errorf("that node sent a ledger of size %d with root %s, but other nodes have confirmed size %d with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
 	}
 	return nil
 }
@@ -395,7 +397,7 @@ func (f *spaceCheckedFile) Write(data []byte) (int, error) {
 		return 0, err
 	}
 	if free < f.reserve+uint64(len(data)) {
-		return 0, fmt.Errorf("%s: not enough disk space (%d bytes free, disk.reserve is %d); free up space and try again", filepath.Dir(f.Name()), free, f.reserve)
+		return 0, problem.Errorf("%s: not enough disk space (%d bytes free, disk.reserve is %d); free up space and try again", filepath.Dir(f.Name()), free, f.reserve)
 	}
 	return f.File.Write(data)
 }
@@ -417,9 +419,9 @@ func downloadState(ctx context.Context, record *risk.NodeRecord, creds *Credenti
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.PermissionDenied:
-			return fmt.Errorf("that node runs an older release that does not send its state to other nodes; %s", manualRecoveryAdvice)
+			return problem.Errorf("that node runs an older release that does not send its state to other nodes; %s", manualRecoveryAdvice)
 		case err != nil:
-			return fmt.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
+			return problem.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
 		}
 		if _, err := w.Write(part.Data); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/peerledger"
 	"github.com/risknet/risknet/risk"
@@ -66,7 +67,7 @@ func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	}
 	if lastRecord.isPending(&cfg) {
 		// The text begins with the name of the missing flag, --yes.
-		return RejoinInfo{}, errors.New("yes: an earlier `risknet node rejoin --yes` was interrupted; run it again with --yes to list the commands that your institution must resubmit")
+		return RejoinInfo{}, problem.Errorf("yes: an earlier `risknet node rejoin --yes` was interrupted; run it again with --yes to list the commands that your institution must resubmit")
 	}
 	if info, err := lastRejoinResult(&cfg, lastRecord); info != nil || err != nil {
 		return *cmp.Or(info, &RejoinInfo{}), err
@@ -155,7 +156,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err error) {
 	reporter, err := risk.ParseID(cfg.Reporter)
 	if err != nil {
-		return info, fmt.Errorf("reporter: is missing in node.yaml, so your institution's commands cannot be identified; set reporter to your reporting id (see `risknet institution list`): %w", err)
+		return info, problem.Errorf("reporter: is missing in node.yaml, so your institution's commands cannot be identified; set reporter to your reporting id (see `risknet institution list`): %w", err)
 	}
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
 	if err != nil {
@@ -179,7 +180,7 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.ID) error {
 	longest, err := r.longestLedger(ctx)
 	if err != nil {
-		return fmt.Errorf("cannot compare the local data with the network: %w; start the other nodes first", err)
+		return problem.Errorf("cannot compare the local data with the network: %w; start the other nodes first", err)
 	}
 	defer longest.Close()
 	return visitMissingCommands(ctx, r.store, longest, func(index uint64, leaf *risk.Leaf) error {
@@ -263,7 +264,7 @@ func ReadMissingCommands(path string) (commands []MissingCommand, err error) {
 		if err := decoder.Decode(&command); errors.Is(err, io.EOF) {
 			return commands, nil
 		} else if err != nil {
-			return nil, fmt.Errorf("%s: command %d: %w; specify the file that `risknet node rejoin` wrote", path, len(commands)+1, err)
+			return nil, problem.Errorf("%s: command %d: %w; specify the file that `risknet node rejoin` wrote", path, len(commands)+1, err)
 		}
 		commands = append(commands, command)
 	}

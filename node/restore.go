@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/internal/backup"
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/system"
 	"github.com/risknet/risknet/store"
@@ -113,7 +114,7 @@ func restoreFile(ctx context.Context, cfg *Config, file *os.File, o RestoreOptio
 func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.Kind, error) {
 	m := b.Manifest
 	if m == nil && o.OwnOnly {
-		return nil, fmt.Errorf("BACKUP: %s has no own data: it is damaged, or was made with --shared-only or by "+
+		return nil, problem.Errorf("BACKUP: %s has no own data: it is damaged, or was made with --shared-only or by "+
 			"v0.3.0 or before; use another backup", b.Path)
 	}
 	if m == nil {
@@ -125,10 +126,10 @@ func kindsToRestore(cfg *Config, b *backup.Backup, o RestoreOptions) ([]backup.K
 	}
 	switch institution := creds.Identity.Institution; {
 	case m.Network != cfg.Network:
-		return nil, fmt.Errorf("BACKUP: %s is of the network %.16s, but this node belongs to %.16s; use a backup "+
+		return nil, problem.Errorf("BACKUP: %s is of the network %.16s, but this node belongs to %.16s; use a backup "+
 			"of this network", b.Path, m.Network, cfg.Network)
 	case m.Institution != institution && o.OwnOnly:
-		return nil, fmt.Errorf("BACKUP: %s has the own data of %s, but this node belongs to %s; use a backup of "+
+		return nil, problem.Errorf("BACKUP: %s has the own data of %s, but this node belongs to %s; use a backup of "+
 			"your own institution", b.Path, m.Institution, institution)
 	case m.Institution != institution:
 		return nil, nil
@@ -148,7 +149,7 @@ func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info Backu
 		return info, err
 	}
 	if hasData {
-		return info, fmt.Errorf("data: %s already has a state; add --own-only to restore only your own data, "+
+		return info, problem.Errorf("data: %s already has a state; add --own-only to restore only your own data, "+
 			"or move the subdirectories state and raft elsewhere, and try again", cfg.Data)
 	}
 	archive, size, err := b.OpenState()
@@ -161,7 +162,7 @@ func unpackState(ctx context.Context, cfg *Config, b *backup.Backup) (info Backu
 	}
 	// The directory is empty, if it exists.
 	if err := os.Remove(filepath.Join(cfg.Data, "state")); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return info, fmt.Errorf("data: %w; the restored state replaces this directory, so it cannot be a mount point", err)
+		return info, problem.Errorf("data: %w; the restored state replaces this directory, so it cannot be a mount point", err)
 	}
 	options := store.Options{Network: self.Network, Logger: slog.New(slog.DiscardHandler)}
 	info, err = store.ReadArchive(filepath.Join(cfg.Data, restoreDir), contextReader{ctx, archive}, options)
@@ -193,7 +194,7 @@ func unpackOwnData(ctx context.Context, cfg *Config, b *backup.Backup, kinds []b
 		return fmt.Errorf("data: %w", err)
 	}
 	if needed *= 2; free < needed { // merging writes most kinds a second time
-		return fmt.Errorf("data: %s: %d bytes are free, but %d may be needed to restore the own data; "+
+		return problem.Errorf("data: %s: %d bytes are free, but %d may be needed to restore the own data; "+
 			"free some space", cfg.Data, free, needed)
 	}
 	return losses.Unpack(ctx, cfg.Data, b, kinds)

@@ -3,11 +3,12 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // tempPart is the file of the part that is being written. The next backup overwrites it after a crash.
@@ -58,7 +59,7 @@ func (s *folderSink) commit(part *Part) error {
 	}
 	s.addedBytes += part.Bytes
 	if err := verifyPart(s.ctx, folder, part); err != nil {
-		return fmt.Errorf("read the backup back: %w", err)
+		return problem.Errorf("read the backup back: %w", err)
 	}
 	return nil
 }

@@ -22,9 +22,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"regexp"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // formatVersion is the version of the manifest. A new kind of own data needs no new version.
@@ -131,15 +131,15 @@ func (m *Manifest) Encode() ([]byte, error) {
 func DecodeManifest(data []byte) (*Manifest, error) {
 	var outer envelope
 	if json.Unmarshal(data, &outer) != nil || outer.SHA256 != checksum(outer.Backup) {
-		return nil, errors.New("its manifest is damaged")
+		return nil, problem.Errorf("its manifest is damaged")
 	}
 	m := &Manifest{}
 	err := json.Unmarshal(outer.Backup, m)
 	if m.Format > formatVersion {
-		return nil, fmt.Errorf("it has format %d, which needs a newer release of risknet", m.Format)
+		return nil, problem.Errorf("it has format %d, which needs a newer release of risknet", m.Format)
 	}
 	if err != nil {
-		return nil, errors.New("its manifest is damaged")
+		return nil, problem.Errorf("its manifest is damaged")
 	}
 	return m, m.validate()
 }
@@ -155,13 +155,13 @@ func (m *Manifest) validate() error {
 	isSeen := map[string]bool{}
 	for _, kind := range m.Kinds {
 		if !plainName.MatchString(kind.Name) || isSeen[kind.Name] {
-			return fmt.Errorf("its manifest has an invalid or repeated kind %.40q", kind.Name)
+			return problem.Errorf("its manifest has an invalid or repeated kind %.40q", kind.Name)
 		}
 		isSeen[kind.Name] = true
 		for _, stream := range kind.Streams {
 			name := kind.Name + "/" + stream.Name
 			if !streamName.MatchString(stream.Name) || isSeen[name] {
-				return fmt.Errorf("its manifest has an invalid or repeated stream %.80q", name)
+				return problem.Errorf("its manifest has an invalid or repeated stream %.80q", name)
 			}
 			isSeen[name] = true
 		}
@@ -169,7 +169,7 @@ func (m *Manifest) validate() error {
 	for _, part := range append(m.ownParts(), m.State) {
 		hasValidName := part.File == "" || plainName.MatchString(part.File)
 		if !hasValidName || !hexSHA256.MatchString(part.SHA256) || part.Bytes < 0 {
-			return fmt.Errorf("its manifest has an invalid part %.80q", part.path())
+			return problem.Errorf("its manifest has an invalid part %.80q", part.path())
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // pruneMarker is an empty file that exists while old backups may be removed. A job that mirrors the
@@ -34,7 +34,7 @@ func (f *Folder) Prune(before time.Time) error {
 		path := filepath.Join(f.dir, name)
 		manifest, err := readManifest(path)
 		if err != nil {
-			return fmt.Errorf("%s: %w, so no old backup was removed; check the disk, and delete that file", path, err)
+			return problem.Errorf("%s: %w, so no old backup was removed; check the disk, and delete that file", path, err)
 		}
 		for _, part := range append(manifest.ownParts(), manifest.State) {
 			isNeeded[part.SHA256] = true

@@ -6,13 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Backup is a backup that is open for reading.
@@ -32,7 +33,7 @@ func OpenChosen(path string, lostAtMs int64) (file *os.File, err error) {
 		file, err = os.Open(path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("BACKUP: %w; specify a file or folder created by `risknet node backup`", err)
+		return nil, problem.Errorf("BACKUP: %w; specify a file or folder created by `risknet node backup`", err)
 	}
 	return file, nil
 }
@@ -47,7 +48,7 @@ func choose(path string, lostAtMs int64) (string, error) {
 		return "", err
 	}
 	if len(names) == 0 {
-		return "", fmt.Errorf("the folder %s has no backup", path)
+		return "", problem.Errorf("the folder %s has no backup", path)
 	}
 	for _, name := range slices.Backward(names) {
 		m, err := readManifest(filepath.Join(path, name))
@@ -101,17 +102,17 @@ func (b *Backup) openZip() ([]byte, error) {
 	}
 	archive, err := zip.NewReader(b.file, info.Size())
 	if err != nil {
-		return nil, errors.New("its end is missing or damaged")
+		return nil, problem.Errorf("its end is missing or damaged")
 	}
 	b.parts = archive
 	entry, err := archive.Open(manifestInFile)
 	if err != nil {
-		return nil, errors.New("it has no manifest")
+		return nil, problem.Errorf("it has no manifest")
 	}
 	defer entry.Close()
 	data, err := io.ReadAll(io.LimitReader(entry, maxManifestBytes))
 	if err != nil {
-		return nil, errors.New("its manifest is damaged")
+		return nil, problem.Errorf("its manifest is damaged")
 	}
 	return data, nil
 }
@@ -121,7 +122,7 @@ func (b *Backup) explain(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
-	return fmt.Errorf("BACKUP: %s is not a complete backup (%w); use another copy, or an older backup", b.Path, err)
+	return problem.Errorf("BACKUP: %s is not a complete backup (%w); use another copy, or an older backup", b.Path, err)
 }
 
 // OpenState returns the archive of the shared state, and its size. The archive has its own checksums.
@@ -179,7 +180,7 @@ func copyPart(ctx context.Context, to io.Writer, parts fs.FS, part *Part) (readE
 		}
 		buffer = buffer[:min(rest, int64(len(buffer)))]
 		if _, err := io.ReadFull(file, buffer); err != nil {
-			return fmt.Errorf("%s cannot be read to its end", part.path()), nil
+			return problem.Errorf("%s cannot be read to its end", part.path()), nil
 		}
 		hash.Write(buffer)
 		if _, err := to.Write(buffer); err != nil {
@@ -187,7 +188,7 @@ func copyPart(ctx context.Context, to io.Writer, parts fs.FS, part *Part) (readE
 		}
 	}
 	if hex.EncodeToString(hash.Sum(nil)) != part.SHA256 {
-		return fmt.Errorf("%s is damaged", part.path()), nil
+		return problem.Errorf("%s is damaged", part.path()), nil
 	}
 	return nil, nil
 }

@@ -3,12 +3,12 @@ package backup
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"hash"
 	"io"
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Source is the node of which a backup is made.
@@ -60,7 +60,7 @@ func saveState(source Source, sink partSink) (Part, error) {
 		return Part{}, err
 	}
 	if w.bytes == 0 {
-		return Part{}, errors.New("the node has sent an empty state")
+		return Part{}, problem.Errorf("the node has sent an empty state")
 	}
 	return w.finish()
 }
@@ -80,7 +80,7 @@ type receiver struct {
 	writer   *partWriter
 }
 
-var errDisorder = errors.New("the node has sent its own data in an unknown order; use the node's release of risknet")
+var errDisorder = problem.Errorf("the node has sent its own data in an unknown order; use the node's release of risknet")
 
 // saveOwnData stores the own data that r does not hold yet. The manifest has no state.
 func (r *receiver) saveOwnData(source Source) (*Manifest, error) {

@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"math/big"
 	"net"
@@ -18,6 +17,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/net/idna"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Authority is a network's certificate authority (CA). The founder of the network creates it once, and
@@ -130,14 +131,14 @@ func LoadAuthority(certPEM, keyPEM []byte) (*Authority, error) {
 	}
 	signer, ok := key.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, errors.New("CA key: not an ECDSA key")
+		return nil, problem.Errorf("CA key: not an ECDSA key")
 	}
 	for _, cert := range certs {
 		if signer.PublicKey.Equal(cert.PublicKey) {
 			return &Authority{cert: cert, key: signer}, nil
 		}
 	}
-	return nil, errors.New("CA key: the key does not match the CA certificate")
+	return nil, problem.Errorf("CA key: the key does not match the CA certificate")
 }
 
 func parseCertificates(text []byte) (certs []*x509.Certificate, err error) {
@@ -156,7 +157,7 @@ func parseCertificates(text []byte) (certs []*x509.Certificate, err error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("not a PEM certificate")
+		return nil, problem.Errorf("not a PEM certificate")
 	}
 	return certs, nil
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Files holds the paths of the PEM files for a certificate, its key, and the trusted CAs. The files
@@ -52,10 +54,10 @@ func (f *Files) Read() (*Bundle, error) {
 	b := &Bundle{CAs: x509.NewCertPool(), versions: f.versions()} // stat first, so that a change during the read is noticed
 	ca, err := os.ReadFile(f.CA)
 	if err != nil {
-		return nil, fmt.Errorf("%sca: %w; specify the network's CA certificate", f.Prefix, err)
+		return nil, problem.Errorf("%sca: %w; specify the network's CA certificate", f.Prefix, err)
 	}
 	if !b.CAs.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("%sca: %s contains no PEM certificate; specify the network's CA certificate", f.Prefix, f.CA)
+		return nil, problem.Errorf("%sca: %s contains no PEM certificate; specify the network's CA certificate", f.Prefix, f.CA)
 	}
 	if b.Certificate, err = f.ReadPair(); err != nil {
 		return nil, err
@@ -86,18 +88,18 @@ func (f *Files) loadProgramCAs(b *Bundle, ca []byte) error {
 func (f *Files) ReadPair() (tls.Certificate, error) {
 	cert, err := os.ReadFile(f.Certificate)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("%scertificate: %w; specify the certificate's PEM file", f.Prefix, err)
+		return tls.Certificate{}, problem.Errorf("%scertificate: %w; specify the certificate's PEM file", f.Prefix, err)
 	}
 	key, err := os.ReadFile(f.Key)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("%skey: %w; specify the PEM file with the certificate's key", f.Prefix, err)
+		return tls.Certificate{}, problem.Errorf("%skey: %w; specify the PEM file with the certificate's key", f.Prefix, err)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		return tls.Certificate{}, f.diagnoseKeyPair(cert, key)
 	}
 	if err := validateKey(pair.Leaf.PublicKey); err != nil {
-		return tls.Certificate{}, fmt.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, err)
+		return tls.Certificate{}, problem.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, err)
 	}
 	return pair, nil
 }
@@ -106,15 +108,15 @@ func (f *Files) ReadPair() (tls.Certificate, error) {
 // refused.
 func (f *Files) diagnoseKeyPair(cert, key []byte) error {
 	if _, err := parseCertificates(cert); isUnsupportedCurve(err) {
-		return fmt.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, errUnsupportedKey)
+		return problem.Errorf("%scertificate: %s %w", f.Prefix, f.Certificate, errUnsupportedKey)
 	} else if err != nil {
-		return fmt.Errorf("%scertificate: %s does not contain a complete PEM certificate; specify the right file, or copy it again", f.Prefix, f.Certificate)
+		return problem.Errorf("%scertificate: %s does not contain a complete PEM certificate; specify the right file, or copy it again", f.Prefix, f.Certificate)
 	}
 	switch {
 	case bytes.Contains(key, []byte("ENCRYPTED")): // in the BEGIN line, or in a PEM header in older formats
-		return fmt.Errorf("%skey: %s is encrypted, but passphrases are not supported; create an unencrypted copy with: openssl pkey -in %s -out NEW", f.Prefix, f.Key, f.Key)
+		return problem.Errorf("%skey: %s is encrypted, but passphrases are not supported; create an unencrypted copy with: openssl pkey -in %s -out NEW", f.Prefix, f.Key, f.Key)
 	case !bytes.Contains(key, []byte("PRIVATE KEY-----")):
-		return fmt.Errorf("%skey: %s contains no PEM private key; specify the key for the certificate %s", f.Prefix, f.Key, f.Certificate)
+		return problem.Errorf("%skey: %s contains no PEM private key; specify the key for the certificate %s", f.Prefix, f.Key, f.Certificate)
 	}
-	return fmt.Errorf("%skey: %s is not the key of the certificate %s; specify a matching certificate and key", f.Prefix, f.Key, f.Certificate)
+	return problem.Errorf("%skey: %s is not the key of the certificate %s; specify a matching certificate and key", f.Prefix, f.Key, f.Certificate)
 }

@@ -4,13 +4,14 @@ package identity
 
 import (
 	"crypto/x509"
-	"errors"
 	"net/url"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Roles in certificates. A role determines which methods and paths a connection may use. Commands
@@ -64,5 +65,5 @@ func FromCertificate(cert *x509.Certificate) (Identity, error) {
 			return Identity{Network: uri.Host, Institution: parts[0], Role: parts[1], Name: parts[2]}, nil
 		}
 	}
-	return Identity{}, errors.New("certificate: no risknet:// URI was found; request a certificate from the network's CA")
+	return Identity{}, problem.Errorf("certificate: no risknet:// URI was found; request a certificate from the network's CA")
 }

@@ -6,8 +6,9 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"os"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Types of PEM blocks.
@@ -34,7 +35,7 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 func parseKey(text []byte) (any, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != pemPrivateKey {
-		return nil, errors.New("not a PEM PKCS#8 private key")
+		return nil, problem.Errorf("not a PEM PKCS#8 private key")
 	}
 	return x509.ParsePKCS8PrivateKey(block.Bytes)
 }
@@ -48,7 +49,7 @@ func LoadSigningKey(path string) (ed25519.PrivateKey, error) {
 	parsed, err := x509.ParsePKCS8PrivateKey(der)
 	key, ok := parsed.(ed25519.PrivateKey)
 	if err != nil || !ok {
-		return nil, fmt.Errorf("%s contains no Ed25519 key; create one with: openssl genpkey -algorithm ed25519", path)
+		return nil, problem.Errorf("%s contains no Ed25519 key; create one with: openssl genpkey -algorithm ed25519", path)
 	}
 	return key, nil
 }
@@ -76,10 +77,10 @@ func parseEd25519PublicKey(name string, der []byte) (ed25519.PublicKey, error) {
 	parsed, err := x509.ParsePKIXPublicKey(der)
 	key, ok := parsed.(ed25519.PublicKey)
 	if err == nil && !ok || isUnsupportedCurve(err) {
-		return nil, fmt.Errorf("%s contains an unsupported key type; only Ed25519 keys can sign commands; create one with: risknet key new", name)
+		return nil, problem.Errorf("%s contains an unsupported key type; only Ed25519 keys can sign commands; create one with: risknet key new", name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s contains no Ed25519 public key; export one with: openssl pkey -pubout", name)
+		return nil, problem.Errorf("%s contains no Ed25519 public key; export one with: openssl pkey -pubout", name)
 	}
 	return key, nil
 }
@@ -87,7 +88,7 @@ func parseEd25519PublicKey(name string, der []byte) (ed25519.PublicKey, error) {
 func readPEMFile(path, kind string) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be read (%w); specify a PEM file", path, errors.Unwrap(err))
+		return nil, problem.Errorf("%s cannot be read (%w); specify a PEM file", path, errors.Unwrap(err))
 	}
 	return decodePEM(path, kind, text)
 }
@@ -95,7 +96,7 @@ func readPEMFile(path, kind string) ([]byte, error) {
 func decodePEM(name, kind string, text []byte) ([]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != kind {
-		return nil, fmt.Errorf("%s contains no PEM block of type %q; specify the right file", name, kind)
+		return nil, problem.Errorf("%s contains no PEM block of type %q; specify the right file", name, kind)
 	}
 	return block.Bytes, nil
 }

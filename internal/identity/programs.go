@@ -5,11 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // An institution can issue certificates to its client programs from its own CA. Only the
@@ -39,20 +39,20 @@ type certificateID struct {
 func readProgramCAs(file string, networkCAs []*x509.Certificate) (*programCAs, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("%w; specify the PEM certificate of the CA that certifies your programs, or remove the setting", err)
+		return nil, problem.Errorf("%w; specify the PEM certificate of the CA that certifies your programs, or remove the setting", err)
 	}
 	p := &programCAs{revoked: map[certificateID]bool{}}
 	if p.cas, err = parseCertificates(text); err != nil {
-		return nil, fmt.Errorf("%s does not contain a complete PEM certificate; specify the certificate of the CA that certifies your programs", file)
+		return nil, problem.Errorf("%s does not contain a complete PEM certificate; specify the certificate of the CA that certifies your programs", file)
 	}
 	for _, ca := range p.cas {
 		switch {
 		case !ca.IsCA:
-			return nil, fmt.Errorf("%s contains the certificate of %s, which is not a CA; specify the CA that certifies your programs", file, ca.Subject)
+			return nil, problem.Errorf("%s contains the certificate of %s, which is not a CA; specify the CA that certifies your programs", file, ca.Subject)
 		case slices.ContainsFunc(networkCAs, func(n *x509.Certificate) bool {
 			return bytes.Equal(n.RawSubjectPublicKeyInfo, ca.RawSubjectPublicKeyInfo)
 		}):
-			return nil, fmt.Errorf("%s contains the network's CA (%s); remove it, because this file may contain only your institution's CAs", file, ca.Subject)
+			return nil, problem.Errorf("%s contains the network's CA (%s); remove it, because this file may contain only your institution's CAs", file, ca.Subject)
 		}
 	}
 	return p, p.readRevoked(file, text)
@@ -67,11 +67,11 @@ func (p *programCAs) readRevoked(file string, text []byte) error {
 		}
 		list, err := x509.ParseRevocationList(block.Bytes)
 		if err != nil {
-			return fmt.Errorf("%s contains an invalid revocation list; regenerate it with: openssl ca -gencrl", file)
+			return problem.Errorf("%s contains an invalid revocation list; regenerate it with: openssl ca -gencrl", file)
 		}
 		signer := slices.IndexFunc(p.cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil })
 		if signer < 0 {
-			return fmt.Errorf("%s contains a revocation list from %s that is not signed by any CA in the file; use a list signed by one of those CAs", file, list.Issuer)
+			return problem.Errorf("%s contains a revocation list from %s that is not signed by any CA in the file; use a list signed by one of those CAs", file, list.Issuer)
 		}
 		for _, entry := range list.RevokedCertificateEntries {
 			p.revoked[certificateID{FingerprintOf(p.cas[signer]), entry.SerialNumber.String()}] = true
@@ -98,7 +98,7 @@ func (p *programCAs) trustsChain(chain []*x509.Certificate) bool {
 	return true
 }
 
-var errProgramRevoked = errors.New("certificate: this certificate was revoked, or its CA was removed from tls.programs; request a new certificate")
+var errProgramRevoked = problem.Errorf("certificate: this certificate was revoked, or its CA was removed from tls.programs; request a new certificate")
 
 // acceptsPrograms reports whether a listener for these roles is open to the institution's programs.
 func acceptsPrograms(roles []string) bool {
@@ -115,7 +115,7 @@ func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer
 	leaf := state.PeerCertificates[0]
 	for _, uri := range leaf.URIs {
 		if uri.Scheme == uriScheme {
-			return peer, nil, fmt.Errorf("certificate: a certificate from an institution's own CA must not contain the identity %s; only the network's CA may issue such identities", uri)
+			return peer, nil, problem.Errorf("certificate: a certificate from an institution's own CA must not contain the identity %s; only the network's CA may issue such identities", uri)
 		}
 	}
 	return c.programIdentity(leaf), state.VerifiedChains, nil

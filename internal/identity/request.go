@@ -8,10 +8,11 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // Request is a parsed certificate signing request. The institution, role and name come from the
@@ -45,26 +46,26 @@ func ParseRequest(text []byte) (*Request, error) {
 	block, _ := pem.Decode(text)
 	switch {
 	case block != nil && strings.HasSuffix(block.Type, pemPrivateKey):
-		return nil, errors.New("contains a private key, which must never be shared; create a new key and send only its request")
+		return nil, problem.Errorf("contains a private key, which must never be shared; create a new key and send only its request")
 	case block == nil || block.Type != pemRequest && block.Type != pemRequestOld:
-		return nil, errors.New("contains no PEM certificate request; create one with: risknet ca request")
+		return nil, problem.Errorf("contains no PEM certificate request; create one with: risknet ca request")
 	}
 	csr, err := x509.ParseCertificateRequest(block.Bytes)
 	if isUnsupportedCurve(err) {
 		return nil, errUnsupportedKey
 	}
 	if err != nil {
-		return nil, errors.New("contains a malformed certificate request; copy the file again")
+		return nil, problem.Errorf("contains a malformed certificate request; copy the file again")
 	}
 	if err := validateNewKey(csr.PublicKey); err != nil {
 		return nil, err
 	}
 	if err := csr.CheckSignature(); err != nil {
-		return nil, errors.New("has a signature that does not match its public key; create the request again with: risknet ca request")
+		return nil, problem.Errorf("has a signature that does not match its public key; create the request again with: risknet ca request")
 	}
 	for _, extension := range csr.Extensions {
 		if !extension.Id.Equal(oidSubjectKeyID) {
-			return nil, fmt.Errorf("asks for the extension %s (such as alternative names or CA rights), which is not allowed; create the request without it", extension.Id)
+			return nil, problem.Errorf("asks for the extension %s (such as alternative names or CA rights), which is not allowed; create the request without it", extension.Id)
 		}
 	}
 	r := &Request{Name: csr.Subject.CommonName, Key: csr.PublicKey, Fingerprint: sha256.Sum256(csr.RawSubjectPublicKeyInfo)}
@@ -77,7 +78,7 @@ func ParseRequest(text []byte) (*Request, error) {
 
 func singleValue(attribute string, values []string) (string, error) {
 	if len(values) > 1 {
-		return "", fmt.Errorf("contains more than one %s: %q; specify only one", attribute, values)
+		return "", problem.Errorf("contains more than one %s: %q; specify only one", attribute, values)
 	}
 	return strings.Join(values, ""), nil
 }
@@ -86,7 +87,7 @@ func singleValue(attribute string, values []string) (string, error) {
 func LoadKey(path string) (crypto.Signer, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w; specify a PEM file with a private key", err)
+		return nil, problem.Errorf("%w; specify a PEM file with a private key", err)
 	}
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
@@ -105,5 +106,5 @@ func LoadKey(path string) (crypto.Signer, error) {
 			return key, nil
 		}
 	}
-	return nil, fmt.Errorf("%s contains no readable PEM private key; if the key is encrypted, create an unencrypted copy with: openssl pkey -in %s -out NEW", path, path)
+	return nil, problem.Errorf("%s contains no readable PEM private key; if the key is encrypted, create an unencrypted copy with: openssl pkey -in %s -out NEW", path, path)
 }

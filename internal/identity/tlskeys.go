@@ -6,14 +6,15 @@ import (
 	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rsa"
-	"errors"
-	"fmt"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // supportedKeysHint is appended to errors about unsupported keys. TLS 1.3 has no other key
 // types (RFC 8446, section 4.2.3), and Go does not verify larger RSA keys.
-const supportedKeysHint = "use ECDSA with P-256, P-384 or P-521, Ed25519, or RSA with 2,048 to 8,192 bits"
+var supportedKeysHint = i18n.Textf("use ECDSA with P-256, P-384 or P-521, Ed25519, or RSA with 2,048 to 8,192 bits")
 
 const minRSABits, maxRSABits = 2048, 8192
 
@@ -27,10 +28,10 @@ func validateKey(key crypto.PublicKey) error {
 		if key.Curve == elliptic.P256() || key.Curve == elliptic.P384() || key.Curve == elliptic.P521() {
 			return nil
 		}
-		return fmt.Errorf("uses the unsupported curve %s; %s", key.Curve.Params().Name, supportedKeysHint)
+		return problem.Errorf("uses the unsupported curve %s; %s", key.Curve.Params().Name, supportedKeysHint)
 	case *rsa.PublicKey:
 		if bits := key.N.BitLen(); bits > maxRSABits {
-			return fmt.Errorf("uses an RSA key of %d bits, which is too large; %s", bits, supportedKeysHint)
+			return problem.Errorf("uses an RSA key of %d bits, which is too large; %s", bits, supportedKeysHint)
 		}
 		return nil
 	}
@@ -40,12 +41,12 @@ func validateKey(key crypto.PublicKey) error {
 // validateNewKey is validateKey for new certificates. It also refuses weak RSA keys.
 func validateNewKey(key crypto.PublicKey) error {
 	if rsa, ok := key.(*rsa.PublicKey); ok && rsa.N.BitLen() < minRSABits {
-		return fmt.Errorf("uses a weak RSA key of %d bits; %s", rsa.N.BitLen(), supportedKeysHint)
+		return problem.Errorf("uses a weak RSA key of %d bits; %s", rsa.N.BitLen(), supportedKeysHint)
 	}
 	return validateKey(key)
 }
 
-var errUnsupportedKey = errors.New("uses an unsupported key type, such as SM2 or secp256k1; " + supportedKeysHint)
+var errUnsupportedKey = problem.Errorf("uses an unsupported key type, such as SM2 or secp256k1; %s", supportedKeysHint)
 
 // isUnsupportedCurve reports whether package x509 failed on an unknown elliptic curve. It compares
 // the text, because x509 has no error value for this case.
