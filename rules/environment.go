@@ -48,7 +48,7 @@ func newEnvironment(t *factCatalog) (*cel.Env, error) {
 		cel.CostModelVersion(costModel),
 	}
 	for _, f := range t.facts {
-		options = append(options, cel.VariableWithDoc(f.name, f.celType(), f.doc))
+		options = append(options, cel.VariableWithDoc(f.name, f.celType(), f.doc.String()))
 	}
 	for a := risk.Allow; a.Valid(); a++ {
 		options = append(options, cel.Constant(constantName(a), cel.IntType, types.Int(a)))

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,9 +25,10 @@ type FactGroup struct {
 
 // FactGroups returns the facts and constants of [FactDocs], with the facts grouped across subjects.
 func FactGroups() []FactGroup {
+	anySubject := i18n.Pair("%s", "%.0s", "the subject") // the Chinese leaves the subject out
 	generic := &factCatalog{byName: map[string]*fact{}}
-	generic.addSubjectFacts("", "the subject", "", 0, nil)
-	generic.addVelocityFacts("", "the subject", "", 0, nil)
+	generic.addSubjectFacts("", anySubject, 0, nil)
+	generic.addVelocityFacts("", anySubject, 0, nil)
 	generic.addStolenCardFacts("")
 	subjects := map[string][]string{}
 	var groups, constants []FactGroup
@@ -43,14 +45,14 @@ func FactGroups() []FactGroup {
 	}
 	for _, f := range generic.facts {
 		name := strings.TrimPrefix(f.name, ".")
-		group := FactGroup{name, f.celType().String(), f.doc, f.zh, subjects[name]}
+		group := FactGroup{name, f.celType().String(), f.doc.String(), f.doc.Chinese(), subjects[name]}
 		if stem, window, _ := strings.Cut(name, "_"); f.windows != 0 {
 			if window != WindowNames[0] {
 				continue
 			}
 			group.Name = stem + "_WINDOW"
-			group.Doc = strings.Replace(f.doc, window, "WINDOW", 1)
-			group.Chinese = strings.Replace(f.zh, windowZH[0], "时间窗", 1)
+			group.Doc = strings.Replace(group.Doc, window, "WINDOW", 1)
+			group.Chinese = strings.Replace(group.Chinese, windowZH[0], i18n.Chinese("{fact}WINDOW"), 1)
 		}
 		groups = append(groups, group)
 	}

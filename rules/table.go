@@ -9,13 +9,15 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
 // fact is a named value that a rule can read. Exactly one of flag, num, text and codes is set,
 // depending on the fact's type.
 type fact struct {
-	name, doc, zh string
+	name string
+	doc  i18n.Text // its Chinese is a short name
 
 	flag  func(*Facts) bool
 	num   func(*Facts) int64
@@ -51,10 +53,11 @@ type FactDoc struct {
 func FactDocs() []FactDoc {
 	var docs []FactDoc
 	for _, f := range newTable(0).facts {
-		docs = append(docs, FactDoc{f.name, f.celType().String(), f.doc, f.zh})
+		docs = append(docs, FactDoc{f.name, f.celType().String(), f.doc.String(), f.doc.Chinese()})
 	}
 	for a := risk.Allow; a.Valid(); a++ {
-		docs = append(docs, FactDoc{constantName(a), "int", "the advice " + a.String(), "建议等级"})
+		doc := i18n.Textf("{fact}the advice %s", a)
+		docs = append(docs, FactDoc{constantName(a), "int", doc.String(), doc.Chinese()})
 	}
 	return docs
 }
@@ -63,12 +66,12 @@ func FactDocs() []FactDoc {
 func newTable(offset time.Duration) *factCatalog {
 	t := &factCatalog{byName: map[string]*fact{}}
 	t.addPayment(offset)
-	t.addSubjectFacts("any", "any subject", "任一主体", subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
+	t.addSubjectFacts("any", i18n.Textf("{fact}any subject"), subjectAny, func(f *Facts) *SubjectFacts { return &f.Any })
 	for r := risk.Role(1); r < risk.Roles; r++ {
 		at := func(f *Facts) *SubjectFacts { return &f.ByRole[r] }
-		t.addSubjectFacts(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
+		t.addSubjectFacts(r.String(), i18n.Pair("the "+r.String(), roleZH[r]), roleBit(r), at)
 		if r != risk.RoleOther {
-			t.addVelocityFacts(r.String(), "the "+r.String(), roleZH[r], roleBit(r), at)
+			t.addVelocityFacts(r.String(), i18n.Pair("the "+r.String(), roleZH[r]), roleBit(r), at)
 		}
 		if r == risk.RolePayer {
 			t.addStolenCardFacts(r.String())
@@ -76,8 +79,8 @@ func newTable(offset time.Duration) *factCatalog {
 	}
 	for k := risk.Kind(1); k < risk.Kinds; k++ {
 		at := func(f *Facts) *SubjectFacts { return &f.ByKind[k] }
-		t.addSubjectFacts(k.String(), "a subject of kind "+k.String(), k.Chinese(), kindBit(k), at)
-		t.addVelocityFacts(k.String(), "the subjects of kind "+k.String(), k.Chinese(), kindBit(k), at)
+		t.addSubjectFacts(k.String(), i18n.Pair("a subject of kind "+k.String(), k.Chinese()), kindBit(k), at)
+		t.addVelocityFacts(k.String(), i18n.Pair("the subjects of kind "+k.String(), k.Chinese()), kindBit(k), at)
 	}
 	for a := risk.Allow; a.Valid(); a++ {
 		t.names = append(t.names, constantName(a))
@@ -101,23 +104,23 @@ func (t *factCatalog) add(f *fact) {
 }
 
 func (t *factCatalog) addPayment(offset time.Duration) {
-	text := func(name, doc, zh string, size uint64, get func(*Facts) string) {
-		t.add(&fact{name: "payment." + name, doc: doc, zh: zh, text: get, size: size})
+	text := func(name string, doc i18n.Text, size uint64, get func(*Facts) string) {
+		t.add(&fact{name: "payment." + name, doc: doc, text: get, size: size})
 	}
-	num := func(name, doc, zh string, get func(*Facts) int64) {
-		t.add(&fact{name: "payment." + name, doc: doc, zh: zh, num: get})
+	num := func(name string, doc i18n.Text, get func(*Facts) int64) {
+		t.add(&fact{name: "payment." + name, doc: doc, num: get})
 	}
-	num("amount", "amount in minor units of the currency: 1 yuan is 100", "金额，最小货币单位（分）", func(f *Facts) int64 { return f.Payment.Amount })
-	text("currency", "ISO 4217 alphabetic code", "币种", 3, func(f *Facts) string { return f.Payment.Currency })
-	text("mcc", "ISO 18245 merchant category code, four digits", "商户类别码", 4, func(f *Facts) string { return f.Payment.MCC })
-	text("channel", "how the payer pays: "+strings.Join(risk.Channels.Words(), ", "), "支付方式", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Channel })
-	text("scene", "whether the payment is domestic or cross-border: "+strings.Join(risk.Scenes.Words(), ", "), "场景", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Scene })
-	text("country", "where the payment is accepted, ISO 3166 alpha-2", "受理国家或地区", 2, func(f *Facts) string { return f.Payment.Country })
-	text("payer_country", "where the payer's account is held, ISO 3166 alpha-2", "付款账户所在国家或地区", 2, func(f *Facts) string { return f.Payment.PayerCountry })
-	text("purpose", "purpose of the check", "数据用途", risk.MaxNameBytes, func(f *Facts) string { return purposeNames[f.Payment.Purpose&risk.AllPurposes] })
+	num("amount", i18n.Textf("{fact}amount in minor units of the currency: 1 yuan is 100"), func(f *Facts) int64 { return f.Payment.Amount })
+	text("currency", i18n.Textf("{fact}ISO 4217 alphabetic code"), 3, func(f *Facts) string { return f.Payment.Currency })
+	text("mcc", i18n.Textf("{fact}ISO 18245 merchant category code, four digits"), 4, func(f *Facts) string { return f.Payment.MCC })
+	text("channel", i18n.Textf("{fact}how the payer pays: %s", strings.Join(risk.Channels.Words(), ", ")), risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Channel })
+	text("scene", i18n.Textf("{fact}whether the payment is domestic or cross-border: %s", strings.Join(risk.Scenes.Words(), ", ")), risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Scene })
+	text("country", i18n.Textf("{fact}where the payment is accepted, ISO 3166 alpha-2"), 2, func(f *Facts) string { return f.Payment.Country })
+	text("payer_country", i18n.Textf("{fact}where the payer's account is held, ISO 3166 alpha-2"), 2, func(f *Facts) string { return f.Payment.PayerCountry })
+	text("purpose", i18n.Textf("{fact}purpose of the check"), risk.MaxNameBytes, func(f *Facts) string { return purposeNames[f.Payment.Purpose&risk.AllPurposes] })
 	t.addProducts()
-	num("hour", "hour of the day at the set's utc_offset, 0 to 23; -1 when the time is not known", "小时", func(f *Facts) int64 { return hourOf(f.Payment.Time, offset) })
-	num("weekday", "1 (Monday) to 7 (Sunday) at the set's utc_offset; -1 when the time is not known", "星期", func(f *Facts) int64 { return weekdayOf(f.Payment.Time, offset) })
+	num("hour", i18n.Textf("{fact}hour of the day at the set's utc_offset, 0 to 23; -1 when the time is not known"), func(f *Facts) int64 { return hourOf(f.Payment.Time, offset) })
+	num("weekday", i18n.Textf("{fact}1 (Monday) to 7 (Sunday) at the set's utc_offset; -1 when the time is not known"), func(f *Facts) int64 { return weekdayOf(f.Payment.Time, offset) })
 }
 
 // addProducts adds the facts about the products of the payee's acquirer. No product id is a
@@ -125,38 +128,38 @@ func (t *factCatalog) addPayment(offset time.Duration) {
 // granted by the hub, the institution that operates the network.
 func (t *factCatalog) addProducts() {
 	t.add(&fact{name: "payment.products", isAboutProducts: true, size: risk.MaxProducts * (risk.MaxProductIDBytes + 1),
-		doc: "ids of the products that the payee's acquirer may use, separated by spaces. Test for one with payment.products.contains(\"app\"). Empty if the acquirer is unknown",
-		zh:  "收款商户的收单机构可使用的产品", text: func(f *Facts) string { return f.Payment.Products }})
+		doc:  i18n.Textf("{fact}ids of the products that the payee's acquirer may use, separated by spaces. Test for one with payment.products.contains(\"app\"). Empty if the acquirer is unknown"),
+		text: func(f *Facts) string { return f.Payment.Products }})
 	t.add(&fact{name: "payment.products_in_use", isAboutProducts: true,
-		doc: "true once the hub has allowed any acquirer to use a product, such as App payment. Until then, payment.products is always empty",
-		zh:  "清算机构已向收单机构开放产品", flag: func(f *Facts) bool { return f.Payment.ProductsInUse }})
+		doc:  i18n.Textf("{fact}true once the hub has allowed any acquirer to use a product, such as App payment. Until then, payment.products is always empty"),
+		flag: func(f *Facts) bool { return f.Payment.ProductsInUse }})
 }
 
-func (t *factCatalog) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
-	flag := func(name, doc, zhDoc string, get func(*SubjectFacts) bool) {
-		t.add(&fact{name: prefix + "." + name, doc: who + " " + doc, zh: zh + zhDoc, subjectSet: bit,
+func (t *factCatalog) addSubjectFacts(prefix string, who i18n.Text, bit subjects, at func(*Facts) *SubjectFacts) {
+	flag := func(name, doc string, get func(*SubjectFacts) bool) {
+		t.add(&fact{name: prefix + "." + name, doc: i18n.Textf(doc, who), subjectSet: bit,
 			flag: func(f *Facts) bool { return get(at(f)) }})
 	}
-	num := func(name, doc, zhDoc string, get func(*SubjectFacts) int64) {
-		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, subjectSet: bit,
+	num := func(name, doc string, get func(*SubjectFacts) int64) {
+		t.add(&fact{name: prefix + "." + name, doc: i18n.Textf(doc, who), subjectSet: bit,
 			num: func(f *Facts) int64 { return get(at(f)) }})
 	}
-	flag("present", "takes part in the payment", "出现在交易中", func(a *SubjectFacts) bool { return a.Present })
+	flag("present", "{fact}%s takes part in the payment", func(a *SubjectFacts) bool { return a.Present })
 	t.byName[prefix+".present"].isKnownIfUnlisted = true
-	flag("listed", "has a listing in force, other than one that protects it as a victim", "有生效名单", func(a *SubjectFacts) bool { return a.Suspect })
-	num("level", "most serious level (1 is the worst, 3 the mildest, 0 if none) among the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
-	t.add(&fact{name: prefix + ".codes", doc: "risk codes of the listings about " + who, zh: zh + "风险类型代码", subjectSet: bit, size: MaxCodes,
+	flag("listed", "{fact}%s has a listing in force, other than one that protects it as a victim", func(a *SubjectFacts) bool { return a.Suspect })
+	num("level", "{fact}most serious level (1 is the worst, 3 the mildest, 0 if none) among the listings about %s", func(a *SubjectFacts) int64 { return int64(a.Level) })
+	t.add(&fact{name: prefix + ".codes", doc: i18n.Textf("{fact}risk codes of the listings about %s", who), subjectSet: bit, size: MaxCodes,
 		codes: func(f *Facts) []uint16 { return at(f).Codes }})
-	num("reporters", "number of institutions that report ", "报送机构数", func(a *SubjectFacts) int64 { return int64(a.Reporters) })
-	num("origins", "number of independent origins among the reports about ", "独立来源数", func(a *SubjectFacts) int64 { return int64(a.Origins) })
-	num("confidence", "the policy's confidence (0 to 1000) in the listings about ", "可信度", func(a *SubjectFacts) int64 { return int64(a.Confidence) })
-	flag("authority", "is listed by an authority, such as a court or a regulator", "由有权机构列入", func(a *SubjectFacts) bool { return a.Authority })
-	flag("own", "is reported by this node's own institution", "由本机构报送", func(a *SubjectFacts) bool { return a.Own })
-	flag("black", "is on a black list", "在黑名单", func(a *SubjectFacts) bool { return a.Black })
-	flag("hint", "is on a hint list", "有风险提示信息", func(a *SubjectFacts) bool { return a.Hint })
-	flag("watch", "is on a watch list", "在观察名单", func(a *SubjectFacts) bool { return a.Watch })
-	flag("victim", "is protected as a victim", "是受害人", func(a *SubjectFacts) bool { return a.Victim })
-	num("advice", "strictest advice (0 if none) among the listings about ", "名单建议措施", func(a *SubjectFacts) int64 { return int64(a.Advice) })
+	num("reporters", "{fact}number of institutions that report %s", func(a *SubjectFacts) int64 { return int64(a.Reporters) })
+	num("origins", "{fact}number of independent origins among the reports about %s", func(a *SubjectFacts) int64 { return int64(a.Origins) })
+	num("confidence", "{fact}the policy's confidence (0 to 1000) in the listings about %s", func(a *SubjectFacts) int64 { return int64(a.Confidence) })
+	flag("authority", "{fact}%s is listed by an authority, such as a court or a regulator", func(a *SubjectFacts) bool { return a.Authority })
+	flag("own", "{fact}%s is reported by this node's own institution", func(a *SubjectFacts) bool { return a.Own })
+	flag("black", "{fact}%s is on a black list", func(a *SubjectFacts) bool { return a.Black })
+	flag("hint", "{fact}%s is on a hint list", func(a *SubjectFacts) bool { return a.Hint })
+	flag("watch", "{fact}%s is on a watch list", func(a *SubjectFacts) bool { return a.Watch })
+	flag("victim", "{fact}%s is protected as a victim", func(a *SubjectFacts) bool { return a.Victim })
+	num("advice", "{fact}strictest advice (0 if none) among the listings about %s", func(a *SubjectFacts) int64 { return int64(a.Advice) })
 }
 
 var purposeNames = func() (names [risk.AllPurposes + 1]string) {

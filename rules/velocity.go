@@ -4,6 +4,7 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -34,26 +35,27 @@ type Velocity struct {
 }
 
 // addVelocityFacts adds the velocity facts of one subject.
-func (t *factCatalog) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*Facts) *SubjectFacts) {
+func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subjects, at func(*Facts) *SubjectFacts) {
 	windows := uint8(0) // window of the facts that are added next
-	num := func(name, doc, zhDoc string, get func(*Velocity) int64) {
-		t.add(&fact{name: prefix + "." + name, doc: doc + who, zh: zh + zhDoc, subjectSet: bit, isKnownIfUnlisted: true, isPaymentCounter: true, windows: windows,
+	num := func(name string, doc i18n.Text, get func(*Velocity) int64) {
+		t.add(&fact{name: prefix + "." + name, doc: doc, subjectSet: bit, isKnownIfUnlisted: true, isPaymentCounter: true, windows: windows,
 			num: func(f *Facts) int64 { return get(&at(f).Moves) }})
 	}
 	for w, window := range WindowNames {
 		windows = 1 << w
-		num("count_"+window, "number of payments that this node has checked in the last "+window+" for ", windowZH[w]+"内交易笔数",
+		span := i18n.Pair(window, windowZH[w])
+		num("count_"+window, i18n.Textf("{fact}number of payments that this node has checked in the last %s for %s", span, who),
 			func(m *Velocity) int64 { return m.Count[w] })
-		num("amount_"+window, "total amount, in minor units, that this node has checked in the last "+window+" for ", windowZH[w]+"内交易金额",
+		num("amount_"+window, i18n.Textf("{fact}total amount, in minor units, that this node has checked in the last %s for %s", span, who),
 			func(m *Velocity) int64 { return m.Amount[w] })
-		num("parties_"+window, "approximate number of different counterparties in the last "+window+" for ", windowZH[w]+"内对手方数",
+		num("parties_"+window, i18n.Textf("{fact}approximate number of different counterparties in the last %s for %s", span, who),
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
-	num("habit_payments", "number of earlier payments (same currency, not stopped) used to compute the usual amount of ", "习惯样本笔数", func(m *Velocity) int64 { return m.Payments })
-	num("habit_mean", "usual amount, in minor units: the mean of the earlier payments of ", "习惯金额均值", func(m *Velocity) int64 { return m.Mean })
-	num("habit_spread", "standard deviation, in minor units, of the earlier payments of ", "习惯金额标准差", func(m *Velocity) int64 { return m.Spread })
-	num("excess", "how unusual this amount is: 300 means 3 standard deviations above the usual amount of ", "金额超出习惯的程度（百分之一标准差）", func(m *Velocity) int64 { return m.Excess })
+	num("habit_payments", i18n.Textf("{fact}number of earlier payments (same currency, not stopped) used to compute the usual amount of %s", who), func(m *Velocity) int64 { return m.Payments })
+	num("habit_mean", i18n.Textf("{fact}usual amount, in minor units: the mean of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Mean })
+	num("habit_spread", i18n.Textf("{fact}standard deviation, in minor units, of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Spread })
+	num("excess", i18n.Textf("{fact}how unusual this amount is: 300 means 3 standard deviations above the usual amount of %s", who), func(m *Velocity) int64 { return m.Excess })
 }
 
 // stolenCardSignsProtocol is the first protocol version in which a rule set may read
@@ -63,8 +65,8 @@ const stolenCardSignsProtocol = 8
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
 func (t *factCatalog) addStolenCardFacts(prefix string) {
 	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, isPaymentCounter: true, isAboutStolenCard: true, protocol: stolenCardSignsProtocol,
-		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and has not proved genuine, or if it is a confirmed fraud that no listing stopped",
-		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
+		doc: i18n.Textf("{fact}number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and has not proved genuine, or if it is a confirmed fraud that no listing stopped"),
+		num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
 }
 
 // NeededFacts describes the data that a node must collect for a program's rules, including rules in
