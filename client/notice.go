@@ -124,21 +124,35 @@ func (w noticeWriter) choose(english, chinese string) string {
 	return english
 }
 
-var measuresInChinese = map[string]string{"step_up": "要求重新核实身份", "limit": "限制交易金额", "delay_settlement": "延迟资金结算", "hold_funds": "暂缓支付资金", "deny": "拒绝交易"}
+var measureTexts = map[string]i18n.Text{
+	"step_up":          i18n.Textf("{notice}you were asked to prove your identity again"),
+	"limit":            i18n.Textf("{notice}the amount was limited"),
+	"delay_settlement": i18n.Textf("{notice}settlement was delayed"),
+	"hold_funds":       i18n.Textf("{notice}the money was held"),
+	"deny":             i18n.Textf("{notice}it was refused"),
+}
 
-var measuresInEnglish = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "the amount was limited", "delay_settlement": "settlement was delayed",
-	"hold_funds": "the money was held", "deny": "it was refused"}
+func measureText(advice string) i18n.Text {
+	if text, isKnown := measureTexts[advice]; isKnown {
+		return text
+	}
+	return i18n.Pair(advice, "")
+}
 
-// adviceTexts returns the texts for an answer's advice and settlement advice. It omits the
+// describeAdvice returns the text for an answer's advice and settlement advice. It omits the
 // settlement advice if that is redundant.
-func adviceTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
-	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
-		names = append(names, cmp.Or(texts[answer.Advice], answer.Advice))
+func describeAdvice(answer *apiv1.CheckResponse) i18n.Text {
+	hasAdvice := answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String()
+	hasSettlement := answer.Settlement != "" && answer.Settlement != answer.Advice && answer.Advice != risk.Deny.String()
+	switch {
+	case hasAdvice && hasSettlement:
+		return i18n.Textf("{notice}%s, and %s", measureText(answer.Advice), measureText(answer.Settlement))
+	case hasAdvice:
+		return measureText(answer.Advice)
+	case hasSettlement:
+		return measureText(answer.Settlement)
 	}
-	if answer.Settlement != "" && answer.Settlement != answer.Advice && answer.Advice != risk.Deny.String() {
-		names = append(names, cmp.Or(texts[answer.Settlement], answer.Settlement))
-	}
-	return names
+	return i18n.Text{}
 }
 
 func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
@@ -148,7 +162,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 	if d.Payment.GetAmount() != 0 {
 		amount = AmountText(d.Payment.Amount, d.Payment.Currency)
 	}
-	measures := w.choose(strings.Join(adviceTexts(d.Answer, measuresInEnglish), ", and "), strings.Join(adviceTexts(d.Answer, measuresInChinese), "，并"))
+	measures := describeAdvice(d.Answer)
 	switch {
 	case amount != "" && transactionID != "":
 		return w.text(i18n.Textf("{notice}The payment on %s for %s (%s): %s.", timestamp, amount, transactionID, measures))
