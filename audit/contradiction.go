@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/internal/durable"
 	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -89,7 +89,7 @@ func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed
 		return nil // the earlier audit used a different node
 	}
 	if err != nil {
-		return &SavedStateError{dir, "contains an unreadable checkpoint"}
+		return newSavedStateError(dir, i18n.Textf("contains an unreadable checkpoint"))
 	}
 	if old.Size > signed.Size {
 		return &ShorterError{Size: signed.Size, Before: old.Size}
@@ -114,9 +114,9 @@ func (e *ChangedError) toAlarms(ctx context.Context, log *Log, network risk.Hash
 		err = m.readChain(ctx, e.currentCheckpoint, evidence)
 	}
 	if err != nil {
-		return []Alarm{{Text: fmt.Sprintf("%v (no evidence: %v)", e, err)}}
+		return []Alarm{newAlarm(i18n.Textf("%s (no evidence: %v)", e.text(), textOf(err)))}
 	}
-	m.accuse(e.Error(), evidence, nil)
+	m.accuse(e.text(), evidence, nil)
 	return m.alarms
 }
 
@@ -139,7 +139,7 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 	}
 	currentLeaf, err := proveHash(1, e.currentCheckpoint.Size, savedLeaf.Index, log.Hashes(ctx, e.currentCheckpoint.Checkpoint))
 	if err == nil && bytes.Equal(currentLeaf.Hash, savedLeaf.Hash) {
-		err = errors.New("the last leaf of the earlier audit is unchanged, and no proofs were saved for older leaves")
+		err = problem.Errorf("the last leaf of the earlier audit is unchanged, and no proofs were saved for older leaves")
 	}
 	return &Evidence{Kind: TwoHistories, Heads: checkpoints, Leaves: []EvidenceLeaf{savedLeaf, currentLeaf}}, err
 }

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -74,7 +76,16 @@ type Finding struct {
 	Kind    EvidenceKind
 	Accused []string // names of nodes; of two, one or both
 	Text    string
+
+	chinese string
 }
+
+func newFinding(text i18n.Text, accused ...string) *Finding {
+	return &Finding{Accused: accused, Text: text.String(), chinese: text.Chinese()}
+}
+
+// Chinese returns Text in Chinese.
+func (f *Finding) Chinese() string { return f.chinese }
 
 // absenceTolerance is how much later than the promised time an absence must be: a
 // view may be two seconds old, and clocks differ.
@@ -227,12 +238,16 @@ func (c *evidenceVerifier) brokenPromise() (*Finding, error) {
 			others = addInstitution(others, by, leader)
 		}
 	}
-	text := fmt.Sprintf("%s promised that command %x would be a leaf by %s", leader.Name, promise.Command, clock(promise.By))
+	deadline := clock(promise.By)
 	switch {
 	case itself:
-		return &Finding{Accused: []string{leader.Name}, Text: text + "; later it signed a statement that the command is absent"}, nil
+		text := i18n.Textf("%s promised that command %x would be a leaf by %s; later it signed a statement that the command is absent",
+			leader.Name, promise.Command, deadline)
+		return newFinding(text, leader.Name), nil
 	case len(others) >= 2:
-		return &Finding{Accused: []string{leader.Name}, Text: text + fmt.Sprintf("; later %s signed statements that the command is absent", names(others))}, nil
+		text := i18n.Textf("%s promised that command %x would be a leaf by %s; later %s signed statements that the command is absent",
+			leader.Name, promise.Command, deadline, names(others))
+		return newFinding(text, leader.Name), nil
 	}
 	return nil, problem.Errorf("neither the leader itself nor nodes of two other institutions say that the command is absent")
 }
@@ -259,15 +274,15 @@ func (c *evidenceVerifier) twoRoots() (*Finding, error) {
 	if a.Size != b.Size || a.Root == b.Root {
 		return nil, problem.Errorf("the two checkpoints do not contradict each other")
 	}
-	return contradiction(byA, byB, fmt.Sprintf("at %d leaves there are the roots %x and %x", a.Size, a.Root, b.Root)), nil
+	return contradiction(byA, byB, i18n.Textf("at %d leaves there are the roots %x and %x", a.Size, a.Root, b.Root)), nil
 }
 
 // contradiction: who signs both lies; of two, one is wrong.
-func contradiction(a, b *risk.NodeRecord, what string) *Finding {
+func contradiction(a, b *risk.NodeRecord, what i18n.Text) *Finding {
 	if a.Node == b.Node {
-		return &Finding{Accused: []string{a.Name}, Text: a.Name + " signed two histories: " + what}
+		return newFinding(i18n.Textf("%s signed two histories: %s", a.Name, what), a.Name)
 	}
-	return &Finding{Accused: []string{a.Name, b.Name}, Text: fmt.Sprintf("%s and %s signed two histories, and one of them has diverged or lies: %s", a.Name, b.Name, what)}
+	return newFinding(i18n.Textf("%s and %s signed two histories, and one of them has diverged or lies: %s", a.Name, b.Name, what), a.Name, b.Name)
 }
 
 func (c *evidenceVerifier) twoHistories() (*Finding, error) {
@@ -284,7 +299,7 @@ func (c *evidenceVerifier) twoHistories() (*Finding, error) {
 	if c.Leaves[0].Index != c.Leaves[1].Index || bytes.Equal(c.Leaves[0].Hash, c.Leaves[1].Hash) {
 		return nil, problem.Errorf("the two leaves do not contradict each other")
 	}
-	return contradiction(by[0], by[1], fmt.Sprintf("leaf %d has the hashes %x and %x", c.Leaves[0].Index, c.Leaves[0].Hash, c.Leaves[1].Hash)), nil
+	return contradiction(by[0], by[1], i18n.Textf("leaf %d has the hashes %x and %x", c.Leaves[0].Index, c.Leaves[0].Hash, c.Leaves[1].Hash)), nil
 }
 
 // holds verifies that a leaf is in its checkpoint, and says who signed that.
@@ -338,8 +353,9 @@ func (c *evidenceVerifier) backdated() (*Finding, error) {
 	if len(witnesses) < 2 {
 		return nil, problem.Errorf("nodes of %d other institutions cosigned the checkpoint %s or more after the leaf's timestamp; two are needed", len(witnesses), backdatedBy)
 	}
-	return &Finding{Accused: []string{leader.Name}, Text: fmt.Sprintf("%s stamped leaf %d with %s, and %s had cosigned the ledger without it at %s",
-		leader.Name, one.Index, clock(leaf.At), names(witnesses), clock(at.UnixMilli()))}, nil
+	text := i18n.Textf("%s stamped leaf %d with %s, and %s had cosigned the ledger without it at %s",
+		leader.Name, one.Index, clock(leaf.At), names(witnesses), clock(at.UnixMilli()))
+	return newFinding(text, leader.Name), nil
 }
 
 // byID gives the newest record of a node.
@@ -396,13 +412,10 @@ func cosignerName(origin string, n *risk.NodeRecord) string { return origin + "/
 
 func clock(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000 MST") }
 
-func names(nodes []*risk.NodeRecord) string {
-	var b bytes.Buffer
-	for i, n := range nodes {
-		if i > 0 {
-			b.WriteString(" and ")
-		}
-		b.WriteString(n.Name)
+func names(nodes []*risk.NodeRecord) i18n.Text {
+	var list []string
+	for _, n := range nodes {
+		list = append(list, n.Name)
 	}
-	return b.String()
+	return i18n.Pair(strings.Join(list, " and "), strings.Join(list, "、"))
 }

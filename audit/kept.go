@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -42,9 +44,20 @@ const (
 type SavedStateError struct {
 	Dir    string
 	Reason string
+
+	chinese string // the translation of Reason
+}
+
+func newSavedStateError(dir string, reason i18n.Text) *SavedStateError {
+	return &SavedStateError{Dir: dir, Reason: reason.String(), chinese: reason.Chinese()}
 }
 
 func (e *SavedStateError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Reason) }
+
+// Chinese is like Error, but in Chinese.
+func (e *SavedStateError) Chinese() string {
+	return i18n.Textf("{saved audit}%s %s", e.Dir, cmp.Or(e.chinese, e.Reason)).Chinese()
+}
 
 // isStateOnly reports whether the replica is saved in a directory (Options.Keep) without its
 // leaves. Such a replica stores only the state and the hashes needed to extend the Merkle tree.
@@ -84,7 +97,7 @@ func (r *Replica) openState() (err error) {
 	}
 	r.store, err = store.Open(stateDir, store.Options{Network: r.options.Network, Logger: discardLogger, StateOnly: r.isStateOnly()})
 	if errors.Is(err, store.ErrDamaged) {
-		return &SavedStateError{r.dir, "is damaged"}
+		return newSavedStateError(r.dir, i18n.Textf("is damaged"))
 	}
 	if err != nil {
 		return err
@@ -118,7 +131,7 @@ func (r *Replica) verifyFingerprint() error {
 	}
 	digest, err := r.store.Rescan()
 	if err == nil && digest != r.store.Digest() {
-		err = &SavedStateError{r.dir, "has been modified since it was verified"}
+		err = newSavedStateError(r.dir, i18n.Textf("has been modified since it was verified"))
 	}
 	return err
 }
@@ -167,7 +180,7 @@ func (r *Replica) verifySavedState(ctx context.Context, signed *SignedCheckpoint
 		return err
 	}
 	if last.State != r.store.Digest() {
-		return &SavedStateError{r.dir, "contains a state that does not match the ledger"}
+		return newSavedStateError(r.dir, i18n.Textf("contains a state that does not match the ledger"))
 	}
 	return nil
 }

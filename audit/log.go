@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -128,7 +129,7 @@ func (l *Log) Tile(ctx context.Context, t ledger.Tile) ([]byte, error) {
 	}
 	data, err := l.get(ctx, t.Path(), ledger.TileWidth*32)
 	if err == nil && len(data) != t.Width*32 {
-		err = &BadTile{t, fmt.Sprintf("has %d bytes, not %d", len(data), t.Width*32)}
+		err = newBadTile(t, i18n.Textf("has %d bytes, not %d", len(data), t.Width*32))
 	}
 	if err != nil {
 		return nil, err
@@ -184,7 +185,7 @@ func (l *Log) leafHashes(ctx context.Context, c ledger.Checkpoint, t ledger.Tile
 	if err := tiles(indexes, hashes); fetchErr != nil {
 		return nil, fetchErr
 	} else if err != nil {
-		return nil, &BadTile{t, fmt.Sprintf("this tile or one of its ancestors does not match the checkpoint's root (%v)", err)}
+		return nil, newBadTile(t, i18n.Textf("this tile or one of its ancestors does not match the checkpoint's root (%v)", err))
 	}
 	return hashes, nil
 }
@@ -197,7 +198,7 @@ func (l *Log) verifyLeaves(ctx context.Context, c ledger.Checkpoint, first uint6
 	}
 	for i, leaf := range leaves {
 		if ledger.LeafHash(leaf) != hashes[first%ledger.TileWidth+uint64(i)] {
-			return &BadLeaf{first + uint64(i), "the node served data that does not match the checkpoint"}
+			return newBadLeaf(first+uint64(i), i18n.Textf("the node served data that does not match the checkpoint"))
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
@@ -262,7 +263,7 @@ func (lost *lostListings) addRevisions(revised []*trackedListing, bodies []risk.
 		}
 		body := bodies[l.revision.Item]
 		if body.Commit() != l.commitment {
-			return &BadLeaf{l.revision.Leaf, "the text that the node returned differs from the signed text"}
+			return newBadLeaf(l.revision.Leaf, i18n.Textf("the text that the node returned differs from the signed text"))
 		}
 		if err := lost.addToken(l, body); err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/internal/durable"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -98,7 +99,7 @@ func (m *Monitor) restoreState() error {
 	for index := m.savedSize; index < m.Size(); index++ {
 		leaf, err := m.replica.store.Leaf(index)
 		if err != nil {
-			return &SavedStateError{m.replica.dir, "is damaged"}
+			return newSavedStateError(m.replica.dir, i18n.Textf("is damaged"))
 		}
 		m.recordLeaf(index, leaf)
 	}

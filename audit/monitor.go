@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/ledger"
@@ -75,7 +76,19 @@ type Alarm struct {
 	Accused  []string
 	Evidence []byte
 	Leaf     []byte // a leaf that is too large to embed in Evidence
+
+	chinese string
 }
+
+func newAlarm(text i18n.Text, accused ...string) Alarm {
+	return Alarm{Text: text.String(), Accused: accused, chinese: text.Chinese()}
+}
+
+// Chinese returns Text in Chinese.
+func (a Alarm) Chinese() string { return a.chinese }
+
+// textOf returns the text of an error in both languages, or only in English if it has no translation.
+func textOf(err error) i18n.Text { return i18n.Pair(err.Error(), problem.ChineseAlone(err)) }
 
 // Close saves the monitor's state if Keep is set. Otherwise it deletes the replica.
 func (m *Monitor) Close() error {
@@ -181,7 +194,7 @@ func (m *Monitor) raiseAlarm(a Alarm) {
 
 // accuse raises an alarm with evidence. It first completes the evidence and verifies it as a third
 // party would. If either step fails, the alarm is raised without evidence.
-func (m *Monitor) accuse(text string, e *Evidence, leaf []byte) {
+func (m *Monitor) accuse(text i18n.Text, e *Evidence, leaf []byte) {
 	var data []byte
 	err := m.chain.completeEvidence(e, m.Network, leaf)
 	if err == nil {
@@ -190,11 +203,11 @@ func (m *Monitor) accuse(text string, e *Evidence, leaf []byte) {
 	if err == nil {
 		var finding *Finding
 		if finding, err = VerifyEvidence(data, m.Network, leaf); err == nil {
-			m.raiseAlarm(Alarm{Text: finding.Text, Accused: finding.Accused, Evidence: data, Leaf: leaf})
+			m.raiseAlarm(Alarm{Text: finding.Text, Accused: finding.Accused, Evidence: data, Leaf: leaf, chinese: finding.chinese})
 			return
 		}
 	}
-	m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
+	m.raiseAlarm(newAlarm(i18n.Textf("%s (no evidence: %v)", text, textOf(err))))
 }
 
 // followOwnNode reads the new leaves from our own node.
@@ -213,7 +226,7 @@ func (m *Monitor) followOwnNode(ctx context.Context) error {
 		_, isBadLeaf := errors.AsType[*BadLeaf](err)
 		_, isBadTile := errors.AsType[*BadTile](err)
 		if isBadLeaf || isBadTile {
-			m.raiseAlarm(Alarm{Text: err.Error()})
+			m.raiseAlarm(newAlarm(textOf(err)))
 		}
 		if err != nil {
 			return err
@@ -249,7 +262,7 @@ func (m *Monitor) compareWithNode(ctx context.Context, n *risk.NodeRecord) (isFa
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
 		if _, notSigning := errors.AsType[*notSigningError](err); notSigning {
-			m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s has stopped signing: %v", n.Name, err), Accused: []string{n.Name}})
+			m.raiseAlarm(newAlarm(i18n.Textf("%s has stopped signing: %v", n.Name, err), n.Name))
 		}
 		return ctx.Err() != nil, cmp.Or(ctx.Err(), err) // a node that is down or slow is not accused
 	}
@@ -269,9 +282,9 @@ func (m *Monitor) detectContradiction(ctx context.Context, log *Log, signed *Sig
 	if err != nil || same {
 		return false, err
 	}
-	text := fmt.Sprintf("the first %d leaves at %s differ from those read earlier from %s", size, log.address, m.Log.address)
+	text := i18n.Textf("the first %d leaves at %s differ from those read earlier from %s", size, log.address, m.Log.address)
 	if m.lastCheckpoint == nil {
-		m.raiseAlarm(Alarm{Text: text + " (no evidence: no signed checkpoint covers the leaves read earlier)"})
+		m.raiseAlarm(newAlarm(i18n.Textf("%s (no evidence: no signed checkpoint covers the leaves read earlier)", text)))
 		return true, nil
 	}
 	e, err := &Evidence{Kind: TwoRoots, Heads: []string{string(m.lastCheckpoint.Note), string(signed.Note)}}, error(nil)
@@ -282,7 +295,7 @@ func (m *Monitor) detectContradiction(ctx context.Context, log *Log, signed *Sig
 		err = m.readChain(ctx, m.lastCheckpoint, e)
 	}
 	if err != nil {
-		m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
+		m.raiseAlarm(newAlarm(i18n.Textf("%s (no evidence: %v)", text, textOf(err))))
 		return true, nil
 	}
 	m.accuse(text, e, nil)
@@ -375,11 +388,11 @@ func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 	}
 	slices.SortFunc(foreign, func(a, b risk.Hash) int { return cmp.Compare(m.ownCommands[a], m.ownCommands[b]) })
 	if own == 0 && len(foreign) > 1 {
-		m.raiseAlarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, one of our signing keys is compromised; retire that key", len(foreign))})
+		m.raiseAlarm(newAlarm(i18n.Textf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, one of our signing keys is compromised; retire that key", len(foreign))))
 		return
 	}
 	for _, id := range foreign {
-		m.raiseAlarm(Alarm{Text: fmt.Sprintf("leaf %d is command %s in our name, and we did not send it: one of our signing keys is compromised; retire that key", m.ownCommands[id], id)})
+		m.raiseAlarm(newAlarm(i18n.Textf("leaf %d is command %s in our name, and we did not send it: one of our signing keys is compromised; retire that key", m.ownCommands[id], id)))
 	}
 }
 
@@ -387,20 +400,20 @@ func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 func (m *Monitor) checkPromise(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
 	promise, leader := openPromise(note, m.Log.origin, m.chain.nodes())
 	if leader == nil || risk.Hash(promise.Command) != id {
-		m.raiseAlarm(Alarm{Text: fmt.Sprintf("the promise for command %s is not signed by a node of the network, or refers to a different command", id)})
+		m.raiseAlarm(newAlarm(i18n.Textf("the promise for command %s is not signed by a node of the network, or refers to a different command", id)))
 		m.checkedCommands[id] = true
 		return nil
 	}
 	if m.Now().UnixMilli() < promise.By+2*absenceTolerance.Milliseconds() {
 		return nil
 	}
-	text := fmt.Sprintf("command %s was promised but is not in the ledger", id)
+	text := i18n.Textf("command %s was promised but is not in the ledger", id)
 	absenceNotes, enough, err := m.collectAbsenceNotes(ctx, note, promise, leader, nodes)
 	switch {
 	case err != nil || len(absenceNotes) == 0:
 		return err // we have not read the command's leaf yet, or no node answered
 	case !enough: // others may answer next time
-		m.raiseAlarm(Alarm{Text: text + " (no evidence yet: the leader, or nodes of two other institutions, must confirm that the command is missing)"})
+		m.raiseAlarm(newAlarm(i18n.Textf("%s (no evidence yet: the leader, or nodes of two other institutions, must confirm that the command is missing)", text)))
 		return nil
 	}
 	m.checkedCommands[id] = true

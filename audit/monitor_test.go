@@ -67,6 +67,9 @@ func (network *testNetwork) wantEvidence(alarms []Alarm, kind EvidenceKind, accu
 		if !slices.Equal(finding.Accused, accused) {
 			network.t.Errorf("accused nodes: got %v, want %v: %s", finding.Accused, accused, finding.Text)
 		}
+		if chinese := a.Chinese(); chinese != finding.Chinese() || !strings.Contains(chinese, "账本") || strings.Contains(chinese, "%!") {
+			network.t.Errorf("the alarm is %q in Chinese, and the finding %q", chinese, finding.Chinese())
+		}
 		other := network.id
 		other[3]++
 		renamed := bytes.ReplaceAll(a.Evidence, []byte(network.id.String()), []byte(other.String()))

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -46,7 +47,7 @@ func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command 
 	}
 	for i := range min(len(bodies), len(command.Items)) {
 		if !bodies[i].Erased() && bodies[i].Commit() != command.Items[i].Commitment {
-			return &BadLeaf{line.Leaf, "the text that the node returned differs from the signed text"}
+			return newBadLeaf(line.Leaf, i18n.Textf("the text that the node returned differs from the signed text"))
 		}
 	}
 	if command.Items[index].Op == risk.ItemSealedText {

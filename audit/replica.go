@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -62,17 +64,39 @@ type Replica struct {
 type BadLeaf struct {
 	Leaf   uint64
 	Reason string
+
+	chinese string // the translation of Reason
+}
+
+func newBadLeaf(leaf uint64, reason i18n.Text) *BadLeaf {
+	return &BadLeaf{Leaf: leaf, Reason: reason.String(), chinese: reason.Chinese()}
 }
 
 func (e *BadLeaf) Error() string { return fmt.Sprintf("leaf %d: %s", e.Leaf, e.Reason) }
+
+// Chinese is like Error, but in Chinese.
+func (e *BadLeaf) Chinese() string {
+	return i18n.Textf("leaf %d: %s", e.Leaf, cmp.Or(e.chinese, e.Reason)).Chinese()
+}
 
 // BadTile is the error for a tile (a block of Merkle tree hashes) that failed verification.
 type BadTile struct {
 	Tile   ledger.Tile
 	Reason string
+
+	chinese string // the translation of Reason
+}
+
+func newBadTile(tile ledger.Tile, reason i18n.Text) *BadTile {
+	return &BadTile{Tile: tile, Reason: reason.String(), chinese: reason.Chinese()}
 }
 
 func (e *BadTile) Error() string { return e.Tile.Path() + ": " + e.Reason }
+
+// Chinese is like Error, but in Chinese.
+func (e *BadTile) Chinese() string {
+	return i18n.Textf("tile %s: %s", e.Tile.Path(), cmp.Or(e.chinese, e.Reason)).Chinese()
+}
 
 // NewReplica opens the replica in the directory [Options.Keep]. If Keep is not set, it creates an
 // empty, temporary replica.
@@ -122,7 +146,7 @@ func (r *Replica) Extend(ctx context.Context, c ledger.Checkpoint, size uint64) 
 		return nil
 	})
 	if replayErr, ok := errors.AsType[*store.ReplayError](err); ok {
-		err = &BadLeaf{replayErr.Leaf, replayErr.Reason}
+		err = newBadLeaf(replayErr.Leaf, i18n.Pair(replayErr.Reason, replayErr.ReasonInChinese))
 	}
 	if err != nil {
 		return err
@@ -161,13 +185,13 @@ func (r *Replica) verifyFounding() error {
 		return err
 	}
 	if net == nil {
-		return &BadLeaf{0, "the ledger does not begin with a founding command"}
+		return newBadLeaf(0, i18n.Textf("the ledger does not begin with a founding command"))
 	}
 	if want := r.options.Network; !want.IsZero() && net.ID != want {
-		return &BadLeaf{0, fmt.Sprintf("the ledger belongs to network %s, not %s", net.ID, want)}
+		return newBadLeaf(0, i18n.Textf("the ledger belongs to network %s, not %s", net.ID, want))
 	}
 	if net.Origin != r.log.origin {
-		return &BadLeaf{0, fmt.Sprintf("the ledger is named %q, not %q", net.Origin, r.log.origin)}
+		return newBadLeaf(0, i18n.Textf("the ledger is named %q, not %q", net.Origin, r.log.origin))
 	}
 	return nil
 }

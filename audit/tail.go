@@ -99,11 +99,11 @@ func Describe(index uint64, data []byte) (*Line, error) {
 func readLeaf(index uint64, data []byte) (*risk.Leaf, *risk.Command, error) {
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil {
-		return nil, nil, &BadLeaf{index, err.Error()}
+		return nil, nil, newBadLeaf(index, textOf(err))
 	}
 	command, err := risk.DecodeCommand(leaf.Header)
 	if err != nil {
-		return nil, nil, &BadLeaf{index, err.Error()}
+		return nil, nil, newBadLeaf(index, textOf(err))
 	}
 	return leaf, command, nil
 }

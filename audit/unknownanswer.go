@@ -2,12 +2,11 @@ package audit
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -52,11 +51,13 @@ type LostListing struct {
 	Leaf    uint64    // ledger index of the command that caused the loss
 }
 
-func (l *LostListing) String() string {
+func (l *LostListing) String() string { return l.text().String() }
+
+func (l *LostListing) text() i18n.Text {
 	if l.Cause == LossUnexplained {
-		return fmt.Sprintf(l.Cause.Sentence(), l.Listing)
+		return i18n.Textf(l.Cause.Sentence(), l.Listing)
 	}
-	return fmt.Sprintf(l.Cause.Sentence(), l.Listing, l.At.UTC().Format(time.RFC3339))
+	return i18n.Textf(l.Cause.Sentence(), l.Listing, l.At.UTC().Format(time.RFC3339))
 }
 
 // UnknownAnswerError means that a past check cannot be repeated, because lost listings might have
@@ -72,15 +73,21 @@ type UnknownAnswerError struct {
 // UnidentifiedFormat is the message format for [UnknownAnswerError.Unidentified].
 const UnidentifiedFormat = "listings and protections that were removed since, and may have been about this payment: %d"
 
-func (e *UnknownAnswerError) Error() string {
-	var parts []string
+func (e *UnknownAnswerError) Error() string { return e.text().String() }
+
+// Chinese is like Error, but in Chinese.
+func (e *UnknownAnswerError) Chinese() string { return e.text().Chinese() }
+
+func (e *UnknownAnswerError) text() i18n.Text {
+	causes := i18n.Textf(UnidentifiedFormat, e.Unidentified)
 	for i := range e.Listings {
-		parts = append(parts, e.Listings[i].String())
+		if i == 0 {
+			causes = e.Listings[i].text()
+		} else {
+			causes = i18n.Textf("%s; %s", causes, e.Listings[i].text())
+		}
 	}
-	if len(parts) == 0 {
-		parts = append(parts, fmt.Sprintf(UnidentifiedFormat, e.Unidentified))
-	}
-	return "not known any more: " + strings.Join(parts, "; ")
+	return i18n.Textf("not known any more: %s", causes)
 }
 
 // errorFor returns a [*UnknownAnswerError] if lost listings could have changed the answer to a check,

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
@@ -184,9 +185,20 @@ func (r *Replica) States(ctx context.Context, config *tls.Config) ([]NodeReport,
 type BadRecord struct {
 	Key    []byte
 	Reason string
+
+	chinese string // the translation of Reason
+}
+
+func newBadRecord(key []byte, reason i18n.Text) *BadRecord {
+	return &BadRecord{Key: key, Reason: reason.String(), chinese: reason.Chinese()}
 }
 
 func (e *BadRecord) Error() string { return fmt.Sprintf("record %x: %s", e.Key, e.Reason) }
+
+// Chinese is like Error, but in Chinese.
+func (e *BadRecord) Chinese() string {
+	return i18n.Textf("record %x: %s", e.Key, cmp.Or(e.chinese, e.Reason)).Chinese()
+}
 
 // verifyState reads one node's records and compares their digest with the digest in the ledger. If
 // the digests differ, it rereads the records to find the first incorrect one.
@@ -336,13 +348,13 @@ func (w *recordIterator) compare(key, value []byte) error {
 	own, more := <-w.records
 	switch {
 	case !more:
-		return errors.Join(<-w.failed, &BadRecord{key, "the ledger does not produce this record"})
+		return errors.Join(<-w.failed, newBadRecord(key, i18n.Textf("the ledger does not produce this record")))
 	case bytes.Compare(own[0], key) < 0:
-		return &BadRecord{own[0], "is missing"}
+		return newBadRecord(own[0], i18n.Textf("is missing"))
 	case bytes.Compare(own[0], key) > 0:
-		return &BadRecord{key, "the ledger does not produce this record"}
+		return newBadRecord(key, i18n.Textf("the ledger does not produce this record"))
 	case !bytes.Equal(own[1], value):
-		return &BadRecord{key, fmt.Sprintf("the node stores %x, but the ledger produces %x", value, own[1])}
+		return newBadRecord(key, i18n.Textf("the node stores %x, but the ledger produces %x", value, own[1]))
 	}
 	return nil
 }
@@ -353,5 +365,5 @@ func (w *recordIterator) checkExhausted() error {
 	if !more {
 		return <-w.failed
 	}
-	return &BadRecord{own[0], "is missing"}
+	return newBadRecord(own[0], i18n.Textf("is missing"))
 }

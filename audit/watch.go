@@ -3,12 +3,12 @@ package audit
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"slices"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/ledger"
 	"github.com/risknet/risknet/risk"
 )
@@ -105,10 +105,10 @@ func (m *Monitor) reportBackdatedLeaf(signed *SignedCheckpoint) {
 	if suspect.data == nil {
 		return
 	}
-	text := fmt.Sprintf("leaf %d has a timestamp long before it appeared in the ledger", suspect.index)
+	text := i18n.Textf("leaf %d has a timestamp long before it appeared in the ledger", suspect.index)
 	leaf, err := proveHash(1, signed.Size, suspect.index, m.replica.store.Hashes)
 	if err != nil {
-		m.raiseAlarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
+		m.raiseAlarm(newAlarm(i18n.Textf("%s (no evidence: %v)", text, textOf(err))))
 		return
 	}
 	e := &Evidence{Kind: Backdated, Heads: []string{string(m.cosignatures.note), string(signed.Note)}, Leaves: []EvidenceLeaf{leaf}}

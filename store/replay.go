@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,6 +29,8 @@ func (r *Replayed) size() int {
 type ReplayError struct {
 	Leaf   uint64
 	Reason string
+	// ReasonInChinese is the translation of Reason.
+	ReasonInChinese string
 }
 
 func (e *ReplayError) Error() string { return fmt.Sprintf("leaf %d: %s", e.Leaf, e.Reason) }
@@ -74,7 +77,8 @@ func (s *Store) replayBatch(leaves []Replayed) (done int, err error) {
 func (c *stateTxn) replay(r Replayed) error {
 	index := c.meta.edge.Size()
 	leafErrorf := func(format string, args ...any) error {
-		return &ReplayError{Leaf: index, Reason: fmt.Sprintf(format, args...)}
+		reason := problem.Errorf(format, args...)
+		return &ReplayError{Leaf: index, Reason: reason.Error(), ReasonInChinese: problem.Chinese(reason)}
 	}
 	leaf, err := risk.DecodeLeaf(r.Leaf)
 	if err != nil {
@@ -101,8 +105,8 @@ func (c *stateTxn) replay(r Replayed) error {
 	case !res.Leaf:
 		return leafErrorf("the command should not have produced a leaf: %v", res.Refusal)
 	}
-	if difference := leafMismatch(leaf, &res, c.meta.lanes.Digest()); difference != "" {
-		return leafErrorf("%s", difference)
+	if difference := leafMismatch(leaf, &res, c.meta.lanes.Digest()); difference != nil {
+		return leafErrorf("%w", difference)
 	}
 	if !bytes.Equal(c.encodeAppliedLeaf(entry, &res), r.Leaf) {
 		return leafErrorf("its encoding is not canonical")
@@ -111,27 +115,27 @@ func (c *stateTxn) replay(r Replayed) error {
 }
 
 // leafMismatch describes the first difference between a leaf and the result of its command. It returns
-// an empty string if there is none.
-func leafMismatch(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
+// nil if there is none.
+func leafMismatch(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) error {
 	refusal := risk.Accepted
 	if res.Refusal != nil {
 		refusal = res.Refusal.Kind
 	}
 	if refusal != leaf.Refusal {
-		return fmt.Sprintf("its outcome is %s, but replaying it gives %s", leaf.Refusal, refusal)
+		return problem.Errorf("its outcome is %s, but replaying it gives %s", leaf.Refusal, refusal)
 	}
 	if len(res.Outcomes) != len(leaf.Outcomes) {
-		return fmt.Sprintf("it has %d outcomes, but replaying it gives %d", len(leaf.Outcomes), len(res.Outcomes))
+		return problem.Errorf("it has %d outcomes, but replaying it gives %d", len(leaf.Outcomes), len(res.Outcomes))
 	}
 	for i, o := range res.Outcomes {
 		if o != leaf.Outcomes[i] {
-			return fmt.Sprintf("outcome of item %d is %s, but replaying it gives %s", i, describeItemOutcome(leaf.Outcomes[i]), describeItemOutcome(o))
+			return problem.Errorf("outcome of item %d is %s, but replaying it gives %s", i, describeItemOutcome(leaf.Outcomes[i]), describeItemOutcome(o))
 		}
 	}
 	if digest != leaf.State {
-		return fmt.Sprintf("it has state digest %s, but replaying it gives %s", leaf.State, digest)
+		return problem.Errorf("it has state digest %s, but replaying it gives %s", leaf.State, digest)
 	}
-	return ""
+	return nil
 }
 
 func describeItemOutcome(o risk.Outcome) string {
