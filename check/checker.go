@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -28,6 +29,7 @@ func New(config Config) (*Checker, error) {
 	if err := config.applyDefaultsAndValidate(); err != nil {
 		return nil, err
 	}
+	i18n.Preload() // reasons have a Chinese text, and no check should wait for the catalogue
 	c := &Checker{config: config, hasher: newHasher(config.Seed), membershipCache: newMembershipCache(config.Members), buildSignal: make(chan struct{}, 1)}
 	c.view.Store(&View{
 		policy: risk.DefaultPolicy(), protections: &risk.ProtectionIndex{}, exceptions: c.EmptyExceptions(), identities: c.EmptyExceptions(),

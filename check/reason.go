@@ -5,9 +5,13 @@ import (
 	"math"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
+
+// A reason whose Chinese says less than its English has a shorter sentence as its key, because a constant
+// text needs no allocation.
 
 // noSubject is the subject index for a reason that concerns no particular subject.
 const noSubject = -1
@@ -27,7 +31,7 @@ func listingReason(found subjectListing, role risk.Role, advice risk.Advice, sta
 		r.Text = fmt.Sprintf("%s is on the %s list, level %d, code %02d", listing.Item.Kind, r.List, r.Level, r.Code)
 	}
 	if r.TextZH == "" {
-		r.TextZH = fmt.Sprintf("%s，风险等级%d，类型%02d", listZH[min(int(r.List), len(listZH)-1)], r.Level, r.Code)
+		r.TextZH = fmt.Sprintf(i18n.Chinese("{reason}%s, level %d, code %02d"), listZH[min(int(r.List), len(listZH)-1)], r.Level, r.Code)
 	}
 	// Exit holds the appeal instructions.
 	if body.Exit != (risk.AppealInstructions{}) {
@@ -44,15 +48,15 @@ func overrideReason(e *Exception, subject int) risk.Reason {
 		text = "this institution's own exception"
 	}
 	return risk.Reason{Rule: risk.ReasonOverride, Advice: e.Advice, Text: text,
-		TextZH: "本机构自定义例外", Subject: subject, Expires: e.Expires}
+		TextZH: i18n.Chinese("this institution's own exception"), Subject: subject, Expires: e.Expires}
 }
 
 func identityReason(subject int, expires int64, isForOnePayment bool) risk.Reason {
-	r := risk.Reason{Rule: risk.ReasonIdentity, Advice: risk.Allow, Subject: subject, Expires: expires,
-		Text:   "the payer was identified on this device, so step_up is not needed again",
-		TextZH: "付款人已在该设备上通过远程核身，无需再次核身"}
+	r := risk.Reason{Rule: risk.ReasonIdentity, Advice: risk.Allow, Subject: subject, Expires: expires}
 	if isForOnePayment {
-		r.Text, r.TextZH = "the payer was identified for this payment, so step_up is not needed again", "付款人已就本笔交易通过核身，无需再次核身"
+		r.Text, r.TextZH = i18n.Both("the payer was identified for this payment, so step_up is not needed again")
+	} else {
+		r.Text, r.TextZH = i18n.Both("the payer was identified on this device, so step_up is not needed again")
 	}
 	return r
 }
@@ -60,13 +64,13 @@ func identityReason(subject int, expires int64, isForOnePayment bool) risk.Reaso
 func protectedReason(p *risk.ProtectionDetail, subject int) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonProtected, Advice: risk.Allow, Subject: subject, Expires: p.Expiry,
 		Text:   fmt.Sprintf("%s is protected (%s), so reports alone lead to step_up at most; %s", p.Kind, p.Body.Covers, p.Body.Comment),
-		TextZH: "该主体在保护名单内，仅凭报送最严只建议远程核身"}
+		TextZH: i18n.Chinese("the subject is protected, so reports alone lead to step_up at most")}
 }
 
 func damageReason(kind risk.Kind, subject int, advice risk.Advice) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonDamage, Advice: advice, Subject: subject,
 		Text:   fmt.Sprintf("%s is listed, but this node cannot read its listings", kind),
-		TextZH: "该主体在名单中，但本节点无法读取名单内容"}
+		TextZH: i18n.Chinese("the subject is listed, but this node cannot read its listings")}
 }
 
 func staleReason(age, limit time.Duration, advice risk.Advice) risk.Reason {
@@ -75,7 +79,7 @@ func staleReason(age, limit time.Duration, advice risk.Advice) risk.Reason {
 		text = fmt.Sprintf("this node does not know yet whether its data is up to date; the age limit is %v", limit)
 	}
 	return risk.Reason{Rule: risk.ReasonStale, Advice: advice, Subject: noSubject,
-		Text: text, TextZH: "本节点数据已超过允许的时效"}
+		Text: text, TextZH: i18n.Chinese("this node's data is older than the limit")}
 }
 
 func ruleReason(r *rules.Rule, advice risk.Advice) risk.Reason {
@@ -83,13 +87,11 @@ func ruleReason(r *rules.Rule, advice risk.Advice) risk.Reason {
 }
 
 func failedReason(r *rules.Rule, advice risk.Advice) risk.Reason {
-	return risk.Reason{Rule: risk.ReasonError, Code: r.Code, Advice: advice, Subject: noSubject,
-		Text:   fmt.Sprintf("rule %q failed, so the rule set's on_error advice applies", r.ID),
-		TextZH: fmt.Sprintf("规则 %q 运行失败，按规则集声明的措施处理", r.ID)}
+	english, chinese := i18n.Both("rule %q failed, so the rule set's on_error advice applies", r.ID)
+	return risk.Reason{Rule: risk.ReasonError, Code: r.Code, Advice: advice, Subject: noSubject, Text: english, TextZH: chinese}
 }
 
 func noProgramReason(version uint32, advice risk.Advice) risk.Reason {
-	return risk.Reason{Rule: risk.ReasonError, Advice: advice, Subject: noSubject,
-		Text:   fmt.Sprintf("rule set %d does not compile on this node, and no older rule set is available", version),
-		TextZH: fmt.Sprintf("规则集 %d 无法在本节点编译，且没有可用的旧版本", version)}
+	english, chinese := i18n.Both("rule set %d does not compile on this node, and no older rule set is available", version)
+	return risk.Reason{Rule: risk.ReasonError, Advice: advice, Subject: noSubject, Text: english, TextZH: chinese}
 }

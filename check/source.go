@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -49,7 +50,7 @@ var (
 	// ErrGone means that a Source no longer has a version. A check then tries the newest view.
 	ErrGone = errors.New("this version of the state is no longer stored")
 	// ErrEmpty means that the checker has no state yet, so it cannot answer.
-	ErrEmpty = errors.New("this node has no data yet; wait until it has caught up with the network")
+	ErrEmpty = problem.Errorf("this node has no data yet; wait until it has caught up with the network")
 	// ErrBusy means that the filter is already being rebuilt.
 	ErrBusy = errors.New("the filter is already being rebuilt")
 

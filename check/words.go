@@ -1,10 +1,10 @@
 package check
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -37,8 +37,9 @@ func (w *workspace) addUnknownWords(program *rules.Program) {
 		reason := unknownWordReason(unknown)
 		if affectedRule != nil {
 			reason.Advice = advice
-			reason.Text += fmt.Sprintf("; rule %q may apply to this payment", affectedRule.ID)
-			reason.TextZH += fmt.Sprintf("；规则 %q 可能适用于本交易", affectedRule.ID)
+			english, chinese := i18n.Both("; rule %q may apply to this payment", affectedRule.ID)
+			reason.Text += english
+			reason.TextZH += chinese
 		}
 		w.addReason(reason)
 		if !w.isRecheck { // a recheck must not count the field again
@@ -64,8 +65,7 @@ func unknownWordReason(unknown rules.UnknownWord) risk.Reason {
 	}
 	documented := strings.Join(words.Words(), ", ")
 	_, key, _ := strings.Cut(unknown.Field, ".")
-	return risk.Reason{Rule: risk.ReasonInput, Advice: risk.Allow, Subject: noSubject,
-		Text: fmt.Sprintf("%s: %.64q is neither documented nor used by a rule; use one of %s, or add it to words.%s in node.yaml",
-			unknown.Field, unknown.Word, documented, key),
-		TextZH: fmt.Sprintf("%s：%.64q 既未列入文档，也未被任何规则使用；请使用 %s，或在 node.yaml 的 words.%s 中声明", unknown.Field, unknown.Word, documented, key)}
+	english, chinese := i18n.Both("%s: %.64q is neither documented nor used by a rule; use one of %s, or add it to words.%s in node.yaml",
+		unknown.Field, unknown.Word, documented, key)
+	return risk.Reason{Rule: risk.ReasonInput, Advice: risk.Allow, Subject: noSubject, Text: english, TextZH: chinese}
 }

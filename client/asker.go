@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
@@ -193,6 +194,7 @@ func (c AskerConfig) withDefaults() (AskerConfig, error) {
 // check then returns AskerConfig.NoAnswer or an error. Either result includes the cause. Use
 // [Asker.Await] to wait until a node can be asked.
 func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
+	i18n.Preload() // reasons have a Chinese text, and no check should wait for the catalogue
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
@@ -314,7 +316,7 @@ const reasonNoAnswer = "no_answer"
 func (a *Asker) noAnswer(err error) *apiv1.CheckResponse {
 	advice := a.cfg.NoAnswer.String()
 	return &apiv1.CheckResponse{Advice: advice, Stale: true, Reasons: []*apiv1.Reason{{Rule: reasonNoAnswer, Advice: advice,
-		Subject: -1, Text: "no node has answered: " + err.Error(), TextZh: "没有节点作出应答"}}}
+		Subject: -1, Text: "no node has answered: " + err.Error(), TextZh: i18n.Chinese("no node has answered")}}}
 }
 
 // isUnanswered reports whether err means that no node could answer. It returns false if the
@@ -695,14 +697,13 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	}
 	exceptions := a.exceptions
 	if exceptions == nil {
-		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "your institution's exceptions have not been loaded yet",
-			"本机构自定义例外尚未获知")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, i18n.Textf("your institution's exceptions have not been loaded yet"))
 	}
 	if answer.OtherInstitution.OnError == "" && answer.Listed && slices.ContainsFunc(answer.Reasons, isExceptionReason) {
 		// The other institution applied one of its own exceptions. That may have removed listings
 		// from the answer, and we cannot restore them.
-		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "one of that institution's exceptions may have hidden some listings",
-			"该机构的自定义例外替代了名单信息")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions,
+			i18n.Textf("one of that institution's exceptions may have hidden some listings"))
 	}
 	if _, err := risk.ParseAdvice(answer.Advice); err != nil {
 		return err
@@ -741,7 +742,7 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 
 // raiseToErrorAdvice is the fallback when exceptions cannot be applied. It makes the advice at
 // least as strict as the advice configured for errors, and appends a reason.
-func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule, cause, causeZH string) error {
+func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule string, cause i18n.Text) error {
 	errorAdvice := max(a.errorAdvice, risk.StepUp)
 	if name := answer.OtherInstitution.OnError; name != "" {
 		var err error
@@ -757,7 +758,7 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule,
 		Subject: -1,
 		OfPayer: errorAdvice > risk.Limit,
 		Text:    fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
-		TextZh:  "由其他机构的节点作出应答，" + causeZH,
+		TextZh:  i18n.Fill("the answer came from another institution's node, but %s", cause.Chinese()),
 	})
 	return addReasonsToAdvice(answer, 1)
 }
@@ -773,7 +774,7 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 		Rule:        risk.ReasonOverride,
 		Advice:      e.advice.String(),
 		Text:        text,
-		TextZh:      "本机构自定义例外",
+		TextZh:      i18n.Chinese("this institution's own exception"),
 		Subject:     subject,
 		ExpiresAtMs: e.expiresMs,
 	}

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/tally"
@@ -53,6 +54,8 @@ type Checker struct {
 	// Warn, if set, is called at the end for each column with values that the node did not know, such
 	// as a misspelt channel. The warning names the most frequent values, with count and sum.
 	Warn func(warning string)
+	// WarnText is like Warn, but its text can also be shown in Chinese.
+	WarnText func(warning i18n.Text)
 	// Patience is how long the run continues while no node answers. Zero means a minute.
 	Patience time.Duration
 }
@@ -549,12 +552,14 @@ func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Paymen
 }
 
 func (run *checkRun) warnAboutUnknownWords() {
-	if run.Warn == nil {
-		return
-	}
-	const effect = "no rule knows these values; correct them, or leave the column out with --column NAME=-"
-	for _, warning := range run.unknownWords.Describe(effect) {
-		run.Warn(warning)
+	effect := i18n.Textf("no rule knows these values; correct them, or leave the column out with --column NAME=-")
+	for _, warning := range describeValues(&run.unknownWords, effect) {
+		if run.Warn != nil {
+			run.Warn(warning.String())
+		}
+		if run.WarnText != nil {
+			run.WarnText(warning)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -23,5 +24,20 @@ func TestRefusalsAndAppealInstructionsAreTranslated(t *testing.T) {
 	}
 	if customExit := (apiv1.AnswerExit{How: "Call us."}); ExitInChinese(customExit) != customExit {
 		t.Error("an institution's own text was changed")
+	}
+}
+
+func TestRefusedCommandHasTheNodesChinese(t *testing.T) {
+	receipt := &apiv1.Receipt{Result: "nothing_to_do", Field: "version", Text: "rule set 2 is already in force"}
+	refused := &RefusedError{Receipt: receipt}
+	if chinese := problem.Chinese(refused); chinese != "" {
+		t.Errorf("the receipt of an earlier release has the Chinese text %q", chinese)
+	}
+	receipt.TextZh = "version：规则集 2 已经生效"
+	if got, want := problem.Chinese(refused), "网络拒绝了该命令（nothing_to_do）。version：规则集 2 已经生效"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got, want := refused.Error(), "nothing_to_do: version: rule set 2 is already in force"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

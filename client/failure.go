@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -72,12 +71,7 @@ func (e *CallError) Chinese() string {
 	if text := certificateErrorText(e.Status.Message()); text != "" {
 		return problem.Chinese(findHandshakeError(text))
 	}
-	for _, detail := range e.Status.Details() {
-		if text, ok := detail.(*errdetails.LocalizedMessage); ok && strings.HasPrefix(text.Locale, "zh") {
-			return text.Message
-		}
-	}
-	return problem.Chinese(e.explainSilence())
+	return cmp.Or(rpcerror.Chinese(e.Status), problem.Chinese(e.explainSilence()))
 }
 
 // ProblemParts returns the kind, field and remedies that the node sent, and the remedies that this
@@ -122,6 +116,15 @@ func (e *RefusedError) Error() string {
 		return refusal(r.Result).Error()
 	}
 	return fmt.Sprintf("%s: %s: %s", r.Result, r.Field, r.Text)
+}
+
+// Chinese returns the Chinese text of the refusal, or "" if the node that has ordered the command is
+// of an earlier release. [RefusalInChinese] then explains the kind of refusal.
+func (e *RefusedError) Chinese() string {
+	if e.Receipt.TextZh == "" {
+		return ""
+	}
+	return i18n.Textf("the network has refused the command (%s). %s", e.Receipt.Result, e.Receipt.TextZh).Chinese()
 }
 
 // ProblemParts returns the remedies of the refusal. It is for this module's use.

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/wallclock"
 	"github.com/risknet/risknet/risk"
@@ -55,6 +56,8 @@ type Fraud struct {
 	Field       string // such as payee.account
 	// Left explains why the subject was left out of the report. It is "" if the subject is included.
 	Left string
+	// LeftInChinese is the translation of Left.
+	LeftInChinese string
 	// Blame explains which is at fault: the card, or the place (terminal or shop). It is set only for
 	// card-present fraud.
 	Blame, BlameInChinese string
@@ -154,9 +157,9 @@ func (f *FraudFinder) chooseFromFraud(
 			Transaction: decisions[0].Payment.TransactionId,
 			Confirmed:   confirmation.AtMs,
 			Field:       column.Field,
-			Left:        skipReason,
 		}
 		if skipReason != "" {
+			fraud.leaveOut(i18n.Textf(skipReason))
 			visit(fraud)
 			continue
 		}
@@ -176,8 +179,9 @@ func (f *FraudFinder) chooseFromFraud(
 			}
 		}
 		if err != nil {
-			fraud.Left = asFieldError(err).Error()
-		} else if fraud.Left, err = f.reasonToSkip(ctx, field, subject, decisions, confirmation.AtMs); err != nil {
+			err = asFieldError(err)
+			fraud.leaveOut(i18n.Pair(err.Error(), problem.Chinese(err)))
+		} else if err := f.leaveOutIfNeeded(ctx, field, subject, decisions, &fraud); err != nil {
 			return err
 		}
 		if fraud.Left == "" {
@@ -188,22 +192,32 @@ func (f *FraudFinder) chooseFromFraud(
 	return nil
 }
 
-// reasonToSkip returns the reason why a subject is not reported, or an empty string.
-func (f *FraudFinder) reasonToSkip(
-	ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, confirmedAt int64,
-) (string, error) {
+// leaveOutIfNeeded leaves the subject out if there is a reason not to report it.
+func (f *FraudFinder) leaveOutIfNeeded(
+	ctx context.Context, field subjectField, s token.Subject, decisions []*apiv1.Decision, fraud *Fraud,
+) error {
 	if reason := f.localSkipReason(field, s, decisions); reason != "" {
-		return reason, nil
+		fraud.leaveOut(i18n.Textf(reason))
+		return nil
 	}
 	listings, err := f.Client.listingsOf(ctx, f.keys, s)
 	if err != nil {
-		return "", err
+		return err
 	}
-	reason := f.alreadyReportedReason(listings, confirmedAt, nil)
-	if reason == "" {
-		f.reported[f.keys.ring.ListSubject(s).Token] = true
+	if earlier := f.findEarlierReport(listings, fraud.Confirmed, nil); earlier != nil {
+		fraud.leaveOut(alreadyReported(earlier))
+		return nil
 	}
-	return reason, nil
+	f.reported[f.keys.ring.ListSubject(s).Token] = true
+	return nil
+}
+
+func (f *Fraud) leaveOut(reason i18n.Text) {
+	f.Left, f.LeftInChinese = reason.String(), reason.Chinese()
+}
+
+func alreadyReported(l *apiv1.Listing) i18n.Text {
+	return i18n.Textf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
 }
 
 // localSkipReason returns a skip reason that can be determined without querying a node, or "".
@@ -338,14 +352,14 @@ func (f *FraudFinder) handleCardPresent(
 		return false, nil
 	}
 	if field.role == risk.RolePayer.String() && !f.UserFields["role"] {
-		fraud.Left = skippedVictim
+		fraud.leaveOut(i18n.Textf(skippedVictim))
 		return true, nil
 	}
 	if !isPlace(field, decisions[0]) {
 		return false, nil
 	}
-	fraud.Left = f.localSkipReason(field, subject, decisions)
-	if fraud.Left != "" {
+	if reason := f.localSkipReason(field, subject, decisions); reason != "" {
+		fraud.leaveOut(i18n.Textf(reason))
 		return true, nil
 	}
 	listings, err := f.Client.listingsOf(ctx, f.keys, subject)
@@ -361,8 +375,9 @@ func (f *FraudFinder) handleCardPresent(
 	if err != nil || finding == nil {
 		return false, err
 	}
-	fraud.Left = f.alreadyReportedReason(listings, fraud.Confirmed, finding)
-	if fraud.Left == "" {
+	if earlier := f.findEarlierReport(listings, fraud.Confirmed, finding); earlier != nil {
+		fraud.leaveOut(alreadyReported(earlier))
+	} else {
 		f.reported[f.keys.ring.ListSubject(subject).Token] = true
 		fraud.Blame, fraud.BlameInChinese = f.explain(finding)
 		f.addPlace(field.kind, value, fraud.Confirmed, finding)
@@ -370,12 +385,10 @@ func (f *FraudFinder) handleCardPresent(
 	return true, nil
 }
 
-// alreadyReportedReason returns a skip reason if we already reported the subject after the fraud was
-// confirmed, and "" otherwise. finding is non-nil only for a place. A place is not skipped if its
+// findEarlierReport returns the listing with which we reported the subject after the fraud was
+// confirmed, or nil. finding is non-nil only for a place. A place is not skipped if its
 // evidence tier has changed.
-func (f *FraudFinder) alreadyReportedReason(
-	listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding,
-) string {
+func (f *FraudFinder) findEarlierReport(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) *apiv1.Listing {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
 		needsCorrection := finding != nil &&
@@ -384,26 +397,23 @@ func (f *FraudFinder) alreadyReportedReason(
 			l.Code == uint32(finding.Code) &&
 			l.Tier != uint32(finding.EvidenceTier)
 		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
-			return fmt.Sprintf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
+			return l
 		}
 	}
-	return ""
+	return nil
 }
 
 // explain describes a finding in English and Chinese, with the risk code and evidence tier that it
 // implies.
 func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) {
-	english = finding.Reason.String()
-	chinese = finding.Reason.Chinese()
+	text := i18n.Pair(finding.Reason.String(), finding.Reason.Chinese())
 	if finding.Code != 0 && !f.UserFields["code"] {
-		english = fmt.Sprintf("%s; code %d", english, finding.Code)
-		chinese = fmt.Sprintf("%s；代码 %d", chinese, finding.Code)
+		text = i18n.Textf("{fraud cause}%s; code %d", text, finding.Code)
 	}
 	if !f.UserFields["tier"] {
-		english = fmt.Sprintf("%s; proof %d", english, finding.EvidenceTier)
-		chinese = fmt.Sprintf("%s；证据等级 %d", chinese, finding.EvidenceTier)
+		text = i18n.Textf("{fraud cause}%s; proof %d", text, finding.EvidenceTier)
 	}
-	return english, chinese
+	return text.String(), text.Chinese()
 }
 
 // addPlace appends an import record for a place to f.rows.

@@ -169,7 +169,7 @@ func (u UnlistedCode) suggest(codes *token.Codes) i18n.Text {
 	if current := codes.Current(u.Kind, u.Code); current != "" {
 		return i18n.Textf("{unlisted codes}use %s", current)
 	}
-	return i18n.Textf("see risknet institution code list%s", rules.Suggest(u.Code, codes.InUse(u.Kind)))
+	return i18n.Textf("see risknet institution code list%s", rules.SuggestText(u.Code, codes.InUse(u.Kind)))
 }
 
 // countInstitutionCode counts a record whose institution code is unknown or retired. It returns
@@ -195,7 +195,7 @@ func (run *importRun) countInstitutionCode(s token.Subject) error {
 
 // refuse returns the error for a record with a code that has no replacement.
 func (u UnlistedCode) refuse(codes *token.Codes) error {
-	similar := rules.Suggest(u.Code, codes.InUse(u.Kind))
+	similar := rules.SuggestText(u.Code, codes.InUse(u.Kind))
 	if u.Retired {
 		return problem.Errorf("%s: the institution code %q is retired; see risknet institution code list%s", u.Kind, u.Code, similar)
 	}

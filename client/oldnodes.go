@@ -10,6 +10,7 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
+	"github.com/risknet/risknet/token"
 )
 
 // oldFieldErrorsInChinese translates field errors from nodes that run risknet's second release, which
@@ -96,9 +97,9 @@ func TranslateOldRejection(reason string) string {
 		return problem.Chinese(refusalHints[refusal])
 	}
 	field = cmp.Or(listfile.FieldName(field).Chinese(), field)
-	for placeholder, advice := range placeholderHintsInChinese {
+	for _, placeholder := range []token.NonIdentifyingReason{token.Placeholder, token.Unrouted, token.PublicSuffix, token.MailProvider} {
 		if strings.HasPrefix(text, placeholder.String()) {
-			return field + "：" + placeholder.Chinese() + "，" + advice
+			return field + "：" + placeholder.Chinese() + "，" + placeholderHint(placeholder).Chinese()
 		}
 	}
 	longest := ""

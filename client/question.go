@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client/listfile"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/loop"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
@@ -328,7 +329,7 @@ func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 				Subject: int32(i),
 				Advice:  risk.Allow.String(),
 				Text:    "the value " + reason.String() + ", so it counts as not listed",
-				TextZh:  "该值" + reason.Chinese() + "，视为未列入名单",
+				TextZh:  i18n.Fill("the value %s, so it counts as not listed", reason.Chinese()),
 			})
 		}
 	}
@@ -338,15 +339,8 @@ func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 // subjects, such as a placeholder.
 type placeholderHint token.NonIdentifyingReason
 
-func (c placeholderHint) String() string { return token.NonIdentifyingReason(c).Suggestion() }
-func (c placeholderHint) Chinese() string {
-	return placeholderHintsInChinese[token.NonIdentifyingReason(c)]
-}
-
-var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
-	token.Placeholder: "请从名单中删除", token.Unrouted: "请填写公网地址",
-	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
-}
+func (c placeholderHint) String() string  { return token.NonIdentifyingReason(c).Suggestion() }
+func (c placeholderHint) Chinese() string { return i18n.Chinese(c.String()) }
 
 var errCardNeedsExact = problem.Errorf("card: fails its check digit (Luhn); %s",
 	problem.Remedy("check the digits, or add --exact if this UnionPay card has no check digit",

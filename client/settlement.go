@@ -332,8 +332,8 @@ func (s *SettlementReader) WarningTexts() []i18n.Text {
 
 // describeValues returns a text for each column: the effect on its rows, then its most frequent values.
 func describeValues(values *tally.Values, effect i18n.Text) (texts []i18n.Text) {
-	for _, line := range values.Describe("") {
-		texts = append(texts, i18n.Textf("{unknown values}%s: %s", effect, strings.TrimPrefix(line, ": ")))
+	for _, column := range values.Texts() {
+		texts = append(texts, i18n.Textf("{unknown values}%s: %s", effect, column))
 	}
 	return texts
 }

@@ -22,7 +22,7 @@ func TestWarningsKeepTheirEnglishAndHaveChinese(t *testing.T) {
 		text             i18n.Text
 		english, chinese string
 	}{
-		{settlement.WarningTexts()[0], `remove them if they are not: type: "100%" (2)`, `请删除这些行：type: "100%" (2)`},
+		{settlement.WarningTexts()[0], `remove them if they are not: type: "100%" (2)`, `请删除这些行：type："100%" (2)`},
 		{namer.WarningText(), "other wallets: a, b, c, d, e, f, g, h, i, j, and 2 more; correct the names", "i, j，另有 2 个；"},
 		{retired.describe(), `the institution code "0102" is retired`, `机构代码 "0102" 已停用`},
 	} {

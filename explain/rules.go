@@ -261,11 +261,8 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 }
 
 func unknownRuleError(version uint32, id string, knownIDs []string) error {
-	suggestion := rules.Suggest(id, knownIDs)
-	for _, known := range knownIDs {
-		if suggestion != "" && rules.Suggest(id, []string{known}) == suggestion {
-			return problem.Errorf("rule: rule set %d, which is in force, has no rule %q; did you mean %q?", version, id, known)
-		}
+	if nearest := rules.Nearest(id, knownIDs); nearest != "" {
+		return problem.Errorf("rule: rule set %d, which is in force, has no rule %q; did you mean %q?", version, id, nearest)
 	}
 	return problem.Errorf("rule: rule set %d, which is in force, has no rule %q", version, id)
 }

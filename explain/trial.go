@@ -1,11 +1,10 @@
 package explain
 
 import (
-	"fmt"
+	"strings"
 	"time"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
-
 	"github.com/risknet/risknet/internal/i18n"
 )
 
@@ -69,10 +68,22 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 		gaps = append(gaps, i18n.Textf("time ran out before all payment outcomes were read; allow more time with --within"))
 	}
 	for _, m := range r.GetMissing() {
-		gaps = append(gaps, i18n.Textf("missing: %s (%s)", oneLine(m.Name), oneLine(m.Why)))
+		gaps = append(gaps, i18n.Textf("missing: %s (%s)", missingName(m), missingReason(m)))
 	}
 	return gaps
 }
+
+// missingName returns the name of a node or member that has not answered. Members do not tell the hub
+// the names of their nodes.
+func missingName(m *apiv1.Missing) Text {
+	name := oneLine(m.Name)
+	if member, isAnonymous := strings.CutPrefix(name, "a node of "); isAnonymous {
+		return i18n.Textf("a node of %s", member)
+	}
+	return i18n.Pair(name, "")
+}
+
+func missingReason(m *apiv1.Missing) Text { return i18n.Pair(oneLine(m.Why), oneLine(m.WhyZh)) }
 
 // PaymentOutcomes describes how many payments proved fraudulent and how many proved good.
 func PaymentOutcomes(t *apiv1.Tally) Text {
@@ -148,7 +159,7 @@ func describeMissingNodes(reach *apiv1.Reach) Text {
 	var names i18n.List
 	missing := reach.GetMissing()
 	for _, m := range missing[:min(len(missing), maxMissingShown)] {
-		names = append(names, oneLine(fmt.Sprintf("%s (%s)", m.Name, m.Why)))
+		names = append(names, i18n.Textf("%s (%s)", missingName(m), missingReason(m)))
 	}
 	if omitted := len(missing) - maxMissingShown; omitted > 0 {
 		names = append(names, i18n.Textf("{trial}%d more", omitted))

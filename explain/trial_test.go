@@ -26,3 +26,19 @@ func TestPolicyTrialReportsUnknownPayments(t *testing.T) {
 		t.Errorf("got %q for an undisclosed count, want no text", text)
 	}
 }
+
+func TestMissingNodeIsExplainedInChinese(t *testing.T) {
+	gaps := explain.Gaps(&apiv1.Reach{Missing: []*apiv1.Missing{
+		{Name: "a node of acme", Why: "cannot be reached", WhyZh: "无法连接"},
+		{Name: "n2", Why: "runs an older release"},
+	}})
+	if got := gaps[0].String(); got != "missing: a node of acme (cannot be reached)" {
+		t.Errorf("got %q", got)
+	}
+	if got := gaps[0].Chinese(); !strings.Contains(got, "acme 的一个节点（无法连接）") {
+		t.Errorf("got %q", got)
+	}
+	if got := gaps[1].Chinese(); !strings.Contains(got, "runs an older release") {
+		t.Errorf("the reason from an earlier release is lost: %q", got)
+	}
+}

@@ -32,6 +32,22 @@ type Field[M any] struct {
 	Value            func(M) Value
 }
 
+// labelled returns a field that people see. The Chinese of label is in labels.po; see [i18n.Label].
+func labelled[M any](name string, presence Presence, label string, value func(M) Value) Field[M] {
+	english, chinese := i18n.Label(label)
+	return Field[M]{name, presence, english, chinese, value}
+}
+
+// unlabelled returns a field that only programs read.
+func unlabelled[M any](name string, presence Presence, value func(M) Value) Field[M] {
+	return Field[M]{Name: name, JSON: presence, Value: value}
+}
+
+func chineseLabel(label string) string {
+	_, chinese := i18n.Label(label)
+	return chinese
+}
+
 // Presence specifies when a field appears in JSON: always, only if it is not empty, or never.
 type Presence uint8
 
@@ -170,7 +186,10 @@ func riskTypeValue[M any](get func(M) uint32) func(M) Value {
 }
 
 // Directions holds the labels for received and sent messages.
-var Directions = EnumValues{{"received", "received", "本机构收到"}, {"sent", "sent", "本机构发出"}}
+var Directions = EnumValues{
+	enumValue("received", "received"),
+	enumValue("sent", "sent"),
+}
 
 // directionValue returns a Field.Value that shows whether a message was received or sent.
 func directionValue[M any](isReceived func(M) bool) func(M) Value {
@@ -185,6 +204,11 @@ func directionValue[M any](isReceived func(M) bool) func(M) Value {
 
 // EnumValue is an enumerated protocol value with its display labels.
 type EnumValue struct{ Name, English, Chinese string }
+
+func enumValue(name, label string) EnumValue {
+	english, chinese := i18n.Label(label)
+	return EnumValue{name, english, chinese}
+}
 
 // EnumValues lists the possible values of a field.
 type EnumValues []EnumValue

@@ -14,49 +14,64 @@ type hold = *apiv1.Hold
 // Hold describes the fields of a hold. During a hold, the merchant's institution (the acquirer)
 // does not pay out the money for an order.
 var Hold = Table[hold]{
-	{"id", Always, "Id", "编号", plainValue(hold.GetId)},
-	{"cursor", Always, "", "", plainValue(hold.GetCursor)},
-	{"partner", Always, "Partner", "合作机构", plainValue(hold.GetPartner)},
-	{"direction", Always, "Direction", "方向", directionValue(hold.GetReceived)},
-	{"state", Always, "State", "状态", holdState},
-	{"order", Always, "Order", "订单号", plainValue(hold.GetOrder)},
-	{"amount", Always, "Amount asked for", "请求止付金额", amountValue(hold.GetAmount, hold.GetCurrency)},
-	{"currency", Always, "Currency", "币种", plainValue(hold.GetCurrency)},
-	{"code", Always, "Risk type", "风险类型", riskTypeValue(hold.GetCode)},
-	{"words", IfSet, "Words", "补充说明", plainValue(hold.GetWords)}, // a free-text note
-	{"asked_at", Always, "Asked at", "请求时间", timeValue(hold.GetAskedAtMs)},
-	{"answer_by", Always, "", "", timeValue(hold.GetAnswerByMs)},
-	{"hours", IfSet, "Wanted for", "请求止付时长", plainValue(hold.GetHours)},
-	{"reference", IfSet, "Reference of police or court", "公安机关或法院文书编号", plainValue(hold.GetReference)},
-	{"wanted_until", IfSet, "Wanted until", "请求止付至", timeValue(hold.GetWantedUntilMs)},
-	{"held", IfSet, "Amount held", "已止付金额", amountValue(hold.GetHeld, hold.GetCurrency)},
-	{"held_until", IfSet, "Held until", "止付截止时间", timeValue(hold.GetHeldUntilMs)},
-	{"reason", IfSet, "Reason", "理由说明", holdReason},
-	{"answer_words", IfSet, "Answer of the acquirer", "收单机构的说明", plainValue(hold.GetAnswerWords)},
-	{"delivered", Always, "", "", plainValue(hold.GetDelivered)},
-	{"waits", IfSet, "Why the partner does not have it yet", "未送达原因", bilingualValue(hold.GetWaits, hold.GetWaitsInChinese)},
-	{"to_do", IfSet, "", "", plainValue(hold.GetToDo)},
-	{"withdrawn", IfSet, "", "", plainValue(hold.GetWithdrawn)},
-	{"allowed_by", IfSet, "", "", plainValue(hold.GetAllowedBy)},
-	{"ended_at", IfSet, "Ended on", "办结时间", timeValue(hold.GetEndedAtMs)},
-	{"longer", IfSet, "", "", plainValue(hold.GetLonger)}, // extension request: asked, granted or refused
-	{"merchant_token", IfSet, "", "", plainValue(merchantToken)},
-	{"group", IfSet, "", "", plainValue(hold.GetGroup)},
-	{"returned_at", IfSet, "Returned after the hold ended", "止付结束后退回时间", timeValue(hold.GetReturnedAtMs)},
-	{"ended_as", IfSet, "", "", plainValue(hold.GetEndedAs)}, // state before the money was returned: expired or released
-	{"next", Never, "Next step", "下一步", func(h hold) Value { text, _ := NextStep(h); return Value{Text: text} }},
-	{"by_when", Never, "By when", "截止时间", timeValue(func(h hold) int64 { _, until := NextStep(h); return until })},
+	labelled("id", Always, "Id", plainValue(hold.GetId)),
+	unlabelled("cursor", Always, plainValue(hold.GetCursor)),
+	labelled("partner", Always, "Partner", plainValue(hold.GetPartner)),
+	labelled("direction", Always, "Direction", directionValue(hold.GetReceived)),
+	labelled("state", Always, "State", holdState),
+	labelled("order", Always, "Order", plainValue(hold.GetOrder)),
+	labelled("amount", Always, "Amount asked for", amountValue(hold.GetAmount, hold.GetCurrency)),
+	labelled("currency", Always, "Currency", plainValue(hold.GetCurrency)),
+	labelled("code", Always, "Risk type", riskTypeValue(hold.GetCode)),
+	labelled("words", IfSet, "Words", plainValue(hold.GetWords)), // a free-text note
+	labelled("asked_at", Always, "Asked at", timeValue(hold.GetAskedAtMs)),
+	unlabelled("answer_by", Always, timeValue(hold.GetAnswerByMs)),
+	labelled("hours", IfSet, "Wanted for", plainValue(hold.GetHours)),
+	labelled("reference", IfSet, "Reference of police or court", plainValue(hold.GetReference)),
+	labelled("wanted_until", IfSet, "Wanted until", timeValue(hold.GetWantedUntilMs)),
+	labelled("held", IfSet, "Amount held", amountValue(hold.GetHeld, hold.GetCurrency)),
+	labelled("held_until", IfSet, "Held until", timeValue(hold.GetHeldUntilMs)),
+	labelled("reason", IfSet, "Reason", holdReason),
+	labelled("answer_words", IfSet, "Answer of the acquirer", plainValue(hold.GetAnswerWords)),
+	unlabelled("delivered", Always, plainValue(hold.GetDelivered)),
+	labelled("waits", IfSet, "Why the partner does not have it yet", bilingualValue(hold.GetWaits, hold.GetWaitsInChinese)),
+	unlabelled("to_do", IfSet, plainValue(hold.GetToDo)),
+	unlabelled("withdrawn", IfSet, plainValue(hold.GetWithdrawn)),
+	unlabelled("allowed_by", IfSet, plainValue(hold.GetAllowedBy)),
+	labelled("ended_at", IfSet, "Ended on", timeValue(hold.GetEndedAtMs)),
+	unlabelled("longer", IfSet, plainValue(hold.GetLonger)), // extension request: asked, granted or refused
+	unlabelled("merchant_token", IfSet, plainValue(merchantToken)),
+	unlabelled("group", IfSet, plainValue(hold.GetGroup)),
+	labelled("returned_at", IfSet, "Returned after the hold ended", timeValue(hold.GetReturnedAtMs)),
+	unlabelled("ended_as", IfSet, plainValue(hold.GetEndedAs)), // state before the money was returned: expired or released
+	labelled("next", Never, "Next step", func(h hold) Value { text, _ := NextStep(h); return Value{Text: text} }),
+	labelled("by_when", Never, "By when", timeValue(func(h hold) int64 { _, until := NextStep(h); return until })),
 }
 
 // Labels for hold states, refusal reasons and release reasons.
 var (
-	HoldStates = EnumValues{{partner.Asked, "Awaiting an answer", "待答复"}, {partner.Held, "The money is held", "资金已止付"}, {partner.PartlyHeld, "Part of the money is held", "部分资金已止付"},
-		{partner.Refused, "Not held: refused", "已拒绝止付"}, {partner.Lapsed, "Lapsed without an answer", "逾期未答复，已失效"}, {partner.Released, "Released to the merchant", "已解除止付"},
-		{partner.Returned, "Returned to the payer", "已退回付款人"}, {partner.Expired, "Ended: the hold expired", "止付期限届满，已结束"}}
-	RefusalReasons = EnumValues{{"already_settled", "the merchant has already been paid", "资金已结算给商户"}, {"no_balance", "the merchant has no balance", "商户余额不足"},
-		{"unknown_order", "the order was not found", "订单不存在"}, {"not_your_customer", "the payer is not a customer of the requesting institution", "付款人不是请求机构的客户"}}
-	ReleaseReasons = EnumValues{{"delivered", "the goods were delivered", "商品已送达"}, {"refunded", "the merchant has refunded the payer", "商户已退款给付款人"},
-		{"cleared", "the suspicion was cleared", "已排除嫌疑"}, {"court", "the police or a court ended the hold", "公安机关或法院已解除止付"}}
+	HoldStates = EnumValues{
+		enumValue(partner.Asked, "Awaiting an answer"),
+		enumValue(partner.Held, "The money is held"),
+		enumValue(partner.PartlyHeld, "Part of the money is held"),
+		enumValue(partner.Refused, "Not held: refused"),
+		enumValue(partner.Lapsed, "Lapsed without an answer"),
+		enumValue(partner.Released, "Released to the merchant"),
+		enumValue(partner.Returned, "Returned to the payer"),
+		enumValue(partner.Expired, "Ended: the hold expired"),
+	}
+	RefusalReasons = EnumValues{
+		enumValue("already_settled", "the merchant has already been paid"),
+		enumValue("no_balance", "the merchant has no balance"),
+		enumValue("unknown_order", "the order was not found"),
+		enumValue("not_your_customer", "the payer is not a customer of the requesting institution"),
+	}
+	ReleaseReasons = EnumValues{
+		enumValue("delivered", "the goods were delivered"),
+		enumValue("refunded", "the merchant has refunded the payer"),
+		enumValue("cleared", "the suspicion was cleared"),
+		enumValue("court", "the police or a court ended the hold"),
+	}
 )
 
 // AllowedHoldState is the label for a hold request that this institution has approved but not yet

@@ -14,25 +14,30 @@ type warning = *apiv1.OrderWarning
 
 // Warning describes the fields of a warning about suspicious orders.
 var Warning = Table[warning]{
-	{"id", Always, "Id", "编号", plainValue(warning.GetId)},
-	{"cursor", Always, "", "", plainValue(warning.GetCursor)},
-	{"partner", Always, "Partner", "合作机构", plainValue(warning.GetPartner)},
-	{"direction", Always, "Direction", "方向", directionValue(warning.GetReceived)},
-	{"state", Always, "State", "状态", warningState},
-	{"orders", Always, "Orders", "订单号", func(w warning) Value { return Value{w.Orders, untranslated(strings.Join(w.Orders, "\n"))} }},
-	{"code", Always, "Risk type", "风险类型", riskTypeValue(warning.GetCode)},
-	{"words", IfSet, "Words", "补充说明", plainValue(warning.GetWords)}, // a free-text note
-	{"sent_at", Always, "Sent at", "发送时间", timeValue(warning.GetSentAtMs)},
-	{"result", IfSet, "What was done", "已采取的措施", handlingResult},
-	{"answer_words", IfSet, "Answer of the partner", "对方的说明", plainValue(warning.GetAnswerWords)},
-	{"delivered", Always, "", "", plainValue(warning.GetDelivered)},
-	{"waits", IfSet, "Why the partner does not have it yet", "未送达原因", bilingualValue(warning.GetWaits, warning.GetWaitsInChinese)},
-	{"ended_at", IfSet, "Ended on", "办结时间", timeValue(warning.GetEndedAtMs)},
+	labelled("id", Always, "Id", plainValue(warning.GetId)),
+	unlabelled("cursor", Always, plainValue(warning.GetCursor)),
+	labelled("partner", Always, "Partner", plainValue(warning.GetPartner)),
+	labelled("direction", Always, "Direction", directionValue(warning.GetReceived)),
+	labelled("state", Always, "State", warningState),
+	labelled("orders", Always, "Orders", func(w warning) Value { return Value{w.Orders, untranslated(strings.Join(w.Orders, "\n"))} }),
+	labelled("code", Always, "Risk type", riskTypeValue(warning.GetCode)),
+	labelled("words", IfSet, "Words", plainValue(warning.GetWords)), // a free-text note
+	labelled("sent_at", Always, "Sent at", timeValue(warning.GetSentAtMs)),
+	labelled("result", IfSet, "What was done", handlingResult),
+	labelled("answer_words", IfSet, "Answer of the partner", plainValue(warning.GetAnswerWords)),
+	unlabelled("delivered", Always, plainValue(warning.GetDelivered)),
+	labelled("waits", IfSet, "Why the partner does not have it yet", bilingualValue(warning.GetWaits, warning.GetWaitsInChinese)),
+	labelled("ended_at", IfSet, "Ended on", timeValue(warning.GetEndedAtMs)),
 }
 
 // WarningStates holds the labels for the states of a warning.
-var WarningStates = EnumValues{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "Delivered to the partner", "已送达"}, {partner.Seen, "Under review", "正在核查"},
-	{partner.Confirmed, "Settled: action was taken", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
+var WarningStates = EnumValues{
+	enumValue(partner.Sent, "On its way to the partner"),
+	enumValue(partner.Delivered, "Delivered to the partner"),
+	enumValue(partner.Seen, "Under review"),
+	enumValue(partner.Confirmed, "Settled: action was taken"),
+	enumValue(partner.NotConfirmed, "Settled: nothing wrong was found"),
+}
 
 // WaitsForAnswer reports whether this institution has to answer a warning.
 func WaitsForAnswer(w *apiv1.OrderWarning) bool { return w.Received && w.EndedAtMs == 0 }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -186,12 +187,19 @@ func (c *clocks) differingClock(now time.Time) (peerName string, offset time.Dur
 // twoClocksAlarm returns an alarm if only two clocks are known and they disagree. Without a third
 // clock, the node cannot tell which is wrong.
 func (c *clocks) twoClocksAlarm() []string {
+	if text, differ := c.describeTwoClocks(); differ {
+		return []string{text.String()}
+	}
+	return nil
+}
+
+func (c *clocks) describeTwoClocks() (text i18n.Text, differ bool) {
 	peerName, offset := c.differingClock(c.now())
 	if peerName == "" {
-		return nil
+		return i18n.Text{}, false
 	}
-	return []string{fmt.Sprintf("the clocks of %s and %s are %s apart, and there is no third clock to compare them with; synchronize both with NTP",
-		c.cfg.Name, peerName, offset.Abs().Round(time.Second))}
+	return i18n.Textf("the clocks of %s and %s are %s apart, and there is no third clock to compare them with; synchronize both with NTP",
+		c.cfg.Name, peerName, offset.Abs().Round(time.Second)), true
 }
 
 // explainTimeError adds a hint to err if err rejects a command as too old or too new. The hint says
@@ -201,14 +209,19 @@ func (c *clocks) explainTimeError(err error, signed *risk.Signed) error {
 	if !ok || refusal.Kind != risk.TooOld && refusal.Kind != risk.TooNew {
 		return err
 	}
-	if clockAlarms := c.twoClocksAlarm(); len(clockAlarms) > 0 {
-		return &risk.Error{Kind: refusal.Kind, Field: refusal.Field, Text: refusal.Text + ". Note that " + clockAlarms[0]}
+	refusalText := i18n.Pair(refusal.Text, refusal.InChinese)
+	if clocksText, differ := c.describeTwoClocks(); differ {
+		return refusalWithText(refusal, i18n.Textf("%s. Note that %s", refusalText, clocksText))
 	}
 	command, decodeErr := risk.DecodeCommand(signed.Header)
 	if decodeErr != nil || refusal.Kind != risk.TooOld {
 		return err
 	}
 	behind := c.correctedNow().Sub(time.UnixMilli(command.Time)).Round(time.Second)
-	return &risk.Error{Kind: refusal.Kind, Field: refusal.Field,
-		Text: fmt.Sprintf("%s. If the command was signed just now, the signing machine's clock is %s behind the nodes' clocks; correct that clock", refusal.Text, behind)}
+	return refusalWithText(refusal,
+		i18n.Textf("%s. If the command was signed just now, the signing machine's clock is %s behind the nodes' clocks; correct that clock", refusalText, behind))
+}
+
+func refusalWithText(refusal *risk.Error, text i18n.Text) error {
+	return &risk.Error{Kind: refusal.Kind, Field: refusal.Field, Text: text.String(), InChinese: text.Chinese()}
 }

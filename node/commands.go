@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/consensus"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/ledger"
@@ -222,7 +223,7 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromis
 	case errors.Is(err, consensus.ErrHeld):
 		return nil, rpcerror.Errorf(problem.NotNow, "the leader is not accepting commands (%v); send the same bytes again in a moment, when another node may have taken over", err)
 	case errors.Is(err, consensus.ErrBusy):
-		return nil, status.Errorf(codes.ResourceExhausted, "the leader has too many pending commands; send the same bytes again in a moment")
+		return nil, rpcerror.Errorf(problem.TooMuch, "the leader has too many pending commands; send the same bytes again in a moment")
 	case err != nil:
 		return nil, rpcerror.Errorf(problem.NotNow, "the outcome is not known (%v); send the same bytes again; the command will not be applied twice", err)
 	}
@@ -257,11 +258,13 @@ func receiptOf(a *store.Applied) *apiv1.Receipt {
 	if first := a.Result.First; first != nil {
 		r.Repeated, outcomes = true, first.Outcomes
 		if first.Refusal != risk.Accepted {
-			refusal = &risk.Error{Kind: first.Refusal, Text: "this command was refused when it was first submitted"}
+			text := i18n.Textf("this command was refused when it was first submitted")
+			refusal = &risk.Error{Kind: first.Refusal, Text: text.String(), InChinese: text.Chinese()}
 		}
 	}
 	if refusal != nil {
 		r.Result, r.Field, r.Text = refusal.Kind.String(), refusal.Field, refusal.Text
+		r.TextZh = refusal.Chinese()
 	}
 	r.Recorded = a.Result.Leaf || a.Result.First != nil
 	r.Leaf = a.Leaf

@@ -13,6 +13,7 @@ import (
 
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/blame"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -194,7 +195,8 @@ func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies 
 	}
 	for i, out := range applied.Result.Outcomes {
 		if out.Status == risk.Refused {
-			return &risk.Error{Kind: out.Refusal, Field: fmt.Sprintf("items[%d]", i), Text: "refused"}
+			english, chinese := i18n.Both("{item}refused")
+			return &risk.Error{Kind: out.Refusal, Field: fmt.Sprintf("items[%d]", i), Text: english, InChinese: chinese}
 		}
 	}
 	if params.Kind() == risk.KindFoundNetwork {

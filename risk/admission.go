@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // RecordApplication is the command that records an institution's application to join the network.
@@ -120,12 +122,12 @@ func canEndListings(kind CommandKind) bool {
 }
 
 // joinStages joins the names of stages with "or", for an error message.
-func joinStages(stages []Stage) string {
+func joinStages(stages []Stage) i18n.Text {
 	names := make([]string, len(stages))
 	for i, stage := range stages {
 		names[i] = stage.String()
 	}
-	return strings.Join(names, " or ")
+	return i18n.Pair(strings.Join(names, " or "), strings.Join(names, "、"))
 }
 
 func (p *RecordApplication) apply(s *stateMachine) error {

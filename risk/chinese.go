@@ -1,6 +1,11 @@
 package risk
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
+)
 
 var advicesInChinese = [adviceCount]string{
 	Allow: "放行", Observe: "观察", StepUp: "远程核身", Limit: "限额", DelaySettlement: "延迟结算", HoldFunds: "冻结资金", Deny: "拒绝"}
@@ -16,37 +21,39 @@ func (a Advice) Chinese() string {
 // Chinese is like String, but in Chinese. It avoids temporary allocations, because it runs for
 // every check that finds a listed subject.
 func (w *Weight) Chinese() string {
-	text := strconv.AppendInt(make([]byte, 0, 256), int64(w.Origins), 10)
-	text = append(text, " 个独立来源"...)
+	text := appendWithNumber(make([]byte, 0, 256), i18n.Chinese("{weight}%d independent origins"), int64(w.Origins))
 	if w.Authority {
-		text = append(text, "，含有权机构"...)
+		text = append(text, i18n.Chinese("{weight}, among them an authority")...)
 	}
 	if w.Named { // the subject is identified only by its name
-		text = append(text, "，仅凭名称识别"...)
+		text = append(text, i18n.Chinese("{weight}, known by a name alone")...)
 	}
 	if w.ReviewDue {
-		text = append(text, "，有案件待复核"...)
+		text = append(text, i18n.Chinese("{weight}, a case is due for review")...)
 	}
-	text = strconv.AppendUint(append(text, "；可信度 "...), uint64(w.Confidence), 10)
-	text = append(append(text, "/1000，最多可建议"...), w.AtMost.Chinese()...)
-	text = strconv.AppendUint(append(text, "（共享策略 "...), uint64(w.Policy), 10)
-	return string(append(text, "）"...))
+	text = appendWithNumber(text, i18n.Chinese("{weight}: confidence %d of 1000"), int64(w.Confidence))
+	before, after, _ := strings.Cut(i18n.Chinese("{weight}, so the strictest advice is %s"), "%s")
+	text = append(text, before...)
+	text = append(text, w.AtMost.Chinese()...)
+	text = append(text, after...)
+	return string(appendWithNumber(text, i18n.Chinese("{weight} (policy %d)"), int64(w.Policy)))
 }
 
-// The default appeal instructions, used if a listing's reporter provides none.
-var (
-	defaultAppeal = AppealInstructions{
-		How:    "Ask for the report to be looked at again, and say what is wrong with it.",
-		Papers: "A document of identity, and what shows that the report is wrong.",
-		Whom:   "The institution that showed you this notice; it passes the request on to the one that reported.",
-		Days:   7,
-	}
-	defaultAppealInChinese = AppealInstructions{
-		How:    "请提出复核申请，并说明报送信息中的错误。",
-		Papers: "身份证明文件，以及能够证明报送有误的材料。",
-		Whom:   "向您出示本通知的机构；由其转交报送机构处理。",
-	}
-)
+// appendWithNumber is like [fmt.Appendf] for a format with one %d, but does not allocate.
+func appendWithNumber(dst []byte, format string, n int64) []byte {
+	before, after, _ := strings.Cut(format, "%d")
+	dst = append(dst, before...)
+	dst = strconv.AppendInt(dst, n, 10)
+	return append(dst, after...)
+}
+
+// defaultAppeal is used if a listing's reporter provides no appeal instructions.
+var defaultAppeal = AppealInstructions{
+	How:    "Ask for the report to be looked at again, and say what is wrong with it.",
+	Papers: "A document of identity, and what shows that the report is wrong.",
+	Whom:   "The institution that showed you this notice; it passes the request on to the one that reported.",
+	Days:   7,
+}
 
 // DefaultAppealInstructions returns the appeal instructions that apply if a reporter provides none.
 func DefaultAppealInstructions() AppealInstructions { return defaultAppeal }
@@ -54,13 +61,13 @@ func DefaultAppealInstructions() AppealInstructions { return defaultAppeal }
 // Chinese translates the texts of [DefaultAppealInstructions]. Texts written by the reporter are left unchanged.
 func (e AppealInstructions) Chinese() AppealInstructions {
 	if e.How == defaultAppeal.How {
-		e.How = defaultAppealInChinese.How
+		e.How = i18n.Chinese(e.How)
 	}
 	if e.Papers == defaultAppeal.Papers {
-		e.Papers = defaultAppealInChinese.Papers
+		e.Papers = i18n.Chinese(e.Papers)
 	}
 	if e.Whom == defaultAppeal.Whom {
-		e.Whom = defaultAppealInChinese.Whom
+		e.Whom = i18n.Chinese(e.Whom)
 	}
 	return e
 }

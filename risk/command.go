@@ -3,7 +3,8 @@ package risk
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Signer identifies one key that signs a command. Reporter is the id of the key's institution.
@@ -361,15 +362,20 @@ func (k CommandKind) Description() string {
 // DescriptionInChinese returns Description in Chinese, such as 启用规则集.
 func (k CommandKind) DescriptionInChinese() string { return k.spec().chinese }
 
-// roleErrorText returns the error text for an author whose role may not send the command. The text
-// lists the permitted roles.
-func (k CommandKind) roleErrorText() string {
-	plural := [...]string{RoleHub: "the hub", RoleMember: "members", RoleAuditor: "auditors"}
-	var roles []string
-	for _, role := range k.spec().authors {
-		roles = append(roles, plural[role])
+// refuseRole returns the refusal for an author whose role may not send the command. The text lists
+// the permitted roles.
+func (k CommandKind) refuseRole() error {
+	plural := [...]i18n.Text{RoleHub: i18n.Textf("{roles}the hub"), RoleMember: i18n.Textf("{roles}members"), RoleAuditor: i18n.Textf("{roles}auditors")}
+	var roles i18n.Text
+	for i, role := range k.spec().authors {
+		if i == 0 {
+			roles = plural[role]
+		} else {
+			roles = i18n.Textf("{roles}%s and %s", roles, plural[role])
+		}
 	}
-	return fmt.Sprintf("only %s may %s", strings.Join(roles, " and "), k.Description())
+	purpose := i18n.Pair(k.Description(), k.DescriptionInChinese())
+	return refuse(NotPermitted, "author", "only %s may %s; use a profile with the required role", roles, purpose)
 }
 
 // Authorship is a row of the table of permissions. It says who may send one kind of command.

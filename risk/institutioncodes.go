@@ -125,8 +125,8 @@ func (c *InstitutionCodes) Check() error {
 			return refuse(BadField, "kinds", "institution %s must have one or more of the kinds merchant, terminal, store and account, and no others", entry.Code())
 		}
 		for _, name := range entry.Names {
-			if problem := name.describeProblem(); problem != "" {
-				return refuse(BadField, "name", "%q %s", name.Name, problem)
+			if err := name.validate(); err != nil {
+				return err
 			}
 			for _, other := range owners[name.Name] {
 				if other == entry {
@@ -142,17 +142,16 @@ func (c *InstitutionCodes) Check() error {
 	return nil
 }
 
-// describeProblem returns a phrase such as "is empty" for an invalid name, and "" for a valid name.
-func (n *InstitutionName) describeProblem() string {
+func (n *InstitutionName) validate() error {
 	switch {
 	case n.Name == "" || n.Name != strings.Trim(n.Name, " "):
-		return "is empty, or has leading or trailing spaces; specify a code or a name"
+		return refuse(BadField, "name", "%q is empty, or has leading or trailing spaces; specify a code or a name", n.Name)
 	case strings.ContainsFunc(n.Name, func(r rune) bool { return r == '/' || unicode.IsControl(r) }):
-		return "has a slash or a control character; use only the part of the identifier before the slash"
+		return refuse(BadField, "name", "%q has a slash or a control character; use only the part of the identifier before the slash", n.Name)
 	case n.RetiredAt < 0 || n.RetiredAt > MaxTimeMillis:
-		return "has an invalid retirement time; use milliseconds since 1970"
+		return refuse(BadField, "name", "%q has an invalid retirement time; use milliseconds since 1970", n.Name)
 	}
-	return ""
+	return nil
 }
 
 // applyChange returns a copy of the directory with the change applied.

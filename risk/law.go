@@ -21,7 +21,7 @@ func (s *stateMachine) authorize() error {
 	}
 	allowed := author != nil && slices.Contains(kind.spec().authors, author.Role)
 	if !allowed {
-		return refuse(NotPermitted, "author", "%s; use a profile with the required role", kind.roleErrorText())
+		return kind.refuseRole()
 	}
 	if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {
 		return refuse(NotPermitted, "author", "an institution in stage %s may not send a %s command", author.Stage, kind)

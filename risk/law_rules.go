@@ -3,6 +3,8 @@ package risk
 import (
 	"crypto/sha256"
 	"fmt"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // TooOldError means that the network has raised its protocol to a version that this program does
@@ -57,7 +59,7 @@ func (p *ActivateRules) apply(s *stateMachine) error {
 	case head.Active == p.Version:
 		return refuse(NothingToDo, "version", "rule set %d is already in force", p.Version)
 	}
-	if err := s.requireApproval(set, fmt.Sprintf("create a draft for the holder of another key to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
+	if err := s.requireApproval(set, i18n.Textf("create a draft for the holder of another key to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
 		return err
 	}
 	return s.activateRuleSet(&head, set, DefaultStopLimit)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // Permit is an acquirer's permission to use a product for its merchants. All institutions can read
@@ -325,17 +327,17 @@ var permitReasonNames = [permitReasonCount]string{NotConnected: "not_connected",
 	PapersMissing: "papers_missing", FraudTooHigh: "fraud_too_high", FindingsOpen: "findings_open", NotInStanding: "not_in_standing",
 	NotOffered: "not_offered", GivenBack: "given_back"}
 
-// permitNextSteps holds the texts of [PermitReason.NextStep], in English and Chinese.
-var permitNextSteps = [permitReasonCount][2]string{
-	NotConnected:     {"connect your production systems to the risk-sharing network, then ask again", "请先将生产系统接入联防联控，再重新申请"},
-	AgreementMissing: {"sign the agreement of the product, then ask again", "请先签署该产品的协议，再重新申请"},
-	TestsMissing:     {"pass the tests of the product with its owner, then ask again", "请先与产品方完成联调测试，再重新申请"},
-	PapersMissing:    {"send the missing papers to the hub, then ask again", "请向清算机构补齐材料，再重新申请"},
-	FraudTooHigh:     {"bring down the fraud among your merchants, then ask again", "请先降低所拓展商户的欺诈率，再重新申请"},
-	FindingsOpen:     {"resolve the open inspection findings and the complaints about your merchants, then ask again", "请先处理完巡检发现的问题和针对商户的投诉，再重新申请"},
-	NotInStanding:    {"the institution is quarantined or suspended; ask again when it is live", "该机构处于隔离或暂停状态，恢复后可重新申请"},
-	NotOffered:       {"the owner of the product does not offer it to this acquirer; talk to the owner", "产品方暂不向该收单机构开放，请联系产品方"},
-	GivenBack:        {"the acquirer gave up the permission, and may ask again at any time", "收单机构已主动退出，可随时重新申请"},
+// permitNextSteps holds the texts of [PermitReason.NextStep].
+var permitNextSteps = [permitReasonCount]i18n.Text{
+	NotConnected:     i18n.Textf("connect your production systems to the risk-sharing network, then ask again"),
+	AgreementMissing: i18n.Textf("sign the agreement of the product, then ask again"),
+	TestsMissing:     i18n.Textf("pass the tests of the product with its owner, then ask again"),
+	PapersMissing:    i18n.Textf("send the missing papers to the hub, then ask again"),
+	FraudTooHigh:     i18n.Textf("bring down the fraud among your merchants, then ask again"),
+	FindingsOpen:     i18n.Textf("resolve the open inspection findings and the complaints about your merchants, then ask again"),
+	NotInStanding:    i18n.Textf("the institution is quarantined or suspended; ask again when it is live"),
+	NotOffered:       i18n.Textf("the owner of the product does not offer it to this acquirer; talk to the owner"),
+	GivenBack:        i18n.Textf("the acquirer gave up the permission, and may ask again at any time"),
 }
 
 func (r PermitReason) String() string { return nameOf(permitReasonNames[:], uint8(r), "reason") }
@@ -362,7 +364,7 @@ func (r PermitReason) NextStep() (english, chinese string) {
 	if !r.Valid() {
 		return "", ""
 	}
-	return permitNextSteps[r][0], permitNextSteps[r][1]
+	return permitNextSteps[r].String(), permitNextSteps[r].Chinese()
 }
 
 // Product is a payment product, such as palm payment. An acquirer needs a [Permit] to offer it to

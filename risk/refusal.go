@@ -1,6 +1,10 @@
 package risk
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/risknet/risknet/internal/problem"
+)
 
 // Refusal is the reason why the network refuses a command or one of its items. The numbers must
 // never change, because they are stored in the ledger, the permanent log of all commands.
@@ -73,15 +77,21 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %s: %s", e.Kind, e.Field, e.Text)
 }
 
-// Chinese returns the Chinese text of the error, which may be empty. If Field names a kind of
-// identifier, such as "phone", the text is prefixed with the Chinese name of that kind.
+// Chinese returns the field and the Chinese text of the error, or "" if there is no such text. If
+// Field names a kind of identifier, such as "phone", it appears as the Chinese name of that kind.
 func (e *Error) Chinese() string {
-	if kind, err := ParseKind(e.Field); err == nil && e.InChinese != "" {
+	if e.InChinese == "" || e.Field == "" {
+		return e.InChinese
+	}
+	if kind, err := ParseKind(e.Field); err == nil {
 		return kind.Chinese() + "：" + e.InChinese
 	}
-	return e.InChinese
+	return e.Field + "：" + e.InChinese
 }
 
+// refuse returns a refusal with its text in both languages. The ledger records only the kind, so
+// neither text can make two nodes differ.
 func refuse(kind Refusal, field, format string, args ...any) *Error {
-	return &Error{Kind: kind, Field: field, Text: fmt.Sprintf(format, args...)}
+	text := problem.Errorf(format, args...)
+	return &Error{Kind: kind, Field: field, Text: text.Error(), InChinese: problem.Chinese(text)}
 }

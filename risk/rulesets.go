@@ -3,6 +3,8 @@ package risk
 import (
 	"slices"
 	"strings"
+
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 // firstProtocolWithApproval is the first protocol in which activating a new rule set needs a
@@ -142,7 +144,7 @@ func (s *stateMachine) recordActivation(rolledBack, stopLimit uint32) error {
 
 // requireApproval refuses a rule set that was never active, unless a quorum of hub keys signed the
 // command. hint is appended to the refusal, and explains how to get another signature.
-func (s *stateMachine) requireApproval(set *RuleSet, hint string) error {
+func (s *stateMachine) requireApproval(set *RuleSet, hint i18n.Text) error {
 	if s.net.Protocol < firstProtocolWithApproval || s.countHubSigners() >= int(s.net.Threshold) {
 		return nil
 	}
@@ -486,7 +488,7 @@ func (p *SetRulesStage) validateSigners(s *stateMachine, set *RuleSet) error {
 	if p.Stage != RulesAtSomeInstitutions && p.Stage != RulesEverywhere {
 		return nil
 	}
-	if err := s.requireApproval(set, "add --draft FILE so that another key holder can sign"); err != nil {
+	if err := s.requireApproval(set, i18n.Textf("add --draft FILE so that another key holder can sign")); err != nil {
 		return err
 	}
 	if p.StopLimitPPM <= DefaultStopLimit || s.countHubSigners() >= int(s.net.Threshold) {

@@ -4,6 +4,7 @@ import (
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/binary"
+	"strings"
 
 	"pgregory.net/rapid"
 )
@@ -173,6 +174,9 @@ func (network *testNetwork) apply(signed *Signed) Result {
 	res, err := Step(network.state, e, uint64(len(network.log)), nil)
 	if err != nil {
 		network.t.Fatalf("apply a command with Step: %v", err)
+	}
+	if r := res.Refusal; r != nil && (r.InChinese == "" || strings.Contains(r.InChinese, "%!")) {
+		network.t.Fatalf("the refusal %q has the Chinese text %q", r, r.InChinese)
 	}
 	if res.Leaf {
 		l := Leaf{Header: e.Signed.Header, Signatures: e.Signed.Signatures, At: e.At, Proposer: e.Proposer, Outcomes: res.Outcomes}

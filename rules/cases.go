@@ -146,7 +146,7 @@ func (reader *yamlReader) subject(f *Facts, node *yaml.Node) *SubjectFacts {
 	if kind, err := risk.ParseKind(node.Value); err == nil {
 		return &f.ByKind[kind]
 	}
-	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, suggestion(node.Value, subjectNames()))
+	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, SuggestText(node.Value, subjectNames()))
 	return nil
 }
 

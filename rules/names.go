@@ -95,7 +95,7 @@ func (n *nameChecker) check(name string, root ast.Expr) {
 			return
 		}
 	}
-	n.report(root, "undeclared fact %q%s", name, suggestion(name, known))
+	n.report(root, "undeclared fact %q%s", name, SuggestText(name, known))
 }
 
 func (n *nameChecker) report(e ast.Expr, format string, args ...any) {

@@ -99,19 +99,25 @@ func (ps Problems) asError() error {
 }
 
 // Suggest returns `; did you mean "x"?` for a misspelled name, or "" if no known name is similar.
-func Suggest(name string, known []string) string { return suggestion(name, known).String() }
+func Suggest(name string, known []string) string { return SuggestText(name, known).String() }
 
-func suggestion(name string, known []string) i18n.Text {
+// SuggestText is like [Suggest], but the text has both languages.
+func SuggestText(name string, known []string) i18n.Text {
+	if nearest := Nearest(name, known); nearest != "" {
+		return i18n.Textf("; did you mean %q?", nearest)
+	}
+	return i18n.Text{}
+}
+
+// Nearest returns the known name that a misspelled name probably means, or "" if none is similar.
+func Nearest(name string, known []string) string {
 	best, nearest := "", max(2, len(name)/4)+1
 	for _, candidate := range known {
 		if d := editDistance(name, candidate); d < nearest {
 			best, nearest = candidate, d
 		}
 	}
-	if best == "" {
-		return i18n.Text{}
-	}
-	return i18n.Textf("; did you mean %q?", best)
+	return best
 }
 
 // editDistance returns the Levenshtein distance in bytes.

@@ -121,7 +121,7 @@ func (reader *yamlReader) advice(n *yaml.Node, label string) risk.Advice {
 	advice, err := risk.ParseAdvice(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
-		hint := suggestion(n.Value, adviceNames())
+		hint := SuggestText(n.Value, adviceNames())
 		if hint.String() == "" {
 			hint = i18n.Textf("; use one of %s", strings.Join(adviceNames(), ", "))
 		}

@@ -110,7 +110,7 @@ func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) ma
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !containsString(known, key.Value):
 			reader.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
 		case key.Kind != yaml.ScalarNode || !containsString(known, key.Value):
-			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, suggestion(key.Value, known))
+			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, SuggestText(key.Value, known))
 		case values[key.Value] != nil:
 			reader.errorAt(key, "field %q is given twice in %s", key.Value, label)
 		default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 )
@@ -296,5 +297,5 @@ func UnknownCode(kind risk.Kind, code string) string {
 
 // UnknownCodeChinese is [UnknownCode] in Chinese.
 func UnknownCodeChinese(code string) string {
-	return fmt.Sprintf("机构代码“%s”不在机构代码表中，仅按该代码查询；请核对代码，或请清算机构登记", code)
+	return fmt.Sprintf(i18n.Chinese("no institution has the code %s, so only that code was looked up; check the code, or ask the hub to add it"), code)
 }

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/net/publicsuffix"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -24,18 +25,18 @@ const (
 	numReasons
 )
 
-var reasonTexts = [numReasons]struct{ description, zh, suggestion string }{
-	Identifying:  {"identifies a single party", "指向特定主体", ""},
-	Placeholder:  {"is a placeholder for a missing value", "是缺失值的占位符", "remove it from the list"},
-	Unrouted:     {"is an address inside a private network", "是内部网络地址", "list the public address instead"},
-	PublicSuffix: {"is a suffix below which anybody can register a name", "是公共域名后缀", "list the individual domains instead"},
-	MailProvider: {"is a public mail provider", "是公共邮箱服务商", "list the mailboxes one by one"},
+var reasonTexts = [numReasons]struct{ description, suggestion string }{
+	Identifying:  {"identifies a single party", ""},
+	Placeholder:  {"is a placeholder for a missing value", "remove it from the list"},
+	Unrouted:     {"is an address inside a private network", "list the public address instead"},
+	PublicSuffix: {"is a suffix below which anybody can register a name", "list the individual domains instead"},
+	MailProvider: {"is a public mail provider", "list the mailboxes one by one"},
 }
 
 func (n NonIdentifyingReason) String() string { return reasonTexts[min(n, numReasons-1)].description }
 
 // Chinese returns the reason in Chinese.
-func (n NonIdentifyingReason) Chinese() string { return reasonTexts[min(n, numReasons-1)].zh }
+func (n NonIdentifyingReason) Chinese() string { return i18n.Chinese(n.String()) }
 
 // Suggestion returns advice on what to do instead of blacklisting the value.
 func (n NonIdentifyingReason) Suggestion() string {

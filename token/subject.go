@@ -174,8 +174,8 @@ func (s *Subject) recordFormer(raw string) {
 // validateInput validates the kind and the text of an identifier, and returns the trimmed text.
 func validateInput(kind risk.Kind, raw string) (string, error) {
 	if !kind.Valid() {
-		return "", &risk.Error{Kind: risk.BadField, Field: "kind",
-			Text: "is unknown to this version; use a kind such as card, phone or ip", InChinese: "没有这种类型，请使用 card、phone、ip 等"}
+		english, chinese := i18n.Both("is unknown to this version; use a kind such as card, phone or ip")
+		return "", &risk.Error{Kind: risk.BadField, Field: "kind", Text: english, InChinese: chinese}
 	}
 	raw, err := trimAndValidate(raw, limitsOf(kind))
 	if err != nil {

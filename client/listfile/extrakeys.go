@@ -91,8 +91,7 @@ func (r *RowReader) Warnings() (warnings []string) {
 
 // WarningTexts is like [RowReader.Warnings], but its texts can also be shown in Chinese.
 func (r *RowReader) WarningTexts() (warnings []i18n.Text) {
-	for _, line := range r.unknownStatuses.Describe("") {
-		values := strings.TrimPrefix(line, ": ")
+	for _, values := range r.unknownStatuses.Texts() {
 		warnings = append(warnings, i18n.Textf("rows with these unknown status values were kept: %s", values))
 	}
 	if len(r.ignoredLateKeys) > 0 {

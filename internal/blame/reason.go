@@ -1,6 +1,9 @@
 package blame
 
-import "github.com/risknet/risknet/risk"
+import (
+	"github.com/risknet/risknet/internal/i18n"
+	"github.com/risknet/risknet/risk"
+)
 
 // Reason explains why a fraud is blamed on the card or on the place (the shop or terminal).
 type Reason uint8
@@ -33,16 +36,16 @@ func (r Reason) tier() risk.Tier {
 	return 0
 }
 
-var reasons = [...]struct{ english, chinese string }{
-	AmountUnusual:    {"the card is to blame: the amount was unusual for the payer", "问题在卡：金额超出付款人习惯"},
-	MisusedElsewhere: {"the card is to blame: it was misused elsewhere too, and no other institution has reported this place", "问题在卡：该卡在别处也有异常，且无其他机构报送此处"},
-	RecordsDeleted:   {"the place is probably to blame: no other misuse of the card is known, but some of its payment records were deleted", "问题可能在此处：未见该卡其他异常，但部分应答已不再保留"},
-	MisusedOnlyHere:  {"the place is to blame: no other misuse of the card is known", "问题在此处：未见该卡其他异常"},
-	ReportedByOthers: {"the place is to blame: another institution has also reported it", "问题在此处：其他机构也已报送"},
+var reasons = [...]i18n.Text{
+	AmountUnusual:    i18n.Textf("the card is to blame: the amount was unusual for the payer"),
+	MisusedElsewhere: i18n.Textf("the card is to blame: it was misused elsewhere too, and no other institution has reported this place"),
+	RecordsDeleted:   i18n.Textf("the place is probably to blame: no other misuse of the card is known, but some of its payment records were deleted"),
+	MisusedOnlyHere:  i18n.Textf("the place is to blame: no other misuse of the card is known"),
+	ReportedByOthers: i18n.Textf("the place is to blame: another institution has also reported it"),
 }
 
 // String returns the reason in English.
-func (r Reason) String() string { return reasons[r].english }
+func (r Reason) String() string { return reasons[r].String() }
 
 // Chinese returns the reason in Chinese.
-func (r Reason) Chinese() string { return reasons[r].chinese }
+func (r Reason) Chinese() string { return reasons[r].Chinese() }

@@ -53,6 +53,7 @@ func constantText(expr ast.Expr) (string, bool) {
 // with a dot stands for any method or qualified function. A folder before a colon limits a name to it.
 var translatingCalls = map[string][]int{
 	"i18n.Textf": {0}, "problem.Errorf": {0}, "problem.Remedy": {0, 1}, "rpcerror.Errorf": {1},
+	"i18n.Chinese": {0}, "i18n.Fill": {0}, "i18n.Both": {0}, "risk:refuse": {2}, "risk:.fail": {0},
 	"console:.Translate": {0}, "console:Phrase": {0}, "console:web.Phrase": {0},
 	"console:Errorf": {0}, "console:web.Errorf": {0}, "console:.AddColumn": {0},
 	"cli.Tr": {0}, "cli.Usagef": {0}, "cli.Printf": {1},
@@ -61,22 +62,28 @@ var translatingCalls = map[string][]int{
 	"explain:.addEffect": {0}, "explain:add": {0}, "explain:addChange": {1},
 	"rules:c.errorAt": {2}, "rules:reader.errorAt": {1}, "rules:.addProblem": {2}, "rules:.requiredField": {3},
 	"rules:c.report": {0}, "rules:n.report": {1}, "rules:.warn": {1},
+	"rules:flag": {1}, "rules:num": {1},
+	"escrow:write": {0}, "partner:write": {0}, "store:leafErrorf": {0}, "fields:labelled": {2}, "fields:enumValue": {1}, "fields:chineseLabel": {0},
 	"settings:errorAt": {1}, "token:newIdentifierError": {0},
 	"node/serving:newFieldError": {1},
 	"testnet:.printStep":         {0}, "testnet:.printLine": {0},
 }
 
+var labelCalls = []string{"labelled", "enumValue", "chineseLabel"}
+
 // use is a place in the source that asks for a translation.
 type use struct {
 	Key
-	place string
-	args  int // -1 if they are passed elsewhere
+	place   string
+	args    int  // -1 if they are passed elsewhere
+	isLabel bool // it is read with Label
 }
 
 // source holds the texts found in the product's code and templates.
 type source struct {
-	uses     []use
-	literals map[Key]bool // all constant strings, since tables hold texts that are translated later
+	uses      []use
+	literals  map[Key]bool // all constant strings, since tables hold texts that are translated later
+	inEnglish []string     // places that build a message without its Chinese
 }
 
 func (s *source) addCall(folder, place string, call *ast.CallExpr) {
@@ -107,7 +114,7 @@ func (s *source) addCall(folder, place string, call *ast.CallExpr) {
 		if text, isConstant := constantText(call.Args[index]); isConstant {
 			key := KeyOf(text)
 			key.Context = strings.TrimSpace(key.Context + " " + context)
-			s.uses = append(s.uses, use{key, place, args})
+			s.uses = append(s.uses, use{key, place, args, folder == "fields" && slices.Contains(labelCalls, name)})
 			s.literals[key] = true
 		}
 	}
@@ -128,6 +135,10 @@ func (s *source) addGoFile(path string) error {
 		switch n := n.(type) {
 		case *ast.CallExpr:
 			s.addCall(folder, fmt.Sprint(name, ":", fset.Position(n.Pos()).Line), n)
+		case *ast.CompositeLit:
+			if lacksChinese(folder, n) {
+				s.inEnglish = append(s.inEnglish, fmt.Sprint(name, ":", fset.Position(n.Pos()).Line))
+			}
 		case ast.Expr:
 			if text, isConstant := constantText(n); isConstant {
 				s.literals[KeyOf(text)] = true
@@ -144,7 +155,7 @@ func (s *source) addTemplate(path string) error {
 	page, err := os.ReadFile(path)
 	for _, match := range templateText.FindAllStringSubmatch(string(page), -1) {
 		text, _ := strconv.Unquote(match[1])
-		s.uses = append(s.uses, use{KeyOf(text), strings.TrimPrefix(path, top), -1})
+		s.uses = append(s.uses, use{KeyOf(text), strings.TrimPrefix(path, top), -1, false})
 		s.literals[KeyOf(text)] = true
 	}
 	return err

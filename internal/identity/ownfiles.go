@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -55,7 +56,7 @@ func (e *CertificateError) Chinese() string {
 	if hasExpired {
 		return CertificateEndedInChinese
 	}
-	return "配置文件中的证书即将到期（" + endsAt.UTC().Format(time.DateOnly) + "）：请向清算机构申请新证书"
+	return i18n.Textf("the profile's certificate ends on %s; ask the hub for a new certificate", endsAt.UTC().Format(time.DateOnly)).Chinese()
 }
 
 // ClientTLSFiles holds a long-running client's own certificate, key and trusted CAs, and reloads them

@@ -4,6 +4,7 @@ package rpcerror
 import (
 	"errors"
 	"strconv"
+	"strings"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
@@ -106,6 +107,16 @@ func Parts(st *status.Status) (parts problem.Parts) {
 		}
 	}
 	return parts
+}
+
+// Chinese returns the Chinese text that a node has sent with an error, or "".
+func Chinese(st *status.Status) string {
+	for _, detail := range st.Details() {
+		if text, ok := detail.(*errdetails.LocalizedMessage); ok && strings.HasPrefix(text.Locale, "zh") {
+			return text.Message
+		}
+	}
+	return ""
 }
 
 // Field returns the field that the message of a status error is about, or "".

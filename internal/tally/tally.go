@@ -12,6 +12,7 @@ import (
 
 	"github.com/risknet/risknet/client/mask"
 	"github.com/risknet/risknet/figures"
+	"github.com/risknet/risknet/internal/i18n"
 )
 
 const (
@@ -71,20 +72,28 @@ func (t *total) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// Describe returns a line for each column. The line begins with effect, which says what happened to
-// the rows, and names the most frequent values with personal numbers masked.
-func (v *Values) Describe(effect string) (lines []string) {
+// Texts returns a text for each column. It has the title, and the most frequent values with
+// personal numbers masked.
+func (v *Values) Texts() (texts []i18n.Text) {
 	for _, title := range slices.Sorted(maps.Keys(v.columns)) {
-		lines = append(lines, fmt.Sprintf("%s: %s: %s", effect, title, v.columns[title].describe()))
+		texts = append(texts, i18n.Textf("{unknown values}%s: %s", title, v.columns[title].describe()))
+	}
+	return texts
+}
+
+// Describe returns the English of [Values.Texts], each behind effect, which says what happened to the rows.
+func (v *Values) Describe(effect string) (lines []string) {
+	for _, text := range v.Texts() {
+		lines = append(lines, fmt.Sprintf("%s: %s", effect, text))
 	}
 	return lines
 }
 
-func (c *column) describe() string {
+func (c *column) describe() i18n.List {
 	values := slices.SortedFunc(maps.Keys(c.values), func(a, b string) int {
 		return cmp.Or(cmp.Compare(c.values[b].count, c.values[a].count), cmp.Compare(a, b))
 	})
-	var parts []string
+	var parts i18n.List
 	rest := total{count: c.rest.count, sums: maps.Clone(c.rest.sums)}
 	for i, value := range values {
 		t := c.values[value]
@@ -98,7 +107,7 @@ func (c *column) describe() string {
 		}
 	}
 	if rest.count > 0 {
-		parts = append(parts, fmt.Sprintf("other values (%s)", &rest))
+		parts = append(parts, i18n.Textf("other values (%s)", &rest))
 	}
-	return strings.Join(parts, ", ")
+	return parts
 }

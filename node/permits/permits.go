@@ -7,11 +7,11 @@ package permits
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/identity"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
@@ -143,28 +143,26 @@ func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest
 		return nil, env.InternalError(err)
 	}
 	if resp.Allowed && advice >= risk.HoldFunds {
-		b.refuse("listed", "the merchant's listings advise "+advice.String(), "该商户的名单记录建议"+adviceZH[advice],
-			"if the listings are wrong, file a complaint: risknet complaint open", "如对名单记录有异议，请提出申诉（risknet complaint open）")
+		b.refuse("listed", i18n.Textf("the merchant's listings advise %s", advice),
+			i18n.Textf("if the listings are wrong, file a complaint: risknet complaint open"))
 	}
 	return resp, nil
 }
-
-var adviceZH = map[risk.Advice]string{risk.HoldFunds: "冻结资金", risk.Deny: "拒绝交易"}
 
 // fillResponse looks up the acquirer's permit and fills in the response.
 func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
 	code, retired := s.acquirerPermits.Acquirer(acquirer)
 	switch b.resp.Acquirer = code; {
 	case acquirer == "":
-		b.refuse("no_acquirer", "the merchant has no acquirer code", "商户标识中没有收单机构代码",
-			"send the acquirer's code in the acquirer field, along with the merchant's tokens", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
+		b.refuse("no_acquirer", i18n.Textf("the merchant has no acquirer code"),
+			i18n.Textf("send the acquirer's code in the acquirer field, along with the merchant's tokens"))
 		return nil
 	case code == "":
-		b.refuse("unknown_acquirer", fmt.Sprintf("no acquirer has the code %q", acquirer), fmt.Sprintf("机构代码表中没有收单机构代码“%s”", acquirer),
-			"correct the code, or ask the hub to add it; see risknet institution code list", "请核对代码，或请清算机构登记")
+		b.refuse("unknown_acquirer", i18n.Textf("no acquirer has the code %q", acquirer),
+			i18n.Textf("correct the code, or ask the hub to add it; see risknet institution code list"))
 		return nil
 	case retired:
-		b.refuse("retired_acquirer", "the code "+code+" was retired", "收单机构代码 "+code+" 已停用", "use the replacement code", "请使用新的代码")
+		b.refuse("retired_acquirer", i18n.Textf("the code %s was retired", code), i18n.Textf("use the replacement code"))
 		return nil
 	}
 	permit, err := s.state.Permit(b.product.ID, code)
@@ -181,27 +179,31 @@ type responseBuilder struct {
 	product *risk.Product
 }
 
-func (b *responseBuilder) refuse(reason, text, textZH, nextStep, nextStepZH string) {
-	b.resp.Allowed, b.resp.Reason, b.resp.Text, b.resp.TextZh, b.resp.WayOut, b.resp.WayOutZh = false, reason, text, textZH, nextStep, nextStepZH
+func (b *responseBuilder) refuse(reason string, text, nextStep i18n.Text) {
+	b.resp.Allowed, b.resp.Reason = false, reason
+	b.resp.Text, b.resp.TextZh = text.String(), text.Chinese()
+	b.resp.WayOut, b.resp.WayOutZh = nextStep.String(), nextStep.Chinese()
 }
 
 func (b *responseBuilder) fillDecision(permit *risk.Permit, now int64) {
 	state := permit.StateAt(now)
-	nextStep, nextStepZH := permit.Reason.NextStep()
-	askHub, askHubZH := "the acquirer can apply to the hub with risknet permit ask", "由收单机构向清算机构申请（risknet permit ask）"
-	switch b.resp.UntilMs = permit.Until; state {
+	product := i18n.Pair(b.product.Name, b.product.Chinese)
+	until := apiv1.FormatMillis(permit.Until)
+	nextStep := i18n.Pair(permit.Reason.NextStep())
+	askHub := i18n.Textf("the acquirer can apply to the hub with risknet permit ask")
+	b.resp.UntilMs = permit.Until
+	switch state {
 	case risk.PermitGranted:
+		text := i18n.Textf("%s is open to acquirer %s until %s", product, permit.Acquirer, until)
 		b.resp.Allowed, b.resp.Reason = true, state.String()
-		b.resp.Text = fmt.Sprintf("%s is open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.FormatMillis(permit.Until))
-		b.resp.TextZh = fmt.Sprintf("%s已向收单机构 %s 开放，有效期至 %s", b.product.Chinese, permit.Acquirer, apiv1.FormatMillis(permit.Until))
+		b.resp.Text, b.resp.TextZh = text.String(), text.Chinese()
 	case risk.PermitRefused:
-		b.refuse(state.String(), b.product.Name+" was refused for acquirer "+permit.Acquirer, b.product.Chinese+"未向收单机构 "+permit.Acquirer+" 开放", nextStep, nextStepZH)
+		b.refuse(state.String(), i18n.Textf("%s was refused for acquirer %s", product, permit.Acquirer), nextStep)
 	case risk.PermitRevoked:
-		b.refuse(state.String(), b.product.Name+" was revoked for acquirer "+permit.Acquirer, "收单机构 "+permit.Acquirer+" 的"+b.product.Chinese+"已收回", nextStep, nextStepZH)
+		b.refuse(state.String(), i18n.Textf("%s was revoked for acquirer %s", product, permit.Acquirer), nextStep)
 	case risk.PermitExpired:
-		b.refuse(state.String(), fmt.Sprintf("%s was open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.FormatMillis(permit.Until)),
-			fmt.Sprintf("收单机构 %s 的%s已于 %s 到期", permit.Acquirer, b.product.Chinese, apiv1.FormatMillis(permit.Until)), askHub, askHubZH)
+		b.refuse(state.String(), i18n.Textf("%s was open to acquirer %s until %s", product, permit.Acquirer, until), askHub)
 	default:
-		b.refuse(state.String(), b.product.Name+" is not open to acquirer "+permit.Acquirer, b.product.Chinese+"尚未向收单机构 "+permit.Acquirer+" 开放", askHub, askHubZH)
+		b.refuse(state.String(), i18n.Textf("%s is not open to acquirer %s", product, permit.Acquirer), askHub)
 	}
 }

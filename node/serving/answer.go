@@ -3,7 +3,6 @@ package serving
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -21,13 +20,13 @@ import (
 
 // ErrNoState is returned by a node that has no data, because its network has not been founded yet
 // or its data is being rebuilt. The caller can try another node.
-var ErrNoState = status.Error(codes.Unavailable, check.ErrEmpty.Error())
+var ErrNoState = rpcerror.From(check.ErrEmpty, problem.NotNow)
 
 // Answer answers a check for an in-process caller.
 func (s *Service) Answer(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (*apiv1.CheckResponse, error) {
 	request, err := req.MarshalVT()
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	scratch := s.takeScratch(caller)
 	defer s.releaseScratch(scratch)
@@ -56,7 +55,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		return ErrNoState
 	}
 	if err := s.keys.Err(); err != nil {
-		return status.Error(codes.Unavailable, err.Error())
+		return rpcerror.From(err, problem.NotNow)
 	}
 	for {
 		keys := s.keys.Current()
@@ -69,7 +68,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		if err := s.checker.Check(&scratch.query, &scratch.verdict); errors.Is(err, check.ErrEmpty) {
 			return ErrNoState
 		} else if err != nil {
-			return status.Error(codes.InvalidArgument, err.Error())
+			return rpcerror.From(err, problem.Invalid)
 		}
 		// The check may have missed a listing that arrived meanwhile and uses a new key or scope.
 		// Fail if a key is missing, and retry if the scopes changed. s.keys is updated before
@@ -78,7 +77,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		// A key turns identifiers into tokens, by which listings are looked up. A scope is an IP
 		// prefix length or a parent domain level, and each scope needs its own token.
 		if err := s.keys.Err(); err != nil {
-			return status.Error(codes.Unavailable, err.Error())
+			return rpcerror.From(err, problem.NotNow)
 		}
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
 			break
@@ -109,7 +108,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 		return scratch.usageErr
 	}
 	if err := scratch.usage.validatePurpose(decoded.payment.Purpose); err != nil {
-		return wire.Refuse(codes.PermissionDenied, err)
+		return rpcerror.From(err, problem.Forbidden)
 	}
 	// Keys.NonIdentifyingNote and Keys.Products read the raw identifiers through q.Origin.
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
@@ -159,7 +158,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 	case subject.value != "" && !subject.unreadable:
 		if !scratch.mayUseRaw {
 			if err := s.config.MaySendRaw(scratch.caller); err != nil {
-				return nil, wire.Refuse(codes.PermissionDenied, fmt.Errorf("subjects: %w; send tokens", err))
+				return nil, rpcerror.Errorf(problem.Forbidden, "subjects: %w; send tokens", err)
 			}
 			scratch.mayUseRaw = true
 		}
@@ -168,7 +167,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.Scopes)
 		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.coversAllScopes(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
-		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
+		return nil, rpcerror.Errorf(problem.WrongState, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:
 		return decoded.tokens[subject.tokenStart:subject.tokenEnd:subject.tokenEnd], subject.unreadableError()
 	}

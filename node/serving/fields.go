@@ -1,11 +1,11 @@
 package serving
 
 import (
-	"errors"
-	"fmt"
 	"unsafe"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // fieldReader iterates over the fields of one encoded protobuf message.
@@ -19,8 +19,6 @@ type fieldReader struct {
 	integer  uint64 // value of a varint field
 	value    []byte // value of a length-delimited field
 }
-
-var errIncomplete = errors.New("is not a complete protobuf message; encode it according to the .proto files")
 
 // start prepares an unused reader for a message. It is faster than a struct literal, which the
 // compiler would build elsewhere and then copy.
@@ -63,12 +61,12 @@ func (f *fieldReader) nextSlow() bool {
 }
 
 func (f *fieldReader) failIncomplete() bool {
-	f.err = fmt.Errorf("request: %s %w", f.messageName, errIncomplete)
+	f.err = problem.Errorf("request: %s is not a complete protobuf message; encode it according to the .proto files", f.messageName)
 	return false
 }
 
 func (f *fieldReader) failUnknownField() {
-	f.setError(fmt.Errorf("request: %s has field %d, which this node does not know; use the .proto files for this node's version", f.messageName, f.number))
+	f.setError(problem.Errorf("request: %s has field %d, which this node does not know; use the .proto files for this node's version", f.messageName, f.number))
 }
 
 // setError records err, unless an earlier error was recorded.

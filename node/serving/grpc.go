@@ -11,6 +11,8 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 )
 
@@ -138,7 +140,7 @@ func (s *Service) answerBatch(ctx context.Context, scratch *checkScratch, reques
 		response.Add(&scratch.reply.message)
 	}
 	if fields.err != nil {
-		return count, s.metrics.countError(status.Error(codes.InvalidArgument, fields.err.Error()))
+		return count, s.metrics.countError(rpcerror.From(fields.err, problem.Invalid))
 	}
 	return count, nil
 }

@@ -3,11 +3,10 @@ package serving
 import (
 	"context"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/internal/identity"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -17,7 +16,7 @@ import (
 func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
 	request, err := req.MarshalVT()
 	if err != nil {
-		return 0, 0, status.Error(codes.InvalidArgument, err.Error())
+		return 0, 0, rpcerror.From(err, problem.Invalid)
 	}
 	scratch := s.scratch.Get().(*checkScratch)
 	defer s.scratch.Put(scratch)
@@ -30,7 +29,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 	}
 	for {
 		if err := s.keys.Err(); err != nil {
-			return 0, 0, status.Error(codes.Unavailable, err.Error())
+			return 0, 0, rpcerror.From(err, problem.NotNow)
 		}
 		keys := s.keys.Current()
 		if keys == nil || s.checker.Load().Head.Size == 0 {
@@ -40,7 +39,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 			return 0, 0, err
 		}
 		if err := s.checker.Review(&scratch.query, &scratch.verdict); err != nil {
-			return 0, 0, status.Error(codes.InvalidArgument, err.Error())
+			return 0, 0, rpcerror.From(err, problem.Invalid)
 		}
 		// ScopesVersion changes whenever an identifier may need different tokens.
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
@@ -48,7 +47,7 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 		}
 	}
 	if v := &scratch.verdict; v.Stale {
-		return 0, 0, status.Error(codes.Unavailable, "this node has lost contact with the network, so its data may be stale; retry or use another node")
+		return 0, 0, rpcerror.Errorf(problem.NotNow, "this node has lost contact with the network, so its data may be stale; retry or use another node")
 	}
 	return scratch.verdict.Advice, scratch.verdict.Head.Size, nil
 }

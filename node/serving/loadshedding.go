@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/wire"
 )
 
@@ -174,9 +176,9 @@ func (l *loadShedder) refuse(request []byte, response *wire.RawResponse) error {
 		response.Data = append(response.Data, l.refusedAnswer...)
 	}
 	if fields.err != nil {
-		return status.Error(codes.InvalidArgument, fields.err.Error())
+		return rpcerror.From(fields.err, problem.Invalid)
 	}
 	return nil
 }
 
-var errTooManyChecks = status.Errorf(codes.InvalidArgument, "checks: the message has more than %d checks; at most %d are allowed", maxBatch, maxBatch)
+var errTooManyChecks = rpcerror.Errorf(problem.Invalid, "checks: the message has more than %d checks; at most %d are allowed", maxBatch, maxBatch)

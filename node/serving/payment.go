@@ -7,10 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -43,7 +41,7 @@ func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
 	if fieldErr := (*fieldError)(nil); errors.As(err, &fieldErr) {
 		s.metrics.CountBadField(fieldErr.field)
 	}
-	return wire.Refuse(codes.InvalidArgument, err)
+	return rpcerror.From(err, problem.Invalid)
 }
 
 // validatePayment refuses implausible values, such as an unknown currency or a time in seconds.

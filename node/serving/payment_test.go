@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
@@ -84,6 +85,9 @@ func englishText(t *testing.T, name string, err error) string {
 	chinese := problem.Chinese(err)
 	if quoted := regexp.MustCompile(`"[^"]+"`).FindString(english); chinese == "" || !strings.Contains(chinese, quoted) {
 		t.Errorf("%s: the error %q has the mismatching Chinese text %q", name, english, chinese)
+	}
+	if kind := problem.KindOf(err); kind != problem.Invalid || status.Code(err) != codes.InvalidArgument {
+		t.Errorf("%s: the error has the kind %q and the code %s", name, kind, status.Code(err))
 	}
 	return english
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 	"github.com/risknet/risknet/token"
@@ -139,9 +140,8 @@ func (k *Keys) Products(q *check.Query, now int64) check.Products {
 		acquirer, _ = AcquirerOf(merchant.value)
 	}
 	if k.Permits.find(acquirer) == nil {
-		products.Note = &check.Note{Subject: index,
-			Text:   "the rules depend on which products the merchant's acquirer may offer, but the merchant has no known acquirer code; put the code before a slash, as in 0102/4711",
-			TextZH: "规则需要查询商户的收单机构可使用的产品，但商户标识中没有已登记的收单机构代码；请写成 0102/4711 的形式"}
+		english, chinese := i18n.Both("the rules depend on which products the merchant's acquirer may offer, but the merchant has no known acquirer code; put the code before a slash, as in 0102/4711")
+		products.Note = &check.Note{Subject: index, Text: english, TextZH: chinese}
 		return products
 	}
 	products.IDs = k.Permits.ProductsOf(acquirer, now)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -32,7 +33,7 @@ func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, lookup *risk.Toke
 func nonIdentifyingValueNote(subject int, reason token.NonIdentifyingReason) check.Note {
 	return check.Note{Subject: subject,
 		Text:   "the value " + reason.String() + ", so listings reported by members are ignored",
-		TextZH: "该值" + reason.Chinese() + "，成员机构对其的报送不计入"}
+		TextZH: i18n.Fill("the value %s, so listings reported by members are ignored", reason.Chinese())}
 }
 
 // whyNonIdentifying returns why a value identifies nobody, or token.Identifying if it identifies someone.
@@ -92,7 +93,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 		// With Fails set, the advice is at least as strict as the rule set's on_error advice.
 		s.addNote(q, "subjects.value", check.Note{Subject: firstMissing, Fails: true,
 			Text:   fmt.Sprintf("subjects[%d].value: this value is a placeholder, and the payee has no other identifier, so no listing was looked up; specify the payee's account, merchant or phone", firstMissing),
-			TextZH: fmt.Sprintf("第%d个主体的标识为占位符，且收款方没有其他标识，未查询名单；请提供收款方的账户、商户号或手机号", firstMissing+1)})
+			TextZH: fmt.Sprintf(i18n.Chinese("subject %d is a placeholder, and the payee has no other identifier, so no listing was looked up; specify the payee's account, merchant or phone"), firstMissing+1)})
 	}
 }
 

@@ -77,7 +77,7 @@ func (q *decodedRequest) decode(data []byte) error {
 				return problem.Errorf("subjects: the check has more than %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 			}
 			if err := q.addSubject(fields.bytes()); err != nil {
-				return fmt.Errorf("subjects[%d].%w", len(q.subjects), err)
+				return problem.Errorf("subjects[%d].%w", len(q.subjects), err)
 			}
 		case 3:
 			q.minSize = fields.varint()
@@ -191,7 +191,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 			subject.value = fields.text()
 		case 4:
 			if err := q.readToken(fields.bytes()); err != nil {
-				return fmt.Errorf("tokens[%d].%w", len(q.tokens)-subject.tokenStart, err)
+				return problem.Errorf("tokens[%d].%w", len(q.tokens)-subject.tokenStart, err)
 			}
 		case 5:
 			unreadReason = fields.text()
@@ -229,7 +229,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 			t.Kind = subject.kind
 		}
 		if !t.Scope.FitsKind(t.Kind) {
-			return fmt.Errorf("tokens[%d].scope: %s is not valid for kind %s", i-subject.tokenStart, t.Scope, t.Kind)
+			return problem.Errorf("tokens[%d].scope: %s is not valid for kind %s", i-subject.tokenStart, t.Scope, t.Kind)
 		}
 	}
 	q.subjects = append(q.subjects, subject)
@@ -285,7 +285,7 @@ func (q *decodedRequest) readToken(data []byte) error {
 	case len(token) != len(lookup.Token):
 		return problem.Errorf("token: the token has %d bytes; expected %d", len(token), len(lookup.Token))
 	case scope[0] > 255 || scope[1] > 255:
-		return fmt.Errorf("scope: family %d with length %d is not a valid scope", scope[0], scope[1])
+		return problem.Errorf("scope: family %d with length %d is not a valid scope", scope[0], scope[1])
 	}
 	if kind != "" {
 		var err error

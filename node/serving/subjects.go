@@ -1,13 +1,13 @@
 package serving
 
 import (
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/identity"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 )
 
 // Payer selects the subjects that identify the payer or the payer's device, and computes their tokens
@@ -17,14 +17,14 @@ import (
 func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
 	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
 	if err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	scratch := &checkScratch{caller: caller}
 	if err := scratch.decoded.decode(request); err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, err)
+		return nil, rpcerror.From(err, problem.Invalid)
 	}
 	if err := s.keys.Err(); err != nil {
-		return nil, status.Error(codes.Unavailable, err.Error())
+		return nil, rpcerror.From(err, problem.NotNow)
 	}
 	keys, payerSubjects := s.keys.Current(), []check.Subject{}
 	scratch.decoded.scopesVersion = keys.ScopesVersion // so that subjectTokens accepts the tokens
@@ -44,7 +44,7 @@ func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]
 			if _, hasStatus := status.FromError(err); hasStatus {
 				return nil, err
 			}
-			return nil, wire.Refuse(codes.InvalidArgument, unreadableError(i, requested.kind, err))
+			return nil, rpcerror.From(unreadableError(i, requested.kind, err), problem.Invalid)
 		}
 		if keys.isValueMissing(requested, subject.Asked) {
 			subject.Asked = nil

@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/token"
 )
@@ -22,7 +21,7 @@ import (
 // errEmptyRequest is the error for a request with neither a payment nor subjects. Its text points
 // to the field names in check.proto, because some libraries silently drop a field whose name is
 // misspelt.
-var errEmptyRequest = wire.Refuse(codes.InvalidArgument, problem.Errorf("request: the request has neither a payment nor subjects; set payment and subjects, using the field names in check.proto"))
+var errEmptyRequest = rpcerror.Errorf(problem.Invalid, "request: the request has neither a payment nor subjects; set payment and subjects, using the field names in check.proto")
 
 // unreadableSubjects counts the subjects of a query whose identifier cannot be read.
 type unreadableSubjects struct {
@@ -39,7 +38,7 @@ func (s *Service) noteUnreadable(q *check.Query, unreadable *unreadableSubjects,
 	// rule set's on_error advice.
 	s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex, Fails: true,
 		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", subjectIndex, kind, describeProblem(err)),
-		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
+		TextZH: fmt.Sprintf(i18n.Chinese("subject %d (%s) cannot be read, and was not looked up: %s"), subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
 }
 
 // acceptListedCard reports whether an unreadable subject is a listed card without a Luhn digit, and then marks
@@ -88,7 +87,7 @@ func describeProblemInChinese(err error) string {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.InChinese != "" {
 		return refusal.InChinese
 	}
-	return cmp.Or(problem.Chinese(err), "请更正后重新查询")
+	return cmp.Or(problem.Chinese(err), i18n.Chinese("correct it, and check again"))
 }
 
 // handleNoSubjects refuses a query if none of its subjects is readable. If the query has no subjects
@@ -102,11 +101,10 @@ func (s *Service) handleNoSubjects(q *check.Query, unreadable *unreadableSubject
 		if s.isReplayingPast { // older releases answered such requests
 			return nil
 		}
-		return wire.Refuse(codes.InvalidArgument, unreadable.firstErr)
+		return rpcerror.From(unreadable.firstErr, problem.Invalid)
 	}
-	s.addNote(q, "subjects", check.Note{Subject: -1, Fails: true,
-		Text:   "subjects: are missing, so no listing was looked up; specify the payer and the payee, or set no_subjects if the payment has none",
-		TextZH: "该笔交易未提供任何主体，未查询名单；请提供付款方和收款方，确无主体时请设置 no_subjects"})
+	english, chinese := i18n.Both("subjects: are missing, so no listing was looked up; specify the payer and the payee, or set no_subjects if the payment has none")
+	s.addNote(q, "subjects", check.Note{Subject: -1, Fails: true, Text: english, TextZH: chinese})
 	return nil
 }
 

@@ -57,7 +57,7 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 		return nil, err
 	}
 	if caller := s.Caller(ctx); caller.Institution != call.Institution {
-		return nil, status.Errorf(codes.PermissionDenied, "institution: node %s belongs to %s, but the question was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
+		return nil, rpcerror.Errorf(problem.Forbidden, "institution: node %s belongs to %s, but the question was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
 	}
 	archive, now := s.answers.Archive, s.Now().UnixMilli()
 	if archive == nil {
@@ -70,10 +70,10 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers) >= MaxAnswersPerDay {
-		return nil, status.Errorf(codes.ResourceExhausted, "has reached the limit of %d answers to the hub in 24 hours; try again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
+		return nil, rpcerror.Errorf(problem.TooMuch, "has reached the limit of %d answers to the hub in 24 hours; try again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
 	}
 	if len(recentAnswers)+running > MaxAnswersPerDay {
-		return nil, status.Errorf(codes.ResourceExhausted, "is answering other questions that will reach the limit of %d answers to the hub in 24 hours; try again later", MaxAnswersPerDay)
+		return nil, rpcerror.Errorf(problem.TooMuch, "is answering other questions that will reach the limit of %d answers to the hub in 24 hours; try again later", MaxAnswersPerDay)
 	}
 	secret, err := s.loadNoiseSecret()
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/problem"
+	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/hubcall"
@@ -36,7 +38,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	}
 	caller := s.Caller(ctx)
 	if caller.Institution != call.Institution {
-		return nil, status.Errorf(codes.PermissionDenied, "institution: node %s belongs to %s, but the question was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
+		return nil, rpcerror.Errorf(problem.Forbidden, "institution: node %s belongs to %s, but the question was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
 	}
 	archive, now := s.answers.Archive, s.Now().UnixMilli()
 	if archive == nil {
@@ -49,7 +51,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers)+running > maxDailyAnswers {
-		return nil, status.Errorf(codes.ResourceExhausted, "has reached the limit of %d refusal reports to the hub in 24 hours", maxDailyAnswers)
+		return nil, rpcerror.Errorf(problem.TooMuch, "has reached the limit of %d refusal reports to the hub in 24 hours", maxDailyAnswers)
 	}
 	secret, err := s.loadNoiseSecret()
 	if err != nil {

@@ -61,7 +61,7 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 	for i, answer := range answers {
 		name := nodesByMember[i][0].Institution
 		if errs[i] != nil {
-			coverageOf(result).Missing = append(coverageOf(result).Missing, &apiv1.Missing{Name: name, Why: missingReason(errs[i])})
+			coverageOf(result).Missing = append(coverageOf(result).Missing, newMissing(name, missingReason(errs[i])))
 			continue
 		}
 		addMember(result, answer, name)

@@ -1,7 +1,6 @@
 package trials
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/shared"
 	"github.com/risknet/risknet/risk"
@@ -40,7 +40,7 @@ type memberRefusalCollector struct {
 
 // memberFailure records why a member did not respond and when to retry.
 type memberFailure struct {
-	reason  string
+	reason  i18n.Text
 	retryAt time.Time
 }
 
@@ -134,7 +134,7 @@ func (collector *memberRefusalCollector) retryUnreachable() {
 	collector.mu.Lock()
 	defer collector.mu.Unlock()
 	for name, failure := range collector.failures {
-		if failure.reason == unreachableReason {
+		if failure.reason.String() == unreachableReason {
 			collector.failures[name] = memberFailure{reason: failure.reason}
 		}
 	}
@@ -228,9 +228,13 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 		r, ok := s.memberRefusals.records.Get(memberAnswerPrefix + name)
 		if !ok || memberResult.UnmarshalVT([]byte(r.Value)) != nil {
 			s.memberRefusals.mu.Lock()
-			reason := cmp.Or(s.memberRefusals.failures[name].reason, "has not answered yet")
+			failure, hasFailed := s.memberRefusals.failures[name]
 			s.memberRefusals.mu.Unlock()
-			sum.Reach.Missing = append(sum.Reach.Missing, &apiv1.Missing{Name: name, Why: reason})
+			reason := failure.reason
+			if !hasFailed {
+				reason = i18n.Textf("has not answered yet")
+			}
+			sum.Reach.Missing = append(sum.Reach.Missing, newMissing(name, reason))
 			continue
 		}
 		for _, missing := range memberResult.Reach.GetMissing() {

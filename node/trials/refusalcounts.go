@@ -144,7 +144,7 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Requester) (*
 	}
 	for i, part := range parts {
 		if errs[i] != nil {
-			result.Reach.Missing = append(result.Reach.Missing, &apiv1.Missing{Name: siblings[i].Name, Why: missingReason(errs[i])})
+			result.Reach.Missing = append(result.Reach.Missing, newMissing(siblings[i].Name, missingReason(errs[i])))
 			continue
 		}
 		mergeRefusals(result, part)

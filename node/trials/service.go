@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/internal/rpcerror"
 	"github.com/risknet/risknet/node/answers"
@@ -406,7 +407,7 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Reque
 		if err == nil {
 			parts = append(parts, remote.results[i])
 		} else {
-			missing = append(missing, &apiv1.Missing{Name: siblings[i].Name, Why: missingReason(err)})
+			missing = append(missing, newMissing(siblings[i].Name, missingReason(err)))
 		}
 	}
 	if localErr == nil {
@@ -425,8 +426,8 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Reque
 // returned a result. If a sibling might have decisions, the error reports why that sibling failed.
 func noResultError(missing []*apiv1.Missing) error {
 	for _, node := range missing {
-		if node.Why != missingReason(answers.ErrDecisionsOff) {
-			return rpcerror.Errorf(problem.WrongState, "this node keeps no decisions, and %s returned no result: %s", node.Name, node.Why)
+		if node.Why != missingReason(answers.ErrDecisionsOff).String() {
+			return rpcerror.Errorf(problem.WrongState, "this node keeps no decisions, and %s returned no result: %s", node.Name, i18n.Pair(node.Why, node.WhyZh))
 		}
 	}
 	return answers.ErrDecisionsOff
@@ -456,20 +457,24 @@ const unreachableReason = "cannot be reached"
 
 // missingReason explains to the user why a node returned no result. The text is displayed after the
 // name of the node or member.
-func missingReason(err error) string {
+func missingReason(err error) i18n.Text {
 	st := status.Convert(err)
 	if isAboutUnknownFields(st) {
-		return "runs an older release"
+		return i18n.Textf("runs an older release")
 	}
 	switch st.Code() {
 	case codes.Unimplemented:
-		return "runs an older release"
+		return i18n.Textf("runs an older release")
 	case codes.FailedPrecondition, codes.ResourceExhausted, codes.PermissionDenied, codes.InvalidArgument, codes.Unauthenticated:
-		return st.Message()
+		return i18n.Pair(st.Message(), cmp.Or(problem.Chinese(err), rpcerror.Chinese(st)))
 	case codes.DeadlineExceeded, codes.Canceled:
-		return "did not answer in time"
+		return i18n.Textf("did not answer in time")
 	case codes.Unavailable:
-		return unreachableReason
+		return i18n.Textf(unreachableReason)
 	}
-	return "failed to answer; see the node's log"
+	return i18n.Textf("failed to answer; see the node's log")
+}
+
+func newMissing(name string, reason i18n.Text) *apiv1.Missing {
+	return &apiv1.Missing{Name: name, Why: reason.String(), WhyZh: reason.Chinese()}
 }

@@ -246,7 +246,7 @@ func TestSecondTrialIsRefusedAsBusy(t *testing.T) {
 	canceled, cancel := context.WithCancel(callerContext(t, "acme", identity.RoleMember))
 	cancel() // the caller gives up waiting
 	_, err = node.service.TryRules(canceled, &apiv1.TryRulesRequest{Source: []byte(denyAllRules)})
-	if status.Code(err) != codes.FailedPrecondition || !strings.HasPrefix(missingReason(err), "this node is busy with another trial") {
+	if status.Code(err) != codes.FailedPrecondition || !strings.HasPrefix(missingReason(err).String(), "this node is busy with another trial") {
 		t.Error(err)
 	}
 	release()
@@ -258,7 +258,7 @@ func TestSecondTrialIsRefusedAsBusy(t *testing.T) {
 // The error must point to the unreachable node, which may hold the decisions. Otherwise operators
 // would needlessly enable recording on this node.
 func TestErrorMentionsUnreachableNode(t *testing.T) {
-	disabled := &apiv1.Missing{Name: "n2", Why: missingReason(answers.ErrDecisionsOff)}
+	disabled := newMissing("n2", missingReason(answers.ErrDecisionsOff))
 	if err := noResultError([]*apiv1.Missing{disabled}); err != answers.ErrDecisionsOff {
 		t.Error(err)
 	}
