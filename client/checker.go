@@ -553,7 +553,7 @@ func (run *checkRun) recordUnknownWord(field, word string, payment *apiv1.Paymen
 
 func (run *checkRun) warnAboutUnknownWords() {
 	effect := i18n.Textf("no rule knows these values; correct them, or leave the column out with --column NAME=-")
-	for _, warning := range describeValues(&run.unknownWords, effect) {
+	for _, warning := range run.unknownWords.Describe(effect) {
 		if run.Warn != nil {
 			run.Warn(warning.String())
 		}

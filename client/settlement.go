@@ -324,18 +324,10 @@ func (s *SettlementReader) Warnings() []string { return englishLines(s.WarningTe
 // WarningTexts is like [SettlementReader.Warnings], but its texts can also be shown in Chinese.
 func (s *SettlementReader) WarningTexts() []i18n.Text {
 	return slices.Concat(
-		describeValues(&s.defaults.types, i18n.Textf("rows of these unknown types count as payments; remove them if they are not")),
-		describeValues(&s.defaults.domesticWallets, i18n.Textf("these unknown wallets count as domestic; "+
+		s.defaults.types.Describe(i18n.Textf("rows of these unknown types count as payments; remove them if they are not")),
+		s.defaults.domesticWallets.Describe(i18n.Textf("these unknown wallets count as domestic; "+
 			"if they are foreign, add a column scene (业务方向) or payer_country (钱包国家)")),
-		describeValues(&s.defaults.namelessWallets, i18n.Textf("these are not names of wallets, so their payments have no wallet")))
-}
-
-// describeValues returns a text for each column: the effect on its rows, then its most frequent values.
-func describeValues(values *tally.Values, effect i18n.Text) (texts []i18n.Text) {
-	for _, column := range values.Texts() {
-		texts = append(texts, i18n.Textf("{unknown values}%s: %s", effect, column))
-	}
-	return texts
+		s.defaults.namelessWallets.Describe(i18n.Textf("these are not names of wallets, so their payments have no wallet")))
 }
 
 func (s *SettlementReader) recordZonedTime(paidAt time.Time) {

@@ -81,12 +81,12 @@ func (v *Values) Texts() (texts []i18n.Text) {
 	return texts
 }
 
-// Describe returns the English of [Values.Texts], each behind effect, which says what happened to the rows.
-func (v *Values) Describe(effect string) (lines []string) {
-	for _, text := range v.Texts() {
-		lines = append(lines, fmt.Sprintf("%s: %s", effect, text))
+// Describe returns the [Values.Texts], each behind effect, which says what happened to the rows.
+func (v *Values) Describe(effect i18n.Text) (texts []i18n.Text) {
+	for _, column := range v.Texts() {
+		texts = append(texts, i18n.Textf("{unknown values}%s: %s", effect, column))
 	}
-	return lines
+	return texts
 }
 
 func (c *column) describe() i18n.List {

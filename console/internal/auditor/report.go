@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/audit"
 	"github.com/risknet/risknet/console/internal/web"
+	"github.com/risknet/risknet/internal/problem"
 )
 
 // verificationReport is the result of verifying the ledger, suitable for filing with a regulator.
@@ -103,6 +104,7 @@ type auditProblem struct {
 	Accused  []NodeIdentity // the nodes at fault
 	Number   uint64         // an entry number or a ledger size, depending on Kind
 	Text     string         // error text from package audit
+	TextZH   string         `json:",omitempty"` // its Chinese; reports of earlier releases lack it
 	Evidence string         // name of the evidence file, or empty
 }
 
@@ -124,6 +126,7 @@ func problemFromError(err error) (p auditProblem, isFinding bool) {
 		return p, false
 	}
 	p.Text = err.Error()
+	p.TextZH = problem.Chinese(err)
 	if changed, ok := errors.AsType[*audit.ChangedError](err); ok {
 		p.Kind = problemHistoryChanged
 		p.Number = changed.Before
@@ -229,6 +232,7 @@ func (r *verificationReport) addResults(
 				Kind:    problemNodeRecords,
 				Accused: []NodeIdentity{result.NodeIdentity},
 				Text:    result.Error,
+				TextZH:  problem.Chinese(n.Err),
 			})
 		}
 		r.Nodes = append(r.Nodes, result)
@@ -239,6 +243,7 @@ func (r *verificationReport) addResults(
 	for _, alarm := range verification.Alarms {
 		p, _ := problemFromError(err)
 		p.Text = alarm.Text
+		p.TextZH = alarm.Chinese()
 		if p.Kind == "" {
 			p.Kind = problemConflictingCheckpoints
 			if len(alarm.Evidence) == 0 {

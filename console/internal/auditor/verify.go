@@ -102,7 +102,7 @@ func (h *Handlers) verifyPage(pc *web.Page) error {
 				pc.Translate("%s at %s", FormatNode(pc.Locale, cosigner), web.FormatTime(cosigner.AtMS)))
 		}
 		for _, p := range lastReport.Problems {
-			page.Problems = append(page.Problems, problemView{problemText(pc.Locale, &p), p.Text, p.Evidence})
+			page.Problems = append(page.Problems, problemView{problemText(pc.Locale, &p), pc.Localize(p.Text, p.TextZH), p.Evidence})
 		}
 	}
 	return pc.Render(http.StatusOK, "verify.html", "Verify the ledger", "verify", page)

@@ -410,7 +410,7 @@ func warnOfUnknownCommandKind(cmd *cobra.Command, name string) {
 			names = append(names, kind.String())
 		}
 	}
-	if hint := rules.Suggest(name, names); hint != "" {
+	if hint := rules.SuggestText(name, names); hint.String() != "" {
 		cli.Note(cmd, "warning: kind: %q is not a kind of command, so no entry matches%s", name, hint)
 		return
 	}

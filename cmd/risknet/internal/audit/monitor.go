@@ -271,7 +271,7 @@ func reportAlarm(cmd *cobra.Command, out *cli.RowWriter, format string, alarm au
 	if format != "human" {
 		return errors.Join(out.Write(row), out.Flush(true))
 	}
-	text := cli.Tr("ALARM: %s", row.Alarm)
+	text := cli.Tr("ALARM: %s", i18n.Pair(alarm.Text, alarm.Chinese()))
 	if row.Evidence != "" {
 		text += cli.Tr("\n  evidence: %s", row.Evidence)
 	}
@@ -320,7 +320,7 @@ accused nodes.`,
 		}
 		out := findingJSON{string(finding.Kind), finding.Accused, finding.Text, true}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "the evidence is valid: %s\naccused: %s\n", out.Text, strings.Join(out.Accused, ", "))
+			cli.Printf(w, "the evidence is valid: %s\naccused: %s\n", i18n.Pair(finding.Text, finding.Chinese()), strings.Join(out.Accused, ", "))
 		})
 	}
 	return cmd

@@ -157,7 +157,7 @@ func NoteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	NoteTableWarnings(cmd, rows.WarningTexts())
 }
 
-func NoteTableWarnings[T string | i18n.Text](cmd *cobra.Command, warnings []T) {
+func NoteTableWarnings(cmd *cobra.Command, warnings []i18n.Text) {
 	for _, warning := range warnings {
 		Note(cmd, "warning: %s", warning)
 	}

@@ -36,8 +36,8 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 	}
 	out := &shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}
 	checker := &client.Checker{Client: c, Template: o.Question, Progress: m.Update, Answer: out.WriteAnswer}
-	var warnings []string
-	checker.Warn = func(warning string) { warnings = append(warnings, warning) }
+	var warnings []i18n.Text
+	checker.WarnText = func(warning i18n.Text) { warnings = append(warnings, warning) }
 	answered, err := checker.Run(cmd.Context(), lines)
 	m.Finish()
 	cli.NoteTableWarnings(cmd, warnings)

@@ -37,7 +37,8 @@ type fraudSubjectJSON struct {
 	Report         bool   `json:"report"`         // the subject will be reported
 	WhyNotReported string `json:"left,omitempty"` // why the subject is not reported; empty if it is
 	Cause          string `json:"why,omitempty"`  // for a terminal or shop: the likely cause of the fraud
-	causeInChinese string
+
+	whyNotInChinese, causeInChinese string
 }
 
 type fraudReportJSON struct {
@@ -162,7 +163,17 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.
-		out.Subjects = append(out.Subjects, fraudSubjectJSON{f.Line, f.Transaction, cli.TimeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
+		out.Subjects = append(out.Subjects, fraudSubjectJSON{
+			Line:            f.Line,
+			Transaction:     f.Transaction,
+			ConfirmedAt:     cli.TimeText(f.Confirmed),
+			Subject:         f.Field,
+			Report:          f.Left == "",
+			WhyNotReported:  f.Left,
+			Cause:           f.Blame,
+			whyNotInChinese: f.LeftInChinese,
+			causeInChinese:  f.BlameInChinese,
+		})
 	})
 	if finder.Unread > 0 {
 		cli.Note(cmd, "failed to read %s of the file; run risknet check --file for details", i18n.Count(finder.Unread, "line"))
@@ -176,10 +187,7 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	for _, subject := range out.Subjects {
 		plan := cli.Tr("to be reported")
 		if subject.WhyNotReported != "" {
-			plan = subject.WhyNotReported
-			if i18n.KeyOf(plan).IsTranslated() { // a reason that names a listing comes as finished English
-				plan = cli.Tr(plan)
-			}
+			plan = cli.InLocale(subject.WhyNotReported, subject.whyNotInChinese)
 		}
 		if subject.Cause != "" {
 			plan = cli.Tr("{fraud cause}%s: %s", plan, i18n.Pair(subject.Cause, subject.causeInChinese))

@@ -78,7 +78,8 @@ func mentionsRefund(state string) bool {
 // reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
 func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, remaining int) error {
-	cli.NoteTableWarnings(cmd, s.unknown.Describe(cli.Tr("orders with these unrecognised states are treated as paid")))
+	effect := i18n.Textf("orders with these unrecognised states are treated as paid")
+	cli.NoteTableWarnings(cmd, s.unknown.Describe(effect))
 	if len(s.leftOut) == 0 {
 		return nil
 	}

@@ -144,10 +144,9 @@ func unknownCommandError(root *cobra.Command, err error) error {
 		names = append(names, cmd.Name())
 	}
 	word, _ := strconv.Unquote(quoted)
-	suggestion := rules.Suggest(word, names)
-	if suggestion == "" {
+	nearest := rules.Nearest(word, names)
+	if nearest == "" {
 		return cli.Usagef("%s is not a command; see risknet --help", quoted)
 	}
-	_, name, _ := strings.Cut(suggestion, "did you mean ")
-	return cli.Usagef("%[1]s is not a command%[2]s", quoted, suggestion, strings.Trim(name, `"?`))
+	return cli.Usagef("%s is not a command; did you mean %q?", quoted, nearest)
 }

@@ -141,11 +141,8 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 		validNames = append(validNames, node.Institution)
 	}
 	err = problem.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status", strings.Join(missing, ", "))
-	suggestion := rules.Suggest(strings.ToLower(missing[0]), validNames)
-	for _, name := range validNames {
-		if strings.Contains(suggestion, strconv.Quote(name)) {
-			return problem.Errorf("%w; did you mean %q?", err, name)
-		}
+	if nearest := rules.Nearest(strings.ToLower(missing[0]), validNames); nearest != "" {
+		return problem.Errorf("%w; did you mean %q?", err, nearest)
 	}
 	return err
 }

@@ -169,7 +169,8 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 			out.Stopped = &stopped
 		}
 	case len(trial.Missing) > 0:
-		text = i18n.Textf("not tried: %s %s", cli.OneLine(trial.Missing[0].Name), cli.OneLine(trial.Missing[0].Why))
+		node := trial.Missing[0]
+		text = i18n.Textf("not tried: %s %s", cli.OneLine(node.Name), i18n.Pair(cli.OneLine(node.Why), cli.OneLine(node.WhyInChinese)))
 	default:
 		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
 	}

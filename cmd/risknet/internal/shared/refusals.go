@@ -117,6 +117,8 @@ type CoverageJSON struct {
 type missingRespondentJSON struct {
 	Name string `json:"name"`
 	Why  string `json:"why"`
+
+	WhyInChinese string `json:"-"`
 }
 
 // CountJSON is a number of payments. For privacy, a member institution reports the word "few"
@@ -131,7 +133,7 @@ func NewCountJSON(c *apiv1.Count) CountJSON { return CountJSON{c.GetPayments(), 
 func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
 	out := CoverageJSON{From: cli.TimeText(r.GetFromMs()), To: cli.TimeText(r.GetToMs()), Payments: NewCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), QuietMembers: r.GetQuiet(), Missing: []missingRespondentJSON{}, WhyShortened: r.GetCut(), OutcomesTimedOut: r.GetOutcomesCut(), reach: r}
 	for _, m := range r.GetMissing() {
-		out.Missing = append(out.Missing, missingRespondentJSON{m.Name, m.Why})
+		out.Missing = append(out.Missing, missingRespondentJSON{m.Name, m.Why, m.WhyZh})
 	}
 	return out
 }
