@@ -32,6 +32,7 @@ var avoidedWords = map[string]string{
 	"撤销": "解除 (lift), 撤回 (undo), 吊销 (revoke) or 取消 (cancel)", "撤出": "解除",
 	"答案": "应答", "查询编号": "决策编号", "交易编号": "交易号", "订单编号": "订单号",
 	"到期日": "到期时间", "置信度": "可信度", "处置建议": "建议措施",
+	"有权机关": "有权机构", "回滚": "回退", "机构代码表": "机构代码目录", "占位符": "占位值", "联署": "共同签署",
 }
 
 func TestEachTextHasOneTranslationWithItsArguments(t *testing.T) {

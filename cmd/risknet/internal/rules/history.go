@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-var ruleSetStatesInChinese = map[string]string{"published": "已发布", "active": "生效中", "superseded": "已被取代", "rolled_back": "已回滚"}
+var ruleSetStatesInChinese = map[string]string{"published": "已发布", "active": "生效中", "superseded": "已被取代", "rolled_back": "已回退"}
 
 type historyJSON struct {
 	Version     uint32 `json:"version"`
