@@ -61,8 +61,8 @@ func (d *dataDir) missingError() error {
 	return fmt.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Remount the volume and start the node, or start it with an empty directory to rebuild it from its peers", d.path)
 }
 
-// missingDataGraceSeconds is how long a node keeps running after losing its data directory. The
-// delay lets another node become leader, and lets this node tell its peers why it is stopping.
+// missingDataGraceSeconds is how long a node keeps running without its data directory, counted while
+// another node is the leader. That leader has this time to ask why the node is stopping.
 const missingDataGraceSeconds = 4
 
 // closeStoreTimeout is the timeout for closing the store. Without it, the database would retry forever on

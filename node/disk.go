@@ -124,10 +124,11 @@ func (n *Node) watchDisk(ctx context.Context) error {
 				n.log.Info("this node stores new data again")
 			}
 		}
-		if secondsMissing++; n.disk.missingDirError.Load() == nil {
+		secondsMissing++
+		if n.disk.missingDirError.Load() == nil || !n.replication.isOtherNodeLeader() {
 			secondsMissing = 0
 		}
-		if secondsMissing >= missingDataGraceSeconds && n.replication.isOtherNodeLeader() {
+		if secondsMissing >= missingDataGraceSeconds {
 			return fmt.Errorf("this node stops: %w", *n.disk.missingDirError.Load())
 		}
 		if !env.Pause(ctx, diskInterval) {
