@@ -78,7 +78,8 @@ func (c *Client) AnswerHold(ctx context.Context, request *apiv1.AnswerHoldReques
 // Holds calls visit for each matching hold that changed after the filter's cursor. No hold is
 // visited twice, even after a failover.
 func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visit func(*apiv1.Hold) error) error {
-	request := proto.CloneOf(filter)
+	request := &apiv1.ListHoldsRequest{}
+	proto.Merge(request, filter)
 	fetch := func(after uint64) ([]*apiv1.Hold, bool, error) {
 		request.After = after
 		page, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListHoldsResponse, error) {
@@ -86,7 +87,7 @@ func (c *Client) Holds(ctx context.Context, filter *apiv1.ListHoldsRequest, visi
 		})
 		return page.GetHolds(), page.GetMore(), err
 	}
-	return loop.Items(filter.After, (*apiv1.Hold).GetCursor, fetch, oncePerID(visit))
+	return loop.Items(request.After, (*apiv1.Hold).GetCursor, fetch, oncePerID(visit))
 }
 
 // FollowHolds is like [Client.Holds], but then waits for changes until ctx is done. It reconnects
@@ -135,7 +136,8 @@ func (c *Client) AnswerWarning(ctx context.Context, request *apiv1.AnswerWarning
 func (c *Client) Warnings(
 	ctx context.Context, filter *apiv1.ListWarningsRequest, visit func(*apiv1.OrderWarning) error,
 ) error {
-	request := proto.CloneOf(filter)
+	request := &apiv1.ListWarningsRequest{}
+	proto.Merge(request, filter)
 	fetch := func(after uint64) ([]*apiv1.OrderWarning, bool, error) {
 		request.After = after
 		page, err := callPartnerService(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ListWarningsResponse, error) {
@@ -143,7 +145,7 @@ func (c *Client) Warnings(
 		})
 		return page.GetWarnings(), page.GetMore(), err
 	}
-	return loop.Items(filter.After, (*apiv1.OrderWarning).GetCursor, fetch, oncePerID(visit))
+	return loop.Items(request.After, (*apiv1.OrderWarning).GetCursor, fetch, oncePerID(visit))
 }
 
 // Partners returns the other institutions that run a node, with the number of requests exchanged
