@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/client"
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
+	"github.com/risknet/risknet/cmd/risknet/internal/shared"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 )
@@ -96,8 +97,8 @@ func unmetWaitConditions(list []*apiv1.StatusRow, names []string, voters int) i1
 	if !hasLeader {
 		unmet = append(unmet, i18n.Textf("no node is the leader"))
 	}
-	if leaders := claimedLeaders(list); len(leaders) > 1 {
-		unmet = append(unmet, severalLeadersText(leaders))
+	if leaders := shared.ClaimedLeaders(list); len(leaders) > 1 {
+		unmet = append(unmet, shared.SeveralLeadersText(leaders))
 	}
 	if voterCount < voters {
 		unmet = append(unmet, i18n.Textf("only %d of the required %d voters are present", voterCount, voters))
