@@ -302,6 +302,10 @@ func SourceOf(path string) string {
 	}, name))
 }
 
+// SingleReportsSource is the [Importer.Source] of subjects that are reported one by one. [SourceOf]
+// never returns it, so the sync of a file lifts none of them.
+const SingleReportsSource = "single/reports"
+
 // unnamedOrigin is the origin of our unmarked reports.
 var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
 
@@ -322,7 +326,8 @@ func (run *importRun) markSource() {
 		run.sources[risk.Origin{Kind: risk.OriginOwn, Ref: mark}] = current
 	}
 	// An import of merchant inspections must not end unmarked reports, which come from other lists.
-	if run.Template.inspections == nil {
+	// A single report must not count as a repeat of an unmarked one, which a sync can lift.
+	if run.Template.inspections == nil && run.Source != SingleReportsSource {
 		run.sources[unnamedOrigin] = current
 	}
 	run.Template.Item.Origin = current

@@ -115,9 +115,9 @@ var rooms = map[string][]string{
 
 	// The command line. Its nouns import the kit (cli) and shared, and never each other.
 	"cmd/risknet":                      {"cmd/risknet/internal/root"},
-	"cmd/risknet/internal/root":        {"cmd/risknet/internal/audit", "cmd/risknet/internal/cli", "cmd/risknet/internal/complaint", "cmd/risknet/internal/console", "cmd/risknet/internal/decision", "cmd/risknet/internal/hold", "cmd/risknet/internal/institution", "cmd/risknet/internal/keys", "cmd/risknet/internal/list", "cmd/risknet/internal/node", "cmd/risknet/internal/report", "cmd/risknet/internal/rules", "cmd/risknet/internal/shared", "cmd/risknet/internal/try", "client", "internal/ownwrites", "node", "risk", "rules"},
+	"cmd/risknet/internal/root":        {"cmd/risknet/internal/audit", "cmd/risknet/internal/cli", "cmd/risknet/internal/complaint", "cmd/risknet/internal/console", "cmd/risknet/internal/decision", "cmd/risknet/internal/hold", "cmd/risknet/internal/institution", "cmd/risknet/internal/keys", "cmd/risknet/internal/list", "cmd/risknet/internal/node", "cmd/risknet/internal/report", "cmd/risknet/internal/rules", "cmd/risknet/internal/shared", "cmd/risknet/internal/status", "cmd/risknet/internal/try", "client", "internal/ownwrites", "node", "risk"},
 	"cmd/risknet/internal/cli":         {"api/v1", "client", "client/listfile", "explain", "fields", "internal/wallclock", "risk", "rules"},
-	"cmd/risknet/internal/shared":      {"cmd/risknet/internal/cli", "api/v1", "audit", "client", "client/listfile", "console", "explain", "internal/durable", "internal/wallclock", "node", "partner", "risk", "rules"},
+	"cmd/risknet/internal/shared":      {"cmd/risknet/internal/cli", "api/v1", "audit", "client", "client/listfile", "console", "explain", "internal/alarmtext", "internal/durable", "internal/wallclock", "node", "partner", "risk", "rules"},
 	"cmd/risknet/internal/audit":       {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "audit", "client", "internal/wallclock", "ledger", "node", "partner", "risk", "rules"},
 	"cmd/risknet/internal/complaint":   {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "client", "explain", "internal/wallclock", "risk"},
 	"cmd/risknet/internal/console":     {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "client", "console"},
@@ -126,9 +126,10 @@ var rooms = map[string][]string{
 	"cmd/risknet/internal/institution": {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "audit", "client", "enrol", "internal/wallclock", "node", "risk", "rules/industry"},
 	"cmd/risknet/internal/keys":        {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "client", "explain", "internal/durable", "internal/wallclock", "node", "risk", "settings"},
 	"cmd/risknet/internal/list":        {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "audit", "client", "client/listfile", "explain", "internal/wallclock", "risk", "rules", "token"},
-	"cmd/risknet/internal/node":        {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "client", "enrol", "explain", "internal/alarmtext", "internal/backup", "internal/durable", "ledger", "node", "risk"},
+	"cmd/risknet/internal/node":        {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "client", "enrol", "explain", "internal/backup", "internal/durable", "ledger", "node", "risk"},
 	"cmd/risknet/internal/report":      {"cmd/risknet/internal/cli", "client", "figures", "figures/workbook", "internal/durable", "internal/wallclock", "risk"},
 	"cmd/risknet/internal/rules":       {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "client", "explain", "internal/wallclock", "risk", "rules", "rules/industry", "settings"},
+	"cmd/risknet/internal/status":      {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "api/v1", "client", "node"},
 	"cmd/risknet/internal/try":         {"cmd/risknet/internal/cli", "cmd/risknet/internal/shared", "client", "internal/wallclock", "replay", "risk", "rules/industry", "testnet"},
 
 	"internal/alarmtext":  {},

@@ -25,6 +25,7 @@ func NewCommandGroup(name, short string, verbs ...*cobra.Command) *cobra.Command
 		Example: verbs[0].Example,
 		Args:    cobra.ArbitraryArgs,
 
+		Annotations:       map[string]string{groupAnnotation: ""},
 		ValidArgsFunction: CompleteInHelpOrder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -35,6 +36,15 @@ func NewCommandGroup(name, short string, verbs ...*cobra.Command) *cobra.Command
 	}
 	noun.AddCommand(verbs...)
 	return noun
+}
+
+// groupAnnotation marks the commands that NewCommandGroup returns.
+const groupAnnotation = "group"
+
+// IsCommandGroup reports whether a command only has subcommands.
+func IsCommandGroup(cmd *cobra.Command) bool {
+	_, isGroup := cmd.Annotations[groupAnnotation]
+	return isGroup
 }
 
 // Usagef returns an error in the command line. It makes the program exit with status 2.

@@ -63,7 +63,7 @@ func Note(cmd *cobra.Command, format string, args ...any) {
 // Printf is like [fmt.Fprintf], in the user's language.
 func Printf(w io.Writer, format string, args ...any) { fmt.Fprint(w, sprintf(format, args...)) }
 
-// sprintf is like tr, but also treats a text without arguments as a format.
+// sprintf is like Tr, but also treats a text without arguments as a format.
 func sprintf(format string, args ...any) string {
 	if len(args) == 0 {
 		return i18n.Format(Tr(format), nil)

@@ -75,7 +75,7 @@ func (f *TableFlags) Open(cmd *cobra.Command, in io.Reader, openRows TableOpener
 	return rows, nil
 }
 
-// OpenQuietly is like open but prints nothing. Use it for the first pass over a file that is read
+// OpenQuietly is like Open but prints nothing. Use it for the first pass over a file that is read
 // twice.
 func (f *TableFlags) OpenQuietly(in io.Reader, openRows TableOpener) (*client.RowReader, error) {
 	o, err := f.options()

@@ -195,7 +195,7 @@ func (j inboxJSON) partnerText() string {
 }
 
 func newInboxTailCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "tail", Short: "Print the entries of your institution's inbox",
+	cmd := &cobra.Command{Use: "tail", Aliases: []string{"list"}, Short: "Print the entries of your institution's inbox",
 		Long: `Print the open entries in your institution's inbox. You get an entry, for example, when:
 
   - one of your merchants is listed, or its listing is suspended or ends

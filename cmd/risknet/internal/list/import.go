@@ -77,16 +77,12 @@ Your nodes then deny them until the listing expires or is lifted.`,
 	o.table = cli.AddTableFlags(cmd, cli.ImportFormatsHelp)
 	o.table.DefaultFormat = client.FormatValues
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
-	flags.StringVar(&o.OwnAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "validate every line, but report nothing")
 	flags.BoolVar(&o.Yes, "yes", false, "do not ask for confirmation, and allow --sync to end more than half of the source's listings")
-	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
 	flags.StringVar(&o.Source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
-	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false, "accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
-		"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
 	flags.BoolVar(&o.acceptsRecentPayees, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
 	flags.BoolVar(&o.Sync, "sync", false, "also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
-	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
+	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		flags.String(f.Name, f.Value, f.Usage)
 	}
@@ -95,6 +91,16 @@ Your nodes then deny them until the listing expires or is lifted.`,
 		return runImport(cmd, o, args)
 	}
 	return cmd
+}
+
+// addCommonFlags adds the flags that "list add" has too.
+func (o *importOptions) addCommonFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&o.OwnAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
+	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
+	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false, "accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
+		"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
+	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 }
 
 func runImport(cmd *cobra.Command, o importOptions, paths []string) error {

@@ -34,7 +34,7 @@ type liftOptions struct {
 }
 
 func newListLiftCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Short: "End listings before they expire",
+	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Aliases: []string{"remove"}, Short: "End listings before they expire",
 		Long: `Ends (lifts) listings before they expire. Pass the ids of the listings, or pass --kind and an
 identifier to end your own listings of that identifier. Identifiers that were reported together,
 on one line of a file, form a case. Ending one listing ends its whole case, unless you add --alone.

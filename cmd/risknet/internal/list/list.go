@@ -28,7 +28,7 @@ import (
 
 func NewListCommand() *cobra.Command {
 	return cli.NewCommandGroup("list", "Add identifiers to the shared lists, and find, end or export their listings",
-		cli.WithDraftFlag(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), cli.WithDraftFlag(newListUndoCommand()), newListExportCommand(),
+		cli.WithDraftFlag(newListAddCommand()), cli.WithDraftFlag(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), cli.WithDraftFlag(newListUndoCommand()), newListExportCommand(),
 		newListSuspendOrResumeCommand(risk.ItemSuspend), newListSuspendOrResumeCommand(risk.ItemResume), cli.WithDraftFlag(newListLifetimesCommand()))
 }
 
@@ -40,7 +40,7 @@ type listGetOutputJSON struct {
 }
 
 func newListGetCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "get --kind KIND VALUE | get LISTING", Short: "Show all listings of one identifier, including ended ones, or one listing by its id",
+	cmd := &cobra.Command{Use: "get --kind KIND VALUE | get LISTING", Aliases: []string{"show"}, Short: "Show all listings of one identifier, including ended ones, or one listing by its id",
 		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0", Args: cobra.ExactArgs(1)}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	minSize := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")

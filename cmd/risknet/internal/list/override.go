@@ -114,7 +114,7 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 }
 
 func newOverridePutCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "put --kind KIND --advice ADVICE VALUE", Short: "Add an exception: your own advice for an identifier, for a limited time",
+	cmd := &cobra.Command{Use: "put --kind KIND --advice ADVICE VALUE", Aliases: []string{"add"}, Short: "Add an exception: your own advice for an identifier, for a limited time",
 		Long: `Adds an exception, which makes your institution's nodes give the advice that you choose for one
 identifier, for a limited time. An exception for an IP range or a domain applies to every
 address or name within it.

@@ -82,6 +82,14 @@ write a profile for a node, copy "api" to the profile's setting endpoint, and co
 		}}
 }
 
+// newNodeListCommand returns "cluster status" under the name that people look for.
+func newNodeListCommand() *cobra.Command {
+	cmd := newClusterStatusCommand()
+	cmd.Use = "list"
+	cmd.Example = "  risknet node list -o json"
+	return cmd
+}
+
 func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil {

@@ -25,7 +25,7 @@ import (
 
 func NewNodeCommand() *cobra.Command {
 	return cli.NewCommandGroup("node", "Run a node, back it up, or add one to the network",
-		newNodeRunCommand(), newNodeInviteCommand(), newNodeJoinCommand(), newNodeBackupCommand(), newNodeRestoreCommand(), newNodeRejoinCommand(), newNodeCleanCommand(), newNodeMoveCommand(),
+		newNodeRunCommand(), newNodeListCommand(), newNodeInviteCommand(), newNodeJoinCommand(), newNodeBackupCommand(), newNodeRestoreCommand(), newNodeRejoinCommand(), newNodeCleanCommand(), newNodeMoveCommand(),
 		newNodeConfigCommand())
 }
 

@@ -17,6 +17,7 @@ import (
 	nodecmd "github.com/risknet/risknet/cmd/risknet/internal/node"
 	"github.com/risknet/risknet/cmd/risknet/internal/report"
 	rulescmd "github.com/risknet/risknet/cmd/risknet/internal/rules"
+	"github.com/risknet/risknet/cmd/risknet/internal/status"
 	"github.com/risknet/risknet/cmd/risknet/internal/try"
 	"github.com/risknet/risknet/node"
 )
@@ -74,6 +75,7 @@ func commandMap() []commandGroup {
 	return []commandGroup{
 		{"Payments", []commandEntry{
 			{decision.NewCheckCommand, nil},
+			{status.NewStatusCommand, nil},
 			{decision.NewDecisionCommand, map[string]string{ownNodeRoles: "list show count outcome report rest"}},
 			{decision.NewInboxCommand, map[string]string{ownNodeRoles: "tail take done watch"}},
 			{console.NewConsoleCommand, nil},
@@ -82,7 +84,7 @@ func commandMap() []commandGroup {
 			{report.NewReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
 		}},
 		{listsTitle, []commandEntry{
-			{list.NewListCommand, map[string]string{reportingRoles: "import republish lift undo", hub: "suspend resume", allRoles: "get find export lives"}},
+			{list.NewListCommand, map[string]string{reportingRoles: "add import republish lift undo", hub: "suspend resume", allRoles: "get find export lives"}},
 			{complaint.NewComplaintCommand, map[string]string{reportingRoles: "open notice answer share", hub: "take decide erase", allRoles: "list show closed"}},
 			{list.NewLinkCommand, map[string]string{ownNodeRoles: "list", reportingRoles: "yes no", hub: "enter refuse"}},
 			{list.NewOverrideCommand, map[string]string{ownNodeRoles: "put remove", allRoles: "list"}},
@@ -99,7 +101,7 @@ func commandMap() []commandGroup {
 		}},
 		{networkTitle, []commandEntry{
 			{institution.NewInstitutionCommand, map[string]string{hub: "apply admit advance suspend purposes strike", hub + " " + node.RoleAuditor: "names", allRoles: "list code conformance"}},
-			{rulescmd.NewRulesCommand, map[string]string{allRoles: "lint test diff facts history", ownNodeRoles: "try hits brake", reportingRoles: "asked", hub: "add publish activate stage rollback off"}},
+			{rulescmd.NewRulesCommand, map[string]string{allRoles: "lint test show diff facts history", ownNodeRoles: "try hits brake", reportingRoles: "asked", hub: "add publish activate stage rollback off"}},
 			{keys.NewSignCommand, nil},
 			{keys.NewDraftCommand, map[string]string{hub: "list remove", allRoles: "show send"}},
 			{rulescmd.NewPolicyCommand, map[string]string{hub: "set rollback", ownNodeRoles: "try", allRoles: "show"}},
@@ -111,7 +113,7 @@ func commandMap() []commandGroup {
 			{audit.NewAuditCommand, map[string]string{allRoles: "verify prove replay monitor evidence messages tail"}},
 		}},
 		{nodeTitle, []commandEntry{
-			{nodecmd.NewNodeCommand, map[string]string{hub: "invite move", allRoles: "run join backup restore config clean rejoin"}},
+			{nodecmd.NewNodeCommand, map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"}},
 			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal"}},
 			{keys.NewCACommand, map[string]string{hub: "new issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},

@@ -108,8 +108,9 @@ func helpInChinese(english string) string {
 	return i18n.Key{Context: helpContext, English: english}.Chinese()
 }
 
-// cobraHeadings are the English texts in cobra's template for the usage.
-var cobraHeadings = []string{"Usage:", "Aliases:", "Examples:", "Available Commands:", "Additional Commands:", "Global Flags:", "Flags:",
+// cobraHeadings are the English texts in the template for the usage.
+var cobraHeadings = []string{"Usage:", "Aliases:", "Examples:", "Available Commands:", "Additional Commands:", "Global Flags:",
+	"Common Flags:", "Other Flags:", "Flags:",
 	`Use "{{.CommandPath}} [command] --help" for more information about a command.`}
 
 // translateHelp replaces each text that the help of cmd shows with the result of translate.

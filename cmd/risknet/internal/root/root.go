@@ -65,6 +65,8 @@ To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 	addCommands(root)
 	root.AddCommand(newManCommand())
 	explainArguments(root)
+	explainGuessedVerbs(root)
+	showCommonFlagsFirst(root)
 	cli.WrapIntegerFlags(root)
 	return root
 }

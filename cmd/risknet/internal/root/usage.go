@@ -13,11 +13,13 @@ import (
 	"github.com/risknet/risknet/cmd/risknet/internal/cli"
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
-	"github.com/risknet/risknet/rules"
 )
 
 // flagError rewrites cobra's flag errors as usage errors that tell the user how to proceed.
 func flagError(cmd *cobra.Command, err error) error {
+	if args := cmd.Flags().Args(); cli.IsCommandGroup(cmd) && len(args) > 0 {
+		return cmd.RunE(cmd, args) // the flag is unknown only because the verb before it is
+	}
 	if invalidErr, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalidErr.GetFlag() != nil {
 		switch invalidErr.GetFlag().Value.(type) {
 		case *cli.DurationValue, *cli.PeriodValue, *cli.Percentage:
@@ -139,14 +141,9 @@ func unknownCommandError(root *cobra.Command, err error) error {
 	if !isUnknown || quoteErr != nil {
 		return err
 	}
-	var names []string
-	for _, cmd := range root.Commands() {
-		names = append(names, cmd.Name())
-	}
 	word, _ := strconv.Unquote(quoted)
-	nearest := rules.Nearest(word, names)
-	if nearest == "" {
-		return cli.Usagef("%s is not a command; see risknet --help", quoted)
+	if commands := guessCommands(root, word); len(commands) > 0 {
+		return cli.Usagef("%s is not a command; did you mean %s?", quoted, alternativesText(commands))
 	}
-	return cli.Usagef("%s is not a command; did you mean %q?", quoted, nearest)
+	return cli.Usagef("%s is not a command; see risknet --help", quoted)
 }

@@ -48,7 +48,7 @@ func (h *historyJSON) addStageDetails(s *apiv1.StagedRules) {
 }
 
 func newRulesHistoryCommand() *cobra.Command {
-	return &cobra.Command{Use: "history", Short: "List all published rule sets",
+	return &cobra.Command{Use: "history", Aliases: []string{"list"}, Short: "List all published rule sets",
 		Example: "  risknet rules history -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {

@@ -23,7 +23,7 @@ import (
 func NewRulesCommand() *cobra.Command {
 	return cli.NewCommandGroup("rules", "Write, test, publish and activate the rules that nodes apply to payments",
 		newRulesLintCommand(), newRulesTestCommand(), cli.WithDraftFlag(newRulesPublishCommand()), cli.WithDraftFlag(newRulesAddCommand()),
-		cli.WithDraftFlag(newRulesActivateCommand()), cli.WithDraftFlag(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(),
+		cli.WithDraftFlag(newRulesActivateCommand()), cli.WithDraftFlag(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(), newRulesShowCommand(),
 		newRulesDiffCommand(), newRulesFactsCommand(), newRulesTryCommand(), newRulesHitsCommand(), newRulesAskedCommand())
 }
 

@@ -227,6 +227,9 @@ func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o Import
 	if err != nil || network.Protocol >= firstProtocolWithSources {
 		return err
 	}
+	if o.Source == client.SingleReportsSource {
+		return cli.RequireProtocol(cmd, c, firstProtocolWithSources, "use risknet list import")
+	}
 	if hasName {
 		return cli.Usagef("origin: the network uses protocol %d, but naming your own lists requires protocol %d; use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
 	}
