@@ -137,6 +137,13 @@ func (a *auditor) renewCA(m *audit.Monitor) {
 	a.log.SetTLSConfig(config)
 }
 
+// isAlarmError reports whether the monitor also raises an alarm for an error of a poll.
+func isAlarmError(err error) bool {
+	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
+	_, isBadTile := errors.AsType[*audit.BadTile](err)
+	return isBadLeaf || isBadTile
+}
+
 // watch polls the monitor and reports alarms until o.duration has elapsed or the user interrupts it.
 // With --once, it polls only once. An unreachable network is not an alarm: watch prints the error and
 // retries. If no poll succeeds, it returns the last error.
@@ -163,7 +170,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		}
 		noteUncheckedChanges(cmd, unchecked, m.Unchecked())
 		unchecked = m.Unchecked()
-		isReportedAsAlarm := err != nil && slices.ContainsFunc(alarms, func(a audit.Alarm) bool { return strings.Contains(err.Error(), a.Text) })
+		isReportedAsAlarm := len(alarms) > 0 && isAlarmError(err)
 		if err != nil && !isReportedAsAlarm && !o.once && ctx.Err() == nil && (lastErr == nil || err.Error() != lastErr.Error()) {
 			cli.Note(cmd, "could not complete the check, and will try again: %v", err)
 		}

@@ -82,15 +82,6 @@ func EnableRetries(cmd *cobra.Command, a *client.Author) {
 	}
 }
 
-// nodeRetryAdvice is how nodes of all releases tell a program to repeat a command.
-const nodeRetryAdvice = "send the same bytes again"
-
-// withoutAPIRetryHint returns err's message without the retry instructions meant for API clients.
-func withoutAPIRetryHint(err error) string {
-	text, _, _ := strings.Cut(err.Error(), "; "+nodeRetryAdvice)
-	return text
-}
-
 const (
 	// retryTime is how long a command is retried while no majority of voters is available.
 	retryTime = 2 * time.Minute
@@ -145,12 +136,6 @@ func FollowTestClock(cmd *cobra.Command) error {
 		return nil
 	}
 	return wallclock.Follow(filepath.Dir(profile))
-}
-
-// ErrorInEnglish returns the text of an error for a person. A node's advice to repeat a command is
-// worded for programs, so it is replaced.
-func ErrorInEnglish(err error) string {
-	return strings.ReplaceAll(err.Error(), nodeRetryAdvice, "run the same command again")
 }
 
 const WaitPollInterval = 200 * time.Millisecond

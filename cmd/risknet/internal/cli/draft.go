@@ -60,11 +60,19 @@ func WritesDraft(cmd *cobra.Command) bool {
 // suggestDraft adds a hint about --draft to err if the network refused the command for lack of a
 // second signature.
 func suggestDraft(err error) error {
-	if refusedErr, ok := errors.AsType[*client.RefusedError](err); ok && refusedErr.Receipt.Result == risk.NeedsCosigner.String() && !strings.Contains(err.Error(), "--draft") {
-		return problem.Errorf("%w. If another person has that key, save the command for them to sign with --draft FILE", err)
+	refusedErr, isRefused := errors.AsType[*client.RefusedError](err)
+	if !isRefused || refusedErr.Receipt.Result != risk.NeedsCosigner.String() {
+		return err
 	}
-	return err
+	if slices.Contains(fieldsWithDraftHint, refusedErr.Receipt.Field) {
+		return err
+	}
+	return problem.Errorf("%w. If another person has that key, save the command for them to sign with --draft FILE", err)
 }
+
+// fieldsWithDraftHint are the fields whose refusal for lack of a signature names --draft itself. A
+// refusal without a field gets the client's hint, which does too.
+var fieldsWithDraftHint = []string{"version", "rule", "may_stop", ""}
 
 type newDraftJSON struct {
 	File     string   `json:"file"`

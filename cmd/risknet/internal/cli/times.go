@@ -204,3 +204,21 @@ func AgeText(ms int64) string {
 // UnknownAgeThresholdMs is 100 years in milliseconds. A node reports an age above this value if it has never
 // confirmed that its data is up to date.
 const UnknownAgeThresholdMs = 100 * 365 * 24 * 3600 * 1000
+
+// RewordRefusedTime rewords a node's refusal of a field that holds the time from --time. The node's
+// text is meant for programs, which send milliseconds, but the user typed a date. Any other error is
+// returned unchanged.
+func RewordRefusedTime(err error, field string, millis int64) error {
+	if problem.FieldOf(err) != field || millis == 0 {
+		return err
+	}
+	typed := time.UnixMilli(millis)
+	if millis < earliestAcceptedMillis {
+		return problem.Errorf("time: %s is too long ago; correct the date", TimeWithZone(typed))
+	}
+	return problem.Errorf("time: %s is more than a day ahead of the node's clock; correct the date", TimeWithZone(typed))
+}
+
+// earliestAcceptedMillis is the earliest time of a payment or an outcome that a node accepts, in
+// September 2001.
+const earliestAcceptedMillis = 1_000_000_000_000

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,5 +50,21 @@ func TestParseTimeFlags(t *testing.T) {
 	}
 	if _, _, err := ParsePastPeriod("9:05", "9:02", now); err == nil {
 		t.Error("a time span that ends before it begins was accepted")
+	}
+}
+
+func TestRefusedTimeIsRecognisedByItsField(t *testing.T) {
+	refusal := errors.New("at_ms: any wording")
+	for millis, want := range map[int64]string{
+		0:                 refusal.Error(), // no time was typed
+		915_148_800_000:   "is too long ago",
+		7_226_582_400_000: "is more than a day ahead",
+	} {
+		if got := RewordRefusedTime(refusal, "at_ms", millis); !strings.Contains(got.Error(), want) {
+			t.Errorf("%d: got %q, want %q", millis, got, want)
+		}
+	}
+	if got := RewordRefusedTime(refusal, "payment.time_ms", 1); !errors.Is(got, refusal) {
+		t.Errorf("an error about another field became %q", got)
 	}
 }

@@ -64,7 +64,7 @@ without a payee.`,
 				return problem.Usage.Wrap(err) // a card without a Luhn digit is not listed
 			}
 			if err != nil {
-				return err
+				return cli.RewordRefusedTime(err, "payment.time_ms", o.Question.Payment.GetTimeMs())
 			}
 			defer shared.PrintOnboardingQuestions(cmd, c, &o)
 			out := apiv1.AnswerOf(answer)

@@ -119,7 +119,7 @@ func Run(args []string) int {
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = problem.Errorf("interrupted")
 	}
-	err = cli.RewordRefusedTime(unknownCommandError(root, err))
+	err = unknownCommandError(root, err)
 	isUsageError := problem.KindOf(err) == problem.Usage
 	if cli.OnText != nil {
 		cli.OnText(i18n.Textf("%s", problem.ChineseAlone(err)))
