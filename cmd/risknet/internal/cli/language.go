@@ -193,6 +193,16 @@ var (
 	PermitStateNames = keywordKeys{
 		"{permit state}granted", "{permit state}refused", "{permit state}revoked", "{permit state}expired",
 	}
+	OriginNames = keywordKeys{
+		"{origin}own", "{origin}authority", "{origin}copy", "{origin}link",
+	}
+	PhaseNames = keywordKeys{
+		"{phase}pre", "{phase}in", "{phase}post",
+	}
+	PurposeNames = keywordKeys{
+		"{purpose}onboarding", "{purpose}transaction_screening", "{purpose}aml", "{purpose}investigation",
+		"{purpose}all", "{purpose}none",
+	}
 	WarningDirections = keywordKeys{
 		"{warning direction}received", "{warning direction}sent",
 	}
@@ -231,7 +241,16 @@ func (keys keywordKeys) PlainLabel(value string) string {
 	return value
 }
 
-// Label is like plainLabel, but in colour.
+// JoinedLabels is like PlainLabel for values that are joined with "+".
+func (keys keywordKeys) JoinedLabels(values string) string {
+	var labels []string
+	for value := range strings.SplitSeq(values, "+") {
+		labels = append(labels, keys.PlainLabel(value))
+	}
+	return strings.Join(labels, "+")
+}
+
+// Label is like PlainLabel, but in colour.
 func (keys keywordKeys) Label(value string) string {
 	return Colourize(value) + strings.TrimPrefix(keys.PlainLabel(value), value)
 }

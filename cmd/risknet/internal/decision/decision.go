@@ -287,7 +287,7 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
 		}
-		rows = append(rows, table.Row{cli.LocalTime(d.AtMs), cli.AdviceText(d.Answer.GetAdvice()), cli.OneLine(d.Payment.GetTransactionId()), amount, d.Payment.GetPhase(), strings.Join(reasons, " "), outcome, d.Id})
+		rows = append(rows, table.Row{cli.LocalTime(d.AtMs), cli.AdviceText(d.Answer.GetAdvice()), cli.OneLine(d.Payment.GetTransactionId()), amount, cli.PhaseNames.PlainLabel(d.Payment.GetPhase()), strings.Join(reasons, " "), outcome, d.Id})
 	}
 	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"), rows)
 }

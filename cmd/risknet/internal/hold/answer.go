@@ -107,7 +107,7 @@ automatically, use "risknet partner accept".`, "  risknet hold allow "+shared.Ex
 }
 
 func newHoldPlaceCommand() *cobra.Command {
-	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal AMOUNT", "Confirm that the money is held",
+	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal TOTAL", "Confirm that the money is held",
 		`Confirm to the requesting institution that you are holding the money for an order. Hold the money in
 your settlement system first, because risknet moves no money.
 
@@ -116,7 +116,7 @@ customer paid the order. That institution must be the one that requested the hol
 more than was requested or paid.`,
 		"  risknet hold place "+shared.ExampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
-			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total amount of the order")
+			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total that was paid for the order, even if you hold only a part of it")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
 			until := cmd.Flags().String("until", "", "`date` or time at which the hold ends, if you hold the money for less time than requested")
 			cli.RequireFlags(cmd, "paid-by")
@@ -129,6 +129,9 @@ more than was requested or paid.`,
 				}
 				if req.Amount, err = heldAmount.minorUnits(currency, "amount"); err != nil {
 					return err
+				}
+				if orderAmount.minor == 0 && orderAmount.decimal == "" {
+					return cli.Usagef("order-amount: is missing; specify the order's total with --order-amount-decimal, such as 500.00, even if you hold only a part of it")
 				}
 				req.OrderAmount, err = orderAmount.minorUnits(currency, "order-amount")
 				return err

@@ -70,7 +70,7 @@ from "good" and "errors", as docs/sharing.md explains.`,
 					cli.Tr("{institution column}keys"), cli.Tr("{institution column}entered"), cli.Tr("{institution column}name")}
 				for _, i := range list {
 					out = append(out, institutionJSON{i.Reporter, i.Role, i.Keys, cli.TimeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage, i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter]})
-					lines = append(lines, table.Row{i.Reporter, cli.GlossedInstitutionRoles.InLocale(i.Role), cli.GlossedStages.InLocale(i.Stage), i.Purposes, i.Reported, i.Errors, i.Keys, cli.TimeText(i.AdmittedAtMs), labels[i.Reporter]})
+					lines = append(lines, table.Row{i.Reporter, cli.GlossedInstitutionRoles.InLocale(i.Role), cli.GlossedStages.InLocale(i.Stage), cli.PurposeNames.JoinedLabels(i.Purposes), i.Reported, i.Errors, i.Keys, cli.TimeText(i.AdmittedAtMs), labels[i.Reporter]})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {
 					cli.PrintTable(w, header, lines)

@@ -187,7 +187,7 @@ func emitListingPage(cmd *cobra.Command, out listingPageJSON) error {
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for _, l := range out.Listings {
-			rows = append(rows, table.Row{l.ID, cli.GlossedKind(l.Kind), l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), l.Origin, cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{l.ID, cli.GlossedKind(l.Kind), l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), cli.OriginNames.PlainLabel(l.Origin), cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
 		}
 		if len(rows) > 0 {
 			cli.PrintTable(w, cli.Columns("id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)

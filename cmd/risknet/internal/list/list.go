@@ -138,7 +138,7 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 
 func listingRows(list []shared.ListingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), l.Origin, l.Tier, cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
+		lines = append(lines, table.Row{l.ID, l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), cli.OriginNames.PlainLabel(l.Origin), l.Tier, cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
 	}
 	return lines
 }

@@ -70,7 +70,8 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 	return nil
 }
 
-func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override) error {
+// emitOverrides prints the institution's exceptions. For a person, result comes first, unless it is empty.
+func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, result string) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
 		return err
@@ -95,16 +96,25 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 	if err := markUnneededOverrides(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
 		cli.Note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
 	}
-	return cli.Emit(cmd, out, func(w io.Writer) { printOverrides(w, out) })
+	return cli.Emit(cmd, out, func(w io.Writer) {
+		if result != "" {
+			fmt.Fprintln(w, result)
+		}
+		printOverrides(w, out)
+	})
 }
 
 func printOverrides(w io.Writer, list []overrideJSON) {
+	if len(list) == 0 {
+		fmt.Fprintln(w, cli.Tr("your institution has no exceptions"))
+		return
+	}
 	var lines []table.Row
 	for _, o := range list {
 		advice := cli.AdviceText(o.Advice)
 		switch {
 		case o.EpochClosed:
-			advice = cli.Tr("no effect (was %s)", o.Advice)
+			advice = cli.Tr("no effect (was %s)", cli.GlossedAction(o.Advice))
 		case o.ListingWithdrawnAt != "":
 			advice = cli.Tr("%s (listing taken back)", advice)
 		}
@@ -149,7 +159,7 @@ it when it comes back. Other institutions never receive it.`,
 			if err != nil {
 				return err
 			}
-			return emitOverrides(cmd, c, list)
+			return emitOverrides(cmd, c, list, "")
 		})
 	}
 	return cmd
@@ -191,7 +201,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 			if !ended {
 				return problem.Errorf("%s: your institution has no exception in force for this value; see risknet override list, and enter the identifier or range exactly as it was added", kind)
 			}
-			return emitOverrides(cmd, c, list)
+			return emitOverrides(cmd, c, list, cli.Tr("the exception has ended"))
 		})
 	}
 	return cmd
@@ -221,7 +231,7 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 		if err != nil {
 			return err
 		}
-		return emitOverrides(cmd, c, list)
+		return emitOverrides(cmd, c, list, "")
 	})
 }
 
@@ -233,7 +243,7 @@ func newOverrideListCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return emitOverrides(cmd, c, list)
+				return emitOverrides(cmd, c, list, "")
 			})
 		}}
 }

@@ -86,7 +86,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
-			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.ItemCount, g.LiftCount})
+			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, kindsText(g.Kinds), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.ItemCount, g.LiftCount})
 		}
 		cli.PrintColumns(w, 5, cli.Columns("day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"), rows)
 	}
@@ -175,4 +175,13 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 	cmd.Flags().BoolVar(&yes, "yes", false, "set the node's data aside, so that the node gets a fresh copy at its next start")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd
+}
+
+// kindsText joins the names of kinds of identifiers, in the user's language.
+func kindsText(kinds []string) string {
+	var names []string
+	for _, kind := range kinds {
+		names = append(names, cli.GlossedKind(kind))
+	}
+	return strings.Join(names, ", ")
 }
