@@ -56,7 +56,7 @@ func (e quietError) Unwrap() error { return e.error }
 
 const (
 	msgUnreachable = "another node cannot be reached: check that it is running and its address is right"
-	msgUntrusted   = "the certificate of a node was refused: see docs/operations.md#certificates"
+	msgUntrusted   = "the certificate of a node was refused: see docs/operate/certificates.md"
 	msgRefused     = "another node refuses this node's messages: see the error for the cause"
 )
 

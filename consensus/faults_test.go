@@ -86,7 +86,7 @@ func TestUnreachableNodeLogIsRateLimited(t *testing.T) {
 			}
 			return &tls.CertificateVerificationError{Err: errors.New("x509: certificate has expired or is not yet valid: current time 2026-12-23T10:00:00Z is after 2026-12-22T10:00:00Z, and " + strings.Repeat("so on ", 100))}
 		})
-		if lines := l.takeLines(t, 1); len(lines) != 1 || !strings.Contains(lines[0], "x509: certificate has e") || !strings.Contains(lines[0], "see docs/operations.md#certificates") {
+		if lines := l.takeLines(t, 1); len(lines) != 1 || !strings.Contains(lines[0], "x509: certificate has e") || !strings.Contains(lines[0], "see docs/operate/certificates.md") {
 			t.Errorf("after a refused certificate, got log lines %q", lines)
 		}
 

@@ -16,7 +16,7 @@ import (
 
 type kind struct {
 	name string // label in the metric risknet_alarm; empty to omit it
-	// phrases are substrings that identify the alarm; see docs/operations.md. The first matching
+	// phrases are substrings that identify the alarm; see docs/reference/alarms.md. The first matching
 	// kind wins.
 	phrases []string
 	// isCondition is set for a lasting condition, such as a full disk. Other alarms are events,

@@ -13,7 +13,7 @@ type Metric struct {
 }
 
 var alarmDescription = prometheus.NewDesc("risknet_alarm",
-	"1 while an alarm (see docs/operations.md) is active. An alarm about a single event stays active for an hour. The label is the kind of alarm. The value \"other\" covers all remaining alarms; see the node's log for them.",
+	"1 while an alarm (see docs/reference/alarms.md) is active. An alarm about a single event stays active for an hour. The label is the kind of alarm. The value \"other\" covers all remaining alarms; see the node's log for them.",
 	[]string{"alarm"}, nil)
 
 // NewMetric returns a Metric. Alarms about events are taken from log, which must come from

@@ -52,7 +52,7 @@ as their profile. A member sees its own name, and labels such as "institution C"
 JSON: [{"reporter","role","keys","admitted_at","commitment","stage","purposes","reported","good",
 "errors","precision","name"}]. "purposes" lists the permitted uses of the shared data, joined by
 "+". "precision" rates how reliable the institution's reports are, from 0 to 1000. It is computed
-from "good" and "errors", as docs/sharing.md explains.`,
+from "good" and "errors", as docs/hub/policy.md explains.`,
 		Example: "  risknet institution list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {

@@ -184,7 +184,7 @@ No node trusts the new CA yet. To switch to it:
 2. Issue all certificates again with the new CA.
 3. Remove the old CA's certificate from the CA files.
 
-For the exact commands, see "Renew the CA" in docs/operations.md.`,
+For the exact commands, see "Renew the CA" in docs/operate/certificates.md.`,
 		Example: "  risknet ca new --ca ca.pem --out new-ca", Args: cobra.NoArgs}
 	ca := cmd.Flags().String("ca", "ca.pem", "certificate `file` of the network's current CA")
 	dir := cmd.Flags().String("out", "", "write the files to this `directory` (required)")

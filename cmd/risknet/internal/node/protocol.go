@@ -30,7 +30,7 @@ Raising the version also marks the network's data, so that old releases of riskn
 it. Below protocol 8, the mark stops only the releases that support nothing newer than protocol 2.
 From protocol 8 on, it stops all releases that support nothing newer than protocol 7. Early
 releases raised the version without adding the mark. To add a missing mark, pass the current version
-to --raise. See docs/upgrading.md.`,
+to --raise. See docs/operate/upgrade.md.`,
 		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes", Args: cobra.NoArgs}
 	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, which is the current version plus 1")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
