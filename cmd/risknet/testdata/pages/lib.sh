@@ -77,8 +77,11 @@ listed() { answers "$1" "$2" '"listed":true'; }
 # risknet answers yes for the reader, where a command would ask at a terminal.
 risknet() {
   case " $* " in
+    # These run in the background. Without exec, a signal would end only their subshell.
+    *" node run "*) exec risknet "$@" ;;
+    *" node invite "*) exec risknet "$@" --yes ;;
     *" --yes "*) command risknet "$@" ;;
-    *" node invite "* | *" ca issue --request "* | *" ca revoke "* | *" epoch open "* | *" epoch close "* | *" --agree "* | \
+    *" ca issue --request "* | *" ca revoke "* | *" epoch open "* | *" epoch close "* | *" --agree "* | \
       *" key retire --reporter "* | *" cluster remove "* | *" --raise "* | *" institution suspend "* | *" list lives "* | *" sign "* | \
       *" rules add "* | *" rules off "* | *" rules rollback "* | *" rules brake off "* | *" policy set "* | *" policy rollback "*)
       command risknet "$@" --yes
