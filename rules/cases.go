@@ -48,7 +48,7 @@ func RunTests(p *Program, source []byte) ([]Result, error) {
 	if root == nil {
 		return nil, reader.problems.asError()
 	}
-	list := reader.list(root, "a test file")
+	list := reader.list(root, i18n.Textf("{yaml}a test file"))
 	if root.Kind == yaml.SequenceNode && len(list) == 0 {
 		reader.errorAt(root, "the file has no tests")
 	}
@@ -82,7 +82,7 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	t := &test{}
 	defer func() { reader.testName = "" }()
 	reader.testName = valueOf(node, "name")
-	fields := reader.fields(node, "the test", "name", "phase", "payment", "present", "listed", "seen", "want")
+	fields := reader.fields(node, i18n.Textf("{yaml}the test"), "name", "phase", "payment", "present", "listed", "seen", "want")
 	t.name = reader.text(reader.requiredField(fields, node, "name", "describe what the test checks"), "name", risk.MaxTextBytes)
 	if value := fields["payment"]; value != nil {
 		reader.readPayment(value, &t.facts.Payment)
@@ -182,7 +182,7 @@ func (reader *yamlReader) readListed(node *yaml.Node, f *Facts) {
 // readSubjectFacts reads the entry of one subject in the field "listed".
 func (reader *yamlReader) readSubjectFacts(node *yaml.Node) SubjectFacts {
 	facts := SubjectFacts{Present: true, Listed: true}
-	fields := reader.fields(node, "the listing", "level", "codes", "reporters", "black", "hint", "watch", "victim", "advice",
+	fields := reader.fields(node, i18n.Textf("{yaml}the listing"), "level", "codes", "reporters", "black", "hint", "watch", "victim", "advice",
 		"own", "origins", "confidence", "authority", "at_most")
 	facts.Own, facts.Authority = reader.flag(fields["own"], "own"), reader.flag(fields["authority"], "authority")
 	facts.Origins = int(reader.number(fields["origins"], "origins", 0, 1<<31-1))

@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/internal/problem"
 )
 
@@ -98,7 +99,7 @@ func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	case root.Kind == yaml.MappingNode && valueOf(root, "id") != "":
 		list = &yaml.Node{Kind: yaml.SequenceNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}}
 	case root.Kind == yaml.MappingNode:
-		top := reader.fields(root, "the file", "name", "utc_offset", "on_error", "rules")
+		top := reader.fields(root, i18n.Textf("{yaml}the file"), "name", "utc_offset", "on_error", "rules")
 		if list = reader.requiredField(top, root, "rules", "add at least one rule"); list == nil {
 			return set, nil
 		}

@@ -78,7 +78,7 @@ func parse(source []byte) *Set {
 	if root == nil {
 		return set
 	}
-	top := reader.fields(root, "the rule set", "name", "utc_offset", "on_error", "rules")
+	top := reader.fields(root, i18n.Textf("{yaml}the rule set"), "name", "utc_offset", "on_error", "rules")
 	set.Name = reader.text(reader.requiredField(top, root, "name", "add a name for the rule set"), "name", risk.MaxNameBytes)
 	if n := top["utc_offset"]; n != nil {
 		set.UTCOffset = reader.offset(n)
@@ -175,7 +175,7 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 		reader.errorAt(n, "a rule must be a mapping with the keys id, phase, when, advice and reason")
 		return r
 	}
-	fields := reader.fields(n, "the rule", "id", "phase", "when", "advice", "code", "reason", "mode")
+	fields := reader.fields(n, i18n.Textf("{yaml}the rule"), "id", "phase", "when", "advice", "code", "reason", "mode")
 	if v := reader.requiredField(fields, n, "id", "add a unique id for the rule"); v != nil {
 		r.ID = v.Value
 		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleIDPattern.MatchString(r.ID) {

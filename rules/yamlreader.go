@@ -17,7 +17,8 @@ import (
 
 // yamlReader reads one YAML document, which is a rule set or a file of tests for rules. Its methods
 // do not return errors. They add to problems and continue, so the user sees all mistakes at once.
-// The label parameter of a method identifies the value in error messages.
+// The label parameter of a method identifies the value in error messages. It is the name of a key, or
+// an [i18n.Text] for a value without a key.
 type yamlReader struct {
 	lines       [][]rune
 	ruleID      string // rule being read; problems are marked with it
@@ -96,7 +97,7 @@ func (reader *yamlReader) errorAt(n *yaml.Node, format string, args ...any) {
 
 // fields returns the values of a mapping by key. It records a problem for each key that is repeated
 // or is not in known.
-func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) map[string]*yaml.Node {
+func (reader *yamlReader) fields(n *yaml.Node, label any, known ...string) map[string]*yaml.Node {
 	values := map[string]*yaml.Node{}
 	if n.Kind != yaml.MappingNode {
 		reader.errorAt(n, "%s must be a mapping; its valid keys are %s", label, strings.Join(known, ", "))
@@ -130,7 +131,7 @@ func containsString(list []string, name string) bool {
 }
 
 // list returns the elements of a sequence.
-func (reader *yamlReader) list(n *yaml.Node, label string) []*yaml.Node {
+func (reader *yamlReader) list(n *yaml.Node, label any) []*yaml.Node {
 	if n.Kind != yaml.SequenceNode {
 		reader.errorAt(n, "%s must be a list", label)
 		return nil
