@@ -246,7 +246,7 @@ func publicNames(t *testing.T) map[string][]string {
 	return map[string][]string{
 		"routes.txt":  routeNames(),
 		"metrics.txt": findInSource(t, `"(risknet_[a-z0-9_]+)"`),
-		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // from struct tags, and from the package "fields"
+		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `labelled\("([a-z0-9_]+)", (?:Always|IfSet),`)...), // from struct tags, and from the package "fields"
 	}
 }
 
