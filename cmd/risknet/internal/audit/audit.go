@@ -26,8 +26,14 @@ import (
 
 func NewAuditCommand() *cobra.Command {
 	return cli.NewCommandGroup("audit", "Verify the ledger without trusting a node",
-		newAuditVerifyCommand(), newAuditProveCommand(), newAuditReplayCommand(), newAuditMonitorCommand(),
-		newAuditEvidenceCommand(), newAuditTailCommand(), newAuditMessagesCommand())
+		newAuditVerifyCommand(),
+		newAuditProveCommand(),
+		newAuditReplayCommand(),
+		newAuditMonitorCommand(),
+		newAuditEvidenceCommand(),
+		newAuditTailCommand(),
+		newAuditMessagesCommand(),
+	)
 }
 
 // auditor audits the ledger, which is the signed history of all commands in the network. It reads
@@ -113,7 +119,9 @@ type verifyOptions struct {
 
 func newAuditVerifyCommand() *cobra.Command {
 	var o verifyOptions
-	cmd := &cobra.Command{Use: "verify [--keep DIR] [--state] [--save FILE]", Short: "Verify the whole ledger, and optionally the data that each node stores",
+	cmd := &cobra.Command{
+		Use:   "verify [--keep DIR] [--state] [--save FILE]",
+		Short: "Verify the whole ledger, and optionally the data that each node stores",
 		Long: `Verify the ledger, which is the signed history of all commands in the network. The audit downloads
 the ledger from the node in your profile, and runs every command again on this machine. It verifies
 the signatures, the result of each command, and all hashes. With --state, it also downloads the data
@@ -133,12 +141,15 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 --from-start after you upgrade risknet, and before you report any tampering.`,
 		Example: "  risknet --profile auditor.yaml audit verify --state\n  risknet --profile auditor.yaml audit verify --keep /var/lib/audit\n" +
 			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json",
-		Args: cobra.NoArgs}
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.BoolVar(&o.verifyNodeData, "state", false, "also verify that the data stored on each node matches the ledger")
 	flags.StringVar(&o.checkpointFile, "save", "", "save a checkpoint (the ledger's signed size and hash) to this `file`, for use with \"risknet audit prove --since\"")
-	flags.StringVar(&o.stateDir, "keep", "", "save progress in this `directory`, and continue from the progress that an earlier run saved there")
-	flags.BoolVar(&o.fromStart, "from-start", false, "verify the whole ledger again, and replace the progress saved in the --keep directory")
+	flags.StringVar(&o.stateDir, "keep", "",
+		"save progress in this `directory`, and continue from the progress that an earlier run saved there")
+	flags.BoolVar(&o.fromStart, "from-start", false,
+		"verify the whole ledger again, and replace the progress saved in the --keep directory")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		a, err := openAudit(cmd)
 		if err != nil {
@@ -152,11 +163,13 @@ result of an audit, so protect the directory as carefully as the profile. Run a 
 
 func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	ctx := cmd.Context()
-	if err := errors.Join(validateOutputFile("save", flags.checkpointFile), validateDirectory("keep", flags.stateDir)); err != nil {
+	err := errors.Join(validateOutputFile("save", flags.checkpointFile), validateDirectory("keep", flags.stateDir))
+	if err != nil {
 		return err
 	}
 	options, endProgress := a.options(cmd, false /* withBodies */)
-	options.Keep, options.Anew = flags.stateDir, flags.fromStart // Anew discards the saved progress
+	options.Keep = flags.stateDir
+	options.Anew = flags.fromStart // Anew discards the saved progress
 	// The Passed callback ends the progress display once the ledger has been verified.
 	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.verifyNodeData, Passed: endProgress})
 	if result == nil {
@@ -170,7 +183,11 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 		out.recordError(err)
 		return errors.Join(printVerified(cmd, out), flags.addFromStartHint(err))
 	}
-	out.Entries, out.EarlierEntries, out.OK, out.Network, out.SignedBy = report.Entries, report.Before, err == nil, report.Network.String(), report.SignedBy
+	out.Entries = report.Entries
+	out.EarlierEntries = report.Before
+	out.OK = err == nil
+	out.Network = report.Network.String()
+	out.SignedBy = report.SignedBy
 	for _, cosigner := range report.Cosigners {
 		out.Cosigned = append(out.Cosigned, cosigner.Node)
 	}
@@ -203,7 +220,8 @@ func (v *verifiedJSON) addNodes(nodes []audit.NodeReport) (err error) {
 	for _, n := range nodes {
 		row := nodeStateJSON{Name: n.Name, Size: n.Size, Records: n.Records, OK: n.Err == nil}
 		if n.Err != nil {
-			row.Error, row.cause = n.Err.Error(), n.Err
+			row.Error = n.Err.Error()
+			row.cause = n.Err
 			if v.OK {
 				v.BadNode = n.Name
 			}
@@ -221,7 +239,8 @@ func printVerified(cmd *cobra.Command, out verifiedJSON) error {
 			if out.EarlierEntries > 0 {
 				cli.Printf(w, "the %s previously verified entries are unchanged\n", cli.FormatCount(int(out.EarlierEntries)))
 			}
-			cli.Printf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", cli.FormatCount(int(out.Entries)), out.Root, out.SignedBy)
+			cli.Printf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s",
+				cli.FormatCount(int(out.Entries)), out.Root, out.SignedBy)
 			if len(out.Cosigned) > 0 {
 				cli.Printf(w, ", cosigned by %s", strings.Join(out.Cosigned, ", "))
 			}
@@ -262,9 +281,12 @@ func newAuditTailCommand() *cobra.Command {
 	var author string
 	var from, last uint64
 	var follow bool
-	cmd := &cobra.Command{Use: "tail [--follow]", Short: "Print the entries of the ledger, oldest first",
+	cmd := &cobra.Command{
+		Use:     "tail [--follow]",
+		Short:   "Print the entries of the ledger, oldest first",
 		Example: "  risknet --profile auditor.yaml audit tail --last 20\n  risknet --profile auditor.yaml audit tail --follow --kind listings --refused -o ndjson",
-		Args:    cobra.NoArgs}
+		Args:    cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.Uint64Var(&from, "from", 0, "start at the ledger entry (`leaf`) with this number")
 	flags.Uint64Var(&last, "last", 0, "start this many entries before the end of the ledger")
@@ -315,11 +337,17 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 		if entry.Refusal != "" {
 			result = entry.Refusal
 		}
-		row := leafJSON{entry.Leaf, entry.At.UTC().Format(time.RFC3339Nano), entry.Kind, entry.Author.String(), entry.Command.String(), result, entry.Items, entry.Outcomes, entry.Proposer.String(), entry.About, entry.Why, entry.Sealed}
+		row := leafJSON{
+			entry.Leaf, entry.At.UTC().Format(time.RFC3339Nano), entry.Kind, entry.Author.String(),
+			entry.Command.String(), result, entry.Items, entry.Outcomes, entry.Proposer.String(), entry.About,
+			entry.Why, entry.Sealed,
+		}
 		if format != "human" {
 			return errors.Join(out.Write(row), out.Flush(follow))
 		}
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf, entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind, entry.Author, leafResultText(entry.Refusal), leafDetails(entry))
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf,
+			entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind,
+			entry.Author, leafResultText(entry.Refusal), leafDetails(entry))
 		return err
 	})
 	if format == "human" {

@@ -32,7 +32,9 @@ type messagesOptions struct {
 
 func newAuditMessagesCommand() *cobra.Command {
 	var o messagesOptions
-	cmd := &cobra.Command{Use: "messages [ID|ORDER]", Short: "Verify the messages that two institutions exchanged about holds and order warnings",
+	cmd := &cobra.Command{
+		Use:   "messages [ID|ORDER]",
+		Short: "Verify the messages that two institutions exchanged about holds and order warnings",
 		Long: `Verify the messages that two institutions exchanged about holds (requests to delay a payout) and
 order warnings. These messages are not in the ledger. Only the two institutions store them.
 
@@ -48,14 +50,19 @@ shows only the other institution's copies.
 Use --out to save the messages in a file, for example for a court, and --verify to verify that file
 later. To verify offline, pass the same --keep directory both times.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
-			"  risknet --profile auditor.yaml audit messages " + shared.ExampleHoldID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
-			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}
+			"  risknet --profile auditor.yaml audit messages " + shared.ExampleHoldID +
+			" --endpoint n2.member-1.example:7002 --out hold.json\n" +
+			"  risknet audit messages --verify hold.json --keep /var/lib/audit",
+		Args: cobra.MaximumNArgs(1),
+	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.stateDir, "keep", "", "save ledger verification progress in this `directory`, and resume from there next time, as in \"risknet audit verify --keep\"")
 	flags.StringVar(&o.outFile, "out", "", "save the messages and receipts in this `file`, which must not exist yet")
-	flags.StringVar(&o.fileToVerify, "verify", "", "verify a `file` that was saved with --out, instead of reading the messages from nodes")
+	flags.StringVar(&o.fileToVerify, "verify", "",
+		"verify a `file` that was saved with --out, instead of reading the messages from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if o.id = strings.Join(args, ""); o.id != "" && !shared.IsPartnerMessageID(o.id) {
+		o.id = strings.Join(args, "")
+		if o.id != "" && !shared.IsPartnerMessageID(o.id) {
 			var err error
 			if o.order, err = client.OrderNumber(o.id); err != nil {
 				return err
@@ -101,7 +108,8 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		}
 		exchange.Size = nodeKeys.Size
 	}
-	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), i18n.Textf("use --endpoint to select a node of either institution involved"))
+	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange),
+		i18n.Textf("use --endpoint to select a node of either institution involved"))
 	if err != nil {
 		return err
 	}
@@ -130,7 +138,9 @@ func (o *messagesOptions) readNodeKeys(cmd *cobra.Command, a *auditor) (*audit.N
 
 // filterMessages returns the holds and warnings that match o.id or o.order. An empty result is an
 // error if a filter or an output file was given. The error message ends with hint.
-func (o *messagesOptions) filterMessages(correspondences []*audit.Correspondence, hint i18n.Text) ([]*audit.Correspondence, error) {
+func (o *messagesOptions) filterMessages(
+	correspondences []*audit.Correspondence, hint i18n.Text,
+) ([]*audit.Correspondence, error) {
 	correspondences = slices.DeleteFunc(correspondences, func(c *audit.Correspondence) bool {
 		return o.id != "" && c.About != o.id || o.order != "" && !c.MayBeAbout(o.order)
 	})
@@ -190,9 +200,11 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 		}
 	}
 	if exchange.Network != nodeKeys.Network {
-		return problem.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s", o.fileToVerify, exchange.Network, nodeKeys.Network)
+		return problem.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s",
+			o.fileToVerify, exchange.Network, nodeKeys.Network)
 	}
-	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), i18n.Textf("the file contains only other holds and warnings"))
+	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange),
+		i18n.Textf("the file contains only other holds and warnings"))
 	if err != nil {
 		return err
 	}
@@ -200,10 +212,14 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 }
 
 func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, exchange *audit.Exchange) error {
-	items, invalidCount, unreachable, parties := []correspondenceJSON{}, 0, map[string]bool{}, map[string]bool{}
+	items := []correspondenceJSON{}
+	invalidCount := 0
+	unreachable := map[string]bool{}
+	parties := map[string]bool{}
 	for _, c := range correspondences {
 		item := newCorrespondenceJSON(c)
-		if items = append(items, item); !item.OK {
+		items = append(items, item)
+		if !item.OK {
 			invalidCount++
 		}
 		parties[item.From], parties[item.To] = true, true
@@ -232,7 +248,8 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 		}
 	}
 	if invalidCount > 0 {
-		err = errors.Join(err, problem.Errorf("messages: %d of %d holds and warnings are incomplete or failed verification; see the lines marked WRONG", invalidCount, len(items)))
+		err = errors.Join(err, problem.Errorf("messages: %d of %d holds and warnings are incomplete or failed verification; see the lines marked WRONG",
+			invalidCount, len(items)))
 	}
 	return err
 }
@@ -299,8 +316,15 @@ type partnerMessageJSON struct {
 }
 
 func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
-	out := correspondenceJSON{ID: c.About, What: "hold", Orders: append([]string{}, c.Messages[0].Orders...), RequestMissing: !c.HasOpeningMessage(),
-		BothSides: len(c.NotAsked) == 0, NotAsked: c.NotAsked, OK: true}
+	out := correspondenceJSON{
+		ID:             c.About,
+		What:           "hold",
+		Orders:         append([]string{}, c.Messages[0].Orders...),
+		RequestMissing: !c.HasOpeningMessage(),
+		BothSides:      len(c.NotAsked) == 0,
+		NotAsked:       c.NotAsked,
+		OK:             true,
+	}
 	out.From, out.To = c.Parties()
 	if c.IsWarning() {
 		out.What = "warning"
@@ -322,13 +346,32 @@ func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
 }
 
 func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
-	message := partnerMessageJSON{At: cli.TimeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: cli.TimeText(m.UntilMs), Ref: m.Reference,
-		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Note: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
+	message := partnerMessageJSON{
+		At:          cli.TimeText(m.AtMs),
+		From:        m.From,
+		What:        m.What,
+		Amount:      m.Amount,
+		Currency:    m.Currency,
+		Code:        m.Code,
+		Hours:       m.Hours,
+		Until:       cli.TimeText(m.UntilMs),
+		Ref:         m.Reference,
+		PaidBy:      m.PaidBy,
+		OrderAmount: m.OrderAmount,
+		Reason:      m.Reason,
+		Late:        m.Late,
+		Note:        m.Words,
+		SHA256:      hex.EncodeToString(m.Hash[:]),
+		SignedBy:    m.SignedBy,
+		ReceivedBy:  m.ReceivedBy,
+		MissingAt:   m.MissingAt,
+	}
 	if !m.Received.IsZero() {
 		message.Received = cli.TimeText(m.Received.UnixMilli())
 	}
 	if m.Err != nil {
-		message.Error, message.cause = m.Err.Error(), m.Err
+		message.Error = m.Err.Error()
+		message.cause = m.Err
 	}
 	return message
 }
@@ -338,13 +381,17 @@ func (c correspondenceJSON) print(w io.Writer) {
 	case c.ID == "":
 		cli.Printf(w, "WRONG: messages that cannot be read\n")
 	case c.RequestMissing && c.What == "hold":
-		cli.Printf(w, "%s  hold from %s to %s: WRONG: the request itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
+		cli.Printf(w, "%s  hold from %s to %s: WRONG: the request itself is missing; messages found: %s\n",
+			c.ID, c.From, c.To, c.messageNames())
 	case c.RequestMissing:
-		cli.Printf(w, "%s  warning from %s to %s: WRONG: the warning itself is missing; messages found: %s\n", c.ID, c.From, c.To, c.messageNames())
+		cli.Printf(w, "%s  warning from %s to %s: WRONG: the warning itself is missing; messages found: %s\n",
+			c.ID, c.From, c.To, c.messageNames())
 	case c.What == "hold":
-		cli.Printf(w, "%s  hold from %s to %s about %s: %s\n", c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
+		cli.Printf(w, "%s  hold from %s to %s about %s: %s\n",
+			c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	default:
-		cli.Printf(w, "%s  warning from %s to %s about %s: %s\n", c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
+		cli.Printf(w, "%s  warning from %s to %s about %s: %s\n",
+			c.ID, c.From, c.To, cli.OneLine(strings.Join(c.Orders, ", ")), c.stateText())
 	}
 	for _, institution := range c.NotAsked {
 		cli.Printf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
@@ -396,7 +443,8 @@ func (m *partnerMessageJSON) description(currency string) string {
 		text += fmt.Sprintf(" %d %s", m.Code, handlingResultName(m.Code))
 	}
 	if m.PaidBy != "" {
-		text += cli.Tr("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), cli.OneLine(m.PaidBy))
+		text += cli.Tr("; order total %s, paid by a customer of %s",
+			partner.Amount(m.OrderAmount, currency), cli.OneLine(m.PaidBy))
 	}
 	return text
 }

@@ -38,7 +38,9 @@ type monitorOptions struct {
 
 func newAuditMonitorCommand() *cobra.Command {
 	o := monitorOptions{every: cli.DurationValue(time.Second)}
-	cmd := &cobra.Command{Use: "monitor [--once] [--keep DIR] [--evidence DIR]", Short: "Watch for changes to past ledger entries, and for misuse of your signing keys",
+	cmd := &cobra.Command{
+		Use:   "monitor [--once] [--keep DIR] [--evidence DIR]",
+		Short: "Watch for changes to past ledger entries, and for misuse of your signing keys",
 		Long: `Keep a copy of the ledger, and check every second that:
   - past entries have not changed, and the result of every command is correct
   - all nodes show the same ledger
@@ -61,14 +63,17 @@ The exit code is 1 if there was an alarm, or if no check could be completed.
 If another node cannot be reached, that is not an alarm. The monitor says so once, and tries again at
 every check. Its last line names the nodes that were NOT CHECKED in the last check.`,
 		Example: "  risknet --profile acme.yaml audit monitor --keep /var/lib/audit --evidence evidence\n  risknet --profile acme.yaml audit monitor --once -o ndjson",
-		Args:    cobra.NoArgs}
+		Args:    cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.BoolVar(&o.once, "once", false, "check once and exit")
 	flags.Var(&o.every, "every", "time between two checks")
 	flags.Var(&o.duration, "for", "exit after this time, such as 1h; 0s runs until interrupted")
-	flags.StringVar(&o.stateDir, "keep", "", "save the copy of the ledger in this `directory`, and continue from it after a restart")
+	flags.StringVar(&o.stateDir, "keep", "",
+		"save the copy of the ledger in this `directory`, and continue from it after a restart")
 	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` for evidence files")
-	flags.StringVar(&o.outbox, "outbox", "", "`file` that records the commands you have sent (default: \"outbox\" in the profile)")
+	flags.StringVar(&o.outbox, "outbox", "",
+		"`file` that records the commands you have sent (default: \"outbox\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.every < cli.DurationValue(10*time.Millisecond) {
 			return cli.Usagef("every: %s is too short; use 10ms or more", &o.every)
@@ -92,7 +97,8 @@ every check. Its last line names the nodes that were NOT CHECKED in the last che
 			return err
 		}
 		audit.LimitMemory()
-		if m.Keep = o.stateDir; m.Outbox == nil {
+		m.Keep = o.stateDir
+		if m.Outbox == nil {
 			cli.Note(cmd, "profile: \"outbox\" or \"reporter\" is not set, so the monitor cannot detect lost commands or commands that others sign in your name")
 		}
 		return errors.Join(a.watch(cmd, m, o), m.Close())
@@ -133,7 +139,8 @@ func (a *auditor) renewCA(m *audit.Monitor) {
 	if err != nil || config.RootCAs.Equal(a.tls.RootCAs) {
 		return
 	}
-	a.tls, m.Nodes = config, audit.Network{TLS: config}
+	a.tls = config
+	m.Nodes = audit.Network{TLS: config}
 	a.log.SetTLSConfig(config)
 }
 
@@ -155,7 +162,9 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	}
 	out, format := cli.NewRowWriter(cmd), ""
 	format, _ = cli.FormatOf(cmd)
-	alarmCount, lastErr, hasSucceeded := 0, error(nil), false
+	alarmCount := 0
+	var lastErr error
+	hasSucceeded := false
 	var unchecked []audit.UncheckedNode
 	tick := time.NewTicker(time.Duration(o.every))
 	defer tick.Stop()
@@ -174,7 +183,8 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		if err != nil && !isReportedAsAlarm && !o.once && ctx.Err() == nil && (lastErr == nil || err.Error() != lastErr.Error()) {
 			cli.Note(cmd, "could not complete the check, and will try again: %v", err)
 		}
-		if lastErr, hasSucceeded = err, hasSucceeded || err == nil; o.once {
+		lastErr, hasSucceeded = err, hasSucceeded || err == nil
+		if o.once {
 			break
 		}
 		select {
@@ -197,7 +207,8 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 // whether any poll was completed, and lastErr is the error of the last poll.
 func summarizeWatch(cmd *cobra.Command, m *audit.Monitor, alarmCount int, hasSucceeded bool, lastErr error) error {
 	isIncomplete := lastErr != nil && cmd.Context().Err() == nil
-	hasUnchecked, unchecked := len(m.Unchecked()) > 0, uncheckedText(m.Unchecked())
+	hasUnchecked := len(m.Unchecked()) > 0
+	unchecked := uncheckedText(m.Unchecked())
 	entryCount := cli.FormatCount(int(m.Size()))
 	switch {
 	case alarmCount > 0 && hasUnchecked:
@@ -295,7 +306,9 @@ type findingJSON struct {
 
 func newAuditEvidenceCommand() *cobra.Command {
 	var network, leafFile string
-	cmd := &cobra.Command{Use: "evidence FILE [--network ID]", Short: "Verify an evidence file from \"risknet audit monitor\", without contacting a node",
+	cmd := &cobra.Command{
+		Use:   "evidence FILE [--network ID]",
+		Short: "Verify an evidence file from \"risknet audit monitor\", without contacting a node",
 		Long: `Verify an evidence file that "risknet audit monitor" has written. The command does not contact any
 node. It prints what the evidence proves, and who is accused.
 
@@ -303,9 +316,11 @@ You need to trust only the id of the network. The id is the hash of the network'
 and that command lists the hub's keys. The hub's signatures then prove which keys belong to the
 accused nodes.`,
 		Example: "  risknet audit evidence evidence/20260301T101500Z.json --network a9bf536a…\n  risknet --profile auditor.yaml audit evidence broken.json -o json",
-		Args:    cobra.ExactArgs(1)}
+		Args:    cobra.ExactArgs(1),
+	}
 	cmd.Flags().StringVar(&network, "network", "", "`id` of the network (default: \"network\" in the profile)")
-	cmd.Flags().StringVar(&leafFile, "leaf", "", "the .leaf `file` that the monitor wrote next to the evidence file, if a ledger entry was too large to include")
+	cmd.Flags().StringVar(&leafFile, "leaf", "",
+		"the .leaf `file` that the monitor wrote next to the evidence file, if a ledger entry was too large to include")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		id, err := networkIDFromFlagOrProfile(cmd, network)
 		if err != nil {
@@ -327,7 +342,8 @@ accused nodes.`,
 		}
 		out := findingJSON{string(finding.Kind), finding.Accused, finding.Text, true}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "the evidence is valid: %s\naccused: %s\n", i18n.Pair(finding.Text, finding.Chinese()), strings.Join(out.Accused, ", "))
+			cli.Printf(w, "the evidence is valid: %s\naccused: %s\n",
+				i18n.Pair(finding.Text, finding.Chinese()), strings.Join(out.Accused, ", "))
 		})
 	}
 	return cmd
@@ -343,7 +359,8 @@ func networkIDFromFlagOrProfile(cmd *cobra.Command, text string) (risk.Hash, err
 		if err != nil {
 			return risk.Hash{}, err
 		}
-		if text = profile.Network; text == "" {
+		text = profile.Network
+		if text == "" {
 			return risk.Hash{}, cli.Usagef("network: is missing; use --network, or set network in the profile")
 		}
 	}

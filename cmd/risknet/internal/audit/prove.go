@@ -34,7 +34,9 @@ type proveOptions struct {
 
 func newAuditProveCommand() *cobra.Command {
 	var o proveOptions
-	cmd := &cobra.Command{Use: "prove --leaf N [--since CHECKPOINT] --out FILE", Short: "Create a proof about the ledger, or verify a proof offline",
+	cmd := &cobra.Command{
+		Use:   "prove --leaf N [--since CHECKPOINT] --out FILE",
+		Short: "Create a proof about the ledger, or verify a proof offline",
 		Long: `Write a small proof file about the ledger. You can use either or both of these flags:
 
   --leaf N      Prove that entry number N is in the ledger. An entry is also called a leaf.
@@ -47,13 +49,15 @@ about the entry or checkpoint that you expect.`,
 		Example: "  risknet --profile auditor.yaml audit prove --leaf 17 --out leaf17.json\n" +
 			"  risknet --profile auditor.yaml audit prove --since march.checkpoint --out since-march.json\n" +
 			"  risknet audit prove --verify leaf17.json --log-key 'risknet.example/testnet+1cfd3b72+ASnrYY…'",
-		Args: cobra.NoArgs}
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.Uint64Var(&o.leaf, "leaf", 0, "number of the ledger entry (`leaf`) to prove")
 	flags.StringVar(&o.since, "since", "", "prove that entries were only added since this checkpoint `file` was saved")
 	flags.StringVar(&o.out, "out", "", "write the proof to this `file`")
 	flags.StringVar(&o.fileToVerify, "verify", "", "verify the proof in this `file`, instead of creating a proof")
-	flags.StringVar(&o.key, "log-key", "", "with --verify: public key of the node that signed the proof (default: \"log_key\" in the profile)")
+	flags.StringVar(&o.key, "log-key", "",
+		"with --verify: public key of the node that signed the proof (default: \"log_key\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var leaf *uint64
 		if cmd.Flags().Changed("leaf") {
@@ -183,7 +187,8 @@ func printProofSummary(cmd *cobra.Command, data []byte, key ledger.Verifier, fil
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		if out.Leaf != nil {
-			cli.Printf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n", *out.Leaf, out.Kind, out.Size, out.Root)
+			cli.Printf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n",
+				*out.Leaf, out.Kind, out.Size, out.Root)
 		}
 		if out.Since != nil {
 			cli.Printf(w, "the ledger has %d leaves, and the first %d are unchanged since the earlier checkpoint\n", out.Size, *out.Since)

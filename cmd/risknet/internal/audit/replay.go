@@ -43,7 +43,9 @@ type replayOptions struct {
 
 func newAuditReplayCommand() *cobra.Command {
 	var o replayOptions
-	cmd := &cobra.Command{Use: "replay [--at TIME | --until SIZE] [--check FILE]", Short: "Replay the ledger, and show how checks would have been answered in the past",
+	cmd := &cobra.Command{
+		Use:   "replay [--at TIME | --until SIZE] [--check FILE]",
+		Short: "Replay the ledger, and show how checks would have been answered in the past",
 		Long: `Run the commands in the ledger again on this machine, and verify that each has the recorded result.
 Use --at to stop at a time, or --until to stop after a number of ledger entries.
 
@@ -65,15 +67,18 @@ The contents of some listings may have been erased or replaced in the meantime. 
 is "not_known" and the exit code is 1. The field "error" then names the listing, and "remaining"
 shows the answer without that listing.`,
 		Example: "  risknet --profile auditor.yaml audit replay\n  risknet --profile auditor.yaml audit replay --until 1200 --check payments.csv --column ip_address=ip\n  risknet --profile auditor.yaml audit replay --at \"2026-03-04 10:00\" --check phones.txt --kind phone",
-		Args:    cobra.NoArgs}
+		Args:    cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.Uint64Var(&o.until, "until", 0, "stop after this number of ledger entries (default: replay all entries)")
 	at := flags.String("at", "", "stop at this `time`, such as \"10:00\", \"2026-12-31 10:00\" or \"2h\" (two hours ago)")
 	flags.StringVar(&o.check.File, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
 	o.check.Table = cli.AddTableFlags(cmd, cli.ListFormatsHelp)
 	shared.AddAmountUnitFlag(cmd, &o.check.Question)
-	flags.StringSliceVar(&o.braked, "braked", nil, "run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
-	flags.StringVar(&o.institution, "institution", "", "`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
+	flags.StringSliceVar(&o.braked, "braked", nil,
+		"run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
+	flags.StringVar(&o.institution, "institution", "",
+		"`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
 	flags.StringVar(&o.keys, "token-keys", "", "`file` with the keys that were used to hash identifiers; needed if those keys are no longer in use (default: get the current keys from the node)")
 	shared.AddNoSubjectsFlag(cmd, &o.check.Question)
 	kind := cli.KindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
@@ -153,7 +158,8 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	case o.until == 0:
 		o.until = checkpoint.Size
 	case o.until > checkpoint.Size:
-		return problem.Errorf("until: %d is beyond the end of the ledger; specify a number from 1 to %d", o.until, checkpoint.Size)
+		return problem.Errorf("until: %d is beyond the end of the ledger; specify a number from 1 to %d",
+			o.until, checkpoint.Size)
 	}
 	options, endProgress := a.options(cmd, true /* withBodies */)
 	replica, report, err := audit.VerifyAt(ctx, a.log, checkpoint, o.until, options)
@@ -174,7 +180,8 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	}
 	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, cli.TimeText(report.Time.UnixMilli()), report.Missing, true}
 	return cli.Emit(cmd, out, func(w io.Writer) {
-		cli.Printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n", cli.FormatCount(int(out.Entries)), out.Root, out.Time)
+		cli.Printf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n",
+			cli.FormatCount(int(out.Entries)), out.Root, out.Time)
 	})
 }
 
@@ -253,12 +260,24 @@ func (w *replayedAnswerWriter) check(ctx context.Context, req *apiv1.CheckReques
 
 func (w *replayedAnswerWriter) writeAnswer(a client.Answer) error {
 	cause := w.notKnown
-	if w.notKnown = nil; cause == nil {
+	w.notKnown = nil
+	if cause == nil {
 		return w.AnswerWriter.WriteAnswer(a)
 	}
 	w.notKnownCount++
-	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostListingJSON{}, UnidentifiedCount: cause.Unidentified,
-		Remaining: partialAnswerJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
+	row := notKnownJSON{
+		Line:              a.Line,
+		Advice:            "not_known",
+		Error:             a.Error + "; the institution that made the check can see the full answer with risknet decision show",
+		Lost:              []lostListingJSON{},
+		UnidentifiedCount: cause.Unidentified,
+		Remaining: partialAnswerJSON{
+			a.Response.Advice,
+			a.Response.Listed,
+			apiv1.ReasonsOf(a.Response.Reasons),
+			apiv1.SettlementOf(a.Response),
+		},
+	}
 	for _, l := range cause.Listings {
 		lost := lostListingJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
 		if !l.At.IsZero() {
@@ -275,7 +294,9 @@ func (w *replayedAnswerWriter) failedChecksError(answered int) error {
 	if w.notKnownCount == 0 {
 		return err
 	}
-	return errors.Join(err, problem.Errorf("file: %s of %s answers can no longer be determined; see the \"error\" field of each answer", cli.FormatCount(w.notKnownCount), cli.FormatCount(answered)))
+	return errors.Join(err,
+		problem.Errorf("file: %s of %s answers can no longer be determined; see the \"error\" field of each answer",
+			cli.FormatCount(w.notKnownCount), cli.FormatCount(answered)))
 }
 
 // tokenKeys returns the secret keys that hash identifiers into tokens. It reads them from file, or

@@ -57,7 +57,8 @@ func RequireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, a
 	if err != nil || network.Protocol >= minProtocol {
 		return err
 	}
-	return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)", minProtocol, network.Protocol, i18n.Textf(alternative, args...))
+	return problem.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)",
+		minProtocol, network.Protocol, i18n.Textf(alternative, args...))
 }
 
 func RequireFlags(cmd *cobra.Command, names ...string) {
@@ -71,7 +72,8 @@ func RequireFlags(cmd *cobra.Command, names ...string) {
 func MissingFlagsError(cmd *cobra.Command) error {
 	var missing []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if required := f.Annotations[cobra.BashCompOneRequiredFlag]; len(required) > 0 && required[0] == "true" && !f.Changed {
+		required := f.Annotations[cobra.BashCompOneRequiredFlag]
+		if len(required) > 0 && required[0] == "true" && !f.Changed {
 			missing = append(missing, f.Name)
 		}
 	})
@@ -82,7 +84,8 @@ func MissingFlagsError(cmd *cobra.Command) error {
 		return Usagef("%[1]s: is missing; name it with --%[1]s", missing[0], cmd.CommandPath())
 	}
 	return Usagef("%[1]s: are missing; name them with --%[2]s",
-		strings.Join(missing, ", "), i18n.Pair(strings.Join(missing, " and --"), strings.Join(missing, " 和 --")), cmd.CommandPath())
+		strings.Join(missing, ", "),
+		i18n.Pair(strings.Join(missing, " and --"), strings.Join(missing, " 和 --")), cmd.CommandPath())
 }
 
 // CompleteInHelpOrder makes shells list completions in the order of the help, and not by name.

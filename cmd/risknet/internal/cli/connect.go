@@ -75,7 +75,8 @@ func EnableRetries(cmd *cobra.Command, a *client.Author) {
 	a.Patience = retryTime
 	var lastNote atomic.Int64
 	a.Retrying = func(err error) { // several commands may fail at the same time
-		now, previous := time.Now().UnixNano(), lastNote.Load()
+		now := time.Now().UnixNano()
+		previous := lastNote.Load()
 		if now-previous > int64(retryNoteInterval) && lastNote.CompareAndSwap(previous, now) {
 			Note(cmd, "%s; trying again for up to %s (it is safe to press Ctrl-C)", withoutAPIRetryHint(err), a.Patience)
 		}
@@ -132,7 +133,9 @@ func VerifyNetwork(c *client.Client, author *client.Author) error {
 func FollowTestClock(cmd *cobra.Command) error {
 	profile, _ := cmd.Flags().GetString("profile")
 	path := cmd.CommandPath()
-	if profile == "" || slices.ContainsFunc([]string{"testnet", "demo", "node run"}, func(name string) bool { return strings.HasPrefix(path, "risknet "+name) }) {
+	if profile == "" || slices.ContainsFunc([]string{"testnet", "demo", "node run"}, func(name string) bool {
+		return strings.HasPrefix(path, "risknet "+name)
+	}) {
 		return nil
 	}
 	return wallclock.Follow(filepath.Dir(profile))

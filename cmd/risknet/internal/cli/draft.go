@@ -106,14 +106,17 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draf
 	_, missingKeys := draft.Signers()
 	out := newDraftJSON{File: file, ToSign: IDTexts(missingKeys), EndsAt: TimeText(draft.EndsAt().UnixMilli())}
 	if admission, ok := errors.AsType[admissionDraftError](draftErr); ok {
-		out.Reporter, out.Salt = admission.Reporter.String(), fmt.Sprintf("%x", admission.Salt)
+		out.Reporter = admission.Reporter.String()
+		out.Salt = fmt.Sprintf("%x", admission.Salt)
 	}
 	return Emit(cmd, out, func(w io.Writer) {
 		Printf(w, "drafted %s; the command has not been sent yet\n", out.File)
 		if out.Salt != "" {
-			Printf(w, "reporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Reporter, out.Salt)
+			Printf(w, "reporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n",
+				out.Reporter, out.Salt)
 		}
-		Printf(w, "to be signed by key %s before %s; the signer runs: risknet sign %s\n", strings.Join(out.ToSign, ", "), out.EndsAt, out.File)
+		Printf(w, "to be signed by key %s before %s; the signer runs: risknet sign %s\n",
+			strings.Join(out.ToSign, ", "), out.EndsAt, out.File)
 	})
 }
 
@@ -198,7 +201,8 @@ func ChooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []ri
 		case err != nil:
 			return nil, err
 		case !slices.Contains(otherKeys, id):
-			return nil, problem.Errorf("cosigner: %s is not one of your institution's other active keys; use one of: %s", id, strings.Join(IDTexts(otherKeys), ", "))
+			return nil, problem.Errorf("cosigner: %s is not one of your institution's other active keys; use one of: %s",
+				id, strings.Join(IDTexts(otherKeys), ", "))
 		case !slices.Contains(chosen, id):
 			chosen = append(chosen, id)
 		}
@@ -214,9 +218,11 @@ func ChooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []ri
 	case len(chosen) == 0 && len(usualCosigners) == missingCount:
 		return usualCosigners, nil
 	case len(otherKeys) < len(chosen)+missingCount:
-		return nil, problem.Errorf("draft: %d more keys must sign, but only these keys are in use: %s; add a key with risknet key add", missingCount, strings.Join(IDTexts(slices.Concat(ownKeys, otherKeys)), ", "))
+		return nil, problem.Errorf("draft: %d more keys must sign, but only these keys are in use: %s; add a key with risknet key add",
+			missingCount, strings.Join(IDTexts(slices.Concat(ownKeys, otherKeys)), ", "))
 	}
-	return nil, Usagef("cosigner: %d more keys must sign; choose them from %s", missingCount, strings.Join(IDTexts(otherKeys), ", "))
+	return nil, Usagef("cosigner: %d more keys must sign; choose them from %s",
+		missingCount, strings.Join(IDTexts(otherKeys), ", "))
 }
 
 // parseKeyID parses text as a key id, or else as the path of a private or public key file.
@@ -260,7 +266,9 @@ func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, 
 		}
 		requestedKeys = append(requestedKeys, id)
 	}
-	chosenKeys := slices.DeleteFunc(slices.Clone(keys), func(s risk.Signer) bool { return len(requestedKeys) > 0 && !slices.Contains(requestedKeys, s.Key) })
+	chosenKeys := slices.DeleteFunc(slices.Clone(keys), func(s risk.Signer) bool {
+		return len(requestedKeys) > 0 && !slices.Contains(requestedKeys, s.Key)
+	})
 	file, _ := cmd.Flags().GetString("draft")
 	switch {
 	case len(chosenKeys) == 0 || len(requestedKeys) > len(chosenKeys) || len(requestedKeys) == 0 && IsNodeDraft(file):

@@ -26,11 +26,18 @@ type CommandEffectJSON struct {
 }
 
 func NewCommandEffectJSON(effect *explain.Effect) CommandEffectJSON {
-	out := CommandEffectJSON{ID: effect.ID, Kind: effect.Kind, Does: explain.Strings(effect.Does), Warnings: explain.Strings(effect.Warnings)}
-	out.doesTexts, out.warningTexts = effect.Does, effect.Warnings
+	out := CommandEffectJSON{
+		ID:       effect.ID,
+		Kind:     effect.Kind,
+		Does:     explain.Strings(effect.Does),
+		Warnings: explain.Strings(effect.Warnings),
+	}
+	out.doesTexts = effect.Does
+	out.warningTexts = effect.Warnings
 	switch {
 	case effect.Set != 0: // version of the rule set that was tried
-		out.trialText = i18n.Textf("%s. This result comes from the person who drafted the command; to check it yourself, run: risknet rules try %d", effect.Trial, effect.Set)
+		out.trialText = i18n.Textf("%s. This result comes from the person who drafted the command; to check it yourself, run: risknet rules try %d",
+			effect.Trial, effect.Set)
 	case effect.Trial != "":
 		out.trialText = i18n.Textf("%s. This result comes from the person who drafted the command; to check it yourself, ask for the policy file and run: risknet policy try FILE", effect.Trial)
 	}

@@ -71,7 +71,8 @@ func (f *idFile) read(in io.Reader) error {
 			return err
 		}
 		content, _, _ := strings.Cut(line, "#")
-		if content = strings.TrimSpace(content); content == "" && err == nil {
+		content = strings.TrimSpace(content)
+		if content == "" && err == nil {
 			continue
 		}
 		rest := io.MultiReader(strings.NewReader(line), text)
@@ -81,7 +82,8 @@ func (f *idFile) read(in io.Reader) error {
 		if separator, column := f.findIDColumn(content); column >= 0 {
 			return f.readTable(rest, separator, column, lineNumber)
 		}
-		if strings.ContainsFunc(content, func(r rune) bool { return unicode.Is(unicode.Han, r) }) && !strings.ContainsFunc(content, unicode.IsDigit) && err == nil {
+		if strings.ContainsFunc(content, func(r rune) bool { return unicode.Is(unicode.Han, r) }) &&
+			!strings.ContainsFunc(content, unicode.IsDigit) && err == nil {
 			f.skippedCount++ // skip a Chinese heading
 			continue
 		}
@@ -94,7 +96,9 @@ func (f *idFile) readLines(in io.Reader, lineNumber int) error {
 	lines := bufio.NewScanner(in)
 	for ; lines.Scan(); lineNumber++ {
 		content, _, _ := strings.Cut(lines.Text(), "#")
-		for _, word := range strings.FieldsFunc(content, func(r rune) bool { return strings.ContainsRune(" \t\r\u00a0,;，；、　", r) }) {
+		for _, word := range strings.FieldsFunc(content, func(r rune) bool {
+			return strings.ContainsRune(" \t\r\u00a0,;，；、　", r)
+		}) {
 			f.add(word, lineNumber)
 		}
 	}
@@ -106,7 +110,11 @@ func (f *idFile) readLines(in io.Reader, lineNumber int) error {
 
 func (f *idFile) add(text string, line int) {
 	id := normalizeID(text)
-	f.ids = append(f.ids, InputID{Text: id, location: i18n.Textf("line %d of %s", line, f.name), isUnquoted: !strings.ContainsAny(text, `'"`)})
+	f.ids = append(f.ids, InputID{
+		Text:       id,
+		location:   i18n.Textf("line %d of %s", line, f.name),
+		isUnquoted: !strings.ContainsAny(text, `'"`),
+	})
 }
 
 // normalizeID strips quotes and invisible characters from an id, and converts full-width characters
@@ -121,7 +129,14 @@ func normalizeID(text string) string {
 }
 
 // fieldByTitle maps common column titles to the equivalent JSON fields.
-var fieldByTitle = map[string]string{"名单记录": "listing", "申诉": "complaint", "listing_id": "listing", "名单编号": "listing", "记录编号": "listing", "编号": "id"}
+var fieldByTitle = map[string]string{
+	"名单记录":       "listing",
+	"申诉":         "complaint",
+	"listing_id": "listing",
+	"名单编号":       "listing",
+	"记录编号":       "listing",
+	"编号":         "id",
+}
 
 // findIDColumn searches a table's header line for an id column. It returns the separator and the
 // column index, or -1 if there is no such column.
@@ -147,7 +162,9 @@ func (f *idFile) findIDColumn(line string) (separator rune, column int) {
 func (f *idFile) readTable(in io.Reader, separator rune, column, firstLine int) error {
 	f.isTable = true
 	rows := csv.NewReader(in)
-	rows.Comma, rows.FieldsPerRecord, rows.LazyQuotes = separator, -1, true
+	rows.Comma = separator
+	rows.FieldsPerRecord = -1
+	rows.LazyQuotes = true
 	for isTitleLine := true; ; isTitleLine = false {
 		row, err := rows.Read()
 		if errors.Is(err, io.EOF) {
@@ -231,11 +248,13 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 			return nil // not a listing id, or the zeros are intact
 		}
 		if _, isSeen := locations[id]; rawID.isUnquoted && !isSeen {
-			locations[id], ids = rawID.location, append(ids, id)
+			locations[id] = rawID.location
+			ids = append(ids, id)
 		}
 	}
 	if len(ids) >= MinIDsToDetectLostZeros {
-		return problem.Errorf("file: none of the %s ids in %s ends in 0, which suggests that a spreadsheet has changed ids such as 41.10 to 41.1; %s", FormatCount(len(ids)), f.name, lostZerosHint)
+		return problem.Errorf("file: none of the %s ids in %s ends in 0, which suggests that a spreadsheet has changed ids such as 41.10 to 41.1; %s",
+			FormatCount(len(ids)), f.name, lostZerosHint)
 	}
 	if !f.isTable {
 		return nil
@@ -245,7 +264,8 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	for _, id := range ids {
 		for item := int(id.Item) * 10; item > 0 && item < risk.MaxItems; item *= 10 {
 			paddedID := risk.ListingID{Leaf: id.Leaf, Item: uint16(item)}
-			unpaddedIDs[paddedID], paddedIDs = id, append(paddedIDs, paddedID)
+			unpaddedIDs[paddedID] = id
+			paddedIDs = append(paddedIDs, paddedID)
 		}
 	}
 	if len(paddedIDs) == 0 {
@@ -260,7 +280,8 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		}
 		for i, reporter := range reporters {
 			if id := unpaddedIDs[paddedIDs[i]]; reporter != "" {
-				return problem.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, paddedIDs[i], lostZerosHint)
+				return problem.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s",
+					locations[id], id, paddedIDs[i], lostZerosHint)
 			}
 		}
 		return nil

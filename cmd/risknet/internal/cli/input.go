@@ -64,7 +64,8 @@ func OpenInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 }
 
 func tooLargeError(name string, limit int64) error {
-	return problem.Errorf("file: %s has more than %s MiB, the limit for this command; split it into smaller files", InputName(name), FormatCount(limit>>20))
+	return problem.Errorf("file: %s has more than %s MiB, the limit for this command; split it into smaller files",
+		InputName(name), FormatCount(limit>>20))
 }
 
 // input is a size-limited reader that fails once its context is canceled.
@@ -101,7 +102,8 @@ func (i *input) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := i.ReadCloser.Read(p)
-	if i.remaining -= int64(n); i.remaining < 0 {
+	i.remaining -= int64(n)
+	if i.remaining < 0 {
 		return 0, tooLargeError(i.name, i.limit)
 	}
 	return n, err

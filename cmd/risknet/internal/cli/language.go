@@ -130,11 +130,28 @@ var (
 
 	// GlossedOutcomes has the outcomes of holds, warnings, complaints and requests for products, and their reasons.
 	GlossedOutcomes = GlossedNames{
-		"asked": "待答复", "allowed": "已批准", "held": "已止付", "partly_held": "已部分止付", "refused": "已拒绝", "lapsed": "已失效",
-		"released": "已解除", "returned": "已退回付款人", "expired": "期限届满", "withdrawn": "已撤回", "done": "已处理", "not_confirmed": "未发现异常",
-		"already_settled": "资金已结算给商户", "no_balance": "商户余额不足", "unknown_order": "订单不存在", "not_your_customer": "付款人不是请求机构的客户",
-		"delivered": "商品已送达", "refunded": "商户已退款", "cleared": "已排除嫌疑", "court": "公安机关或法院已解除",
-		"granted": "已开通", "revoked": "已收回",
+		"asked":             "待答复",
+		"allowed":           "已批准",
+		"held":              "已止付",
+		"partly_held":       "已部分止付",
+		"refused":           "已拒绝",
+		"lapsed":            "已失效",
+		"released":          "已解除",
+		"returned":          "已退回付款人",
+		"expired":           "期限届满",
+		"withdrawn":         "已撤回",
+		"done":              "已处理",
+		"not_confirmed":     "未发现异常",
+		"already_settled":   "资金已结算给商户",
+		"no_balance":        "商户余额不足",
+		"unknown_order":     "订单不存在",
+		"not_your_customer": "付款人不是请求机构的客户",
+		"delivered":         "商品已送达",
+		"refunded":          "商户已退款",
+		"cleared":           "已排除嫌疑",
+		"court":             "公安机关或法院已解除",
+		"granted":           "已开通",
+		"revoked":           "已收回",
 	}
 )
 

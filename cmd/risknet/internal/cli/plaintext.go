@@ -64,15 +64,18 @@ func (w *EscapingWriter) Close() error {
 func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 	for len(text) > 0 {
 		n := printablePrefixLength(text)
-		out, text = append(out, text[:n]...), text[n:]
+		out = append(out, text[:n]...)
+		text = text[n:]
 		if len(text) == 0 {
 			break
 		}
 		if colourLen := colourLength(text); colourLen > 0 {
-			out, text = append(append(out, text[:colourLen]...), 'm'), text[colourLen+len(colourMark):]
+			out = append(append(out, text[:colourLen]...), 'm')
+			text = text[colourLen+len(colourMark):]
 			continue
 		}
-		if !isLast && (text[0] == 0x1b && len(text) < maxColourLength || text[0] == '\r' && len(text) == 1 || !utf8.FullRune(text)) {
+		if !isLast && (text[0] == 0x1b && len(text) < maxColourLength ||
+			text[0] == '\r' && len(text) == 1 || !utf8.FullRune(text)) {
 			return out, text
 		}
 		r, size := utf8.DecodeRune(text)

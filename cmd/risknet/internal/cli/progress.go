@@ -48,7 +48,8 @@ func NewMeter(cmd *cobra.Command, label string, total int64) *ProgressMeter {
 var shownBar atomic.Pointer[pb.ProgressBar]
 
 func showBar(out io.Writer, label string, total int64) *pb.ProgressBar {
-	bar := pb.New64(total).SetTemplateString(barTemplate).Set("what", label).Set("left", Tr("{progress}%s left")).SetWriter(out).Start()
+	bar := pb.New64(total).SetTemplateString(barTemplate).Set("what", label).Set("left",
+		Tr("{progress}%s left")).SetWriter(out).Start()
 	shownBar.Store(bar)
 	return bar
 }
@@ -120,7 +121,12 @@ func (m *ProgressMeter) Update(n int) {
 func (m *ProgressMeter) StartStage(label string, total int) (done func(int)) {
 	m.Finish()
 	next := NewMeter(m.cmd, label, int64(total))
-	m.label, m.total, m.start, m.lastShown, m.bar, m.measuresBytes = next.label, next.total, next.start, next.lastShown, next.bar, false
+	m.label = next.label
+	m.total = next.total
+	m.start = next.start
+	m.lastShown = next.lastShown
+	m.bar = next.bar
+	m.measuresBytes = false
 	return m.Update
 }
 

@@ -41,7 +41,8 @@ func AddTableFlags(cmd *cobra.Command, formats string) *TableFlags {
 	f := &TableFlags{AcceptsLists: formats != TableFormatsHelp}
 	cmd.Flags().StringArrayVar(&f.Columns, "column", nil, columnHelp)
 	cmd.Flags().StringVar(&f.Format, "format", "", formats)
-	cmd.Flags().StringVar(&f.sheet, "sheet", "", "`name` of the spreadsheet's sheet to read, or \"all\" for every sheet (default: the first sheet with a table)")
+	cmd.Flags().StringVar(&f.sheet, "sheet", "",
+		"`name` of the spreadsheet's sheet to read, or \"all\" for every sheet (default: the first sheet with a table)")
 	cmd.Flags().StringVar(&f.zone, "zone", "", "time `zone` to assume if a time in the file has no zone, such as Asia/Shanghai or +08:00 (default: this machine's zone)")
 	return f
 }
@@ -91,7 +92,8 @@ func (f *TableFlags) OpenQuietly(in io.Reader, openRows TableOpener) (*client.Ro
 
 // options converts the flags to reader options.
 func (f *TableFlags) options() (options client.RowOptions, err error) {
-	if options.Guess = f.Format == ""; options.Guess {
+	options.Guess = f.Format == ""
+	if options.Guess {
 		options.Format = cmp.Or(f.DefaultFormat, client.FormatCSV)
 	} else if options.Format, err = client.ParseFormat(f.Format); err != nil {
 		return options, problem.Usage.Wrap(err)
@@ -99,7 +101,8 @@ func (f *TableFlags) options() (options client.RowOptions, err error) {
 	if !f.AcceptsLists && options.Format != client.FormatCSV && options.Format != client.FormatNDJSON {
 		return options, Usagef("format: %s has no columns, but this command needs several; use csv or ndjson", options.Format)
 	}
-	if options.Sheet = f.sheet; f.zone != "" {
+	options.Sheet = f.sheet
+	if f.zone != "" {
 		if options.Zone, err = client.ParseZone(f.zone); err != nil {
 			return options, Usagef("zone: %v", err)
 		}
@@ -133,15 +136,18 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	}
 	for _, c := range rows.Outranked { // columns ignored in favour of a better match for the same field
 		index := slices.IndexFunc(rows.Columns, func(other client.Column) bool { return other.Field == c.Field })
-		parts = append(parts, Tr("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
+		parts = append(parts, Tr("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'",
+			c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}
 	if len(rows.Unused) > 0 {
-		parts = append(parts, Tr("columns that are not used: %s; to use one, add --column NAME=FIELD", strings.Join(rows.Unused, ", "))+identifierColumnsHint(rows))
+		parts = append(parts, Tr("columns that are not used: %s; to use one, add --column NAME=FIELD",
+			strings.Join(rows.Unused, ", "))+identifierColumnsHint(rows))
 	}
 	if len(parts) > 0 {
 		Note(cmd, "%s", strings.Join(parts, Tr("{table notes}; ")))
 	}
-	if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
+	dryRun, _ := cmd.Flags().GetBool("dry-run")
+	if dryRun && (rows.Format() == client.FormatCSV || rows.Format() == client.FormatNDJSON) {
 		for _, line := range client.PreviewRowTexts(rows, previewRowCount) {
 			Note(cmd, "%s", line)
 		}
@@ -151,7 +157,9 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 // NoteSkippedRows reports the rows that were skipped. Call it after the last row.
 func NoteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	skipped := rows.SkippedByReason()
-	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
+	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int {
+		return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b))
+	}) {
 		Note(cmd, "left out (%s): %s", FormatCount(skipped[reason]), Tr(reason))
 	}
 	NoteTableWarnings(cmd, rows.WarningTexts())
@@ -168,7 +176,8 @@ func NoteTableWarnings(cmd *cobra.Command, warnings []i18n.Text) {
 // results.
 func NoteUndated(cmd *cobra.Command, count int, column string) {
 	if count > 0 {
-		Note(cmd, "results without a date (%s) are recorded with the current time; send the oldest file first, or add a column named %s", FormatCount(count), column)
+		Note(cmd, "results without a date (%s) are recorded with the current time; send the oldest file first, or add a column named %s",
+			FormatCount(count), column)
 	}
 }
 
@@ -205,7 +214,8 @@ func NoteZone(cmd *cobra.Command, c *client.Client, zone *time.Location) {
 		return
 	}
 	offsetText := time.Now().In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
-	Note(cmd, "warning: times without a zone are assumed to be in %s, but the active rules use UTC%s; if your times use the same offset as the rules, add --zone %s", client.ZoneName(zone), offsetText, offsetText)
+	Note(cmd, "warning: times without a zone are assumed to be in %s, but the active rules use UTC%s; if your times use the same offset as the rules, add --zone %s",
+		client.ZoneName(zone), offsetText, offsetText)
 }
 
 // NoteDayZone names the zone in which the days of payments begin, if any time has its own zone. It

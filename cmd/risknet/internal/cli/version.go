@@ -26,7 +26,8 @@ func SourceVersion() string {
 	}
 	source := info.Main.Version
 	if source == "" || source == "(devel)" {
-		if source = archivedVersion(VersionFile); source == "" {
+		source = archivedVersion(VersionFile)
+		if source == "" {
 			source = "(devel)"
 		}
 	}

@@ -39,7 +39,8 @@ type complaintAnswerOptions struct {
 
 func (o *complaintAnswerOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.note, "note", "", "your reasons; they can be read by the hub, the auditor, and the institutions that reported the listing and filed the complaint")
-	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only the file's name and hash are sent, not its contents")
+	cmd.Flags().StringArrayVar(&o.papers, "paper", nil,
+		"a `file` with evidence; only the file's name and hash are sent, not its contents")
 }
 
 func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
@@ -67,7 +68,8 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 			if err != nil {
 				return problem.Errorf("complaint %s: %w", id, err)
 			}
-			if file, _ := cmd.Flags().GetString("draft"); cli.IsNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
+			file, _ := cmd.Flags().GetString("draft")
+			if cli.IsNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
 				return cli.Usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
 			}
 			step := newComplaintStep(complaint, o.answer.Act, id, signer, sealer.Hub)
@@ -90,7 +92,8 @@ func (j answeredComplaintsJSON) print(w io.Writer) {
 			cli.Printf(w, "%s: refused: %s\n", answer.ID, explainAnswerRefusal(answer.Refusal))
 			continue
 		}
-		fmt.Fprintf(w, "%s: %s\n", answer.ID, cli.TermBeside(answer.State, cmp.Or(complaintStateTerms[answer.State], complaintActTerms[answer.State])))
+		fmt.Fprintf(w, "%s: %s\n", answer.ID,
+			cli.TermBeside(answer.State, cmp.Or(complaintStateTerms[answer.State], complaintActTerms[answer.State])))
 		answer.Holds.print(w, answer.ID)
 	}
 }
@@ -105,7 +108,9 @@ func explainAnswerRefusal(name string) i18n.Text {
 
 func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
-	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or follow up on complaints that you filed",
+	cmd := &cobra.Command{
+		Use:   "answer ID...",
+		Short: "Answer complaints about your listings, or follow up on complaints that you filed",
 		Long: `Answer complaints about listings that your institution has reported. You have 7 days to answer. If
 you miss this deadline, the strictest advice for the listing is step_up (verify the person's
 identity). After 14 more days without an answer, the listing ends. Importing the listing again is not
@@ -131,16 +136,29 @@ If the hub opened the complaint for you, use --receipt instead of an ID. The hub
 answer, so that no other institution learns that the answer came from you.`,
 		Example: "  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --confirm facts_checked --note \"Three victims, see case 2026-17.\"\n" +
 			"  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --concede\n" +
-			"  risknet complaint answer --receipt 0b6d5c1e-8f2a4d7c-9e3b1a5f-60718293 --send-papers --paper lease.pdf"}
+			"  risknet complaint answer --receipt 0b6d5c1e-8f2a4d7c-9e3b1a5f-60718293 --send-papers --paper lease.pdf",
+	}
 	o.addFlags(cmd)
-	cmd.Flags().StringVar(&o.receipt, "receipt", "", "`receipt` number of a complaint that the hub opened for you; use it instead of an ID")
-	actByFlag := map[string]risk.ComplaintAct{"concede": risk.Concede, "ask-papers": risk.AskPapers, "send-papers": risk.SendPapers, "cancel": risk.Cancel}
-	usage := map[string]string{"concede": "admit that the listing is wrong, and end it", "ask-papers": "ask the institution that filed the complaint for documents", "send-papers": "reply to a request for documents", "cancel": "withdraw a complaint that you filed"}
+	cmd.Flags().StringVar(&o.receipt, "receipt", "",
+		"`receipt` number of a complaint that the hub opened for you; use it instead of an ID")
+	actByFlag := map[string]risk.ComplaintAct{
+		"concede":     risk.Concede,
+		"ask-papers":  risk.AskPapers,
+		"send-papers": risk.SendPapers,
+		"cancel":      risk.Cancel,
+	}
+	usage := map[string]string{
+		"concede":     "admit that the listing is wrong, and end it",
+		"ask-papers":  "ask the institution that filed the complaint for documents",
+		"send-papers": "reply to a request for documents",
+		"cancel":      "withdraw a complaint that you filed",
+	}
 	flagNames := []string{"concede", "ask-papers", "send-papers", "cancel"}
 	for _, name := range flagNames {
 		cmd.Flags().Bool(name, false, usage[name])
 	}
-	basis := cmd.Flags().String("confirm", "", "state that the listing is right; the `basis` is identity_checked, facts_checked, with_police or not_cured")
+	basis := cmd.Flags().String("confirm", "",
+		"state that the listing is right; the `basis` is identity_checked, facts_checked, with_police or not_cured")
 	cmd.MarkFlagsMutuallyExclusive(append(flagNames, "confirm")...)
 	cmd.MarkFlagsOneRequired(append(flagNames, "confirm")...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -166,7 +184,9 @@ answer, so that no other institution learns that the answer came from you.`,
 
 func newComplaintDecideCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
-	cmd := &cobra.Command{Use: "decide ID...", Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
+	cmd := &cobra.Command{
+		Use:   "decide ID...",
+		Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
 		Long: `Decide complaints as the hub. You can decide a complaint after the reporter (the institution that
 reported the listing) has confirmed the listing. You can also decide when the reporter is not allowed
 to answer, for example because it is suspended or has left the network.
@@ -181,12 +201,15 @@ to answer, for example because it is suspended or has left the network.
 If the hub itself reported the listing, an auditor must also sign the decision. Add --draft FILE to
 save the decision in a file. The auditor signs the file with "risknet sign FILE". Then send it with
 "risknet draft send FILE".`,
-		Example: "  risknet --profile hub.yaml complaint decide 5a386e6b68a2007898b5d3ce4845ae65 --overturn --note \"The account was opened after the fraud.\"", Args: cobra.MinimumNArgs(1)}
+		Example: "  risknet --profile hub.yaml complaint decide 5a386e6b68a2007898b5d3ce4845ae65 --overturn --note \"The account was opened after the fraud.\"",
+		Args:    cobra.MinimumNArgs(1),
+	}
 	o.addFlags(cmd)
 	uphold := cmd.Flags().Bool("uphold", false, "keep the listing unchanged")
 	overturn := cmd.Flags().Bool("overturn", false, "end the listing")
 	cmd.Flags().Bool("victim", false, "keep the listing, but mark the listed person or merchant as a victim")
-	strictestAdvice := cmd.Flags().String("at-most", "", "keep the listing, but make this the strictest `advice` that it can cause, such as step_up")
+	strictestAdvice := cmd.Flags().String("at-most", "",
+		"keep the listing, but make this the strictest `advice` that it can cause, such as step_up")
 	cmd.MarkFlagsMutuallyExclusive("uphold", "overturn", "victim", "at-most")
 	cmd.MarkFlagsOneRequired("uphold", "overturn", "victim", "at-most")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -200,7 +223,8 @@ save the decision in a file. The auditor signs the file with "risknet sign FILE"
 		}
 		if *strictestAdvice != "" {
 			var err error
-			if o.answer.AtMost, err = risk.ParseAdvice(*strictestAdvice); err != nil || o.answer.AtMost == risk.Deny {
+			o.answer.AtMost, err = risk.ParseAdvice(*strictestAdvice)
+			if err != nil || o.answer.AtMost == risk.Deny {
 				return cli.Usagef("at-most: must be allow, observe, step_up, limit, delay_settlement or hold_funds")
 			}
 		}
@@ -230,7 +254,9 @@ type answerSentToHubJSON struct {
 
 // sendToHub sends the complainant's documents or withdrawal through the hub. The hub opened the
 // complaint for this institution, so the network accepts them only from the hub.
-func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
+func (o *complaintAnswerOptions) sendToHub(
+	cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent,
+) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return cli.Usagef("receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
 	}
@@ -257,9 +283,14 @@ type forwardedComplaintsJSON struct {
 // submitRequestContents signs and submits, as the hub, the complaints and answers in an institution's request.
 func (t *forwardedComplaintsJSON) submitRequestContents(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	result, err := client.HandleRequest(cmd.Context(), signer, text)
-	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.LedgerSize)
+	t.Complaints = append(t.Complaints, complaintRows(result.Opened)...)
+	t.Size = max(t.Size, result.LedgerSize)
 	for _, answer := range result.Acts {
-		t.Answers = append(t.Answers, answeredComplaint{ID: answer.Complaint.String(), State: answer.Act.String(), Refusal: answer.Refusal})
+		t.Answers = append(t.Answers, answeredComplaint{
+			ID:      answer.Complaint.String(),
+			State:   answer.Act.String(),
+			Refusal: answer.Refusal,
+		})
 	}
 	return err
 }

@@ -24,15 +24,20 @@ type holidaysJSON struct {
 }
 
 func newComplaintClosedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "closed [FROM..TO]...", Short: "Show the holidays that do not count towards complaint deadlines, or set them as the hub",
+	cmd := &cobra.Command{
+		Use:   "closed [FROM..TO]...",
+		Short: "Show the holidays that do not count towards complaint deadlines, or set them as the hub",
 		Long: fmt.Sprintf(`Show the holiday periods, such as Spring Festival, that do not count towards complaint deadlines.
 
 The hub sets the periods by giving them as arguments. The new periods replace all earlier periods.
 Deadlines that are already running do not change.
 
 A period includes its first and its last day, in this machine's time zone. It can be up to %d days
-long. There must be at least %d days between two periods.`, risk.MaxClosedMillis/dayMillis, risk.ClosedApartMillis/dayMillis),
-		Example: "  risknet complaint closed\n  risknet --profile hub.yaml complaint closed 2027-02-05..2027-02-12 2027-10-01..2027-10-07", Args: cobra.MaximumNArgs(risk.MaxHolidays)}
+long. There must be at least %d days between two periods.`,
+			risk.MaxClosedMillis/dayMillis, risk.ClosedApartMillis/dayMillis),
+		Example: "  risknet complaint closed\n  risknet --profile hub.yaml complaint closed 2027-02-05..2027-02-12 2027-10-01..2027-10-07",
+		Args:    cobra.MaximumNArgs(risk.MaxHolidays),
+	}
 	removeAll := cmd.Flags().Bool("none", false, "remove all holiday periods")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && !*removeAll {
@@ -85,7 +90,8 @@ func fetchHolidays(cmd *cobra.Command, c *client.Client) ([]string, error) {
 	periods := []string{}
 	_, err := c.Complaints(cmd.Context(), &apiv1.ListComplaintsRequest{Limit: 1}, func(page *apiv1.ListComplaintsResponse) error {
 		for _, p := range page.Closed {
-			periods = append(periods, time.UnixMilli(p.FromMs).Format(time.DateOnly)+".."+time.UnixMilli(p.ToMs-1).Format(time.DateOnly))
+			periods = append(periods,
+				time.UnixMilli(p.FromMs).Format(time.DateOnly)+".."+time.UnixMilli(p.ToMs-1).Format(time.DateOnly))
 		}
 		return nil
 	})

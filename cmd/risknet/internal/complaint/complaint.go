@@ -19,8 +19,17 @@ import (
 
 func NewComplaintCommand() *cobra.Command {
 	return cli.NewCommandGroup("complaint", "Open, answer and decide complaints about listings",
-		newComplaintOpenCommand(), newComplaintNoticeCommand(), newComplaintTakeCommand(), newComplaintListCommand(), newComplaintShowCommand(),
-		newComplaintAnswerCommand(), newComplaintShareCommand(), cli.WithDraftFlag(newComplaintDecideCommand()), cli.WithDraftFlag(newComplaintClosedCommand()), cli.WithDraftFlag(newComplaintEraseCommand()))
+		newComplaintOpenCommand(),
+		newComplaintNoticeCommand(),
+		newComplaintTakeCommand(),
+		newComplaintListCommand(),
+		newComplaintShowCommand(),
+		newComplaintAnswerCommand(),
+		newComplaintShareCommand(),
+		cli.WithDraftFlag(newComplaintDecideCommand()),
+		cli.WithDraftFlag(newComplaintClosedCommand()),
+		cli.WithDraftFlag(newComplaintEraseCommand()),
+	)
 }
 
 type complaintJSON struct {
@@ -50,8 +59,20 @@ type complaintStepJSON struct {
 }
 
 func newComplaintJSON(c *apiv1.Complaint, names shared.NamesByReporterID) complaintJSON {
-	out := complaintJSON{ID: c.Id, Listing: c.Listing, Reporter: c.Reporter, Name: names[c.Reporter], Ground: c.Ground, State: c.State, Basis: c.Basis,
-		WaitsFor: c.WaitsFor, Due: apiv1.FormatMillis(c.DueMs), Ends: apiv1.FormatMillis(c.EndsMs), IsLate: c.Late, Filer: c.Filer}
+	out := complaintJSON{
+		ID:       c.Id,
+		Listing:  c.Listing,
+		Reporter: c.Reporter,
+		Name:     names[c.Reporter],
+		Ground:   c.Ground,
+		State:    c.State,
+		Basis:    c.Basis,
+		WaitsFor: c.WaitsFor,
+		Due:      apiv1.FormatMillis(c.DueMs),
+		Ends:     apiv1.FormatMillis(c.EndsMs),
+		IsLate:   c.Late,
+		Filer:    c.Filer,
+	}
 	return out
 }
 
@@ -70,21 +91,27 @@ func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
 		step := complaintStepJSON{Act: cmp.Or(c.Steps[i].Act, c.State), At: apiv1.FormatMillis(c.Steps[i].AtMs)}
 		switch {
 		case decrypted.Err != nil:
-			step.DecryptError, step.decryptCause = decrypted.Err.Error(), decrypted.Err
+			step.DecryptError = decrypted.Err.Error()
+			step.decryptCause = decrypted.Err
 		case decrypted.Words != nil:
-			step.Text, step.Papers = decrypted.Words.Text, decrypted.Words.Papers
+			step.Text = decrypted.Words.Text
+			step.Papers = decrypted.Words.Papers
 		}
 		j.Steps = append(j.Steps, step)
 	}
 }
 
 func newComplaintListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List complaints, the most urgent first",
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List complaints, the most urgent first",
 		Long: `List complaints, the most urgent first. By default, only complaints that have not ended are shown.
 
 A member sees the complaints about its own listings, and the complaints that it has sent to the hub.
 The hub and the auditor see all complaints.`,
-		Example: "  risknet complaint list\n  risknet --profile hub.yaml complaint list --state confirmed,referred", Args: cobra.NoArgs}
+		Example: "  risknet complaint list\n  risknet --profile hub.yaml complaint list --state confirmed,referred",
+		Args:    cobra.NoArgs,
+	}
 	states := cmd.Flags().StringSlice("state", nil, "show only complaints in these states, separated by commas: open, more_papers, confirmed, referred, conceded, upheld, amended, overturned, cancelled, lapsed, void")
 	listing := cmd.Flags().String("listing", "", "show only complaints about the listing with this `id`, such as 41.7")
 	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; specify its name or reporting `id`, or \"all\" for every institution")
@@ -96,7 +123,8 @@ The hub and the auditor see all complaints.`,
 			switch {
 			case *reporter == "all" || *reporter == "" && (*listing != "" || c.Profile().Role() != "member"):
 			case *reporter == "":
-				req.Reporter, req.Passed = c.Profile().Reporter, true // also list the complaints that this member passed to the hub
+				req.Reporter = c.Profile().Reporter
+				req.Passed = true // also list the complaints that this member passed to the hub
 			default:
 				if req.Reporter, err = shared.ResolveReporterID(cmd, c, *reporter); err != nil {
 					return err
@@ -106,7 +134,8 @@ The hub and the auditor see all complaints.`,
 			if err != nil {
 				return err
 			}
-			out, total := []complaintJSON{}, uint32(0)
+			out := []complaintJSON{}
+			total := uint32(0)
 			if _, err := c.Complaints(cmd.Context(), req, func(page *apiv1.ListComplaintsResponse) error {
 				total = page.Total
 				for _, item := range page.Complaints {
@@ -134,8 +163,13 @@ func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 			due = cli.Tr("{complaint}%s (late)", due)
 		}
 		rows = append(rows, table.Row{
-			c.ID, c.Listing, cli.TermFromTable(complaintGroundTerms, c.Ground), cli.TermFromTable(complaintStateTerms, c.State),
-			cli.TermFromTable(complaintPartyTerms, c.WaitsFor), due, cmp.Or(c.Name, c.Reporter),
+			c.ID,
+			c.Listing,
+			cli.TermFromTable(complaintGroundTerms, c.Ground),
+			cli.TermFromTable(complaintStateTerms, c.State),
+			cli.TermFromTable(complaintPartyTerms, c.WaitsFor),
+			due,
+			cmp.Or(c.Name, c.Reporter),
 		})
 	}
 	cli.PrintTable(w, cli.Columns("complaint", "listing", "ground", "state", "waits for", "due", "reporter"), rows)
@@ -145,7 +179,9 @@ func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 }
 
 func newComplaintShowCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID", Short: "Show a complaint and its history, or look up its state by receipt number",
+	cmd := &cobra.Command{
+		Use:   "show ID",
+		Short: "Show a complaint and its history, or look up its state by receipt number",
 		Long: `Show a complaint and its history.
 
 The notes in a complaint are encrypted. Only the institution that reported the listing, the
@@ -154,8 +190,11 @@ profile must list your institution's decryption key under "sealing_keys".
 
 The person or merchant who complained has a receipt number. Any institution can pass this number to
 --receipt. The command then shows only the ground, the state and the next deadline of the complaint.`,
-		Example: "  risknet complaint show 5a386e6b68a2007898b5d3ce4845ae65\n  risknet complaint show --receipt 0b6d5c1e8f2a4d7c9e3b1a5f60718293", Args: cobra.MaximumNArgs(1)}
-	receipt := cmd.Flags().String("receipt", "", "look up the complaint by its receipt number (32 hex `digits`) instead of its ID")
+		Example: "  risknet complaint show 5a386e6b68a2007898b5d3ce4845ae65\n  risknet complaint show --receipt 0b6d5c1e8f2a4d7c9e3b1a5f60718293",
+		Args:    cobra.MaximumNArgs(1),
+	}
+	receipt := cmd.Flags().String("receipt", "",
+		"look up the complaint by its receipt number (32 hex `digits`) instead of its ID")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*receipt == "") {
 			return cli.Usagef("ID: specify either a complaint ID or --receipt")
@@ -170,7 +209,10 @@ The person or merchant who complained has a receipt number. Any institution can 
 				if complaint, err = c.ComplaintByReceipt(cmd.Context(), *receipt); err != nil {
 					return err
 				}
-				out := receiptJSON{complaint.Ground, complaint.State, complaint.WaitsFor, apiv1.FormatMillis(complaint.DueMs), complaint.Late}
+				out := receiptJSON{
+					complaint.Ground, complaint.State, complaint.WaitsFor, apiv1.FormatMillis(complaint.DueMs),
+					complaint.Late,
+				}
 				return cli.Emit(cmd, out, out.print)
 			} else {
 				complaint, err = c.Complaint(cmd.Context(), args[0], 0)

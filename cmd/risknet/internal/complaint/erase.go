@@ -30,14 +30,17 @@ type complaintEraseOptions struct {
 }
 
 func newComplaintEraseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "erase --listing ID | --complaint ID", Short: "Erase the contents of complaints and of ended listings on every node, as the hub",
+	cmd := &cobra.Command{
+		Use:   "erase --listing ID | --complaint ID",
+		Short: "Erase the contents of complaints and of ended listings on every node, as the hub",
 		Long: `Erase the contents of complaints and listings on every node, when the law requires it. Only the hub
 can do this, and it cannot be undone. A listing must have ended before you can erase it.
 
 For each erased listing, the network keeps a hash of the identifier, so that it can refuse the same
 false report if it is sent again. Erasing does not prevent auditors from verifying the ledger.
 ` + fmt.Sprintf(shared.ListingIDsHelp, "risknet complaint erase --yes"),
-		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65"}
+		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65",
+	}
 	o := &complaintEraseOptions{ids: shared.AddListingFlags(cmd)}
 	cmd.Flags().StringSliceVar(&o.listings, "listing", nil, "`id` of an ended listing to erase; may be repeated")
 	cmd.Flags().StringSliceVar(&o.complaints, "complaint", nil, "`id` of a complaint to erase; may be repeated")
@@ -62,7 +65,8 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		// LookupReporters fails on an unknown listing, so that a typo erases nothing.
 		if len(records.Listings) > 1 {
-			if _, err := c.LookupReporters(cmd.Context(), records.Listings...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			_, err := c.LookupReporters(cmd.Context(), records.Listings...)
+			if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 				return err
 			}
 		}
@@ -80,7 +84,8 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		if len(out.Refused) > 0 {
-			return problem.Errorf("%s not erased: only listings that have ended can be erased", i18n.Count(len(out.Refused), "record"))
+			return problem.Errorf("%s not erased: only listings that have ended can be erased",
+				i18n.Count(len(out.Refused), "record"))
 		}
 		return nil
 	})
@@ -91,7 +96,8 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 func (o *complaintEraseOptions) collectIDs(cmd *cobra.Command) (records risk.Erase, err error) {
 	var inputIDs []cli.InputID
 	if len(o.complaints) == 0 || len(o.listings) > 0 || o.ids.File != "" {
-		if inputIDs, err = cli.ReadIDs(cmd, o.listings, o.ids.File, "id", "complaint", "complaints", "listing", "listings"); err != nil {
+		inputIDs, err = cli.ReadIDs(cmd, o.listings, o.ids.File, "id", "complaint", "complaints", "listing", "listings")
+		if err != nil {
 			return records, err
 		}
 	}
@@ -127,8 +133,12 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 	out := &eraseResultJSON{Listings: []string{}, Complaints: []string{}}
 	var draftedErr error
 	for len(records.Listings)+len(records.Complaints) > 0 {
-		batch := &risk.Erase{Listings: records.Listings[:min(len(records.Listings), risk.MaxErased)], Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)]}
-		records.Listings, records.Complaints = records.Listings[len(batch.Listings):], records.Complaints[len(batch.Complaints):]
+		batch := &risk.Erase{
+			Listings:   records.Listings[:min(len(records.Listings), risk.MaxErased)],
+			Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)],
+		}
+		records.Listings = records.Listings[len(batch.Listings):]
+		records.Complaints = records.Complaints[len(batch.Complaints):]
 		receipt, err := signer.Do(cmd.Context(), batch, nil, nil)
 		// With --draft, Do saves the command for a second signer, and returns an AddedToDraftError.
 		if _, ok := errors.AsType[*client.AddedToDraftError](err); ok {
@@ -147,7 +157,8 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 		}
 		out.Size = receipt.Leaf + 1
 		if len(receipt.Outcomes) != len(batchIDs) {
-			return nil, problem.Errorf("receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d records; upgrade the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
+			return nil, problem.Errorf("receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d records; upgrade the node, and run the command again",
+				receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
 		}
 		for i, outcome := range receipt.Outcomes {
 			switch {

@@ -14,7 +14,9 @@ import (
 )
 
 func newComplaintNoticeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "notice DECISION", Short: "Write a notice to the person whose payment was stopped",
+	cmd := &cobra.Command{
+		Use:   "notice DECISION",
+		Short: "Write a notice to the person whose payment was stopped",
 		Long: `Print a notice for a person whose payment your institution has stopped. DECISION is the id of the
 answer that stopped the payment. You can find it with "risknet decision list".
 
@@ -24,9 +26,12 @@ objection. It never names the institution that reported the listing.
 
 If the payment was stopped only because of money laundering, the law forbids a notice, and the
 command does not print one.`,
-		Example: "  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --lang zh\n  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --receipt 6f1d2c3b-0a9e8d7c-5b4f3e2d-1c0b9a88", Args: cobra.ExactArgs(1)}
+		Example: "  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --lang zh\n  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --receipt 6f1d2c3b-0a9e8d7c-5b4f3e2d-1c0b9a88",
+		Args:    cobra.ExactArgs(1),
+	}
 	language := cmd.Flags().String("lang", "", "language of the notice, zh or en (default: from the LANG environment variable)")
-	receipts := cmd.Flags().StringSlice("receipt", nil, "receipt number to include in the notice, as printed by \"risknet complaint open\"; may be repeated")
+	receipts := cmd.Flags().StringSlice("receipt", nil,
+		"receipt number to include in the notice, as printed by \"risknet complaint open\"; may be repeated")
 	contact := cmd.Flags().String("contact", "", "address or phone number that the person can use to object")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {

@@ -46,7 +46,9 @@ type complaintOpenOptions struct {
 
 func newComplaintOpenCommand() *cobra.Command {
 	o := &complaintOpenOptions{}
-	cmd := &cobra.Command{Use: "open --decision ID --ground GROUND", Short: "Object to the listings that stopped a payment",
+	cmd := &cobra.Command{
+		Use:   "open --decision ID --ground GROUND",
+		Short: "Object to the listings that stopped a payment",
 		Long: `File a complaint about each listing that stopped a payment. Set --decision to the decision_id that
 the check returned. Run the command at the institution that checked the payment, because only its
 nodes store the check's answer.
@@ -54,7 +56,8 @@ nodes store the check's answer.
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who objected. With --request, the command writes the
 complaints to a file instead, and you give that file to the hub. With --own, you open them without
-the hub, under your institution's reporting id. You can have up to ` + fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
+the hub, under your institution's reporting id. You can have up to ` +
+			fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
 
 The command prints a receipt number for each complaint. Give the number to the listed person or
 merchant. Any institution can use it to look up the complaint's state and deadline, but not
@@ -68,14 +71,18 @@ Values for --ground:
   cured            the report was right, but the reason for it no longer exists
   no_reason_given  the person or merchant was not told the reason for the listing`,
 		Example: "  risknet complaint open --decision 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --ground not_me --note \"The number changed hands in March.\" --request for-the-hub.json\n" +
-			"  risknet complaint open --listing 41.7 --ground wrong_facts --own"}
+			"  risknet complaint open --listing 41.7 --ground wrong_facts --own",
+	}
 	flags := cmd.Flags()
 	o.ids = shared.AddListingFlags(cmd)
-	flags.StringVar(&o.decision, "decision", "", "`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
+	flags.StringVar(&o.decision, "decision", "",
+		"`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
 	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
 	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
-	flags.StringVar(&o.note, "note", "", "statement of the listed person or merchant; readable by you, the hub, the auditor and the listing's reporter")
-	flags.StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only the file's name and hash are sent, not its contents")
+	flags.StringVar(&o.note, "note", "",
+		"statement of the listed person or merchant; readable by you, the hub, the auditor and the listing's reporter")
+	flags.StringArrayVar(&o.papers, "paper", nil,
+		"a `file` with evidence; only the file's name and hash are sent, not its contents")
 	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporting id, instead of through the hub")
 	flags.StringVar(&o.request, "request", "", "write the complaints to this `file` for the hub, instead of sending them")
 	_ = cmd.MarkFlagRequired("ground")
@@ -103,7 +110,8 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 		}
 		if o.request != "" {
 			if len(ids) > maxComplaintsPerBatch {
-				return cli.Usagef("request: a file can contain at most %d complaints; specify fewer listings, or omit --request", maxComplaintsPerBatch)
+				return cli.Usagef("request: a file can contain at most %d complaints; specify fewer listings, or omit --request",
+					maxComplaintsPerBatch)
 			}
 			complaints, err := o.newComplaints(cmd, c, ground, ids)
 			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
@@ -122,7 +130,9 @@ const maxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.Ma
 
 // openComplaints sends the complaints in batches. After an error, it still prints the receipts of
 // earlier batches.
-func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author, ground risk.Ground, ids []risk.ListingID) error {
+func (o *complaintOpenOptions) openComplaints(
+	cmd *cobra.Command, c *client.Client, signer *client.Author, ground risk.Ground, ids []risk.ListingID,
+) error {
 	if len(ids) > 1 {
 		if _, err := c.LookupReporters(cmd.Context(), ids...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 			return err
@@ -131,15 +141,19 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 	result := openedComplaintsJSON{}
 	var sendErr error
 	for batch := range slices.Chunk(ids, maxComplaintsPerBatch) {
-		node, size := "", uint64(0)
+		node := ""
+		size := uint64(0)
 		complaints, err := o.newComplaints(cmd, c, ground, batch)
 		if err == nil {
 			node, size, err = client.FileComplaints(cmd.Context(), c, signer, complaints, o.isOwn)
 		}
-		if sendErr = err; err != nil {
+		sendErr = err
+		if err != nil {
 			break
 		}
-		result.Complaints, result.Passed, result.Size = append(result.Complaints, complaintRows(complaints)...), cmp.Or(node, result.Passed), max(size, result.Size)
+		result.Complaints = append(result.Complaints, complaintRows(complaints)...)
+		result.Passed = cmp.Or(node, result.Passed)
+		result.Size = max(size, result.Size)
 	}
 	if sendErr != nil && len(result.Complaints) == 0 {
 		return sendErr
@@ -173,7 +187,9 @@ func (o *complaintOpenOptions) listingIDs(cmd *cobra.Command, c *client.Client) 
 
 // newComplaints creates the complaints, and encrypts their texts for the institutions that may read
 // them. It does not check whether the network will accept the complaints.
-func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Client, ground risk.Ground, ids []risk.ListingID) ([]client.Objection, error) {
+func (o *complaintOpenOptions) newComplaints(
+	cmd *cobra.Command, c *client.Client, ground risk.Ground, ids []risk.ListingID,
+) ([]client.Objection, error) {
 	papers, err := hashDocuments(cmd, c, o.papers)
 	if err != nil {
 		return nil, err
@@ -187,9 +203,11 @@ func (o *complaintOpenOptions) newComplaints(cmd *cobra.Command, c *client.Clien
 		warnAuditorsCanRead(cmd, sealer, client.ComplaintContent{Text: o.note, Papers: papers})
 	}
 	var keyless []string
-	complaints, err := sealer.PrepareComplaints(ids, ground, client.ComplaintContent{Text: o.note, Papers: papers}, func(reporter string) {
+	content := client.ComplaintContent{Text: o.note, Papers: papers}
+	complaints, err := sealer.PrepareComplaints(ids, ground, content, func(reporter string) {
 		if !slices.Contains(o.warnedInstitutions, reporter) {
-			o.warnedInstitutions, keyless = append(o.warnedInstitutions, reporter), append(keyless, reporter)
+			o.warnedInstitutions = append(o.warnedInstitutions, reporter)
+			keyless = append(keyless, reporter)
 		}
 	})
 	if err == nil { // after an error, there is no text to warn about
@@ -256,7 +274,9 @@ func warnAboutMissingKeys(cmd *cobra.Command, sealer *client.Sealer, keyless []s
 
 // writeRequest saves the complaints to a file for the user to hand to the hub, as an alternative to
 // sending them through nodes.
-func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client, signer *client.Author, complaints []client.PreparedComplaint, out openedComplaintsJSON) error {
+func (o *complaintOpenOptions) writeRequest(
+	cmd *cobra.Command, c *client.Client, signer *client.Author, complaints []client.PreparedComplaint, out openedComplaintsJSON,
+) error {
 	text, err := json.MarshalIndent(client.NewComplaintRequest(signer.Network, c.Profile().Reporter, complaints), "", "  ")
 	if err != nil {
 		return err
@@ -278,12 +298,14 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 
 // refusalError returns an error if the network refused any complaint.
 func (j *openedComplaintsJSON) refusalError() error {
-	refusedCount, firstRefused := 0, openedComplaint{}
+	refusedCount := 0
+	firstRefused := openedComplaint{}
 	for _, complaint := range j.Complaints {
 		if complaint.Refusal == "" {
 			continue
 		}
-		if refusedCount++; refusedCount == 1 {
+		refusedCount++
+		if refusedCount == 1 {
 			firstRefused = complaint
 		}
 	}
@@ -291,9 +313,12 @@ func (j *openedComplaintsJSON) refusalError() error {
 	case 0:
 		return nil
 	case len(j.Complaints):
-		return problem.Errorf("no complaint was opened: listing %s: %s", firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+		return problem.Errorf("no complaint was opened: listing %s: %s",
+			firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 	}
-	return problem.Errorf("failed to open %s of %s; first failure: listing %s: %s", cli.FormatCount(refusedCount), i18n.Count(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+	return problem.Errorf("failed to open %s of %s; first failure: listing %s: %s",
+		cli.FormatCount(refusedCount), i18n.Count(len(j.Complaints), "complaint"),
+		firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 }
 
 func (j openedComplaintsJSON) print(w io.Writer) {

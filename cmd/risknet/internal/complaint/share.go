@@ -21,7 +21,9 @@ type textSharer struct {
 }
 
 func newComplaintShareCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "share [ID]...", Short: "Re-encrypt the notes in complaints for your newest key, or for an auditor",
+	cmd := &cobra.Command{
+		Use:   "share [ID]...",
+		Short: "Re-encrypt the notes in complaints for your newest key, or for an auditor",
 		Long: `Re-encrypt the notes in complaints, so that your institution's newest sealing key can decrypt them.
 A sealing key is the key with which an institution reads these notes. The hub keeps its access.
 
@@ -33,8 +35,10 @@ However, if the hub opened a complaint for you, the hub must share that complain
 
 The hub can use --with to let another institution read the notes. This helps an institution that has
 lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,
-		Example: "  risknet complaint share\n  risknet --profile hub.yaml complaint share 5a386e6b68a2007898b5d3ce4845ae65 --with auditor"}
-	institutions := cmd.Flags().StringSlice("with", nil, "name or reporting id of an `institution` that may read the notes (hub only)")
+		Example: "  risknet complaint share\n  risknet --profile hub.yaml complaint share 5a386e6b68a2007898b5d3ce4845ae65 --with auditor",
+	}
+	institutions := cmd.Flags().StringSlice("with", nil,
+		"name or reporting id of an `institution` that may read the notes (hub only)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(*institutions) > 0 && len(args) == 0 {
 			return cli.Usagef("ID: --with requires the ids of the complaints to share")
@@ -73,7 +77,8 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 		return nil, cli.Usagef("with: only the hub can share complaint texts with other institutions")
 	}
 	if len(institutions) > client.MaxReaders-2 { // PrepareShare adds up to two readers of its own
-		return nil, cli.Usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
+		return nil, cli.Usagef("with: got %d institutions; at most %d are allowed at a time",
+			len(institutions), client.MaxReaders-2)
 	}
 	for _, name := range institutions {
 		reporter, err := shared.ResolveReporterID(cmd, c, name)

@@ -46,7 +46,8 @@ func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Send
 	for _, result := range results {
 		refusals[result.Complaint] = result.Refusal
 	}
-	out, refusedCount := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}, 0
+	out := answeredComplaintsJSON{Complaints: []answeredComplaint{}, Size: size}
+	refusedCount := 0
 	var holdsErr error // after an error, no further holds are withdrawn
 	for _, step := range steps {
 		answer := answeredComplaint{ID: step.complaint.String(), Refusal: refusals[step.complaint]}
@@ -64,7 +65,8 @@ func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Send
 		out.Complaints = append(out.Complaints, answer)
 	}
 	if err := cli.Emit(cmd, out, func(w io.Writer) {
-		if out.print(w); len(steps) == 0 {
+		out.print(w)
+		if len(steps) == 0 {
 			cli.Printf(w, "your newest key can already decrypt the texts of all open complaints\n")
 		}
 	}); err != nil {
@@ -78,7 +80,8 @@ func sendComplaintSteps(cmd *cobra.Command, c *client.Client, sender client.Send
 func refusedStepsError(steps []complaintStep, refusedCount int) error {
 	for _, step := range steps {
 		if step.wrongParty != nil {
-			return problem.Errorf("%d of %d were refused; the step for complaint %s was not sent: %w", refusedCount, len(steps), step.complaint, step.wrongParty)
+			return problem.Errorf("%d of %d were refused; the step for complaint %s was not sent: %w",
+				refusedCount, len(steps), step.complaint, step.wrongParty)
 		}
 	}
 	if refusedCount > 0 {

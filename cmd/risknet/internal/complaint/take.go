@@ -13,14 +13,18 @@ import (
 )
 
 func newComplaintTakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "take [FILE]", Short: "Open the complaints that other institutions have sent to the hub",
+	cmd := &cobra.Command{
+		Use:   "take [FILE]",
+		Short: "Open the complaints that other institutions have sent to the hub",
 		Long: `Open the complaints that other institutions have sent to the hub. Only the hub can run this command.
 
 Without FILE, the command opens the complaints that are waiting at the hub's node. With FILE, it opens
 the complaints in a file that an institution wrote with "risknet complaint open --request".
 
 The ledger records the complaints in the hub's name, so it does not reveal which institution complained.`,
-		Example: "  risknet --profile hub.yaml complaint take\n  risknet --profile hub.yaml complaint take for-the-hub.json", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet --profile hub.yaml complaint take\n  risknet --profile hub.yaml complaint take for-the-hub.json",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			if c.Profile().Role() != "hub" {
@@ -63,7 +67,8 @@ func submitForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *cli
 		if err := out.submitRequestContents(cmd, signer, request.Text); err != nil {
 			return err
 		}
-		cli.Note(cmd, "passed on by %s: %s", cli.OneLine(request.Institution), i18n.Count(len(out.Complaints)-countBefore, "complaint"))
+		cli.Note(cmd, "passed on by %s: %s", cli.OneLine(request.Institution),
+			i18n.Count(len(out.Complaints)-countBefore, "complaint"))
 		return nil
 	})
 	if err == nil && waitingCount == 0 {

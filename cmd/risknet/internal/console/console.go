@@ -23,7 +23,9 @@ type consoleJSON struct {
 
 func NewConsoleCommand() *cobra.Command {
 	noBrowser := false
-	cmd := &cobra.Command{Use: "console [PATH]", Short: "Open the web console to check payments, look up past answers and see the nodes",
+	cmd := &cobra.Command{
+		Use:   "console [PATH]",
+		Short: "Open the web console to check payments, look up past answers and see the nodes",
 		Long: `Opens the console, a web interface in Chinese and English, in your browser. There you can check
 a payment, find out why a payment was refused, record its outcome, and see the state of the
 nodes.
@@ -36,7 +38,9 @@ To open a particular page, pass its PATH. Every page shows its PATH at the botto
 colleague can open the same page in their own console.
 
 JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each page in the menu.`,
-		Example: "  risknet --profile member.yaml console\n  risknet --profile member.yaml console \"decisions?advice=deny\"", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet --profile member.yaml console\n  risknet --profile member.yaml console \"decisions?advice=deny\"",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "print the link, but do not open a browser")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		page := ""
@@ -72,10 +76,12 @@ JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each pag
 
 // openBrowser opens a link in the default browser without waiting for it.
 func openBrowser(link string) error {
-	name, args := "xdg-open", []string{link}
+	name := "xdg-open"
+	args := []string{link}
 	switch runtime.GOOS {
 	case "windows":
-		name, args = "rundll32", []string{"url.dll,FileProtocolHandler", link}
+		name = "rundll32"
+		args = []string{"url.dll,FileProtocolHandler", link}
 	case "darwin":
 		name = "open"
 	}

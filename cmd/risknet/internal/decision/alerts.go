@@ -45,17 +45,38 @@ type alertJSON struct {
 }
 
 func alertOf(a *apiv1.Alert) alertJSON {
-	return alertJSON{Cursor: a.Cursor, At: cli.TimeText(a.AtMs), Event: a.What, Cause: a.Cause, Kind: a.Kind, Listing: a.Listing, Code: a.Code,
-		Level: a.Level, List: a.List, Transaction: a.TransactionId, CheckedAt: cli.TimeText(a.CheckedAtMs), Amount: a.Amount,
-		Currency: a.Currency, AdviceThen: a.AdviceThen, AdviceNow: a.AdviceNow, LedgerSize: a.Size, LostAlerts: a.Lost,
-		Decision: a.DecisionId, Rules: a.Rules, RulesVersion: a.RulesVersion, RulesChange: a.RulesChange}
+	return alertJSON{
+		Cursor:       a.Cursor,
+		At:           cli.TimeText(a.AtMs),
+		Event:        a.What,
+		Cause:        a.Cause,
+		Kind:         a.Kind,
+		Listing:      a.Listing,
+		Code:         a.Code,
+		Level:        a.Level,
+		List:         a.List,
+		Transaction:  a.TransactionId,
+		CheckedAt:    cli.TimeText(a.CheckedAtMs),
+		Amount:       a.Amount,
+		Currency:     a.Currency,
+		AdviceThen:   a.AdviceThen,
+		AdviceNow:    a.AdviceNow,
+		LedgerSize:   a.Size,
+		LostAlerts:   a.Lost,
+		Decision:     a.DecisionId,
+		Rules:        a.Rules,
+		RulesVersion: a.RulesVersion,
+		RulesChange:  a.RulesChange,
+	}
 }
 
 // errAlertCountReached ends a stream of alerts after the requested number.
 var errAlertCountReached = errors.New("enough")
 
 func newAlertsTailCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "tail", Short: "Print your node's alerts about payments that it checked earlier",
+	cmd := &cobra.Command{
+		Use:   "tail",
+		Short: "Print your node's alerts about payments that it checked earlier",
 		Long: `Print alerts about payments that your node checked earlier. The node remembers your institution's
 checks, by default for up to 30 days. It creates an alert when a listing that affects one of these
 payments is added, becomes stricter or ends. The alert shows the payment, the advice at the time of
@@ -71,7 +92,9 @@ any money yet, because the hub is still examining the case and may restore the l
 If the hub turns off a rule or activates another rule set, the node rechecks the payments that rules
 had held or refused. The alert "can_go_on" means that no listing, exception or rule stops the
 payment any more.`,
-		Example: "  risknet alerts tail\n  risknet alerts tail --after 1795444477123456 --follow -o ndjson | ./handle", Args: cobra.NoArgs}
+		Example: "  risknet alerts tail\n  risknet alerts tail --after 1795444477123456 --follow -o ndjson | ./handle",
+		Args:    cobra.NoArgs,
+	}
 	after := cmd.Flags().Uint64("after", 0, "print only the alerts that follow the alert with this `cursor`")
 	follow := cmd.Flags().Bool("follow", false, "keep waiting for new alerts, and reconnect if the node becomes unreachable")
 	count := cmd.Flags().Uint64("count", 0, "exit after printing this number of alerts")
@@ -88,12 +111,14 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 	if err != nil {
 		return err
 	}
-	out, printed := cli.NewRowWriter(cmd), uint64(0)
+	out := cli.NewRowWriter(cmd)
+	printed := uint64(0)
 	if format == "human" {
 		out = nil
 	}
 	err = c.WatchAlerts(cmd.Context(), after, follow, func(a *apiv1.Alert) error {
-		if printed++; out == nil {
+		printed++
+		if out == nil {
 			printAlert(cmd, a)
 		} else if err := errors.Join(out.Write(alertOf(a)), out.Flush(follow)); err != nil {
 			return err
@@ -128,9 +153,13 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	if payment == "" {
 		payment = cli.Tr("a payment")
 	}
-	what, kind := cli.TermFromTable(alertsInChinese, a.What), shared.KindText(a.Kind)
-	cli.Printf(cmd.OutOrStdout(), "%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n", a.Cursor, cli.TimeText(a.AtMs), what,
-		payment, cli.TimeText(a.CheckedAtMs), cli.AdviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, cli.AdviceText(a.AdviceNow), cli.Tr("%s", alertCauseTexts[a.Cause]))
+	what := cli.TermFromTable(alertsInChinese, a.What)
+	kind := shared.KindText(a.Kind)
+	cli.Printf(cmd.OutOrStdout(),
+		"%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n",
+		a.Cursor, cli.TimeText(a.AtMs), what,
+		payment, cli.TimeText(a.CheckedAtMs), cli.AdviceText(a.AdviceThen), kind, a.Listing,
+		a.Code, a.Level, cli.AdviceText(a.AdviceNow), cli.Tr("%s", alertCauseTexts[a.Cause]))
 }
 
 // alertCauseTexts explains why a listing no longer affects a payment. Users must not
@@ -150,6 +179,8 @@ var alertsInChinese = map[string]string{"listed": "已列入名单", "risen": "�
 // rules allow.
 func printReleasedPayment(cmd *cobra.Command, alert *apiv1.Alert) {
 	reason := explain.ReleasedPayment(alert)
-	cli.Printf(cmd.OutOrStdout(), "%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n", alert.Cursor, cli.TimeText(alert.AtMs),
-		cli.OneLine(alert.TransactionId), cli.TimeText(alert.CheckedAtMs), cli.AdviceText(alert.AdviceThen), cli.AdviceText(alert.AdviceNow), cli.OneLine(cli.Tr("%s", reason)))
+	cli.Printf(cmd.OutOrStdout(), "%d  %s  can go on  %s (checked %s, advice then: %s): advice now: %s; %s\n",
+		alert.Cursor, cli.TimeText(alert.AtMs),
+		cli.OneLine(alert.TransactionId), cli.TimeText(alert.CheckedAtMs),
+		cli.AdviceText(alert.AdviceThen), cli.AdviceText(alert.AdviceNow), cli.OneLine(cli.Tr("%s", reason)))
 }

@@ -18,7 +18,9 @@ import (
 
 func NewCheckCommand() *cobra.Command {
 	var o shared.CheckOptions
-	cmd := &cobra.Command{Use: "check --subject KIND=VALUE …", Short: "Check a payment, or a file of payments, against the lists and rules",
+	cmd := &cobra.Command{
+		Use:   "check --subject KIND=VALUE …",
+		Short: "Check a payment, or a file of payments, against the lists and rules",
 		Long: `Asks the node whether a payment may go ahead. The node looks up the payment's subjects
 (identifiers such as a card, an account or an IP address), applies the rules, and answers with
 advice, such as allow or deny. With --file, every payment in the file is checked.
@@ -33,7 +35,8 @@ its other subjects already stop the payment. Use --no-subjects to accept rows wi
 without a payee.`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
-		Args: cobra.NoArgs}
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.Subjects, "subject", nil, "an identifier in the payment, as `kind=value`, such as ip=203.0.113.9; you can put a role (payer, payee or other) in front, as in payee.account=0102/6222; may be repeated")
 	flags.StringVar(&o.File, "file", "", "check every payment in this CSV or NDJSON `file`; use - for standard input")
@@ -43,7 +46,8 @@ without a payee.`,
 		flags.String(f.Name, "", f.Usage)
 	}
 	flags.Uint64Var(&o.Question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; to include an import in the answer, pass the ledger size that the import printed")
-	maxAge := cli.DurationFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
+	maxAge := cli.DurationFlag(cmd, "max-age", 0,
+		"treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.Question.Explain, "explain", false, "show how each rule was evaluated")
 	flags.BoolVar(&o.ExitCode, "exit-code", false, exitCodeHelp)
 	shared.AddNoSubjectsFlag(cmd, &o.Question)

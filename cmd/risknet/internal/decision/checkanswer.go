@@ -30,7 +30,8 @@ func printCheckAnswer(w io.Writer, answer apiv1.Answer) {
 		fmt.Fprintln(w, cli.Tr("this node has lost contact with the other nodes; its data may be out of date"))
 	}
 	if answer.OtherInstitution != "" {
-		cli.Printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n", answer.OtherInstitution)
+		cli.Printf(w, "this answer comes from a node of %s, so your institution's exceptions were not applied\n",
+			answer.OtherInstitution)
 	}
 	if len(answer.BrakedRules) > 0 { // rules reverted for stopping too many payments
 		cli.Printf(w, "%s\n", explain.BrakedRules(answer.BrakedRules))
@@ -78,7 +79,10 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 		if name == "" {
 			name = r.Listing
 		}
-		rows = append(rows, table.Row{name, r.Code, r.Level, cli.AdviceText(r.Advice), cli.InLocale(r.Text, r.TextZH) + shared.MatchedText(r.Matched)})
+		rows = append(rows, table.Row{
+			name, r.Code, r.Level, cli.AdviceText(r.Advice),
+			cli.InLocale(r.Text, r.TextZH) + shared.MatchedText(r.Matched),
+		})
 		codes = append(codes, r.Code)
 	}
 	cli.PrintTable(w, cli.Columns("reason", "code", "level", "advice", "text"), rows)
@@ -93,8 +97,15 @@ func weightInChinese(weight *apiv1.AnswerWeight) string {
 		return weight.TextZH
 	}
 	// Origins counts the independent sources of the reports. Named means that only a name is known.
-	riskWeight := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority, Named: weight.NameOnly,
-		ReviewDue: weight.ReviewDue, AtMost: strictestAdvice, Policy: weight.Policy}
+	riskWeight := risk.Weight{
+		Confidence: uint16(weight.Confidence),
+		Origins:    int(weight.Origins),
+		Authority:  weight.Authority,
+		Named:      weight.NameOnly,
+		ReviewDue:  weight.ReviewDue,
+		AtMost:     strictestAdvice,
+		Policy:     weight.Policy,
+	}
 	return riskWeight.Chinese()
 }
 

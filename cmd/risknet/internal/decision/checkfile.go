@@ -31,7 +31,8 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 	if err != nil {
 		return err
 	}
-	if o.Question.Amounts == "" && !lines.InYuan() && slices.ContainsFunc(lines.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
+	if o.Question.Amounts == "" && !lines.InYuan() &&
+		slices.ContainsFunc(lines.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
 		cli.Note(cmd, "amounts are read as fen (minor units); if they are in yuan, add --amounts yuan")
 	}
 	out := &shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}

@@ -32,14 +32,19 @@ type hourlyPaymentCountJSON struct {
 }
 
 func newDecisionCountCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "count", Short: "Count the payments checked in each hour, by advice",
+	cmd := &cobra.Command{
+		Use:   "count",
+		Short: "Count the payments checked in each hour, by advice",
 		Long: `Shows how many payments your nodes checked in each hour, and how many got each advice. Hours without
 payments are omitted. Nodes keep these counts for a year.
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
 "hold_funds","deny"}],"kept_from"}. With -o ndjson, each hour is printed on its own line.`,
-		Example: "  risknet decision count\n  risknet decision count --since 30d -o json", Args: cobra.NoArgs}
-	since := cmd.Flags().String("since", "24h", "count payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+		Example: "  risknet decision count\n  risknet decision count --since 30d -o json",
+		Args:    cobra.NoArgs,
+	}
+	since := cmd.Flags().String("since", "24h",
+		"count payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from, _, err := cli.ParsePastPeriod(*since, "", wallclock.Now())
 		if err != nil {
@@ -57,10 +62,14 @@ JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_sett
 }
 
 func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
-	out, total := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: cli.TimeText(counts.SinceMs)}, uint64(0)
+	out := paymentCountsJSON{Hours: []hourlyPaymentCountJSON{}, KeptFrom: cli.TimeText(counts.SinceMs)}
+	total := uint64(0)
 	for _, h := range counts.Hours {
 		total += h.Payments()
-		out.Hours = append(out.Hours, hourlyPaymentCountJSON{cli.TimeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement, h.HoldFunds, h.Deny})
+		out.Hours = append(out.Hours, hourlyPaymentCountJSON{
+			cli.TimeText(h.AtMs), h.Payments(), h.Allow, h.Observe, h.StepUp, h.Limit, h.DelaySettlement,
+			h.HoldFunds, h.Deny,
+		})
 	}
 	if format, _ := cli.FormatOf(cmd); format == "ndjson" {
 		return cli.Emit(cmd, out.Hours, nil)
@@ -68,10 +77,21 @@ func emitCounts(cmd *cobra.Command, counts *apiv1.CountPaymentsResponse) error {
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for i, h := range out.Hours {
-			rows = append(rows, table.Row{cli.LocalTime(counts.Hours[i].AtMs), cli.FormatCount(h.Payments), cli.FormatCount(h.Allow), cli.FormatCount(h.Observe), cli.FormatCount(h.StepUp), cli.FormatCount(h.Limit), cli.FormatCount(h.DelaySettlement), cli.FormatCount(h.HoldFunds), cli.FormatCount(h.Deny)})
+			rows = append(rows, table.Row{
+				cli.LocalTime(counts.Hours[i].AtMs),
+				cli.FormatCount(h.Payments),
+				cli.FormatCount(h.Allow),
+				cli.FormatCount(h.Observe),
+				cli.FormatCount(h.StepUp),
+				cli.FormatCount(h.Limit),
+				cli.FormatCount(h.DelaySettlement),
+				cli.FormatCount(h.HoldFunds),
+				cli.FormatCount(h.Deny),
+			})
 		}
 		if len(rows) > 0 {
-			cli.PrintColumns(w, 1, cli.Columns("hour", "payments", "allow", "observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
+			cli.PrintColumns(w, 1, cli.Columns("hour", "payments", "allow",
+				"observe", "step_up", "limit", "delay_settlement", "hold_funds", "deny"), rows)
 		}
 		cli.Printf(w, "%s\n", i18n.Count(int(total), "payment"))
 	})

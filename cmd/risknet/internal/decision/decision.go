@@ -21,7 +21,13 @@ import (
 
 func NewDecisionCommand() *cobra.Command {
 	return cli.NewCommandGroup("decision", "Review past payment checks, and record how the payments turned out",
-		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newReportCleanPlacesCommand())
+		newDecisionShowCommand(),
+		newDecisionListCommand(),
+		newDecisionCountCommand(),
+		newDecisionOutcomeCommand(),
+		newDecisionReportCommand(),
+		newReportCleanPlacesCommand(),
+	)
 }
 
 type decisionJSON struct {
@@ -72,10 +78,30 @@ type outcomeJSON struct {
 
 func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 	p := d.Payment
-	out := decisionJSON{ID: d.Id, At: cli.TimeText(d.AtMs), Institution: d.Institution, Program: d.Program, Node: d.Node,
-		Payment: checkedPaymentJSON{TransactionID: p.GetTransactionId(), Time: cli.TimeText(p.GetTimeMs()), Amount: p.GetAmount(), Currency: p.GetCurrency(), MCC: p.GetMcc(),
-			Channel: p.GetChannel(), Scene: p.GetScene(), Country: p.GetCountry(), PayerCountry: p.GetPayerCountry(), Phase: p.GetPhase(), Purpose: p.GetPurpose()},
-		Subjects: []subjectRoleJSON{}, Answer: apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})), Facts: []factsJSON{}, Outcomes: []outcomeJSON{}}
+	out := decisionJSON{
+		ID:          d.Id,
+		At:          cli.TimeText(d.AtMs),
+		Institution: d.Institution,
+		Program:     d.Program,
+		Node:        d.Node,
+		Payment: checkedPaymentJSON{
+			TransactionID: p.GetTransactionId(),
+			Time:          cli.TimeText(p.GetTimeMs()),
+			Amount:        p.GetAmount(),
+			Currency:      p.GetCurrency(),
+			MCC:           p.GetMcc(),
+			Channel:       p.GetChannel(),
+			Scene:         p.GetScene(),
+			Country:       p.GetCountry(),
+			PayerCountry:  p.GetPayerCountry(),
+			Phase:         p.GetPhase(),
+			Purpose:       p.GetPurpose(),
+		},
+		Subjects: []subjectRoleJSON{},
+		Answer:   apiv1.AnswerOf(cmp.Or(d.Answer, &apiv1.CheckResponse{})),
+		Facts:    []factsJSON{},
+		Outcomes: []outcomeJSON{},
+	}
 	for _, s := range d.Subjects {
 		out.Subjects = append(out.Subjects, subjectRoleJSON{s.Kind, s.Role})
 	}
@@ -92,9 +118,14 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 // unknown values.
 func factsByName(f *apiv1.Facts) map[string]any {
 	// f.Signs counts recent indications that the payer's card is being misused.
-	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
-		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
-		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments, "habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs}
+	facts := map[string]any{
+		"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint,
+		"watch": f.Watch,
+		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own,
+		"confidence": f.Confidence, "origins": f.Origins,
+		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments,
+		"habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs,
+	}
 	for name, counts := range map[string][]int64{"count_": f.Count, "amount_": f.Amount, "parties_": f.Parties} {
 		for i, n := range counts[:min(len(counts), rules.Windows)] {
 			facts[name+rules.WindowNames[i]] = n
@@ -115,7 +146,8 @@ func factsByName(f *apiv1.Facts) map[string]any {
 // printDecision prints a stored payment check: the request, the answer and its reasons.
 func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
-	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs), cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
+	fmt.Fprintf(w, "%s  %s  %s\n", cli.AdviceText(out.Answer.Advice), cli.LocalTime(d.AtMs),
+		cmp.Or(cli.OneLine(out.Payment.TransactionID), cli.Tr("(no transaction id)")))
 	cli.Printf(w, "decision %s from node %s, requested by %s\n", out.ID, out.Node, out.Program)
 	fmt.Fprintf(w, "%s: %s\n", cli.Tr("asked"), strings.Join(queryText(d), ", "))
 	printCheckAnswer(w, out.Answer)
@@ -124,7 +156,9 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 		fmt.Fprintln(w, cli.Tr("facts used by the rules, in addition to the payment's fields:"))
 	}
 	for i, f := range out.Facts {
-		text, subjects := factsText(f.Facts), f.About // one line for all subjects with the same facts
+		// One line covers all subjects with the same facts.
+		text := factsText(f.Facts)
+		subjects := f.About
 		for _, other := range out.Facts[i+1:] {
 			if factsText(other.Facts) == text {
 				subjects += ", " + other.About
@@ -135,7 +169,8 @@ func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string)
 		}
 	}
 	for _, o := range d.Outcomes {
-		fmt.Fprintf(w, "%s: %s  %s  %s\n", cli.Tr("outcome"), cli.TermFromTable(paymentOutcomeTerms, o.Result), cli.LocalTime(o.AtMs), cli.OneLine(o.Note))
+		fmt.Fprintf(w, "%s: %s  %s  %s\n", cli.Tr("outcome"),
+			cli.TermFromTable(paymentOutcomeTerms, o.Result), cli.LocalTime(o.AtMs), cli.OneLine(o.Note))
 	}
 }
 
@@ -208,7 +243,9 @@ func loadRuleConditions(cmd *cobra.Command, c *client.Client, version uint32) ma
 const decisionIDDigits = 32
 
 func newDecisionShowCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID|--transaction T", Short: "Show why a payment got its advice",
+	cmd := &cobra.Command{
+		Use:   "show ID|--transaction T",
+		Short: "Show why a payment got its advice",
 		Long: `Shows why a payment got its advice: the request, the reasons for the advice, the rules that matched,
 and the values that these rules used.
 
@@ -217,14 +254,17 @@ the payment was checked several times, --transaction shows the newest check in f
 others.
 
 Nodes do not store identifiers such as card or phone numbers, so the output does not show them.`,
-		Example: "  risknet decision show --transaction T-1\n  risknet decision show 0193f0e2a1b2deadbeef000000000007 -o json", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet decision show --transaction T-1\n  risknet decision show 0193f0e2a1b2deadbeef000000000007 -o json",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*transaction == "") {
 			return cli.Usagef("id: specify either a decision_id or --transaction")
 		}
 		if len(args) == 1 && len(args[0]) != decisionIDDigits {
-			return cli.Usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
+			return cli.Usagef("id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s",
+				args[0], decisionIDDigits, args[0])
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			var d *apiv1.Decision
@@ -258,8 +298,12 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction string) (*apiv1.Decision, []*apiv1.Decision, error) {
 	var decisions []*apiv1.Decision
 	var lastPage *apiv1.ListDecisionsResponse
-	_, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{TransactionId: transaction, Limit: 100}, func(page *apiv1.ListDecisionsResponse) error {
-		decisions, lastPage = append(decisions, page.Decisions...), page
+	_, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{
+		TransactionId: transaction,
+		Limit:         100,
+	}, func(page *apiv1.ListDecisionsResponse) error {
+		decisions = append(decisions, page.Decisions...)
+		lastPage = page
 		return nil
 	})
 	if err != nil {
@@ -287,7 +331,16 @@ func printDecisions(w io.Writer, decisions []*apiv1.Decision) {
 		if d.Payment.GetAmount() != 0 {
 			amount = client.AmountText(d.Payment.Amount, d.Payment.Currency)
 		}
-		rows = append(rows, table.Row{cli.LocalTime(d.AtMs), cli.AdviceText(d.Answer.GetAdvice()), cli.OneLine(d.Payment.GetTransactionId()), amount, cli.PhaseNames.PlainLabel(d.Payment.GetPhase()), strings.Join(reasons, " "), outcome, d.Id})
+		rows = append(rows, table.Row{
+			cli.LocalTime(d.AtMs),
+			cli.AdviceText(d.Answer.GetAdvice()),
+			cli.OneLine(d.Payment.GetTransactionId()),
+			amount,
+			cli.PhaseNames.PlainLabel(d.Payment.GetPhase()),
+			strings.Join(reasons, " "),
+			outcome,
+			d.Id,
+		})
 	}
 	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "phase", "reasons", "outcome", "id"), rows)
 }

@@ -50,7 +50,9 @@ type fraudReportJSON struct {
 
 func newDecisionReportCommand() *cobra.Command {
 	var o fraudReportOptions
-	cmd := &cobra.Command{Use: "report --file PAYMENTS --subject FIELD", Short: "Report the merchants, accounts or terminals involved in your confirmed frauds",
+	cmd := &cobra.Command{
+		Use:   "report --file PAYMENTS --subject FIELD",
+		Short: "Report the merchants, accounts or terminals involved in your confirmed frauds",
 		Long: `Tells the network which merchants, accounts or other subjects were involved in your confirmed frauds.
 A confirmed fraud is a payment that you have marked as confirmed_fraud with "risknet decision
 outcome".
@@ -71,12 +73,16 @@ already reported since the fraud was confirmed, so you can run it every night. F
 the listing, such as --level and --expires, work as in "risknet list import".`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
 			"  risknet decision report --file payments.csv --subject payee.merchant --code 12 --dry-run\n" +
-			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes", Args: cobra.NoArgs}
+			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes",
+		Args: cobra.NoArgs,
+	}
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "csv, xlsx or ndjson `file` with your payments; - is standard input")
-	f.StringArrayVar(&o.subjects, "subject", nil, "`field` that contains the subject to report, such as payee.merchant; may be repeated")
+	f.StringArrayVar(&o.subjects, "subject", nil,
+		"`field` that contains the subject to report, such as payee.merchant; may be repeated")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
-	f.StringVar(&o.since, "since", "180d", "include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
+	f.StringVar(&o.since, "since", "180d",
+		"include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	for _, flag := range shared.ReportFlags {
@@ -101,7 +107,8 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		return cli.TimeError("since", err)
 	}
 	for _, field := range o.subjects {
-		if role, kind, hasRole := strings.Cut(field, "."); !shared.IsKind(field) && (!hasRole || !shared.IsRole(role) || !shared.IsKind(kind)) {
+		role, kind, hasRole := strings.Cut(field, ".")
+		if !shared.IsKind(field) && (!hasRole || !shared.IsRole(role) || !shared.IsKind(kind)) {
 			return cli.Usagef("subject: %q is not a subject field; use a field such as payee.merchant", field)
 		}
 	}
@@ -132,7 +139,9 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 		if o.dryRun || chosenCount == 0 {
 			return cli.Emit(cmd, out, func(io.Writer) {})
 		}
-		if err := cli.Confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", i18n.Count(chosenCount, "subject"), cli.GlossedLists.Text(template.Item.List.String())); err != nil {
+		err = cli.Confirm(cmd, o.yes, "Report %s to the whole network on the %s list?",
+			i18n.Count(chosenCount, "subject"), cli.GlossedLists.Text(template.Item.List.String()))
+		if err != nil {
 			return err
 		}
 		return sendFraudSubjects(cmd, template, finder, out)
@@ -141,7 +150,9 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 
 // findFraudSubjects returns the subjects of the confirmed frauds in the file. For each subject that
 // will not be reported, the result says why.
-func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time) (*fraudReportJSON, error) {
+func findFraudSubjects(
+	cmd *cobra.Command, o *fraudReportOptions, finder *client.FraudFinder, from time.Time,
+) (*fraudReportJSON, error) {
 	file, size, _, err := cli.OpenInput(cmd, o.file)
 	if err != nil {
 		return nil, err
@@ -227,7 +238,9 @@ func sendFraudSubjects(cmd *cobra.Command, template client.Report, finder *clien
 	result, err := importer.Run(cmd.Context(), rows)
 	importSummary := shared.NewImportJSON(result, &shared.RejectsFile{}, time.Since(started))
 	out.Import = &importSummary
-	return errors.Join(cli.Emit(cmd, out, func(w io.Writer) { shared.PrintImport(w, result, &shared.RejectsFile{}, false) }), err, errors.Join(rejectErrs...))
+	return errors.Join(cli.Emit(cmd, out, func(w io.Writer) {
+		shared.PrintImport(w, result, &shared.RejectsFile{}, false)
+	}), err, errors.Join(rejectErrs...))
 }
 
 // cleanPlacesJSON is the output of `decision rest`: the listings whose terminals or shops this
@@ -242,7 +255,9 @@ type cleanPlacesJSON struct {
 }
 
 func newReportCleanPlacesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rest", Short: "Tell the network which listed terminals and shops appear free of fraud again",
+	cmd := &cobra.Command{
+		Use:   "rest",
+		Short: "Tell the network which listed terminals and shops appear free of fraud again",
 		Long: `Looks at terminals and shops that other institutions have listed because stolen cards were used there
 (risk type 44). If your customers now make legitimate payments at such a place, the command tells the
 network that the place appears clean. It sends nothing about the payments, not even how many.
@@ -263,7 +278,9 @@ In each case, the payer must have made at least ten earlier payments, and this p
 least half the average amount of those payments.
 
 Run the command every night. Reporting the same place again changes nothing.`,
-		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}
+		Example: "  risknet decision rest\n  risknet decision rest --dry-run",
+		Args:    cobra.NoArgs,
+	}
 	dryRun := cmd.Flags().Bool("dry-run", false, "show which listings would be reported as clean, and send nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *dryRun {

@@ -21,7 +21,12 @@ import (
 )
 
 func NewInboxCommand() *cobra.Command {
-	return cli.NewCommandGroup("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
+	return cli.NewCommandGroup("inbox", "Show and handle the tasks in your institution's inbox",
+		newInboxTailCommand(),
+		newInboxTakeCommand(),
+		newInboxDoneCommand(),
+		newInboxWatchCommand(),
+	)
 }
 
 type inboxJSON struct {
@@ -101,15 +106,60 @@ func newStepsJSON(steps []*apiv1.ConflictingStep) (list []stepJSON) {
 }
 
 func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSON {
-	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.FormatMillis(e.AtMs), Kind: e.Kind, Value: names.Lookup(e), Listing: e.Listing,
-		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.FormatMillis(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
-		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
-		Partner: e.Partner, Hold: e.Hold, Group: e.Group, GroupSize: e.GroupSize, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, ExtensionState: e.Longer, Reason: e.Reason,
-		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), CurrentShare: e.Share, UsualShare: e.UsualShare, ReasonTenths: e.Tenths, Undo: explain.UndoCommandOf(e),
-		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
-		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
-		Steps: newStepsJSON(e.Steps), Loss: shared.NewLossJSON(e.Loss),
-		Escrow: e.Escrow, Refusals: shared.NewRefusalsJSON(e.Refusals), Link: shared.NewLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
+	return inboxJSON{
+		ID:              e.Id,
+		Cursor:          e.Cursor,
+		What:            e.What,
+		State:           e.State,
+		By:              e.By,
+		At:              apiv1.FormatMillis(e.AtMs),
+		Kind:            e.Kind,
+		Value:           names.Lookup(e),
+		Listing:         e.Listing,
+		Code:            e.Code,
+		Advice:          e.Advice,
+		Complaint:       e.Complaint,
+		Due:             apiv1.FormatMillis(e.DueMs),
+		HoursLeft:       e.HoursLeft,
+		RulesVersion:    e.RulesVersion,
+		Payments:        e.Payments,
+		TransactionID:   e.TransactionId,
+		Result:          e.Result,
+		Outcome:         e.Outcome,
+		Product:         e.Product,
+		Acquirer:        e.Acquirer,
+		Partner:         e.Partner,
+		Hold:            e.Hold,
+		Group:           e.Group,
+		GroupSize:       e.GroupSize,
+		Warning:         e.Warning,
+		Order:           e.Order,
+		Amount:          e.Amount,
+		Currency:        e.Currency,
+		Count:           e.Count,
+		ExtensionState:  e.Longer,
+		Reason:          e.Reason,
+		Reporter:        e.Reporter,
+		Since:           apiv1.FormatMillis(e.SinceMs),
+		CurrentShare:    e.Share,
+		UsualShare:      e.UsualShare,
+		ReasonTenths:    e.Tenths,
+		Undo:            explain.UndoCommandOf(e),
+		UndoneBy:        e.UndoneBy,
+		Action:          e.Action,
+		Rules:           e.Rules,
+		Listings:        e.Listings,
+		Purposes:        e.Purposes,
+		EndedPurposes:   e.EndedPurposes,
+		Settlement:      e.Settlement,
+		SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
+		Steps:           newStepsJSON(e.Steps),
+		Loss:            shared.NewLossJSON(e.Loss),
+		Escrow:          e.Escrow,
+		Refusals:        shared.NewRefusalsJSON(e.Refusals),
+		Link:            shared.NewLinkJSON(e.MerchantLink, names),
+		texts:           explain.Entry(e),
+	}
 }
 
 // print writes an entry on one line: the event, its subject and the next step.
@@ -165,8 +215,10 @@ func (j inboxJSON) print(w io.Writer) {
 	if j.Undo != "" {
 		parts = append(parts, cli.Tr("{inbox}to undo: %s", j.Undo))
 	}
-	state := strings.TrimSpace(cli.GlossedEntryStates.InLocale(j.State) + " " + cli.OneLine(j.By) + " " + cli.GlossedFeedback.InLocale(j.Result))
-	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, shared.InboxHeading(j.What), strings.Join(parts, cli.Tr("{inbox}, ")), state, j.ID)
+	state := strings.TrimSpace(cli.GlossedEntryStates.InLocale(j.State) + " " + cli.OneLine(j.By) + " " +
+		cli.GlossedFeedback.InLocale(j.Result))
+	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, shared.InboxHeading(j.What),
+		strings.Join(parts, cli.Tr("{inbox}, ")), state, j.ID)
 }
 
 // partnerText describes the partner, the order and the amount of a hold or warning.
@@ -186,7 +238,8 @@ func (j inboxJSON) partnerText() string {
 		text = j.Partner + cli.Tr("{inbox}, ") + partner.Amount(j.Amount, j.Currency)
 	}
 	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
-		text += cli.Tr("{inbox}, ") + strings.TrimSpace(cli.GlossedOutcomes.InWords(j.Outcome)+" "+cli.GlossedOutcomes.InWords(j.Reason))
+		text += cli.Tr("{inbox}, ") +
+			strings.TrimSpace(cli.GlossedOutcomes.InWords(j.Outcome)+" "+cli.GlossedOutcomes.InWords(j.Reason))
 	}
 	if j.ExtensionState != "" {
 		text += cli.Tr(", extension: %s", cli.GlossedOutcomes.Text(j.ExtensionState))
@@ -195,7 +248,10 @@ func (j inboxJSON) partnerText() string {
 }
 
 func newInboxTailCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "tail", Aliases: []string{"list"}, Short: "Print the entries of your institution's inbox",
+	cmd := &cobra.Command{
+		Use:     "tail",
+		Aliases: []string{"list"},
+		Short:   "Print the entries of your institution's inbox",
 		Long: `Print the open entries in your institution's inbox. You get an entry, for example, when:
 
   - one of your merchants is listed, or its listing is suspended or ends
@@ -211,8 +267,11 @@ new again.
 To resume after an interruption, use --after with the "cursor" field of the last entry that you
 handled. All nodes of your institution have the same entries, but a cursor works only on the node
 that it came from.`,
-		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 17 --follow -o ndjson | ./handle", Args: cobra.NoArgs}
-	after := cmd.Flags().Uint64("after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last entry in the JSON output")
+		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 17 --follow -o ndjson | ./handle",
+		Args:    cobra.NoArgs,
+	}
+	after := cmd.Flags().Uint64("after", 0,
+		"show only changes after this `cursor`; pass the \"cursor\" field of the last entry in the JSON output")
 	follow := cmd.Flags().Bool("follow", false, "keep running and print new entries; retry if the node is unreachable")
 	all := cmd.Flags().Bool("all", false, "also show entries that are done")
 	names := cmd.Flags().String("names", "", "`file` with your customers' identifiers, to show which customer an entry is about; the file is not sent to the node")
@@ -238,12 +297,15 @@ that it came from.`,
 	return cmd
 }
 
-func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.IdentifiersByToken) error {
+func tailInbox(
+	cmd *cobra.Command, c *client.Client, after uint64, follow bool, states []string, identifiersByToken client.IdentifiersByToken,
+) error {
 	format, err := cli.FormatOf(cmd)
 	if err != nil {
 		return err
 	}
-	out, printedCount := cli.NewRowWriter(cmd), 0
+	out := cli.NewRowWriter(cmd)
+	printedCount := 0
 	handle := func(e *apiv1.InboxEntry) error {
 		printedCount++
 		if format == "human" {
@@ -253,7 +315,8 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 		return errors.Join(out.Write(newInboxJSON(e, identifiersByToken)), out.Flush(follow))
 	}
 	if follow {
-		if err = c.FollowInbox(cmd.Context(), after, states, handle); cmd.Context().Err() != nil {
+		err = c.FollowInbox(cmd.Context(), after, states, handle)
+		if cmd.Context().Err() != nil {
 			err = nil
 		}
 	} else {
@@ -270,12 +333,16 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 
 // addEntryFileFlag adds --file, which reads entry ids from a file.
 func addEntryFileFlag(cmd *cobra.Command) *string {
-	return cmd.Flags().String("file", "", "read entry ids from this `file`, such as the output of \"risknet inbox tail -o ndjson\"; use - for standard input")
+	return cmd.Flags().String("file", "",
+		"read entry ids from this `file`, such as the output of \"risknet inbox tail -o ndjson\"; use - for standard input")
 }
 
 func newInboxTakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "take ID...", Short: "Assign inbox entries to a person, so that colleagues know who is handling them",
-		Example: "  risknet inbox take complaint-5a386e6b68a2007898b5d3ce4845ae65 --by Li\n  risknet inbox tail -o ndjson | grep payments_passed | risknet inbox take - --by Li"}
+	cmd := &cobra.Command{
+		Use:     "take ID...",
+		Short:   "Assign inbox entries to a person, so that colleagues know who is handling them",
+		Example: "  risknet inbox take complaint-5a386e6b68a2007898b5d3ce4845ae65 --by Li\n  risknet inbox tail -o ndjson | grep payments_passed | risknet inbox take - --by Li",
+	}
 	file := addEntryFileFlag(cmd)
 	person := cmd.Flags().String("by", os.Getenv("USER"), "name of the person who will handle the entries")
 	unassign := cmd.Flags().Bool("back", false, "remove the assignment, so that a colleague can take the entries")
@@ -291,18 +358,24 @@ func newInboxTakeCommand() *cobra.Command {
 }
 
 func newInboxDoneCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "done ID...", Short: "Mark inbox entries as done, and record what action you took",
+	cmd := &cobra.Command{
+		Use:   "done ID...",
+		Short: "Mark inbox entries as done, and record what action you took",
 		Long: `Mark inbox entries as done. "risknet inbox tail" shows the id of each entry.
 
 If an entry is about another institution's listing, you can report what you did (--action) and what
 you found (--result), as with "risknet feedback". Other institutions see how many institutions
 reported each action and result, but not their names.`,
-		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8"}
+		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8",
+	}
 	file := addEntryFileFlag(cmd)
-	action := cmd.Flags().String("action", "", "the action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	action := cmd.Flags().String("action", "",
+		"the action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	result := cmd.Flags().String("result", "", "what you found: \"confirmed\" (the listing is right), \"wrong\", or the `number` of a handling result from \"risknet codes\"")
-	person := cmd.Flags().String("by", "", "name of the person who handled the entries (default: the person they are assigned to)")
-	anyway := cmd.Flags().Bool("anyway", false, "change an entry even if a colleague has taken it, or marked it as done with a different result")
+	person := cmd.Flags().String("by", "",
+		"name of the person who handled the entries (default: the person they are assigned to)")
+	anyway := cmd.Flags().Bool("anyway", false,
+		"change an entry even if a colleague has taken it, or marked it as done with a different result")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		actionTaken := risk.Advice(0)
 		if *action != "" {
@@ -311,7 +384,12 @@ reported each action and result, but not their names.`,
 				return problem.Usage.Wrap(problem.Rename(err, "advice", "action"))
 			}
 		}
-		return handleEntries(cmd, args, *file, &apiv1.HandleEntryRequest{State: "done", By: *person, Result: *result, Anyway: *anyway}, actionTaken)
+		return handleEntries(cmd, args, *file, &apiv1.HandleEntryRequest{
+			State:  "done",
+			By:     *person,
+			Result: *result,
+			Anyway: *anyway,
+		}, actionTaken)
 	}
 	return cmd
 }
@@ -323,7 +401,8 @@ func handleEntries(cmd *cobra.Command, args []string, file string, req *apiv1.Ha
 		return err
 	}
 	return cli.WithNode(cmd, func(c *client.Client) error {
-		entries, errs := []inboxJSON{}, []error{}
+		entries := []inboxJSON{}
+		errs := []error{}
 		showProgress, stop := cli.StartProgress(cmd, cli.Tr("{progress}entries"), len(ids))
 		defer stop()
 		for i, idArg := range ids {
@@ -366,7 +445,9 @@ func (j *watchedSubjectsJSON) print(w io.Writer) {
 }
 
 func newInboxWatchCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "watch FILE --kind KIND", Short: "Register your merchants, to get an inbox entry when any of them is listed",
+	cmd := &cobra.Command{
+		Use:   "watch FILE --kind KIND",
+		Short: "Register your merchants, to get an inbox entry when any of them is listed",
 		Long: `Register your merchants or other customers. You then get an inbox entry when a customer is listed,
 and when its listing is suspended or ends. FILE has one identifier per line or is a table, as for
 "risknet list import".
@@ -382,7 +463,8 @@ A table of merchants can also have a column of credit codes (company registratio
 merchant's credit code was reported under a different merchant number, your inbox asks you whether
 it is the same merchant. See "risknet link list --help".`,
 		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
-		Args:    cobra.MaximumNArgs(1)}
+		Args:    cobra.MaximumNArgs(1),
+	}
 	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers")
 	partial := cmd.Flags().Bool("partial", false, "skip invalid lines, and register the identifiers in the other lines")
 	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the selected --kind; use this flag instead of FILE")

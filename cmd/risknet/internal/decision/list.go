@@ -26,18 +26,26 @@ type decisionFilter struct {
 
 func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.since, "since", "", "only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	f.StringVar(&o.since, "since", "",
+		"only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	f.StringVar(&o.from, "from", "", "the same as --since")
 	f.StringVar(&o.to, "to", "", "only answers before this `time`; if you pass a date, that day is included")
 	f.StringVar(&o.request.TransactionId, "transaction", "", "only answers for the payment with this transaction id")
 	f.StringVar(&o.request.Advice, "advice", "", "only answers with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
 	f.StringVar(&o.request.Rule, "rule", "", "only answers that cite this rule id as a reason")
 	f.StringVar(&o.request.Listing, "listing", "", "only answers that cite this listing id, such as 41.7, as a reason")
-	f.StringVar(&o.subject, "subject", "", "only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
-	f.StringVar(&o.request.Phase, "phase", "", "only checks made in this phase: pre (before the payment), in (during it) or post (after it)")
-	f.StringVar(&o.request.Outcome, "outcome", "", "only payments with this outcome: "+strings.Join(client.PaymentResults, ", ")+"; \"none\" finds payments without an outcome")
-	f.StringVar(&o.request.After, "after", "", "show the next page: pass the value printed at the end of the previous page, and keep the other flags the same")
-	for name, values := range map[string][]string{"outcome": append([]string{"none"}, client.PaymentResults...), "phase": {"pre", "in", "post"}} {
+	f.StringVar(&o.subject, "subject", "",
+		"only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
+	f.StringVar(&o.request.Phase, "phase", "",
+		"only checks made in this phase: pre (before the payment), in (during it) or post (after it)")
+	f.StringVar(&o.request.Outcome, "outcome", "", "only payments with this outcome: "+
+		strings.Join(client.PaymentResults, ", ")+"; \"none\" finds payments without an outcome")
+	f.StringVar(&o.request.After, "after", "",
+		"show the next page: pass the value printed at the end of the previous page, and keep the other flags the same")
+	for name, values := range map[string][]string{
+		"outcome": append([]string{"none"}, client.PaymentResults...),
+		"phase":   {"pre", "in", "post"},
+	} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}
 }
@@ -74,7 +82,9 @@ type decisionsJSON struct {
 
 func newDecisionListCommand() *cobra.Command {
 	var o decisionFilter
-	cmd := &cobra.Command{Use: "list", Short: "Search the answers that your nodes gave to past checks",
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "Search the answers that your nodes gave to past checks",
 		Long: `Lists the answers that your nodes gave to past checks, newest first. If you pass several filters, an
 answer must match all of them. If the results do not fit on one page, the output ends with an
 --after value. Repeat the command with that value to get the next page.
@@ -88,12 +98,15 @@ back to deleted answers, the output says how far back the stored answers go.
 
 JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",
 "advised_from"}. "next" is the value for --after. With -o ndjson, it goes to standard error.`,
-		Example: "  risknet decision list --since 10:00 --advice deny\n  risknet decision list --since 7d --subject payee.merchant=0102/M-100 --outcome charged_back -o json", Args: cobra.NoArgs}
+		Example: "  risknet decision list --since 10:00 --advice deny\n  risknet decision list --since 7d --subject payee.merchant=0102/M-100 --outcome charged_back -o json",
+		Args:    cobra.NoArgs,
+	}
 	o.addFlags(cmd)
 	limit := cmd.Flags().Uint32("limit", 50, "maximum number of answers per page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > cli.MaxPageSize {
-			return cli.Usagef("limit: must be between 1 and %s; use --after to get more results", cli.FormatCount(cli.MaxPageSize))
+			return cli.Usagef("limit: must be between 1 and %s; use --after to get more results",
+				cli.FormatCount(cli.MaxPageSize))
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			req, err := o.buildRequest(cmd, c)
@@ -104,7 +117,8 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 			var decisions []*apiv1.Decision
 			lastPage := &apiv1.ListDecisionsResponse{}
 			next, err := c.Decisions(cmd.Context(), req, func(page *apiv1.ListDecisionsResponse) error {
-				decisions, lastPage = append(decisions, page.Decisions...), page
+				decisions = append(decisions, page.Decisions...)
+				lastPage = page
 				return nil
 			})
 			if callErr, ok := errors.AsType[*client.CallError](err); ok && callErr.IsInvalidRequest() {
@@ -121,8 +135,15 @@ JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_fr
 }
 
 func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string, lastPage *apiv1.ListDecisionsResponse) error {
-	out := decisionsJSON{Decisions: []decisionJSON{}, Next: next, LeftOut: lastPage.LeftOut, Unreachable: append([]string{}, lastPage.Unreachable...), KeptFrom: cli.TimeText(lastPage.KeptFromMs),
-		AllowedFrom: cli.TimeText(lastPage.AllowedFromMs), AdvisedFrom: cli.TimeText(lastPage.AdvisedFromMs)}
+	out := decisionsJSON{
+		Decisions:   []decisionJSON{},
+		Next:        next,
+		LeftOut:     lastPage.LeftOut,
+		Unreachable: append([]string{}, lastPage.Unreachable...),
+		KeptFrom:    cli.TimeText(lastPage.KeptFromMs),
+		AllowedFrom: cli.TimeText(lastPage.AllowedFromMs),
+		AdvisedFrom: cli.TimeText(lastPage.AdvisedFromMs),
+	}
 	for _, d := range decisions {
 		out.Decisions = append(out.Decisions, newDecisionJSON(d))
 	}

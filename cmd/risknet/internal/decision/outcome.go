@@ -39,7 +39,9 @@ func newDecisionOutcomeCommand() *cobra.Command {
 	var o OutcomeOptions
 	var outcomeTime, paidAt string
 	var subjects []string
-	cmd := &cobra.Command{Use: "outcome [RESULT] --transaction T|--decision ID|--file FILE", Short: "Record how payments turned out, such as approved or confirmed as fraud",
+	cmd := &cobra.Command{
+		Use:   "outcome [RESULT] --transaction T|--decision ID|--file FILE",
+		Short: "Record how payments turned out, such as approved or confirmed as fraud",
 		Long: `Records the outcome of one payment, or of all payments in a file. RESULT is either the result of the
 authorization (approved, declined) or a later finding (charged_back, confirmed_fraud,
 confirmed_good). A payment can have both: a finding does not replace the authorization result.
@@ -60,14 +62,18 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 		Example: "  risknet decision outcome charged_back --transaction T-1\n" +
 			"  risknet decision outcome confirmed_fraud --transaction 635710 --subject payee.merchant=0102/M-100\n" +
 			"  risknet decision outcome --file outcomes.csv\n" +
-			"  risknet decision outcome charged_back --file chargebacks.csv --column 'Our ref'=transaction_id --column Date=time", Args: cobra.MaximumNArgs(1)}
+			"  risknet decision outcome charged_back --file chargebacks.csv --column 'Our ref'=transaction_id --column Date=time",
+		Args: cobra.MaximumNArgs(1),
+	}
 	f := cmd.Flags()
 	f.StringVar(&o.outcome.TransactionId, "transaction", "", "transaction id that you sent when you checked the payment")
 	f.StringVar(&o.outcome.DecisionId, "decision", "", "select a single check by its decision_id, instead of using --transaction")
-	f.StringArrayVar(&subjects, "subject", nil, "an identifier from the payment, as `field=value`, such as payee.merchant=0102/M-100; may be repeated")
+	f.StringArrayVar(&subjects, "subject", nil,
+		"an identifier from the payment, as `field=value`, such as payee.merchant=0102/M-100; may be repeated")
 	f.StringVar(&paidAt, "transaction-date", "", "the day or `time` at which the payment was made")
 	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")
-	f.StringVar(&o.outcome.Note, "note", "", "a note for your own records; personal numbers in it, such as card numbers, are masked")
+	f.StringVar(&o.outcome.Note, "note", "",
+		"a note for your own records; personal numbers in it, such as card numbers, are masked")
 	f.StringVar(&o.file, "file", "", "read outcomes from a csv, xlsx or ndjson `file`; - is standard input")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -80,7 +86,8 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 		if o.outcome.AtMs, _, err = cli.ParsePastTime(outcomeTime, wallclock.Now()); err != nil {
 			return cli.TimeError("time", err)
 		}
-		if err := cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.RefuseUnusedZone(o.file)); err != nil {
+		err = cmp.Or(o.readPaymentDetails(subjects, paidAt), o.validate(), o.table.RefuseUnusedZone(o.file))
+		if err != nil {
 			return err
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -97,7 +104,8 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []shared.FailedCheckJSON{}}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
-				cli.Printf(w, "%s recorded for %s\n", cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
+				cli.Printf(w, "%s recorded for %s\n",
+					cli.TermFromTable(paymentOutcomeTerms, o.outcome.Result), i18n.Count(int(answers), "answer"))
 			})
 		})
 	}
@@ -112,7 +120,8 @@ func (o *OutcomeOptions) readPaymentDetails(subjects []string, paidAt string) er
 	}
 	for _, text := range subjects {
 		field, value, hasValue := strings.Cut(text, "=")
-		if _, kind, hasRole := strings.Cut(field, "."); !hasValue || value == "" || !shared.IsKind(field) && (!hasRole || !shared.IsKind(kind)) {
+		_, kind, hasRole := strings.Cut(field, ".")
+		if !hasValue || value == "" || !shared.IsKind(field) && (!hasRole || !shared.IsKind(kind)) {
 			return cli.Usagef("subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
 		}
 		if err := client.SetOutcome(&o.outcome, field, value); err != nil {
@@ -183,7 +192,9 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		if outcome.AtMs == 0 {
 			undatedCount++
 		}
-		if batch, lineNumbers = append(batch, outcome), append(lineNumbers, row.Line); len(batch) == 1_000 {
+		batch = append(batch, outcome)
+		lineNumbers = append(lineNumbers, row.Line)
+		if len(batch) == 1_000 {
 			err = send()
 		}
 	}
@@ -191,7 +202,8 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, cli.FormatCount(out.Recorded), cli.FormatCount(out.Read))
+		return problem.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)",
+			err, cli.FormatCount(out.Recorded), cli.FormatCount(out.Read))
 	}
 	cli.NoteSkippedRows(cmd, rows)
 	cli.NoteZone(cmd, c, rows.AssumedZone())
@@ -200,7 +212,8 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *OutcomeOptions) 
 	if err := cli.Emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
 	}
-	return problem.Errorf("file: failed to record %s of %s; see the errors in the output", cli.FormatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
+	return problem.Errorf("file: failed to record %s of %s; see the errors in the output",
+		cli.FormatCount(len(out.LineErrors)), i18n.Count(out.Read, "outcome"))
 }
 
 func openOutcomes(cmd *cobra.Command, o *OutcomeOptions) (*client.RowReader, outcomeConflictIndex, func(), error) {
@@ -269,7 +282,8 @@ func (o *OutcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 }
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	cli.Printf(w, "%s read: %s recorded, %s failed\n", cli.FormatCount(out.Read), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors)))
+	cli.Printf(w, "%s read: %s recorded, %s failed\n",
+		cli.FormatCount(out.Read), cli.FormatCount(out.Recorded), cli.FormatCount(len(out.LineErrors)))
 	for _, f := range out.LineErrors[:min(cli.MaxShownErrors, len(out.LineErrors))] {
 		cli.Printf(w, "  line %d: %s\n", f.Line, cmp.Or(out.causesByLine[f.Line], errors.New(f.Error)))
 	}
@@ -339,7 +353,8 @@ func (outcomes outcomeConflictIndex) add(o *apiv1.PaymentOutcome, line int) (ent
 // findConflict returns an error if the outcome conflicts with another line.
 func (outcomes outcomeConflictIndex) findConflict(o *apiv1.PaymentOutcome, line int) error {
 	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
-		return problem.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines", entry.line, entry.contradictingLine)
+		return problem.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines",
+			entry.line, entry.contradictingLine)
 	}
 	return nil
 }

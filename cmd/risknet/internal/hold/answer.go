@@ -28,14 +28,17 @@ import (
 //
 // addFlags registers the answer's flags. It returns a callback that copies their values into the
 // request once the hold's currency is known.
-func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra.Command, *apiv1.AnswerHoldRequest) (applyFlags func(currency string) error)) *cobra.Command {
+func newHoldAnswerCommand(
+	use, short, long, example string, addFlags func(*cobra.Command, *apiv1.AnswerHoldRequest) (applyFlags func(currency string) error),
+) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1)}
 	if strings.HasSuffix(use, "...") {
 		cmd.Args = cobra.MinimumNArgs(1)
 	}
 	req := &apiv1.AnswerHoldRequest{}
 	applyFlags := addFlags(cmd, req)
-	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
+	cmd.Flags().StringVar(&req.Words, "note", "",
+		"a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := validateNote(req.Words); err != nil {
 			return err
@@ -45,13 +48,18 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 				return nil, err
 			}
 			hold := &apiv1.Hold{}
-			if err := c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error { hold = h; return nil }); err != nil {
+			err = c.Holds(cmd.Context(), &apiv1.ListHoldsRequest{Id: req.Id}, func(h *apiv1.Hold) error {
+				hold = h
+				return nil
+			})
+			if err != nil {
 				return nil, err
 			}
 			if err := applyFlags(hold.Currency); err != nil {
 				return nil, err
 			}
-			if h, err = sendHoldAnswer(cmd.Context(), c, hold, req); err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
+			h, err = sendHoldAnswer(cmd.Context(), c, hold, req)
+			if err == nil && req.Answer != partner.Refused && req.Answer != partner.Released {
 				warnIfEscrowAlreadyPaid(cmd, c, h)
 			}
 			return h, err
@@ -73,19 +81,25 @@ func warnIfEscrowAlreadyPaid(cmd *cobra.Command, c *client.Client, h *apiv1.Hold
 		cli.Note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
 			partner.Amount(o.PaidOut, o.Currency), cli.OneLine(o.Order))
 	} else if o.Excess > 0 {
-		cli.Note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", cli.OneLine(o.Order), partner.Amount(o.Excess, o.Currency))
+		cli.Note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice",
+			cli.OneLine(o.Order), partner.Amount(o.Excess, o.Currency))
 	}
 }
 
 // answerWithoutFlags returns an addFlags function for an answer that takes no flags.
 func answerWithoutFlags(answer string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
 	return func(_ *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
-		return func(string) error { req.Answer = answer; return nil }
+		return func(string) error {
+			req.Answer = answer
+			return nil
+		}
 	}
 }
 
 // answerWithReason returns an addFlags function for an answer that takes --reason.
-func answerWithReason(answer string, reasons []string, usage string) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
+func answerWithReason(
+	answer string, reasons []string, usage string,
+) func(*cobra.Command, *apiv1.AnswerHoldRequest) func(string) error {
 	return func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
 		cmd.Flags().StringVar(&req.Reason, "reason", "", usage+": "+strings.Join(reasons, ", "))
 		_ = cmd.RegisterFlagCompletionFunc("reason", cobra.FixedCompletions(reasons, cobra.ShellCompDirectiveNoFileComp))
@@ -94,7 +108,8 @@ func answerWithReason(answer string, reasons []string, usage string) func(*cobra
 }
 
 func newHoldAllowCommand() *cobra.Command {
-	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money for an order, or to extend a hold. Give the
+	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money",
+		`Approve another institution's request to hold the money for an order, or to extend a hold. Give the
 id of the hold or the order number.
 
 This command does not hold the money. Your settlement system learns of the approval from "risknet
@@ -103,11 +118,14 @@ yourself and then run "risknet hold place".
 
 If you give several holds and one fails, the others are still approved. If one request covers several
 orders of a merchant, use --group to approve all of its pending holds. To approve requests
-automatically, use "risknet partner accept".`, "  risknet hold allow "+shared.ExampleHoldID+"\n  risknet hold allow --group "+shared.ExampleHoldID, answerWithoutFlags(partner.Allow))
+automatically, use "risknet partner accept".`,
+		"  risknet hold allow "+shared.ExampleHoldID+"\n  risknet hold allow --group "+shared.ExampleHoldID,
+		answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
-	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal TOTAL", "Confirm that the money is held",
+	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal TOTAL",
+		"Confirm that the money is held",
 		`Confirm to the requesting institution that you are holding the money for an order. Hold the money in
 your settlement system first, because risknet moves no money.
 
@@ -116,9 +134,12 @@ customer paid the order. That institution must be the one that requested the hol
 more than was requested or paid.`,
 		"  risknet hold place "+shared.ExampleHoldID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
-			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total that was paid for the order, even if you hold only a part of it")
+			heldAmount := addAmountFlags(cmd, "amount", "amount that you are holding")
+			orderAmount := addAmountFlags(cmd, "order-amount",
+				"total that was paid for the order, even if you hold only a part of it")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
-			until := cmd.Flags().String("until", "", "`date` or time at which the hold ends, if you hold the money for less time than requested")
+			until := cmd.Flags().String("until", "",
+				"`date` or time at which the hold ends, if you hold the money for less time than requested")
 			cli.RequireFlags(cmd, "paid-by")
 			return func(currency string) (err error) {
 				req.Answer = partner.Held
@@ -140,27 +161,33 @@ more than was requested or paid.`,
 }
 
 func newHoldRefuseCommand() *cobra.Command {
-	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money for an order, or to extend a hold. --reason is
+	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money",
+		`Refuse another institution's request to hold the money for an order, or to extend a hold. --reason is
 required for a hold, and optional for an extension.
 
 If you refused a hold by mistake, you can still hold the money within two hours of the request: run
 "risknet hold allow", then "risknet hold place".`,
-		"  risknet hold refuse "+shared.ExampleHoldID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
+		"  risknet hold refuse "+shared.ExampleHoldID+" --reason already_settled",
+		answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
 }
 
 func newHoldReleaseCommand() *cobra.Command {
-	return newHoldAnswerCommand("release ID|ORDER --reason REASON", "Confirm that the held money was released to the merchant", `Confirm that you have released the held money to the merchant. This ends the hold. Give one of these
+	return newHoldAnswerCommand("release ID|ORDER --reason REASON",
+		"Confirm that the held money was released to the merchant",
+		`Confirm that you have released the held money to the merchant. This ends the hold. Give one of these
 reasons with --reason:
 
   delivered   the goods were delivered
   refunded    the merchant has refunded the payer
   cleared     the suspicion was cleared
   court       a court has ordered the release`,
-		"  risknet hold release "+shared.ExampleHoldID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
+		"  risknet hold release "+shared.ExampleHoldID+" --reason delivered",
+		answerWithReason(partner.Released, partner.Releases, "reason for the release"))
 }
 
 func newHoldReturnCommand() *cobra.Command {
-	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold. "risknet partner list" then
+	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer",
+		`Confirm that the held money went back to the payer. This ends the hold. "risknet partner list" then
 counts the request as justified, in its "right" column.
 
 You can also record a return after the hold has expired or was released. The only exception is a hold
@@ -173,14 +200,20 @@ type noticeJSON struct {
 }
 
 func newHoldNoticeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "notice ID|ORDER", Short: "Print a notice for the merchant whose money is held",
+	cmd := &cobra.Command{
+		Use:   "notice ID|ORDER",
+		Short: "Print a notice for the merchant whose money is held",
 		Long: `Print a notice that you can send to the merchant whose money you are holding. The notice states the
 amount, the end of the hold, the reason, and how to object. It does not name the institution that
 requested the hold.`,
-		Example: "  risknet hold notice " + shared.ExampleHoldID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+		Example: "  risknet hold notice " + shared.ExampleHoldID + " --lang zh --contact 95516",
+		Args:    cobra.ExactArgs(1),
+	}
 	req := &apiv1.GetHoldNoticeRequest{}
-	cmd.Flags().StringVar(&req.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
-	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
+	cmd.Flags().StringVar(&req.Language, "lang", "",
+		"language of the notice: zh or en (default: from the environment, such as LANG)")
+	cmd.Flags().StringVar(&req.Contact, "contact", "",
+		"address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if req.Language == "" {
 			req.Language = cli.Tr("en")
@@ -241,7 +274,8 @@ func sendHoldAnswer(ctx context.Context, c *client.Client, hold *apiv1.Hold, req
 // requested together for one merchant. If the flag is set, the command calls run with the group's
 // holds and skips its usual action.
 func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
-	id := cmd.Flags().String("group", "", "act on the group of holds with this `id` instead of on individual holds; \"risknet inbox tail\" shows the id")
+	id := cmd.Flags().String("group", "",
+		"act on the group of holds with this `id` instead of on individual holds; \"risknet inbox tail\" shows the id")
 	yes := cmd.Flags().Bool("yes", false, "with --group, do not ask for confirmation")
 	validateArgs, runSingle := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -320,18 +354,22 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				cli.Note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", cli.OneLine(h.Order), h.Id)
+				cli.Note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s",
+					cli.OneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
 			return problem.Errorf("group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := cli.Confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, orderCountAndTotalText(withdrawable)); err != nil {
+		err := cli.Confirm(cmd, yes, "withdraw your request that %s hold %s?",
+			withdrawable[0].Partner, orderCountAndTotalText(withdrawable))
+		if err != nil {
 			return err
 		}
 		for i, h := range withdrawable {
 			var err error
-			if withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw}); err != nil {
+			withdrawable[i], err = c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: h.Id, Change: partner.Withdraw})
+			if err != nil {
 				return problem.Errorf("order %s: %w; run the command again for the other orders", cli.OneLine(h.Order), err)
 			}
 		}
@@ -356,13 +394,16 @@ func groupsText(holds []*apiv1.Hold) string {
 	}
 	var text strings.Builder
 	for _, id := range ids {
-		fmt.Fprintln(&text, cli.Tr("one request to %s for %s: group %s", groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
+		fmt.Fprintln(&text, cli.Tr("one request to %s for %s: group %s",
+			groups[id][0].Partner, orderCountAndTotalText(groups[id]), id))
 	}
 	return text.String()
 }
 
 func confirmGroupAnswer(cmd *cobra.Command, yes bool, answer string, holds []*apiv1.Hold) error {
-	asker, total, hours := holds[0].Partner, orderCountAndTotalText(holds), i18n.Count(int(holds[0].Hours), "hour")
+	asker := holds[0].Partner
+	total := orderCountAndTotalText(holds)
+	hours := i18n.Count(int(holds[0].Hours), "hour")
 	if answer == partner.Refused {
 		return cli.Confirm(cmd, yes, "refuse the request from %s to hold %s for %s?", asker, total, hours)
 	}

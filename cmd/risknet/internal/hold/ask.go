@@ -73,7 +73,8 @@ func (defaults *HoldDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 	if err := cmp.Or(defaults.riskTypes.ReplaceName(texts), validateReference(texts)); err != nil {
 		return nil, err
 	}
-	form, usesAmountFlags := fields.HoldRequestForm, texts["amount"] == ""
+	form := fields.HoldRequestForm
+	usesAmountFlags := texts["amount"] == ""
 	if usesAmountFlags {
 		form = form.Without("amount")
 	}
@@ -109,7 +110,9 @@ func validateNote(note string) error {
 }
 
 func newHoldAskCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME", Short: "Ask another institution to hold the money for an order",
+	cmd := &cobra.Command{
+		Use:   "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME",
+		Short: "Ask another institution to hold the money for an order",
 		Long: `Ask another institution (the partner) to hold the money for an order instead of paying it out to the
 merchant. One of your customers must have paid the order. The partner has two hours to answer; after
 that, the request lapses. If the order already has an open hold that you asked for, the command
@@ -126,11 +129,16 @@ holds that have the same risk type. Holds backed by a police or court document a
 ` + holdFileHelp + "\n\n" + storedOrdersHelp,
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
 			"  risknet hold ask --file orders.csv --partner member-2 --currency CNY --code 12\n" +
-			"  risknet hold ask --merchant 0102/4711 --since 30d --partner member-2 --code 9", Args: cobra.MaximumNArgs(1)}
-	file, storedOrders := &holdFile{}, addStoredOrdersFlags(cmd)
-	amount, code := addAmountFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
+			"  risknet hold ask --merchant 0102/4711 --since 30d --partner member-2 --code 9",
+		Args: cobra.MaximumNArgs(1),
+	}
+	file := &holdFile{}
+	storedOrders := addStoredOrdersFlags(cmd)
+	amount := addAmountFlags(cmd, "amount", "amount to hold")
+	code := addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
-	cmd.Flags().StringVar(&file.path, "file", "", "read the orders from this CSV, XLSX or NDJSON `file`; use - for standard input")
+	cmd.Flags().StringVar(&file.path, "file", "",
+		"read the orders from this CSV, XLSX or NDJSON `file`; use - for standard input")
 	file.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		defaults := &HoldDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), amount: *amount}
@@ -184,7 +192,8 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	}
 	noteMerchantMismatches(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
-		cli.Note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, cli.CauseForNote(err), hold.Id)
+		cli.Note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s",
+			hold.Partner, cli.CauseForNote(err), hold.Id)
 	}
 	return hold, nil
 }
@@ -193,7 +202,8 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 // specified.
 func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
-		cli.Note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release", i18n.Count(count, "hold"))
+		cli.Note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release",
+			i18n.Count(count, "hold"))
 	}
 }
 
@@ -206,7 +216,8 @@ func callAndPrintHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold
 // resulting holds. It continues after a failure.
 func callAndPrintHolds(cmd *cobra.Command, args []string, call func(c *client.Client, arg string) (*apiv1.Hold, error)) error {
 	return cli.WithNode(cmd, func(c *client.Client) error {
-		holds, errs := []*apiv1.Hold{}, []error{}
+		holds := []*apiv1.Hold{}
+		errs := []error{}
 		for _, arg := range args {
 			h, err := call(c, arg)
 			switch {
@@ -230,7 +241,11 @@ func callAndPrintHolds(cmd *cobra.Command, args []string, call func(c *client.Cl
 }
 
 func newHoldWithdrawCommand() *cobra.Command {
-	return &cobra.Command{Use: "withdraw ID|ORDER...", Short: "Withdraw your request for a hold", Example: "  risknet hold withdraw 8c1f0a3b5d7e9f1a2b3c4d5e6f708192", Args: cobra.MinimumNArgs(1),
+	return &cobra.Command{
+		Use:     "withdraw ID|ORDER...",
+		Short:   "Withdraw your request for a hold",
+		Example: "  risknet hold withdraw 8c1f0a3b5d7e9f1a2b3c4d5e6f708192",
+		Args:    cobra.MinimumNArgs(1),
 		Long: `Withdraw your request for a hold that you no longer need. If the other institution is already
 holding the money, it is told to release the money.
 
@@ -244,15 +259,20 @@ hold for which you have requested an extension.`,
 				}
 				return c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: id, Change: "withdraw"})
 			})
-		}}
+		},
+	}
 }
 
 func newHoldExtendCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "extend ID|ORDER --reference NUMBER --until DATE", Short: "Ask to extend a hold, based on a police or court document",
+	cmd := &cobra.Command{
+		Use:   "extend ID|ORDER --reference NUMBER --until DATE",
+		Short: "Ask to extend a hold, based on a police or court document",
 		Long: `Ask the institution that holds the money to extend the hold beyond 72 hours. You need a document from
 the police or a court; give its number and its end date. The end of the hold changes only if the
 institution agrees.`,
-		Example: "  risknet hold extend 8c1f0a3b5d7e9f1a2b3c4d5e6f708192 --reference '京公(刑)冻字〔2026〕118号' --until 2027-03-31", Args: cobra.ExactArgs(1)}
+		Example: "  risknet hold extend 8c1f0a3b5d7e9f1a2b3c4d5e6f708192 --reference '京公(刑)冻字〔2026〕118号' --until 2027-03-31",
+		Args:    cobra.ExactArgs(1),
+	}
 	addFormFlags(cmd, fields.HoldRequestForm, "reference", "until")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		texts := readFormFlags(cmd, fields.HoldRequestForm)
@@ -271,7 +291,12 @@ institution agrees.`,
 			if err != nil {
 				return nil, err
 			}
-			return c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{Id: id, Change: "extend", Reference: texts["reference"], UntilMs: until})
+			return c.ChangeHold(cmd.Context(), &apiv1.ChangeHoldRequest{
+				Id:        id,
+				Change:    "extend",
+				Reference: texts["reference"],
+				UntilMs:   until,
+			})
 		})
 	}
 	return cmd
@@ -290,9 +315,11 @@ const (
 // awaitDelivery waits until the partner institutions have received all hold requests, or until
 // delivery stalls. The node keeps retrying any that remain.
 func awaitDelivery(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
-	lastDelivery, delay := time.Now(), initialPollDelay
+	lastDelivery := time.Now()
+	delay := initialPollDelay
 	for undelivered := undeliveredHolds(holds); len(undelivered) > 0; delay = min(2*delay, maxPollDelay) {
-		stalledFor, maxWait := time.Since(lastDelivery), stallTimeoutWithReason
+		stalledFor := time.Since(lastDelivery)
+		maxWait := stallTimeoutWithReason
 		for _, h := range undelivered {
 			if h.Waits == "" { // the node gives no reason for the delay
 				maxWait = stallTimeout
@@ -310,7 +337,8 @@ func awaitDelivery(ctx context.Context, c *client.Client, holds []*apiv1.Hold) e
 			return err
 		}
 		if stillUndelivered := undeliveredHolds(holds); len(stillUndelivered) < len(undelivered) {
-			undelivered, lastDelivery = stillUndelivered, time.Now()
+			undelivered = stillUndelivered
+			lastDelivery = time.Now()
 		}
 	}
 	return nil
@@ -329,9 +357,11 @@ func undeliveredHolds(holds []*apiv1.Hold) (undelivered []*apiv1.Hold) {
 // refreshHolds updates holds in place with their current state. Every change moves a hold to a
 // higher cursor, so it suffices to read from the lowest known cursor.
 func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) error {
-	byID, minCursor := map[string]*apiv1.Hold{}, holds[0].Cursor
+	byID := map[string]*apiv1.Hold{}
+	minCursor := holds[0].Cursor
 	for _, h := range holds {
-		byID[h.Id], minCursor = h, min(minCursor, h.Cursor)
+		byID[h.Id] = h
+		minCursor = min(minCursor, h.Cursor)
 	}
 	req := &apiv1.ListHoldsRequest{Direction: "sent", After: max(minCursor, 1) - 1}
 	if len(holds) == 1 {
@@ -339,7 +369,9 @@ func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) er
 	}
 	return c.Holds(ctx, req, func(h *apiv1.Hold) error {
 		if old := byID[h.Id]; old != nil {
-			old.Cursor, old.State, old.Delivered = h.Cursor, h.State, h.Delivered
+			old.Cursor = h.Cursor
+			old.State = h.State
+			old.Delivered = h.Delivered
 			old.Waits, old.WaitsInChinese = h.Waits, h.WaitsInChinese
 		}
 		return nil
@@ -356,7 +388,8 @@ func undeliveredHoldsText(undelivered []*apiv1.Hold) string {
 	if reason == "" {
 		reason = cli.Tr("%s has not received the request", undelivered[0].Partner)
 	}
-	return cli.Tr(", %s not delivered yet, and your node keeps trying: %s", cli.FormatCount(len(undelivered)), cli.OneLine(reason))
+	return cli.Tr(", %s not delivered yet, and your node keeps trying: %s",
+		cli.FormatCount(len(undelivered)), cli.OneLine(reason))
 }
 
 // addFormFlags adds a flag for each form field whose FlagUsage is set. If names is not empty, it

@@ -65,7 +65,8 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *HoldDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		cli.Note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", i18n.Count(defaults.invalidMerchantCount, "line"))
+		cli.Note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead",
+			i18n.Count(defaults.invalidMerchantCount, "line"))
 	}
 	return cli.WithNode(cmd, func(c *client.Client) error {
 		cli.NoteZone(cmd, c, f.zone)
@@ -95,10 +96,12 @@ func (f *holdFile) joinLineErrors(lineErrs []error) error {
 	}
 	var english, chinese []string
 	for _, lineErr := range shown {
-		english, chinese = append(english, lineErr.Error()), append(chinese, problem.ChineseAlone(lineErr))
+		english = append(english, lineErr.Error())
+		chinese = append(chinese, problem.ChineseAlone(lineErr))
 	}
 	details := i18n.Pair(strings.Join(english, "\n  "), strings.Join(chinese, "\n  "))
-	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s", i18n.Count(len(lineErrs), "line"), cli.InputName(f.name()), details)
+	return problem.Errorf("file: nothing was sent, because %s of %s must be corrected:\n  %s",
+		i18n.Count(len(lineErrs), "line"), cli.InputName(f.name()), details)
 }
 
 func (f *holdFile) readLines(cmd *cobra.Command, defaults *HoldDefaults) (lines []holdLine, err error) {
@@ -132,7 +135,8 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *HoldDefaults) (lines 
 // readRequests converts rows to hold requests. The error describes the invalid rows.
 func (f *holdFile) readRequests(cmd *cobra.Command, defaults *HoldDefaults, allRows []client.Row) (lines []holdLine, err error) {
 	var lineErrs []error
-	lineByOrder, states := map[[2]string]int{}, orderStateFilter{refundHint: holdRefundHint}
+	lineByOrder := map[[2]string]int{}
+	states := orderStateFilter{refundHint: holdRefundHint}
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
@@ -159,7 +163,8 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *HoldDefaults, allR
 		return nil, problem.Errorf("file: %s has no orders below its header", cli.InputName(f.name()))
 	}
 	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
-		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", cli.InputName(f.name()))
+		return nil, problem.Errorf("order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text",
+			cli.InputName(f.name()))
 	}
 	if len(lineErrs) > 0 {
 		return lines, f.joinLineErrors(lineErrs)
@@ -230,7 +235,10 @@ func orderCell(columns []client.Column, row *client.Row) (order string, hasOrder
 
 // hasTotalWord reports whether any cell contains a word such as "sum" or "total".
 func hasTotalWord(row *client.Row) bool {
-	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool { return strings.ContainsRune(",;\t|\"", r) }), client.IsTotal)
+	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool {
+		return strings.ContainsRune(",;\t|\"",
+			r)
+	}), client.IsTotal)
 }
 
 // isTotalLine reports whether row, the last of a table, is the sum of the preceding lines. If
@@ -238,10 +246,12 @@ func hasTotalWord(row *client.Row) bool {
 // must also contain a word such as "total".
 func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) bool {
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
-	if _, hasOrder := orderCell(columns, row); hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {
+	_, hasOrder := orderCell(columns, row)
+	if hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {
 		return false
 	}
-	sum, currency := int64(0), lines[0].request.Currency
+	sum := int64(0)
+	currency := lines[0].request.Currency
 	for _, l := range lines {
 		if l.request.Currency != currency {
 			return false
@@ -267,7 +277,8 @@ func withLineNumber(columns []client.Column, line int, err error) error {
 func (defaults *HoldDefaults) OpenRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	columns := fields.HoldRequestForm.Columns()
 	for i, f := range columns {
-		columns[i].Required = f.Required && defaults.texts[f.Name] == "" && (f.Name != "amount" || defaults.amount == (amountFlags{}))
+		columns[i].Required = f.Required && defaults.texts[f.Name] == "" &&
+			(f.Name != "amount" || defaults.amount == (amountFlags{}))
 	}
 	return openOrderRows(in, options, columns, defaults.texts["currency"])
 }
@@ -288,7 +299,8 @@ func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.F
 	rows.SetDefaultUnit(string(client.AmountsYuan))
 	for _, c := range rows.Columns {
 		title := strings.ToLower(c.Name)
-		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
+		isInTitle := func(unit string) bool { return strings.Contains(title, unit) }
+		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, isInTitle) {
 			return nil, cli.Usagef("column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
 		}
 	}
@@ -371,10 +383,13 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 		return problem.Errorf("%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
 			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
 	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
-		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, cli.LocalTime(previous.HeldUntilMs), previous.Id)
+		return problem.Errorf("reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s",
+			previous.Partner, previous.Order, cli.LocalTime(previous.HeldUntilMs), previous.Id)
 	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
-		return problem.Errorf("reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
-	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
+		return problem.Errorf("reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty",
+			previous.Partner, previous.Order)
+	case (fields.IsHeld(previous) || previous.State == partner.Returned) &&
+		(field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
 		line.coveredBy, line.ignoredChangedField = previous, field
 	}
 	return nil
@@ -447,11 +462,13 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 	var unsent []int
 	holds = make([]*apiv1.Hold, len(lines))
 	for i, line := range lines {
-		if holds[i] = line.coveredBy; holds[i] == nil {
+		holds[i] = line.coveredBy
+		if holds[i] == nil {
 			unsent = append(unsent, i)
 		}
 	}
-	progress, done := cli.NewMeter(cmd, cli.Tr("{progress}holds"), int64(len(lines))), len(lines)-len(unsent)
+	progress := cli.NewMeter(cmd, cli.Tr("{progress}holds"), int64(len(lines)))
+	done := len(lines) - len(unsent)
 	defer progress.Finish()
 	for batch := range slices.Chunk(unsent, partner.MaxGroup) {
 		requests := make([]*apiv1.AskHoldRequest, len(batch))
@@ -464,7 +481,8 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			s.add(&lines[batch[i]], h)
 		}
 		if askErr != nil {
-			err = problem.Errorf("%w; run the command again to send the remaining lines; the %s already sent will not be repeated", problem.Rename(askErr, "words", "note"), i18n.Count(len(s.requests), "request"))
+			err = problem.Errorf("%w; run the command again to send the remaining lines; the %s already sent will not be repeated",
+				problem.Rename(askErr, "words", "note"), i18n.Count(len(s.requests), "request"))
 			break
 		}
 		done += len(batch)
@@ -494,7 +512,8 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 
 // summary returns a sentence with the number of requests in each state.
 func (s *sentHolds) summary(holds []*apiv1.Hold) string {
-	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
+	undelivered := undeliveredHolds(holds)
+	newlyUndelivered := undeliveredHolds(s.requests)
 	text := cli.Tr("%s requested", i18n.Count(len(s.requests)-len(newlyUndelivered), "{requested}hold"))
 	switch {
 	case s.replacedWithdrawnCount == 1:
@@ -503,7 +522,8 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 		text += cli.Tr(", %s of them replacing withdrawn requests", cli.FormatCount(s.replacedWithdrawnCount))
 	}
 	if s.replacedLapsedCount > 0 {
-		text += cli.Tr(", %s of them repeated because the earlier request went unanswered", cli.FormatCount(s.replacedLapsedCount))
+		text += cli.Tr(", %s of them repeated because the earlier request went unanswered",
+			cli.FormatCount(s.replacedLapsedCount))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
 		text += cli.Tr(", %s already requested earlier", cli.FormatCount(previousCount))
@@ -517,7 +537,8 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
 		if line.ignoredChangedField != "" {
 			cli.Note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s",
-				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner, line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
+				line.number, holdFieldNames[line.ignoredChangedField], line.coveredBy.Partner,
+				line.coveredBy.Order, i18n.Pair(line.coveredBy.State, fields.HoldStates.Text(line.coveredBy.State).Chinese()))
 		}
 	}
 }
@@ -542,11 +563,13 @@ func noteMerchantMismatches(cmd *cobra.Command, c *client.Client, lines []holdLi
 			tokens[merchant] = subject.Tokens
 		}
 		// Tokens are keyed hashes. They are comparable only if they share a key (epoch).
-		if recorded := l.coveredBy.MerchantTokens; partner.HaveCommonEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
+		recorded := l.coveredBy.MerchantTokens
+		if partner.HaveCommonEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
 			orders = append(orders, l.request.Order)
 		}
 	}
 	if len(orders) > 0 {
-		cli.Note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again", i18n.Count(len(orders), "hold"), cli.OneLine(orders[0]))
+		cli.Note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
+			i18n.Count(len(orders), "hold"), cli.OneLine(orders[0]))
 	}
 }

@@ -70,7 +70,13 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSki
 		if p := d.Payment; p.Amount > 0 && order.minor != 0 && (p.Amount != order.minor || p.Currency != order.Currency) {
 			return order, "{hold skip}its checks have different amounts"
 		} else if p.Amount > 0 {
-			order = paidOrderJSON{Order: p.TransactionId, Amount: strings.ReplaceAll(figures.Money(p.Amount, p.Currency), ",", ""), Currency: p.Currency, minor: p.Amount, paidAt: cmp.Or(p.TimeMs, d.AtMs)}
+			order = paidOrderJSON{
+				Order:    p.TransactionId,
+				Amount:   strings.ReplaceAll(figures.Money(p.Amount, p.Currency), ",", ""),
+				Currency: p.Currency,
+				minor:    p.Amount,
+				paidAt:   cmp.Or(p.TimeMs, d.AtMs),
+			}
 		}
 	}
 	slices.SortStableFunc(outcomes, func(a, b *apiv1.PaymentOutcome) int { return cmp.Compare(a.AtMs, b.AtMs) })
@@ -100,7 +106,9 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason holdSki
 
 // readAnswers returns the stored answers about payments to a merchant, grouped by transaction id,
 // newest first.
-func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, merchant string) (map[string][]*apiv1.Decision, error) {
+func (o *storedOrdersFlags) readAnswers(
+	cmd *cobra.Command, c *client.Client, merchant string,
+) (map[string][]*apiv1.Decision, error) {
 	from, _, err := cli.ParsePastPeriod(o.since, "", wallclock.Now())
 	if err != nil {
 		return nil, err
@@ -109,8 +117,10 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 	if err != nil {
 		return nil, err
 	}
-	answers, mergedPage := map[string][]*apiv1.Decision{}, &apiv1.ListDecisionsResponse{}
-	if _, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{Subject: subject, FromMs: from}, func(page *apiv1.ListDecisionsResponse) error {
+	answers := map[string][]*apiv1.Decision{}
+	mergedPage := &apiv1.ListDecisionsResponse{}
+	request := &apiv1.ListDecisionsRequest{Subject: subject, FromMs: from}
+	_, err = c.Decisions(cmd.Context(), request, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			if d.Payment != nil && partner.SameMerchant(partner.PaidMerchant(d), subject.Tokens) {
 				answers[d.Payment.TransactionId] = append(answers[d.Payment.TransactionId], d)
@@ -119,18 +129,22 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 		page.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(page.Unreachable, mergedPage.Unreachable))))
 		page.LeftOut, mergedPage = max(page.LeftOut, mergedPage.LeftOut), page
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
 	// The nodes have three retention cutoffs: for all answers, for "allow" answers and for stricter
 	// answers. If the search starts before any of them, answers may be missing.
-	shared.NoteMissingDecisions(cmd, mergedPage, from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
+	shared.NoteMissingDecisions(cmd, mergedPage,
+		from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
 	return answers, nil
 }
 
 // findOrders returns the merchant's orders, oldest first. It prints how many payments it skips,
 // and why.
-func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest) (orders []paidOrderJSON, err error) {
+func (o *storedOrdersFlags) findOrders(
+	cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest,
+) (orders []paidOrderJSON, err error) {
 	answers, err := o.readAnswers(cmd, c, template.Merchant)
 	if err != nil {
 		return nil, err
@@ -165,8 +179,16 @@ func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, tem
 }
 
 func (order paidOrderJSON) request(template *apiv1.AskHoldRequest, number string) *apiv1.AskHoldRequest {
-	return &apiv1.AskHoldRequest{Order: number, Amount: order.minor, Currency: order.Currency, Partner: template.Partner, Merchant: template.Merchant,
-		Code: template.Code, Words: template.Words, Hours: template.Hours}
+	return &apiv1.AskHoldRequest{
+		Order:    number,
+		Amount:   order.minor,
+		Currency: order.Currency,
+		Partner:  template.Partner,
+		Merchant: template.Merchant,
+		Code:     template.Code,
+		Words:    template.Words,
+		Hours:    template.Hours,
+	}
 }
 
 // readTemplate reads from the flags the values that all requests share.
@@ -179,7 +201,9 @@ func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *HoldDefau
 		return nil, cli.Usagef("since: this flag always requests a hold on the amount paid, for at most 72 hours; to set an amount or a reference, pass the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
-	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid
+	texts["order"] = "1"
+	texts["amount"] = "1"
+	texts["currency"] = cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid
 	template, err := defaults.buildRequest(texts)
 	if err == nil {
 		err = fields.ValidHoldRequest(template)
@@ -215,15 +239,18 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *HoldDefau
 		var newOrders []paidOrderJSON
 		for _, order := range orders {
 			line := holdLine{request: order.request(template, order.Order)}
-			if line.earlierRequests = earlier[[2]string{template.Partner, order.Order}]; len(line.earlierRequests) > 0 {
+			line.earlierRequests = earlier[[2]string{template.Partner, order.Order}]
+			if len(line.earlierRequests) > 0 {
 				// Only a lapsed request is repeated. To repeat any other, the user must specify the order.
-				if previous := slices.MaxFunc(line.earlierRequests, compareActiveThenNewest); previous.State == partner.Lapsed && !previous.Withdrawn {
+				previous := slices.MaxFunc(line.earlierRequests, compareActiveThenNewest)
+				if previous.State == partner.Lapsed && !previous.Withdrawn {
 					line.replaced = previous
 				} else {
 					line.coveredBy = previous
 				}
 			}
-			if lines = append(lines, line); line.coveredBy == nil {
+			lines = append(lines, line)
+			if line.coveredBy == nil {
 				newOrders = append(newOrders, order)
 			}
 		}
@@ -236,7 +263,9 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *HoldDefau
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
 			hours := i18n.Count(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")
-			if err := cli.Confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?", template.Partner, i18n.Count(len(newOrders), "order"), hours); err != nil {
+			err := cli.Confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?",
+				template.Partner, i18n.Count(len(newOrders), "order"), hours)
+			if err != nil {
 				return err
 			}
 		}
@@ -253,7 +282,12 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 			outcome = cli.Tr("approved")
 		}
 		sums[order.Currency] += order.minor
-		rows = append(rows, table.Row{cli.OneLine(order.Order), cli.LocalTime(order.paidAt), partner.Amount(order.minor, order.Currency), outcome})
+		rows = append(rows, table.Row{
+			cli.OneLine(order.Order),
+			cli.LocalTime(order.paidAt),
+			partner.Amount(order.minor, order.Currency),
+			outcome,
+		})
 	}
 	if len(rows) > 0 {
 		cli.PrintTable(w, cli.Columns("order", "paid", "amount", "outcome"), rows)

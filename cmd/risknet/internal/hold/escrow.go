@@ -26,10 +26,24 @@ import (
 
 func NewEscrowCommand() *cobra.Command {
 	return cli.NewCommandGroup("escrow", "Withhold a reported merchant's money until its orders are delivered",
-		newEscrowStartCommand(), newEscrowAddCommand(), newEscrowListCommand(), newEscrowShowCommand(), newEscrowOrdersCommand(), newEscrowNoticeCommand(),
-		newEscrowDeliveredCommand(), newEscrowRefundedCommand(), newEscrowPaidCommand(), newEscrowReturnedCommand(), newEscrowRemoveCommand(),
-		newEscrowDecideCommand(), newEscrowEndCommand(), newEscrowRekeyCommand(),
-		newEscrowCustomersCommand(), newEscrowConfirmCommand(), newEscrowConfirmationsCommand())
+		newEscrowStartCommand(),
+		newEscrowAddCommand(),
+		newEscrowListCommand(),
+		newEscrowShowCommand(),
+		newEscrowOrdersCommand(),
+		newEscrowNoticeCommand(),
+		newEscrowDeliveredCommand(),
+		newEscrowRefundedCommand(),
+		newEscrowPaidCommand(),
+		newEscrowReturnedCommand(),
+		newEscrowRemoveCommand(),
+		newEscrowDecideCommand(),
+		newEscrowEndCommand(),
+		newEscrowRekeyCommand(),
+		newEscrowCustomersCommand(),
+		newEscrowConfirmCommand(),
+		newEscrowConfirmationsCommand(),
+	)
 }
 
 const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant's identifier such as 0102/4711. If the merchant has\nseveral escrows, the newest is used."
@@ -76,9 +90,11 @@ func escrowStateText(v *apiv1.Escrow) string {
 	case escrow.Ended:
 		return cli.Tr("{escrow}ended at %s: %s", cli.LocalTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
 	case escrow.Suspended:
-		return cli.Tr("suspended: the escrow accepts no new orders, and ends at %s unless the listings come back into force", cli.LocalTime(v.SuspendedUntilMs))
+		return cli.Tr("suspended: the escrow accepts no new orders, and ends at %s unless the listings come back into force",
+			cli.LocalTime(v.SuspendedUntilMs))
 	}
-	return cli.Tr("%s; manual decision due by %s", cli.GlossedEscrowStates.Text(cli.OneLine(v.State)), cli.LocalTime(v.DecideByMs))
+	return cli.Tr("%s; manual decision due by %s",
+		cli.GlossedEscrowStates.Text(cli.OneLine(v.State)), cli.LocalTime(v.DecideByMs))
 }
 
 func printEscrow(w io.Writer, v *apiv1.Escrow) {
@@ -88,7 +104,8 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 	}
 	cli.Printf(w, "  why: %s; clause: %s\n", shared.ReasonText(v.Code, ""), cli.OneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money goes to the merchant 72 hours later\n", cli.LocalTime(v.ExpiresAtMs))
+		cli.Printf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money goes to the merchant 72 hours later\n",
+			cli.LocalTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
 		cli.Printf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
@@ -97,18 +114,23 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 		fmt.Fprintln(w, cli.Tr("  no orders"))
 		return
 	}
-	cli.Printf(w, "  %s: %s kept, %s to pay out or return now\n", i18n.Count(int(v.Orders), "order"), cli.FormatCount(int(v.KeptOrders)), cli.FormatCount(int(v.ToDoOrders)))
+	cli.Printf(w, "  %s: %s kept, %s to pay out or return now\n",
+		i18n.Count(int(v.Orders), "order"), cli.FormatCount(int(v.KeptOrders)), cli.FormatCount(int(v.ToDoOrders)))
 	for _, sum := range v.Sums {
 		money := func(minor int64) string { return figures.Money(minor, sum.Currency) }
-		cli.Printf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
+		cli.Printf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n",
+			sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
 		if sum.Excess > 0 {
-			cli.Printf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
+			cli.Printf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n",
+				partner.Amount(sum.Excess, sum.Currency), v.Id)
 		}
 	}
 }
 
 func newEscrowStartCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "start MERCHANT --clause CLAUSE", Short: "Start an escrow for one of your own merchants",
+	cmd := &cobra.Command{
+		Use:   "start MERCHANT --clause CLAUSE",
+		Short: "Start an escrow for one of your own merchants",
 		Long: `Start an escrow (资金监管) for one of your own merchants. During an escrow, you withhold the money for
 each order until the order is delivered. Starting an escrow is your own decision, and your contract
 with the merchant must permit it. risknet keeps the records but moves no money.
@@ -119,8 +141,11 @@ already in escrow, the command shows the existing escrow.
 
 Next, add the merchant's unsettled orders with "risknet escrow add", and print a notice for the
 merchant with "risknet escrow notice".`,
-		Example: "  risknet escrow start 0102/4711 --clause 'acquiring contract, section 9.2'", Args: cobra.ExactArgs(1)}
-	clause := cmd.Flags().String("clause", "", "the `clause` of your contract with the merchant that permits the escrow (required)")
+		Example: "  risknet escrow start 0102/4711 --clause 'acquiring contract, section 9.2'",
+		Args:    cobra.ExactArgs(1),
+	}
+	clause := cmd.Flags().String("clause", "",
+		"the `clause` of your contract with the merchant that permits the escrow (required)")
 	_ = cmd.MarkFlagRequired("clause")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -132,7 +157,11 @@ merchant with "risknet escrow notice".`,
 }
 
 func newEscrowListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List your escrows, newest first", Example: "  risknet escrow list", Args: cobra.NoArgs,
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List your escrows, newest first",
+		Example: "  risknet escrow list",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Escrows(cmd.Context(), "")
@@ -141,7 +170,8 @@ func newEscrowListCommand() *cobra.Command {
 				}
 				return cli.Emit(cmd, fields.Escrow.Objects(list), func(w io.Writer) { printEscrows(w, list) })
 			})
-		}}
+		},
+	}
 }
 
 func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
@@ -157,11 +187,18 @@ func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
 		}
 		rows = append(rows, table.Row{v.Id, v.Orders, strings.Join(openAmounts, ", "), escrowStateText(v)})
 	}
-	cli.PrintTable(w, table.Row{cli.Tr("{column}id"), cli.Tr("{escrow column}orders"), cli.Tr("{escrow column}open"), cli.Tr("{column}state")}, rows)
+	cli.PrintTable(w, table.Row{
+		cli.Tr("{column}id"),
+		cli.Tr("{escrow column}orders"),
+		cli.Tr("{escrow column}open"),
+		cli.Tr("{column}state"),
+	}, rows)
 }
 
 func newEscrowShowCommand() *cobra.Command {
-	return &cobra.Command{Use: "show ESCROW", Short: "Show the state and the totals of an escrow",
+	return &cobra.Command{
+		Use:   "show ESCROW",
+		Short: "Show the state and the totals of an escrow",
 		Long: `Show the state of an escrow and its totals in each currency:
 
   taken in   the total of all orders in the escrow; the sum of the four amounts below
@@ -171,23 +208,31 @@ func newEscrowShowCommand() *cobra.Command {
   returned   money that you have returned to buyers
 
 ` + escrowArgumentHelp,
-		Example: "  risknet escrow show 0102/4711", Args: cobra.ExactArgs(1),
+		Example: "  risknet escrow show 0102/4711",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEscrow(cmd, args[0], func(_ *client.Client, v *apiv1.Escrow) error { return emitEscrow(cmd, v, nil) })
-		}}
+		},
+	}
 }
 
 func newEscrowNoticeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "notice ESCROW", Short: "Print a notice for the merchant whose money is withheld",
+	cmd := &cobra.Command{
+		Use:   "notice ESCROW",
+		Short: "Print a notice for the merchant whose money is withheld",
 		Long: `Print a notice that you can send to the merchant. The notice says why and until when you withhold
 the money, and how the merchant can get it released. If the escrow has ended, the notice says so. It
 does not name the institutions that reported the merchant.
 
 ` + escrowArgumentHelp,
-		Example: "  risknet escrow notice 0102/4711 --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+		Example: "  risknet escrow notice 0102/4711 --lang zh --contact 95516",
+		Args:    cobra.ExactArgs(1),
+	}
 	in := &apiv1.GetEscrowNoticeRequest{}
-	cmd.Flags().StringVar(&in.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
-	cmd.Flags().StringVar(&in.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
+	cmd.Flags().StringVar(&in.Language, "lang", "",
+		"language of the notice: zh or en (default: from the environment, such as LANG)")
+	cmd.Flags().StringVar(&in.Contact, "contact", "",
+		"address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if in.Language == "" {
 			in.Language = cli.Tr("en")
@@ -205,7 +250,9 @@ does not name the institutions that reported the merchant.
 }
 
 func newEscrowDecideCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "decide ESCROW pay|return|keep [ORDER...] --reason REASON", Short: "Decide who gets the money that is still withheld after 30 days",
+	cmd := &cobra.Command{
+		Use:   "decide ESCROW pay|return|keep [ORDER...] --reason REASON",
+		Short: "Decide who gets the money that is still withheld after 30 days",
 		Long: `Decide who gets the money that is still withheld. The decision is due 30 days after the start of an
 escrow, or seven days before the merchant's listings expire if that is sooner. You can decide from
 three days before that deadline, and your inbox reminds you then.
@@ -220,14 +267,18 @@ move the money.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow decide 0102/4711 return --reason 'the studio has closed for good'\n  risknet escrow decide 0102/4711 pay T-7 T-8 --reason 'the courses were held'\n" +
-			"  risknet escrow decide 0102/4711 keep --until 2027-03-31 --reason 'the court decides in March'", Args: cobra.MinimumNArgs(2)}
+			"  risknet escrow decide 0102/4711 keep --until 2027-03-31 --reason 'the court decides in March'",
+		Args: cobra.MinimumNArgs(2),
+	}
 	in := &apiv1.ChangeEscrowRequest{}
-	cmd.Flags().StringVar(&in.Words, "reason", "", "the reason for your decision; phone numbers and similar personal data are masked (required)")
+	cmd.Flags().StringVar(&in.Words, "reason", "",
+		"the reason for your decision; phone numbers and similar personal data are masked (required)")
 	until := cmd.Flags().String("until", "", "with \"keep\", the `date` by which you will decide again, at most 90 days from now")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation when the decision applies to all withheld orders")
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
+		in.Change = args[1]
+		if in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
 			return cli.Usagef("decision: must be pay, return or keep")
 		}
 		if in.Orders, err = parseOrderNumbers(args[2:]); err != nil {
@@ -239,7 +290,8 @@ move the money.
 			}
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if in.Id = v.Id; in.Change != escrow.Postpone && len(in.Orders) == 0 && v.KeptOrders > 0 {
+			in.Id = v.Id
+			if in.Change != escrow.Postpone && len(in.Orders) == 0 && v.KeptOrders > 0 {
 				if err := confirmEscrowDecision(cmd, *yes, in.Change, int(v.KeptOrders)); err != nil {
 					return err
 				}
@@ -252,25 +304,32 @@ move the money.
 }
 
 func newEscrowEndCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "end ESCROW --reason REASON", Short: "End an escrow, so that the merchant gets the withheld money",
+	cmd := &cobra.Command{
+		Use:   "end ESCROW --reason REASON",
+		Short: "End an escrow, so that the merchant gets the withheld money",
 		Long: `End an escrow. All orders that are still withheld become payable to the merchant.
 
 An escrow also ends automatically when the listings no longer permit it: at once after a complaint,
 a lift as an error, or the hub's finding of abuse or its protection, and otherwise after 72 hours.
 
 ` + escrowArgumentHelp,
-		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'", Args: cobra.ExactArgs(1)}
+		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'",
+		Args:    cobra.ExactArgs(1),
+	}
 	in := &apiv1.ChangeEscrowRequest{Change: escrow.End}
-	cmd.Flags().StringVar(&in.Words, "reason", "", "why you are ending the escrow; phone numbers and similar personal data are masked (required)")
+	cmd.Flags().StringVar(&in.Words, "reason", "",
+		"why you are ending the escrow; phone numbers and similar personal data are masked (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if err := cli.Confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?", i18n.Count(int(v.KeptOrders), "withheld order")); err != nil {
+			err := cli.Confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?",
+				i18n.Count(int(v.KeptOrders), "withheld order"))
+			if err != nil {
 				return err
 			}
 			in.Id = v.Id
-			v, err := c.ChangeEscrow(cmd.Context(), in)
+			v, err = c.ChangeEscrow(cmd.Context(), in)
 			return emitEscrow(cmd, v, err)
 		})
 	}
@@ -278,7 +337,9 @@ a lift as an error, or the hub's finding of abuse or its protection, and otherwi
 }
 
 func newEscrowRekeyCommand() *cobra.Command {
-	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Re-enter an escrow's merchant after the network's hashing key has changed",
+	return &cobra.Command{
+		Use:   "rekey [ID] MERCHANT",
+		Short: "Re-enter an escrow's merchant after the network's hashing key has changed",
 		Long: `Re-enter the merchant's identifier for an escrow. Your inbox tells you when this is needed.
 
 Your nodes store only a hash of the identifier. The hash changes when the network changes its
@@ -286,13 +347,15 @@ hashing key (the token key), or when your institution gets a new institution cod
 the identifier to compute the new hash.
 
 ID is the id of the escrow. You need it only if the network has already stopped using the old key.`,
-		Example: "  risknet escrow rekey 0102/4711", Args: cobra.RangeArgs(1, 2),
+		Example: "  risknet escrow rekey 0102/4711",
+		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
 				v, err := c.RekeyEscrow(cmd.Context(), v.Id, args[len(args)-1])
 				return emitEscrow(cmd, v, err)
 			})
-		}}
+		},
+	}
 }
 
 func confirmEscrowDecision(cmd *cobra.Command, yes bool, decision string, orderCount int) error {

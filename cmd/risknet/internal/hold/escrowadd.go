@@ -40,7 +40,9 @@ type escrowAddedJSON struct {
 }
 
 func newEscrowAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add ESCROW ORDER | ESCROW --file FILE", Short: "Add a merchant's unsettled orders to its escrow",
+	cmd := &cobra.Command{
+		Use:   "add ESCROW ORDER | ESCROW --file FILE",
+		Short: "Add a merchant's unsettled orders to its escrow",
 		Long: `Add a merchant's unsettled orders to its escrow. For each order, give the total that the buyer has
 paid. Use the same order number as the buyer's institution.
 
@@ -55,10 +57,16 @@ refunded are skipped. You can safely add the same file again, because orders tha
 escrow are not changed.
 
 ` + escrowArgumentHelp,
-		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
-	a := &EscrowAddOptions{amount: addAmountFlags(cmd, "amount", "amount that the buyer has paid"), table: cli.AddTableFlags(cmd, cli.TableFormatsHelp)}
+		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY",
+		Args:    cobra.RangeArgs(1, 2),
+	}
+	a := &EscrowAddOptions{
+		amount: addAmountFlags(cmd, "amount", "amount that the buyer has paid"),
+		table:  cli.AddTableFlags(cmd, cli.TableFormatsHelp),
+	}
 	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; use - for standard input")
-	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the buyer's `institution`; use \"other\" if that institution runs no risknet node")
+	cmd.Flags().StringVar(&a.paidBy, "paid-by", "",
+		"the buyer's `institution`; use \"other\" if that institution runs no risknet node")
 	cmd.Flags().StringVar(&a.currency, "currency", "", "currency `code` (ISO 4217), such as CNY")
 	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "show what would be added, without adding it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -84,17 +92,25 @@ escrow are not changed.
 	return cmd
 }
 
-func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*apiv1.NewEscrowOrder, isDryRun bool) (escrowAddedJSON, error) {
+func addEscrowOrders(
+	cmd *cobra.Command, c *client.Client, id string, orders []*apiv1.NewEscrowOrder, isDryRun bool,
+) (escrowAddedJSON, error) {
 	out := escrowAddedJSON{Escrow: id, DryRun: isDryRun}
 	for batch := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
-		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: batch, DryRun: isDryRun})
+		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{
+			Id:     id,
+			Orders: batch,
+			DryRun: isDryRun,
+		})
 		if err != nil && !isDryRun && out.Added > 0 {
-			cli.Note(cmd, "added %s before this error; run the command again to add the rest", i18n.Count(int(out.Added), "order"))
+			cli.Note(cmd, "added %s before this error; run the command again to add the rest",
+				i18n.Count(int(out.Added), "order"))
 		}
 		if err != nil {
 			return out, err
 		}
-		out.Added, out.AlreadyInEscrow = out.Added+response.Added, out.AlreadyInEscrow+response.Known
+		out.Added = out.Added + response.Added
+		out.AlreadyInEscrow = out.AlreadyInEscrow + response.Known
 	}
 	return out, nil
 }
@@ -110,8 +126,10 @@ func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	for _, currency := range slices.Sorted(maps.Keys(sums)) {
 		amounts = append(amounts, partner.Amount(sums[currency], currency))
 	}
-	count, total := i18n.Count(len(orders), "order"), strings.Join(amounts, cli.Tr("{amounts} and "))
-	added, known := cli.FormatCount(int(out.Added)), cli.FormatCount(int(out.AlreadyInEscrow))
+	count := i18n.Count(len(orders), "order")
+	total := strings.Join(amounts, cli.Tr("{amounts} and "))
+	added := cli.FormatCount(int(out.Added))
+	known := cli.FormatCount(int(out.AlreadyInEscrow))
 	if out.DryRun {
 		cli.Printf(w, "%s totaling %s: %s would be added, %s already in the escrow\n", count, total, added, known)
 		return
@@ -132,7 +150,8 @@ func (a *EscrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*api
 	case a.path != "":
 		return a.readTable(cmd)
 	}
-	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
+	o := &apiv1.NewEscrowOrder{}
+	texts := a.defaults()
 	texts["order"] = args[0]
 	err := cmp.Or(a.table.RefuseUnusedZone(a.path), fields.EscrowOrderForm.Without("amount").Read(o, texts))
 	if err == nil {
@@ -179,12 +198,15 @@ func (a *EscrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 
 // parseOrderRows returns the orders in a table, or the errors of all invalid lines. It skips a final
 // totals row, and rejects order numbers that a spreadsheet has rounded.
-func (a *EscrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
+func (a *EscrowAddOptions) parseOrderRows(
+	cmd *cobra.Command, columns []client.Column, table []client.Row,
+) (orders []*apiv1.NewEscrowOrder, err error) {
 	var lineErrs []error
 	// The checks for totals and rounded numbers are shared with `hold ask`, and so use its types.
 	var lines []holdLine
 	states := orderStateFilter{refundHint: escrowRefundHint}
-	file, lineByOrder := &holdFile{path: a.path}, map[string]int{}
+	file := &holdFile{path: a.path}
+	lineByOrder := map[string]int{}
 	for i := range table {
 		row := &table[i]
 		if i == len(table)-1 && len(lineErrs) == 0 && isTotalLine(columns, row, lines) {
@@ -198,16 +220,23 @@ func (a *EscrowAddOptions) parseOrderRows(cmd *cobra.Command, columns []client.C
 		if err == nil {
 			err = cmp.Or(a.merchant.compare(columns, row), states.classifyRow(columns, row, o.Amount, o.Currency))
 		}
-		if lineByOrder[o.Order] = row.Line; err != nil {
+		lineByOrder[o.Order] = row.Line
+		if err != nil {
 			lineErrs = append(lineErrs, withLineNumber(columns, row.Line, err))
 		}
-		orders, lines = append(orders, o), append(lines, holdLine{request: &apiv1.AskHoldRequest{Order: o.Order, Amount: o.Amount, Currency: o.Currency}})
+		orders = append(orders, o)
+		lines = append(lines, holdLine{request: &apiv1.AskHoldRequest{
+			Order:    o.Order,
+			Amount:   o.Amount,
+			Currency: o.Currency,
+		}})
 	}
 	switch {
 	case len(orders) == 0:
 		return nil, problem.Errorf("file: %s has no orders below its header", cli.InputName(file.name()))
 	case len(lineErrs) == 0 && orderNumbersLookRounded(lines):
-		return nil, problem.Errorf("order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", cli.InputName(file.name()))
+		return nil, problem.Errorf("order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column",
+			cli.InputName(file.name()))
 	}
 	if len(lineErrs) > 0 {
 		return nil, file.joinLineErrors(lineErrs)
@@ -262,7 +291,8 @@ func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrow
 }
 
 func (a *EscrowAddOptions) parseOrderRow(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
-	o, texts := &apiv1.NewEscrowOrder{}, a.defaults()
+	o := &apiv1.NewEscrowOrder{}
+	texts := a.defaults()
 	if row.Fault != "" {
 		return o, row.Err()
 	}

@@ -20,16 +20,21 @@ import (
 // acquirer keeps the money in escrow.
 
 func addAcquirerFlag(cmd *cobra.Command) *string {
-	name := cmd.Flags().String("partner", "", "the merchant's acquirer, which is the `institution` that withholds the money (required)")
+	name := cmd.Flags().String("partner", "",
+		"the merchant's acquirer, which is the `institution` that withholds the money (required)")
 	_ = cmd.MarkFlagRequired("partner")
 	return name
 }
 
 func newEscrowCustomersCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "customers --partner INSTITUTION", Short: "Ask an acquirer which of your customers' orders are in its escrows",
+	cmd := &cobra.Command{
+		Use:   "customers --partner INSTITUTION",
+		Short: "Ask an acquirer which of your customers' orders are in its escrows",
 		Long: `Ask a merchant's acquirer which of your customers' orders it still keeps in escrow. You do not see
 the orders of other institutions' customers. Your node does not store the answer.`,
-		Example: "  risknet escrow customers --partner member-2", Args: cobra.NoArgs}
+		Example: "  risknet escrow customers --partner member-2",
+		Args:    cobra.NoArgs,
+	}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -46,14 +51,18 @@ the orders of other institutions' customers. Your node does not store the answer
 }
 
 func newEscrowConfirmCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "confirm ORDER... --partner INSTITUTION", Short: "Confirm to an acquirer that your customers have received their orders",
+	cmd := &cobra.Command{
+		Use:   "confirm ORDER... --partner INSTITUTION",
+		Short: "Confirm to an acquirer that your customers have received their orders",
 		Long: `Confirm to an acquirer that your customers have received their orders. The acquirer then pays the
 merchant. You cannot undo a confirmation, so ask your customer first.
 
 Your node signs the confirmation. If the acquirer's node is down, your node sends the confirmation
 later. If the acquirer rejects the confirmation for one order, the exit code is 1, but the other
 orders are not affected.`,
-		Example: "  risknet escrow confirm T-1 --partner member-2", Args: cobra.MinimumNArgs(1)}
+		Example: "  risknet escrow confirm T-1 --partner member-2",
+		Args:    cobra.MinimumNArgs(1),
+	}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		orders, err := parseOrderNumbers(args)
@@ -71,14 +80,19 @@ orders are not affected.`,
 			if err != nil || len(refused) == 0 {
 				return err
 			}
-			return problem.Errorf("order: %s has refused %d of the confirmations; to list the orders in its escrows, run risknet escrow customers", refused[0].Partner, len(refused))
+			return problem.Errorf("order: %s has refused %d of the confirmations; to list the orders in its escrows, run risknet escrow customers",
+				refused[0].Partner, len(refused))
 		})
 	}
 	return cmd
 }
 
 func newEscrowConfirmationsCommand() *cobra.Command {
-	return &cobra.Command{Use: "confirmations", Short: "List the deliveries that you have confirmed, with the acquirers' answers", Example: "  risknet escrow confirmations", Args: cobra.NoArgs,
+	return &cobra.Command{
+		Use:     "confirmations",
+		Short:   "List the deliveries that you have confirmed, with the acquirers' answers",
+		Example: "  risknet escrow confirmations",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Confirmations(cmd.Context())
@@ -87,7 +101,8 @@ func newEscrowConfirmationsCommand() *cobra.Command {
 				}
 				return emitConfirmations(cmd, list)
 			})
-		}}
+		},
+	}
 }
 
 func emitConfirmations(cmd *cobra.Command, confirmations []*apiv1.DeliveryConfirmation) error {
@@ -98,7 +113,11 @@ func emitConfirmations(cmd *cobra.Command, confirmations []*apiv1.DeliveryConfir
 		}
 		var rows []table.Row
 		for _, d := range confirmations {
-			rows = append(rows, table.Row{cli.OneLine(d.Partner), cli.OneLine(d.Order), cli.Tr("%s", fields.ConfirmationStates.Text(d.State))})
+			rows = append(rows, table.Row{
+				cli.OneLine(d.Partner),
+				cli.OneLine(d.Order),
+				cli.Tr("%s", fields.ConfirmationStates.Text(d.State)),
+			})
 		}
 		cli.PrintTable(w, cli.Columns("partner", "order", "state"), rows)
 	})

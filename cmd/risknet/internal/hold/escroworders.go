@@ -58,13 +58,20 @@ func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage st
 	}
 	var rows []table.Row
 	for _, o := range orders {
-		rows = append(rows, table.Row{cli.OneLine(o.Order), cli.OneLine(o.PaidBy), cli.OneLine(partner.Amount(o.Amount, o.Currency)), escrowOrderText(o)})
+		rows = append(rows, table.Row{
+			cli.OneLine(o.Order),
+			cli.OneLine(o.PaidBy),
+			cli.OneLine(partner.Amount(o.Amount, o.Currency)),
+			escrowOrderText(o),
+		})
 	}
 	cli.PrintTable(w, cli.Columns("order", "paid by", "amount", "state"), rows)
 }
 
 func newEscrowOrdersCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "orders [ESCROW]", Short: "List the orders in your escrows, or the tasks of your settlement system",
+	cmd := &cobra.Command{
+		Use:   "orders [ESCROW]",
+		Short: "List the orders in your escrows, or the tasks of your settlement system",
 		Long: `List the orders in one escrow. Without ESCROW, list the orders in all of your escrows.
 
 ` + escrowArgumentHelp + `
@@ -78,11 +85,14 @@ amount to move, in minor units such as fen. The "to_do" field tells the system w
 A program can also call the API instead of this command: Escrows/WatchEscrowOrders over gRPC, or
 Escrows/ListEscrowOrders in the JSON API. ListEscrowOrders waits up to "waitMs" milliseconds for a
 change.`,
-		Example: "  risknet escrow orders 0102/4711\n  risknet escrow orders --to-do --follow -o ndjson | ./settlement", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet escrow orders 0102/4711\n  risknet escrow orders --to-do --follow -o ndjson | ./settlement",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	in := &apiv1.ListEscrowOrdersRequest{}
 	cmd.Flags().StringVar(&in.Order, "order", "", "show only the order with this `number`")
 	cmd.Flags().BoolVar(&in.ToDo, "to-do", false, "show only orders that your settlement system has to pay out or return")
-	cmd.Flags().Uint64Var(&in.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last order in the JSON output")
+	cmd.Flags().Uint64Var(&in.After, "after", 0,
+		"show only changes after this `cursor`; pass the \"cursor\" field of the last order in the JSON output")
 	follow := cmd.Flags().Bool("follow", false, "keep running and print orders as they change; retry if the node is unreachable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if number, err := client.OrderNumber(in.Order); err == nil {
@@ -191,65 +201,85 @@ func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, flags 
 }
 
 func newEscrowDeliveredCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "delivered ORDER... --carrier-reference REFERENCE", Short: "Record that the carrier has confirmed a delivery",
+	cmd := &cobra.Command{
+		Use:   "delivered ORDER... --carrier-reference REFERENCE",
+		Short: "Record that the carrier has confirmed a delivery",
 		Long: `Record that the carrier (the shipping company) has confirmed the delivery of orders. The orders then
 become payable to the merchant. Get the confirmation from the carrier itself; do not rely on the
 merchant's word.`,
-		Example: "  risknet escrow delivered T-2 --carrier-reference SF1400123456789"}
+		Example: "  risknet escrow delivered T-2 --carrier-reference SF1400123456789",
+	}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Delivered}
-	cmd.Flags().StringVar(&in.Reference, "carrier-reference", "", "the carrier's `reference` for the delivery, such as its tracking number (required)")
+	cmd.Flags().StringVar(&in.Reference, "carrier-reference", "",
+		"the carrier's `reference` for the delivery, such as its tracking number (required)")
 	_ = cmd.MarkFlagRequired("carrier-reference")
 	return setUpEscrowOrdersCommand(cmd, in, nil)
 }
 
 func newEscrowRefundedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "refunded ORDER...", Short: "Record that the merchant has refunded orders",
+	cmd := &cobra.Command{
+		Use:   "refunded ORDER...",
+		Short: "Record that the merchant has refunded orders",
 		Long: `Record that the merchant has refunded orders to their buyers. A full refund closes the order in the
 escrow.
 
 For a partial refund, give one order, the refunded amount, and the number of the refund
 (--reference). The rest of the order's money stays in the escrow.`,
-		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881"}
+		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881",
+	}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Refunded}
-	cmd.Flags().StringVar(&in.Reference, "reference", "", "the `number` that identifies the refund, such as R-881; required if you give an amount")
+	cmd.Flags().StringVar(&in.Reference, "reference", "",
+		"the `number` that identifies the refund, such as R-881; required if you give an amount")
 	return setUpEscrowOrdersCommand(cmd, in, addAmountFlags(cmd, "amount", "amount of a partial refund"))
 }
 
 const expectedAmountHelp = "for a single order: fail unless exactly this amount is left in the escrow"
 
 func newEscrowPaidCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record a payout to the merchant, before you move the money",
+	cmd := &cobra.Command{
+		Use:   "paid ORDER...",
+		Short: "Record a payout to the merchant, before you move the money",
 		Long: `Record that you are paying the merchant for the given orders. Run this command first, and move the
 money only if it succeeds.
 
 The command fails if an order is not payable yet, or if another institution has a hold on it. To see
 which orders are payable, run "risknet escrow orders --to-do".`,
-		Example: "  risknet escrow paid T-1 T-2\n  risknet escrow paid T-1 --amount 360000"}
-	return setUpEscrowOrdersCommand(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addAmountFlags(cmd, "amount", expectedAmountHelp))
+		Example: "  risknet escrow paid T-1 T-2\n  risknet escrow paid T-1 --amount 360000",
+	}
+	return setUpEscrowOrdersCommand(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut},
+		addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowReturnedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record a return to the buyers, before you move the money",
+	cmd := &cobra.Command{
+		Use:   "returned ORDER...",
+		Short: "Record a return to the buyers, before you move the money",
 		Long: `Record that you are returning the buyers' money for the given orders. You must first decide on the
 return with "risknet escrow decide". Run this command first, and move the money only if it
 succeeds.
 
 If you return money because another institution has a hold on the order, use "risknet hold return"
 instead. The escrow then counts that money as returned.`,
-		Example: "  risknet escrow returned T-5 T-6"}
-	return setUpEscrowOrdersCommand(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
+		Example: "  risknet escrow returned T-5 T-6",
+	}
+	return setUpEscrowOrdersCommand(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned},
+		addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowRemoveCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "remove ORDER... --reason REASON", Short: "Remove orders that were added by mistake",
+	cmd := &cobra.Command{
+		Use:   "remove ORDER... --reason REASON",
+		Short: "Remove orders that were added by mistake",
 		Long: `Remove orders that were added to an escrow by mistake, for example with a wrong amount. Removed
 orders no longer count in the escrow's totals, and you can add them again.
 
 You can remove an order only while it is in the state "kept" and none of its money has been paid
 out, refunded or returned.`,
-		Example: "  risknet escrow remove T-9 --reason 'it is an order of another merchant'"}
+		Example: "  risknet escrow remove T-9 --reason 'it is an order of another merchant'",
+	}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Remove}
-	cmd.Flags().StringVar(&in.Reference, "reason", "", "why you are removing the orders; phone numbers and similar personal data are masked (required)")
+	cmd.Flags().StringVar(&in.Reference, "reason", "",
+		"why you are removing the orders; phone numbers and similar personal data are masked (required)")
 	_ = cmd.MarkFlagRequired("reason")
 	return setUpEscrowOrdersCommand(cmd, in, nil)
 }

@@ -26,10 +26,18 @@ import (
 
 func NewHoldCommand() *cobra.Command {
 	return cli.NewCommandGroup("hold", "Ask another institution to hold the money for an order, or answer such a request",
-		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
-		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
-		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
-		withGroupWithdrawal(newHoldWithdrawCommand()), newHoldExtendCommand())
+		newHoldAskCommand(),
+		newHoldListCommand(),
+		newHoldWatchCommand(),
+		withGroupAnswer(newHoldAllowCommand(), partner.Allow),
+		newHoldPlaceCommand(),
+		withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
+		newHoldReleaseCommand(),
+		newHoldReturnCommand(),
+		newHoldNoticeCommand(),
+		withGroupWithdrawal(newHoldWithdrawCommand()),
+		newHoldExtendCommand(),
+	)
 }
 
 func direction(received bool) string {
@@ -43,7 +51,8 @@ func direction(received bool) string {
 // delay the payout for a purchase order. h.Words and h.AnswerWords are the notes in the request
 // and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
-	amount, order := partner.Amount(h.Amount, h.Currency), cli.OneLine(h.Order)
+	amount := partner.Amount(h.Amount, h.Currency)
+	order := cli.OneLine(h.Order)
 	if h.Received {
 		cli.Printf(w, "%s  %s asks you to hold %s of order %s\n", h.Id, h.Partner, amount, order)
 	} else {
@@ -98,10 +107,12 @@ func holdStateText(h *apiv1.Hold) string {
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
 		return cli.Tr("{hold}%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
 	case h.ReturnedAtMs != 0 && h.EndedAs == partner.Expired:
-		return cli.Tr("money returned at %s, after the hold had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
+		return cli.Tr("money returned at %s, after the hold had expired at %s",
+			localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
 	case h.ReturnedAtMs != 0:
 		endedAs := i18n.Pair(h.EndedAs, fields.HoldStates.Text(h.EndedAs).Chinese())
-		return cli.Tr("money returned at %s, after the hold was %s at %s", localTimeIfSet(h.ReturnedAtMs), endedAs, localTimeIfSet(h.EndedAtMs))
+		return cli.Tr("money returned at %s, after the hold was %s at %s",
+			localTimeIfSet(h.ReturnedAtMs), endedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:
 		return cli.Tr("{hold}withdrawn at %s", localTimeIfSet(h.EndedAtMs))
 	}
@@ -117,7 +128,8 @@ func nextStepText(h *apiv1.Hold) string {
 	case h.ToDo == partner.ToHold:
 		return cli.Tr("allowed by %s: hold the money, then confirm with risknet hold place", cli.OneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
-		return cli.Tr("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", cli.OneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
+		return cli.Tr("allowed by %s until %s: keep holding the money, then confirm with risknet hold place",
+			cli.OneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
 		return cli.Tr("%s no longer needs the hold: release the money, then confirm with risknet hold release", h.Partner)
 	case h.EndedAtMs != 0:
@@ -125,9 +137,11 @@ func nextStepText(h *apiv1.Hold) string {
 	case h.Withdrawn:
 		return cli.Tr("withdrawn: %s must release the money", h.Partner)
 	case h.Longer == partner.Asked && h.Received: // h.Longer is the state of the extension request
-		return cli.Tr("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
+		return cli.Tr("%s asks to extend the hold until %s: allow or refuse the extension",
+			h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
-		return cli.Tr("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)
+		return cli.Tr("you asked to extend the hold until %s: waiting for %s to decide",
+			localTimeIfSet(h.WantedUntilMs), h.Partner)
 	case h.Longer == partner.Refused:
 		return cli.Tr("the extension was refused")
 	}
@@ -147,11 +161,15 @@ func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	flags.BoolVar(&f.sent, "sent", false, "show only requests that you have sent")
 	flags.StringVar(&f.filter.Partner, "partner", "", "show only requests sent to or received from this `institution`")
 	flags.StringVar(&f.filter.Order, "order", "", "show only holds on the order with this `number`")
-	flags.StringVar(&f.filter.Group, "group", "", "show only holds in the group with this `id`; a group is one request for several orders of a merchant")
-	flags.StringVar(&f.filter.Complaint, "complaint", "", "show only your holds on the merchant that won the complaint with this `id`")
-	flags.StringSliceVar(&f.filter.States, "state", nil, "show only holds in this `state`: "+strings.Join(partner.HoldStates, ", "))
+	flags.StringVar(&f.filter.Group, "group", "",
+		"show only holds in the group with this `id`; a group is one request for several orders of a merchant")
+	flags.StringVar(&f.filter.Complaint, "complaint", "",
+		"show only your holds on the merchant that won the complaint with this `id`")
+	flags.StringSliceVar(&f.filter.States, "state", nil,
+		"show only holds in this `state`: "+strings.Join(partner.HoldStates, ", "))
 	flags.BoolVar(&f.filter.ToDo, "to-do", false, "show only holds that your settlement system has to act on")
-	flags.Uint64Var(&f.filter.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last hold in the JSON output")
+	flags.Uint64Var(&f.filter.After, "after", 0,
+		"show only changes after this `cursor`; pass the \"cursor\" field of the last hold in the JSON output")
 	return f
 }
 
@@ -163,7 +181,9 @@ func (f *holdFilter) buildRequest(ctx context.Context, c *client.Client) (*apiv1
 	if number, err := client.OrderNumber(req.Order); err == nil {
 		req.Order = number
 	}
-	name, err := resolvePartnerFilter(ctx, c, req.Partner, func() (bool, error) { return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner}) })
+	name, err := resolvePartnerFilter(ctx, c, req.Partner, func() (bool, error) {
+		return hasHolds(ctx, c, &apiv1.ListHoldsRequest{Partner: req.Partner})
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +210,10 @@ func (f *holdFilter) buildRequestWithRetry(ctx context.Context, c *client.Client
 
 // hasHolds reports whether any hold matches req.
 func hasHolds(ctx context.Context, c *client.Client, req *apiv1.ListHoldsRequest) (found bool, err error) {
-	err = c.Holds(ctx, req, func(*apiv1.Hold) error { found = true; return io.EOF })
+	err = c.Holds(ctx, req, func(*apiv1.Hold) error {
+		found = true
+		return io.EOF
+	})
 	if found {
 		err = nil
 	}
@@ -198,12 +221,16 @@ func hasHolds(ctx context.Context, c *client.Client, req *apiv1.ListHoldsRequest
 }
 
 func newHoldListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list [ID|ORDER]", Short: "List the holds that you or other institutions have asked for",
+	cmd := &cobra.Command{
+		Use:   "list [ID|ORDER]",
+		Short: "List the holds that you or other institutions have asked for",
 		Long: `List the holds that you or other institutions have asked for. A hold stops the payout of one order
 to the merchant.
 
 To see all details, give the id of a hold or an order number.`,
-		Example: "  risknet hold list\n  risknet hold list --received --state asked\n  risknet hold list 8c1f0a3b5d7e9f1a2b3c4d5e6f708192", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet hold list\n  risknet hold list --received --state asked\n  risknet hold list 8c1f0a3b5d7e9f1a2b3c4d5e6f708192",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -273,13 +300,22 @@ func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 	}
 	var rows []table.Row
 	for _, h := range holds {
-		rows = append(rows, table.Row{h.Id, holdDirectionText(h), h.Partner, cli.OneLine(h.Order), partner.Amount(h.Amount, h.Currency), holdText(h)})
+		rows = append(rows, table.Row{
+			h.Id,
+			holdDirectionText(h),
+			h.Partner,
+			cli.OneLine(h.Order),
+			partner.Amount(h.Amount, h.Currency),
+			holdText(h),
+		})
 	}
 	cli.PrintTable(w, cli.Columns("id", "", "partner", "order", "amount", "state"), rows)
 }
 
 func newHoldWatchCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "watch", Short: "Print holds as they change, for a settlement system",
+	cmd := &cobra.Command{
+		Use:   "watch",
+		Short: "Print holds as they change, for a settlement system",
 		Long: `Print the existing holds, then keep running and print each hold that changes. To resume after an
 interruption, set --after to the "cursor" field of the last hold that you handled.
 
@@ -293,7 +329,9 @@ system what to do:
 
 A program can also call the API instead of this command: Holds/WatchHolds over gRPC, or
 Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for a change.`,
-		Example: "  risknet hold watch --to-do -o ndjson --after 17 | ./settlement", Args: cobra.NoArgs}
+		Example: "  risknet hold watch --to-do -o ndjson --after 17 | ./settlement",
+		Args:    cobra.NoArgs,
+	}
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		format, err := cli.FormatOf(cmd)
@@ -380,7 +418,8 @@ var holdPredicates = map[string][]func(*apiv1.Hold) bool{
 // filterHolds applies the command's holdPredicates.
 func filterHolds(holds []*apiv1.Hold, command string) []*apiv1.Hold {
 	for _, matches := range holdPredicates[command] {
-		if remaining := slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !matches(h) }); len(remaining) > 0 {
+		remaining := slices.DeleteFunc(slices.Clone(holds), func(h *apiv1.Hold) bool { return !matches(h) })
+		if len(remaining) > 0 {
 			holds = remaining
 		}
 	}
@@ -393,7 +432,11 @@ func filterHolds(holds []*apiv1.Hold, command string) []*apiv1.Hold {
 func findHoldID(ctx context.Context, c *client.Client, text, command string) (string, error) {
 	if shared.IsPartnerMessageID(text) { // an order number can look like a hold id
 		exists := false
-		if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Id: text}, func(*apiv1.Hold) error { exists = true; return nil }); err != nil || exists {
+		err := c.Holds(ctx, &apiv1.ListHoldsRequest{Id: text}, func(*apiv1.Hold) error {
+			exists = true
+			return nil
+		})
+		if err != nil || exists {
 			return text, err
 		}
 	}
@@ -424,7 +467,8 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	case len(holds) == 0:
 		return "", problem.Errorf("id: %q is not the id or order number of any hold that you have sent; see risknet hold list", text)
 	case len(holds) > 1:
-		return "", problem.Errorf("id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)", len(holds), text, text, holds[0].Id, holds[0].Partner)
+		return "", problem.Errorf("id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)",
+			len(holds), text, text, holds[0].Id, holds[0].Partner)
 	}
 	return holds[0].Id, nil
 }

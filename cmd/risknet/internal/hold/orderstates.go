@@ -19,8 +19,18 @@ import (
 // orderStateColumns are the optional columns that show whether a purchase order was paid or
 // refunded.
 var orderStateColumns = []listfile.Field{
-	{Name: "result", PreferredTitles: "交易状态 trade_state trade_status", Titles: "支付状态 payment_status", FallbackTitles: "订单状态 order_status"},
-	{Name: "refunded_amount", PreferredTitles: "累计退款金额 已退款金额", Titles: "退款金额 refund_amount", FallbackTitles: "已退金额 refund_fee"},
+	{
+		Name:            "result",
+		PreferredTitles: "交易状态 trade_state trade_status",
+		Titles:          "支付状态 payment_status",
+		FallbackTitles:  "订单状态 order_status",
+	},
+	{
+		Name:            "refunded_amount",
+		PreferredTitles: "累计退款金额 已退款金额",
+		Titles:          "退款金额 refund_amount",
+		FallbackTitles:  "已退金额 refund_fee",
+	},
 }
 
 // These errors tell the user how to fix a line with a partly refunded order.
@@ -43,7 +53,8 @@ func (s *orderStateFilter) classifyRow(columns []client.Column, row *client.Row,
 	for i, c := range columns {
 		cells[c.Field] = row.Cells[i]
 	}
-	refunded, state := int64(0), cells["result"]
+	refunded := int64(0)
+	state := cells["result"]
 	if text := cells["refunded_amount"]; strings.Trim(text, "0.-—/ ") != "" {
 		var err error
 		if refunded, err = client.Money(strings.TrimPrefix(text, "-"), currency); err != nil {
@@ -91,7 +102,8 @@ func (s *orderStateFilter) reportSkippedRows(cmd *cobra.Command, file string, re
 		}
 		numbers = append(numbers, strconv.Itoa(line))
 	}
-	cli.Note(cmd, "%s left out as failed, closed or refunded: line %s", i18n.Count(len(s.leftOut), "order"), strings.Join(numbers, ", "))
+	cli.Note(cmd, "%s left out as failed, closed or refunded: line %s",
+		i18n.Count(len(s.leftOut), "order"), strings.Join(numbers, ", "))
 	if remaining == 0 {
 		return problem.Errorf("file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
 	}

@@ -24,7 +24,9 @@ import (
 )
 
 func NewPartnerCommand() *cobra.Command {
-	return cli.NewCommandGroup("partner", "Show statistics on other institutions' holds and warnings, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
+	return cli.NewCommandGroup("partner",
+		"Show statistics on other institutions' holds and warnings, or approve their holds automatically",
+		newPartnerListCommand(), newPartnerAcceptCommand())
 }
 
 type partnerJSON struct {
@@ -63,11 +65,32 @@ type autoApprovalLimitJSON struct {
 
 func newPartnerJSON(p *apiv1.Partner) partnerJSON {
 	newRecord := func(r *apiv1.PartnerRecord) partnerStatisticsJSON {
-		return partnerStatisticsJSON{r.GetHolds(), r.GetOpen(), r.GetRight(), r.GetWrong(), r.GetNotTheirs(), r.GetTooLate(), r.GetExpired(), r.GetWarnings(), r.GetConfirmed(), r.GetNotConfirmed(), r.GetUnanswered(), r.GetWithdrawn()}
+		return partnerStatisticsJSON{
+			r.GetHolds(),
+			r.GetOpen(),
+			r.GetRight(),
+			r.GetWrong(),
+			r.GetNotTheirs(),
+			r.GetTooLate(),
+			r.GetExpired(),
+			r.GetWarnings(),
+			r.GetConfirmed(),
+			r.GetNotConfirmed(),
+			r.GetUnanswered(),
+			r.GetWithdrawn(),
+		}
 	}
-	out := partnerJSON{Institution: p.Institution, Received: newRecord(p.Received), Sent: newRecord(p.Sent), Accepted: []autoApprovalLimitJSON{}, Departure: p.Departure}
+	out := partnerJSON{
+		Institution: p.Institution,
+		Received:    newRecord(p.Received),
+		Sent:        newRecord(p.Sent),
+		Accepted:    []autoApprovalLimitJSON{},
+		Departure:   p.Departure,
+	}
 	for _, a := range p.Acceptances {
-		out.Accepted = append(out.Accepted, autoApprovalLimitJSON{a.Currency, a.Amount, a.Hours, a.By, cli.TimeText(a.AtMs)})
+		out.Accepted = append(out.Accepted, autoApprovalLimitJSON{
+			a.Currency, a.Amount, a.Hours, a.By, cli.TimeText(a.AtMs),
+		})
 	}
 	return out
 }
@@ -81,7 +104,11 @@ func (p partnerJSON) acceptanceText() string {
 }
 
 func newPartnerListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List other institutions, with the results of holds and warnings", Example: "  risknet partner list", Args: cobra.NoArgs,
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List other institutions, with the results of holds and warnings",
+		Example: "  risknet partner list",
+		Args:    cobra.NoArgs,
 		Long: `List the other institutions that run a node, with counts of the holds and warnings that you have
 exchanged with each. Only records still stored on your node are counted. Holds are counted by
 result:
@@ -106,7 +133,8 @@ result:
 				}
 				return cli.Emit(cmd, list, func(w io.Writer) { printPartners(w, list) })
 			})
-		}}
+		},
+	}
 }
 
 func printPartners(w io.Writer, list []partnerJSON) {
@@ -142,30 +170,38 @@ func (r partnerStatisticsJSON) String() string {
 	}
 	var texts []string
 	if r.Holds > 0 {
-		texts = append(texts, withCounts(cli.Tr("%s", i18n.Count(int(r.Holds), "hold")), r.Open, "{partner}%d open", r.Right, "{partner}%d right", r.Wrong, "{partner}%d wrong", r.NotTheirs, "{partner}%d not theirs", r.TooLate, "{partner}%d too late",
+		texts = append(texts, withCounts(cli.Tr("%s", i18n.Count(int(r.Holds), "hold")), r.Open, "{partner}%d open",
+			r.Right, "{partner}%d right", r.Wrong, "{partner}%d wrong",
+			r.NotTheirs, "{partner}%d not theirs", r.TooLate, "{partner}%d too late",
 			r.Unanswered, "{partner}%d unanswered", r.Withdrawn, "{partner}%d withdrawn", r.Expired, "{partner}%d expired"))
 	}
 	if r.Warnings > 0 {
-		texts = append(texts, withCounts(orderWarningCountText(r.Warnings), r.Confirmed, "{partner}%d confirmed", r.NotConfirmed, "{partner}%d not confirmed"))
+		texts = append(texts, withCounts(orderWarningCountText(r.Warnings),
+			r.Confirmed, "{partner}%d confirmed", r.NotConfirmed, "{partner}%d not confirmed"))
 	}
 	return strings.Join(texts, ", ")
 }
 
 func newPartnerAcceptCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "accept INSTITUTION --amount-decimal AMOUNT --currency CNY", Short: "Approve an institution's requests for holds automatically, up to a limit",
+	cmd := &cobra.Command{
+		Use:   "accept INSTITUTION --amount-decimal AMOUNT --currency CNY",
+		Short: "Approve an institution's requests for holds automatically, up to a limit",
 		Long: `Approve an institution's requests for holds automatically, up to a maximum amount in one currency.
 Your settlement system can then hold the money without waiting for a person to run "risknet hold
 allow". If the institution asks for a longer hold than --hours, the money is held only for --hours.
 
 Requests with a police or court document always need a person's approval. The setting applies only
 to future requests. To turn automatic approval off for a currency, use --none.`,
-		Example: "  risknet partner accept member-1 --amount-decimal 1000.00 --currency CNY --hours 24\n  risknet partner accept member-1 --currency CNY --none", Args: cobra.ExactArgs(1)}
+		Example: "  risknet partner accept member-1 --amount-decimal 1000.00 --currency CNY --hours 24\n  risknet partner accept member-1 --currency CNY --none",
+		Args:    cobra.ExactArgs(1),
+	}
 	amount := addAmountFlags(cmd, "amount", "maximum amount of an automatically approved hold")
 	addFormFlags(cmd, fields.AcceptanceForm)
 	none := cmd.Flags().Bool("none", false, "turn off automatic approval for this institution and currency")
 	cli.RequireFlags(cmd, "currency")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		texts, in := readFormFlags(cmd, fields.AcceptanceForm), &apiv1.SetAcceptanceRequest{}
+		texts := readFormFlags(cmd, fields.AcceptanceForm)
+		in := &apiv1.SetAcceptanceRequest{}
 		texts["partner"] = args[0]
 		if err := fields.AcceptanceForm.Without("amount").Read(in, texts); err != nil {
 			return problem.Usage.Wrap(err)
@@ -241,7 +277,8 @@ func (n *partnerNames) find(text string) (string, error) {
 	findMatches := func(isMatch func(name string) bool) (matches []string) {
 		otherNames := client.OtherInstitutionNames(n.directory(), n.institutions)
 		for _, institution := range n.institutions {
-			if slices.ContainsFunc(append(otherNames[institution], institution), func(name string) bool { return isMatch(foldInstitutionName(name)) }) {
+			if slices.ContainsFunc(append(otherNames[institution],
+				institution), func(name string) bool { return isMatch(foldInstitutionName(name)) }) {
 				matches = append(matches, institution)
 			}
 		}
@@ -257,7 +294,8 @@ func (n *partnerNames) find(text string) (string, error) {
 	case 1:
 		return matches[0], nil
 	}
-	return "", problem.Errorf("partner: %q matches %d institutions; use a full name, such as %s or %s", text, len(matches), matches[0], matches[1])
+	return "", problem.Errorf("partner: %q matches %d institutions; use a full name, such as %s or %s",
+		text, len(matches), matches[0], matches[1])
 }
 
 // warnIfPartnerLeft warns that a suspended or departed institution may never answer. It warns only

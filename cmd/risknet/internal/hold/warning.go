@@ -23,8 +23,11 @@ import (
 
 func NewWarningCommand() *cobra.Command {
 	return cli.NewCommandGroup("warning", "Warn another institution about suspicious orders, or answer such a warning",
-		withFlagForField(newWarningSendCommand(), "words", "note"), withFlagForField(newWarningListCommand(), "states", "state"),
-		newWarningSeenCommand(), withFlagForField(newWarningDoneCommand(), "words", "note"))
+		withFlagForField(newWarningSendCommand(), "words", "note"),
+		withFlagForField(newWarningListCommand(), "states", "state"),
+		newWarningSeenCommand(),
+		withFlagForField(newWarningDoneCommand(), "words", "note"),
+	)
 }
 
 func warningStateText(w *apiv1.OrderWarning) string {
@@ -51,7 +54,8 @@ func warningEndText(w *apiv1.OrderWarning) string {
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
-	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, cli.WarningDirections.Translate(direction(w.Received)), w.Partner, warningStateText(w), warningEndText(w))
+	fmt.Fprintf(out, "%s  %s %s  %s%s\n", w.Id, cli.WarningDirections.Translate(direction(w.Received)),
+		w.Partner, warningStateText(w), warningEndText(w))
 	cli.Printf(out, "  orders %s\n  why: %s\n", cli.OneLine(strings.Join(w.Orders, ", ")), warningReasonText(w))
 	if w.AnswerWords != "" {
 		cli.Printf(out, "  answer: %s\n", cli.OneLine(w.AnswerWords))
@@ -73,11 +77,15 @@ func changeWarning(cmd *cobra.Command, call func(*client.Client) (*apiv1.OrderWa
 }
 
 func newWarningSendCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "send ORDER... --partner INSTITUTION", Short: "Warn an institution about up to ten suspicious orders",
+	cmd := &cobra.Command{
+		Use:   "send ORDER... --partner INSTITUTION",
+		Short: "Warn an institution about up to ten suspicious orders",
 		Long: `Warn another institution about up to ten suspicious orders. A warning does not stop any payment. The
 other institution examines the orders and tells you what action it took. To ask it to withhold the
 money, use "risknet hold ask".`,
-		Example: "  risknet warning send 4200002817202612 4200002817202613 --partner member-2 --code 12 --note 'goods that nobody sells at this price'", Args: cobra.MinimumNArgs(1)}
+		Example: "  risknet warning send 4200002817202612 4200002817202613 --partner member-2 --code 12 --note 'goods that nobody sells at this price'",
+		Args:    cobra.MinimumNArgs(1),
+	}
 	code := addCodeFlags(cmd)
 	addFormFlags(cmd, fields.WarningRequestForm)
 	cli.RequireFlags(cmd, "partner", "code")
@@ -86,7 +94,8 @@ money, use "risknet hold ask".`,
 		if err != nil {
 			return err
 		}
-		texts, req := readFormFlags(cmd, fields.WarningRequestForm), &apiv1.SendWarningRequest{Orders: args}
+		texts := readFormFlags(cmd, fields.WarningRequestForm)
+		req := &apiv1.SendWarningRequest{Orders: args}
 		texts["code"] = code.Text
 		if err := cmp.Or(riskTypes.ReplaceName(texts), fields.WarningRequestForm.Read(req, texts)); err != nil {
 			return problem.Usage.Wrap(err)
@@ -103,16 +112,22 @@ money, use "risknet hold ask".`,
 }
 
 func newWarningListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list [ID|ORDER]", Short: "List the warnings that you have sent or received",
+	cmd := &cobra.Command{
+		Use:   "list [ID|ORDER]",
+		Short: "List the warnings that you have sent or received",
 		Long: `List the warnings about suspicious orders that you have sent or received. To see all details, pass
 a warning id or an order number.`,
-		Example: "  risknet warning list --received --state delivered\n  risknet warning list 4200002817202612", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet warning list --received --state delivered\n  risknet warning list 4200002817202612",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	req := &apiv1.ListWarningsRequest{}
 	received := cmd.Flags().Bool("received", false, "show only warnings that you have received")
 	sent := cmd.Flags().Bool("sent", false, "show only warnings that you have sent")
 	cmd.Flags().StringVar(&req.Partner, "partner", "", "show only warnings sent to or received from this `institution`")
-	cmd.Flags().StringSliceVar(&req.States, "state", nil, "show only warnings in this `state`: "+strings.Join(partner.WarningStates, ", "))
-	cmd.Flags().Uint64Var(&req.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last warning in the JSON output")
+	cmd.Flags().StringSliceVar(&req.States, "state", nil,
+		"show only warnings in this `state`: "+strings.Join(partner.WarningStates, ", "))
+	cmd.Flags().Uint64Var(&req.After, "after", 0,
+		"show only changes after this `cursor`; pass the \"cursor\" field of the last warning in the JSON output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			if *received != *sent {
@@ -152,7 +167,9 @@ a warning id or an order number.`,
 
 // findWarnings returns the warnings that match req. A non-empty idOrOrder further restricts them to
 // that warning id or order number.
-func findWarnings(ctx context.Context, c *client.Client, req *apiv1.ListWarningsRequest, idOrOrder string) (warnings []*apiv1.OrderWarning, err error) {
+func findWarnings(
+	ctx context.Context, c *client.Client, req *apiv1.ListWarningsRequest, idOrOrder string,
+) (warnings []*apiv1.OrderWarning, err error) {
 	order := idOrOrder
 	if number, err := client.OrderNumber(idOrOrder); err == nil {
 		order = number
@@ -173,7 +190,13 @@ func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 	}
 	var rows []table.Row
 	for _, warning := range warnings {
-		rows = append(rows, table.Row{warning.Id, cli.WarningDirections.Translate(direction(warning.Received)), warning.Partner, cli.OneLine(strings.Join(warning.Orders, ", ")), warningStateText(warning)})
+		rows = append(rows, table.Row{
+			warning.Id,
+			cli.WarningDirections.Translate(direction(warning.Received)),
+			warning.Partner,
+			cli.OneLine(strings.Join(warning.Orders, ", ")),
+			warningStateText(warning),
+		})
 	}
 	header := slices.Concat(cli.Columns("id"), table.Row{""}, cli.Columns("partner", "orders", "state"))
 	cli.PrintTable(w, header, rows)
@@ -196,15 +219,23 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	openWarnings := slices.DeleteFunc(slices.Clone(matches), func(w *apiv1.OrderWarning) bool { return w.EndedAtMs != 0 })
 	switch len(openWarnings) {
 	case 0:
-		return slices.MaxFunc(matches, func(a, b *apiv1.OrderWarning) int { return cmp.Compare(a.EndedAtMs, b.EndedAtMs) }).Id, nil
+		return slices.MaxFunc(matches, func(a, b *apiv1.OrderWarning) int {
+			return cmp.Compare(a.EndedAtMs,
+				b.EndedAtMs)
+		}).Id, nil
 	case 1:
 		return openWarnings[0].Id, nil
 	}
-	return "", problem.Errorf("id: %d open warnings mention order %q; specify a warning id instead, such as %s (from %s)", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
+	return "", problem.Errorf("id: %d open warnings mention order %q; specify a warning id instead, such as %s (from %s)",
+		len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
 }
 
 func newWarningSeenCommand() *cobra.Command {
-	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the sender of a warning that you are looking into it", Example: "  risknet warning seen " + shared.ExampleHoldID, Args: cobra.ExactArgs(1),
+	return &cobra.Command{
+		Use:     "seen ID|ORDER",
+		Short:   "Tell the sender of a warning that you are looking into it",
+		Example: "  risknet warning seen " + shared.ExampleHoldID,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 				id, err := findWarningID(cmd.Context(), c, args[0])
@@ -213,19 +244,27 @@ func newWarningSeenCommand() *cobra.Command {
 				}
 				return c.AnswerWarning(cmd.Context(), &apiv1.AnswerWarningRequest{Id: id, Answer: partner.Seen})
 			})
-		}}
+		},
+	}
 }
 
 func newWarningDoneCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "done ID|ORDER --result NUMBER", Short: "Tell the sender of a warning what action you took",
+	cmd := &cobra.Command{
+		Use:   "done ID|ORDER --result NUMBER",
+		Short: "Tell the sender of a warning what action you took",
 		Long: `Close a warning that you have received, and tell its sender what action you took. Specify the action
 with --result; "risknet codes" lists the numbers under handling results. If you found nothing wrong,
 use --not-confirmed instead.`,
-		Example: "  risknet warning done " + shared.ExampleHoldID + " --result 3\n  risknet warning done " + shared.ExampleHoldID + " --not-confirmed", Args: cobra.ExactArgs(1)}
+		Example: "  risknet warning done " + shared.ExampleHoldID +
+			" --result 3\n  risknet warning done " + shared.ExampleHoldID + " --not-confirmed",
+		Args: cobra.ExactArgs(1),
+	}
 	req := &apiv1.AnswerWarningRequest{}
-	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the action that you took, as a `number` from \"risknet codes\", such as 3 (settlement suspended)")
+	cmd.Flags().Uint32Var(&req.Result, "result", 0,
+		"the action that you took, as a `number` from \"risknet codes\", such as 3 (settlement suspended)")
 	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "answer that you found nothing wrong with the orders")
-	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
+	cmd.Flags().StringVar(&req.Words, "note", "",
+		"a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *notConfirmed == (req.Result != 0) {
 			return cli.Usagef("result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
@@ -233,7 +272,8 @@ use --not-confirmed instead.`,
 		if err := validateNote(req.Words); err != nil {
 			return err
 		}
-		if req.Answer = partner.Confirmed; *notConfirmed {
+		req.Answer = partner.Confirmed
+		if *notConfirmed {
 			req.Answer = partner.NotConfirmed
 		}
 		return changeWarning(cmd, func(c *client.Client) (w *apiv1.OrderWarning, err error) {

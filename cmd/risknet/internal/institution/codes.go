@@ -19,7 +19,11 @@ import (
 
 func newInstitutionCodeCommand() *cobra.Command {
 	return cli.NewCommandGroup("code", "Manage the directory of bank and acquirer codes that are used in identifiers",
-		cli.WithDraftFlag(newCodeAddCommand()), cli.WithDraftFlag(newCodeRetireCommand()), newCodeListCommand(), cli.WithDraftFlag(newCodeCloseCommand()))
+		cli.WithDraftFlag(newCodeAddCommand()),
+		cli.WithDraftFlag(newCodeRetireCommand()),
+		newCodeListCommand(),
+		cli.WithDraftFlag(newCodeCloseCommand()),
+	)
 }
 
 type institutionCodesJSON struct {
@@ -64,11 +68,19 @@ func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 		for _, name := range institution.Names[1:] {
 			otherNames = append(otherNames, name.Name+retiredText(name))
 		}
-		rows = append(rows, table.Row{institution.Code + retiredText(institution.Names[0]), strings.Join(otherNames, ", "), strings.Join(institution.Kinds, ", ")})
+		rows = append(rows, table.Row{
+			institution.Code + retiredText(institution.Names[0]),
+			strings.Join(otherNames, ", "),
+			strings.Join(institution.Kinds, ", "),
+		})
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		if len(rows) > 0 {
-			cli.PrintTable(w, table.Row{cli.Tr("{institution column}code"), cli.Tr("{institution column}other names"), cli.Tr("{institution column}kinds")}, rows)
+			cli.PrintTable(w, table.Row{
+				cli.Tr("{institution column}code"),
+				cli.Tr("{institution column}other names"),
+				cli.Tr("{institution column}kinds"),
+			}, rows)
 		}
 		switch {
 		case out.Version == 0:
@@ -89,7 +101,9 @@ func retiredText(name institutionNameJSON) string {
 }
 
 func newCodeListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the codes and names of institutions",
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List the codes and names of institutions",
 		Long: `Lists the network's directory of institution codes. The directory records which codes and names
 mean the same acquirer, bank or wallet operator.
 
@@ -98,14 +112,19 @@ for example 48021000 in the merchant 48021000/880000. You can use any of an inst
 names in a check, and get the same listings. These codes are unrelated to reporting ids.
 
 JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","retired_at"}]}]}.`,
-		Example: "  risknet institution code list", Args: cobra.NoArgs,
+		Example: "  risknet institution code list",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				directory, err := c.InstitutionCodes(cmd.Context())
 				if err != nil {
 					return err
 				}
-				out := institutionCodesJSON{Version: directory.Version, Closed: directory.Closed, Institutions: []institutionCodeJSON{}}
+				out := institutionCodesJSON{
+					Version:      directory.Version,
+					Closed:       directory.Closed,
+					Institutions: []institutionCodeJSON{},
+				}
 				for i := range directory.List {
 					out.Institutions = append(out.Institutions, newInstitutionCodeJSON(&directory.List[i]))
 				}
@@ -114,7 +133,8 @@ JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","reti
 				}
 				return emitInstitutionCodes(cmd, out)
 			})
-		}}
+		},
+	}
 }
 
 // changeInstitutionCodes applies edit to the directory of institution codes, sends the change, and
@@ -134,7 +154,11 @@ func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) (
 		if err != nil {
 			return err
 		}
-		out := institutionCodesJSON{Version: change.After.Version, Closed: change.After.Closed, Institutions: changedEntries}
+		out := institutionCodesJSON{
+			Version:      change.After.Version,
+			Closed:       change.After.Closed,
+			Institutions: changedEntries,
+		}
 		if receipt != nil {
 			out.Size = receipt.Leaf + 1
 		}
@@ -159,15 +183,19 @@ To add many institutions, pass a CSV file with --file. Each line has one institu
 code, then its other names. The file must not have a header line.`
 
 func newCodeAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add CODE [NAME …]", Short: "Add an institution's code to the directory, or add other names for it",
-		Long: codeAddHelp,
+	cmd := &cobra.Command{
+		Use:   "add CODE [NAME …]",
+		Short: "Add an institution's code to the directory, or add other names for it",
+		Long:  codeAddHelp,
 		Example: "  risknet --profile hub.yaml institution code add 48021000 jialian 嘉联 --kind merchant,terminal,store\n" +
 			"  risknet --profile hub.yaml institution code add 102 ICBKCNBJ 工商银行 --kind account\n" +
 			"  risknet --profile hub.yaml institution code add 48021000 --replaces 48020000\n" +
-			"  risknet --profile hub.yaml institution code add --file banks.csv --kind account"}
+			"  risknet --profile hub.yaml institution code add --file banks.csv --kind account",
+	}
 	kindNames := cmd.Flags().StringSlice("kind", nil, "kinds of identifier that begin with this code: merchant, terminal, store, account (which includes wallets); required for a new institution")
 	file := cmd.Flags().String("file", "", "read the institutions from this CSV `file`")
-	replaces := cmd.Flags().String("replaces", "", "after a merger or a change of code: move this old `code` and all its names to CODE")
+	replaces := cmd.Flags().String("replaces", "",
+		"after a merger or a change of code: move this old `code` and all its names to CODE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var kinds risk.KindSet
 		for _, name := range *kindNames {
@@ -231,7 +259,9 @@ func readInstitutionCodes(path string) ([][]string, error) {
 }
 
 func newCodeRetireCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "retire NAME …", Short: "Mark codes or names as no longer in use",
+	cmd := &cobra.Command{
+		Use:   "retire NAME …",
+		Short: "Mark codes or names as no longer in use",
 		Long: `Marks codes or names in the directory of institution codes as no longer in use. If an imported
 record uses a retired name, the import prints a warning and lists the record under the
 institution's main code. Checks still find older listings that use the retired name. To use a name
@@ -244,12 +274,16 @@ If a name was added to an institution by mistake, remove it with --wrong. Checks
 treat the name as meaning that institution. Listings that were already reported with the wrong name
 are not corrected: they keep that institution's main code until their reporters lift them.`,
 		Example: "  risknet --profile hub.yaml institution code retire 嘉联支付\n" +
-			"  risknet --profile hub.yaml institution code retire --wrong jialan --yes", Args: cobra.MinimumNArgs(1)}
+			"  risknet --profile hub.yaml institution code retire --wrong jialan --yes",
+		Args: cobra.MinimumNArgs(1),
+	}
 	isWrong := cmd.Flags().Bool("wrong", false, "remove the names instead of retiring them, because they were added by mistake")
 	yes := cmd.Flags().Bool("yes", false, "with --wrong: do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *isWrong {
-			if err := cli.Confirm(cmd, *yes, "This removes %s from the directory. Checks will no longer match a removed name to its institution. Continue?", strings.Join(args, ", ")); err != nil {
+			err := cli.Confirm(cmd, *yes, "This removes %s from the directory. Checks will no longer match a removed name to its institution. Continue?",
+				strings.Join(args, ", "))
+			if err != nil {
 				return err
 			}
 		}
@@ -274,18 +308,24 @@ are not corrected: they keep that institution's main code until their reporters 
 }
 
 func newCodeCloseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "close", Short: "Make imports refuse codes that are not in the directory",
+	cmd := &cobra.Command{
+		Use:   "close",
+		Short: "Make imports refuse codes that are not in the directory",
 		Long: `Closes the directory of institution codes. Do this once it contains every code in use.
 
 While the directory is open, an import only warns about a record with an unknown code. Once the
 directory is closed, the import refuses the record and suggests the most similar known code.
 Checks with unknown codes are still answered. To reopen the directory, pass --undo.`,
-		Example: "  risknet --profile hub.yaml institution code close --yes", Args: cobra.NoArgs}
+		Example: "  risknet --profile hub.yaml institution code close --yes",
+		Args:    cobra.NoArgs,
+	}
 	undo := cmd.Flags().Bool("undo", false, "reopen the directory")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*undo {
-			if err := cli.Confirm(cmd, *yes, "Every institution's imports will refuse records with unknown codes. Close the directory?"); err != nil {
+			err := cli.Confirm(cmd, *yes,
+				"Every institution's imports will refuse records with unknown codes. Close the directory?")
+			if err != nil {
 				return err
 			}
 		}

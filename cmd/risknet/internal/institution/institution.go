@@ -21,9 +21,17 @@ import (
 
 func NewInstitutionCommand() *cobra.Command {
 	return cli.NewCommandGroup("institution", "See the institutions of the network, and admit new ones",
-		newInstitutionListCommand(), newInstitutionApplyCommand(), cli.WithDraftFlag(newInstitutionAdvanceCommand()), cli.WithDraftFlag(newInstitutionSuspendCommand()), cli.WithDraftFlag(newInstitutionPurposesCommand()),
+		newInstitutionListCommand(),
+		newInstitutionApplyCommand(),
+		cli.WithDraftFlag(newInstitutionAdvanceCommand()),
+		cli.WithDraftFlag(newInstitutionSuspendCommand()),
+		cli.WithDraftFlag(newInstitutionPurposesCommand()),
 		cli.WithDraftFlag(newInstitutionStrikeCommand()),
-		newInstitutionConformanceCommand(), cli.WithDraftFlag(newInstitutionAdmitCommand()), newInstitutionNamesCommand(), newInstitutionCodeCommand())
+		newInstitutionConformanceCommand(),
+		cli.WithDraftFlag(newInstitutionAdmitCommand()),
+		newInstitutionNamesCommand(),
+		newInstitutionCodeCommand(),
+	)
 }
 
 type institutionJSON struct {
@@ -42,7 +50,9 @@ type institutionJSON struct {
 }
 
 func newInstitutionListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the institutions of the network",
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List the institutions of the network",
 		Long: `Lists the institutions of the network. Each institution is shown by its reporting id, a pseudonym
 of 32 hex digits, because the ledger does not store names.
 
@@ -53,7 +63,8 @@ JSON: [{"reporter","role","keys","admitted_at","commitment","stage","purposes","
 "errors","precision","name"}]. "purposes" lists the permitted uses of the shared data, joined by
 "+". "precision" rates how reliable the institution's reports are, from 0 to 1000. It is computed
 from "good" and "errors", as docs/hub/policy.md explains.`,
-		Example: "  risknet institution list", Args: cobra.NoArgs,
+		Example: "  risknet institution list",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Institutions(cmd.Context())
@@ -64,19 +75,37 @@ from "good" and "errors", as docs/hub/policy.md explains.`,
 				if err != nil {
 					return err
 				}
-				out, lines, labels := []institutionJSON{}, []table.Row{}, names.Labels(list, c.Profile())
-				header := table.Row{cli.Tr("{column}reporter"), cli.Tr("{institution column}role"), cli.Tr("{institution column}stage"),
-					cli.Tr("{institution column}purposes"), cli.Tr("{institution column}reported"), cli.Tr("{institution column}errors"),
-					cli.Tr("{institution column}keys"), cli.Tr("{institution column}entered"), cli.Tr("{institution column}name")}
+				out := []institutionJSON{}
+				lines := []table.Row{}
+				labels := names.Labels(list, c.Profile())
+				header := table.Row{
+					cli.Tr("{column}reporter"),
+					cli.Tr("{institution column}role"),
+					cli.Tr("{institution column}stage"),
+					cli.Tr("{institution column}purposes"),
+					cli.Tr("{institution column}reported"),
+					cli.Tr("{institution column}errors"),
+					cli.Tr("{institution column}keys"),
+					cli.Tr("{institution column}entered"),
+					cli.Tr("{institution column}name"),
+				}
 				for _, i := range list {
-					out = append(out, institutionJSON{i.Reporter, i.Role, i.Keys, cli.TimeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage, i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter]})
-					lines = append(lines, table.Row{i.Reporter, cli.GlossedInstitutionRoles.InLocale(i.Role), cli.GlossedStages.InLocale(i.Stage), cli.PurposeNames.JoinedLabels(i.Purposes), i.Reported, i.Errors, i.Keys, cli.TimeText(i.AdmittedAtMs), labels[i.Reporter]})
+					out = append(out, institutionJSON{
+						i.Reporter, i.Role, i.Keys, cli.TimeText(i.AdmittedAtMs), fmt.Sprintf("%x", i.Commitment), i.Stage,
+						i.Purposes, i.Reported, i.Good, i.Errors, i.Precision, names[i.Reporter],
+					})
+					lines = append(lines, table.Row{
+						i.Reporter, cli.GlossedInstitutionRoles.InLocale(i.Role), cli.GlossedStages.InLocale(i.Stage),
+						cli.PurposeNames.JoinedLabels(i.Purposes), i.Reported, i.Errors, i.Keys,
+						cli.TimeText(i.AdmittedAtMs), labels[i.Reporter],
+					})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {
 					cli.PrintTable(w, header, lines)
 				})
 			})
-		}}
+		},
+	}
 }
 
 type admittedInstitutionJSON struct {
@@ -88,7 +117,9 @@ type admittedInstitutionJSON struct {
 }
 
 func newInstitutionAdmitCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "admit --name NAME --reporter-key FILE", Short: "Admit an institution at once, without the usual stages",
+	cmd := &cobra.Command{
+		Use:   "admit --name NAME --reporter-key FILE",
+		Short: "Admit an institution at once, without the usual stages",
 		Long: `Admits an institution and makes it live at once, without the usual stages of admission. Use this
 command for the founding members of the network. For later members, use "risknet institution
 apply". Only the hub can admit an institution. The command must be signed with the required number
@@ -99,10 +130,13 @@ Other members see only the reporting id. You need the salt to prove which name b
 so keep the salt and show it only to the auditor.
 
 JSON: {"name","role","reporter","salt","size"}.`,
-		Example: "  risknet institution admit --name acme-pay --role member --reporter-key acme.key.pub", Args: cobra.NoArgs}
+		Example: "  risknet institution admit --name acme-pay --role member --reporter-key acme.key.pub",
+		Args:    cobra.NoArgs,
+	}
 	name := cmd.Flags().String("name", "", "the institution's name; the ledger stores only a salted hash of it")
 	roleName := cmd.Flags().String("role", "member", "the institution's role: member or auditor")
-	files := cmd.Flags().StringArray("reporter-key", nil, "`file` with a public key (Ed25519, PEM) for signing the institution's reports; may be repeated")
+	files := cmd.Flags().StringArray("reporter-key", nil,
+		"`file` with a public key (Ed25519, PEM) for signing the institution's reports; may be repeated")
 	_ = cmd.MarkFlagRequired("name")
 	_ = cmd.MarkFlagRequired("reporter-key")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -125,7 +159,8 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			}
 			out := admittedInstitutionJSON{*name, role.String(), reporterAndSalt.Reporter.String(), fmt.Sprintf("%x", reporterAndSalt.Salt), receipt.Leaf + 1}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, cli.GlossedInstitutionRoles.Text(out.Role), out.Reporter, out.Salt)
+				cli.Printf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n",
+					out.Name, cli.GlossedInstitutionRoles.Text(out.Role), out.Reporter, out.Salt)
 			})
 		})
 	}
@@ -141,7 +176,9 @@ type nameJSON struct {
 
 func newInstitutionNamesCommand() *cobra.Command {
 	var file string
-	cmd := &cobra.Command{Use: "names", Short: "Show the real name behind each reporting id (hub and auditor only)",
+	cmd := &cobra.Command{
+		Use:   "names",
+		Short: "Show the real name behind each reporting id (hub and auditor only)",
 		Long: `Shows the real name behind each reporting id. The ledger stores only a salted hash of each name.
 The hub keeps the names in a file, and shares that file only with the auditor. The file has one
 line for each institution, in the form "REPORTER SALT NAME".
@@ -153,8 +190,11 @@ To see names in the output of other commands too, save the file as openings.txt 
 directory as your profile.
 
 JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not known.`,
-		Example: "  risknet --profile hub.yaml institution names\n  risknet --profile auditor.yaml institution names --openings from-the-hub.txt", Args: cobra.NoArgs}
-	cmd.Flags().StringVar(&file, "openings", "", "read the names from this `file` (default: openings.txt in the profile's directory)")
+		Example: "  risknet --profile hub.yaml institution names\n  risknet --profile auditor.yaml institution names --openings from-the-hub.txt",
+		Args:    cobra.NoArgs,
+	}
+	cmd.Flags().StringVar(&file, "openings", "",
+		"read the names from this `file` (default: openings.txt in the profile's directory)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		file := cmp.Or(file, cli.InstitutionNamesFile(cmd))
 		if _, err := os.Stat(file); err != nil {
@@ -169,23 +209,40 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 			if err != nil {
 				return err
 			}
-			out, rows := []nameJSON{}, []table.Row{}
+			out := []nameJSON{}
+			rows := []table.Row{}
 			for _, institution := range institutions {
-				row := nameJSON{institution.Reporter, client.InstitutionName(institutionNames, institution), institution.Role, institution.Stage}
-				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, cli.GlossedInstitutionRoles.InLocale(row.Role), cli.GlossedStages.InLocale(row.Stage)})
+				row := nameJSON{
+					institution.Reporter,
+					client.InstitutionName(institutionNames, institution),
+					institution.Role,
+					institution.Stage,
+				}
+				out = append(out, row)
+				rows = append(rows, table.Row{
+					row.Reporter,
+					row.Name,
+					cli.GlossedInstitutionRoles.InLocale(row.Role),
+					cli.GlossedStages.InLocale(row.Stage),
+				})
 			}
-			header := append(cli.Columns("reporter"), cli.Tr("{institution}name"), cli.Tr("{institution}role"), cli.Tr("{institution}stage"))
+			header := append(cli.Columns("reporter"), cli.Tr("{institution}name"),
+				cli.Tr("{institution}role"), cli.Tr("{institution}stage"))
 			if err := cli.Emit(cmd, out, func(w io.Writer) { cli.PrintTable(w, header, rows) }); err != nil {
 				return err
 			}
 			for _, nameEntry := range institutionNames {
-				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == nameEntry.Reporter.String() })
+				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool {
+					return institution.Reporter == nameEntry.Reporter.String()
+				})
 				if !isKnown { // the institution's admission may still await signatures
-					cli.Note(cmd, "institution %s (%s, according to the file) is not in the ledger yet", nameEntry.Reporter, cli.OneLine(nameEntry.Name))
+					cli.Note(cmd, "institution %s (%s, according to the file) is not in the ledger yet",
+						nameEntry.Reporter, cli.OneLine(nameEntry.Name))
 					continue
 				}
 				if !slices.ContainsFunc(institutions, nameEntry.Matches) {
-					return problem.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub", file, nameEntry.Reporter, cli.OneLine(nameEntry.Name))
+					return problem.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub",
+						file, nameEntry.Reporter, cli.OneLine(nameEntry.Name))
 				}
 			}
 			return nil

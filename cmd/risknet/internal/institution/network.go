@@ -41,7 +41,8 @@ keys offline.`,
 		Example: "  risknet network new --name risk.example --dir founding --raft 10.0.0.1:7001 --api 10.0.0.1:7002 --http 10.0.0.1:7003",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.Now = time.Now(); !noRules {
+			o.Now = time.Now()
+			if !noRules {
 				o.Rules = industry.Source
 			}
 			created, err := enrol.CreateNetwork(o)
@@ -49,7 +50,8 @@ keys offline.`,
 				return problem.Usage.Wrap(err)
 			}
 			return cli.Emit(cmd, createdNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
-				cli.Printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
+				cli.Printf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n",
+					o.Name, created.Config, created.Profile)
 			})
 		},
 	}
@@ -61,7 +63,8 @@ keys offline.`,
 	flags.StringVar(&o.Raft, "raft", "", "`host:port` that the first node uses for replication (required)")
 	flags.StringVar(&o.API, "api", "", "`host:port` of the first node's API, which clients and other nodes call (required)")
 	flags.StringVar(&o.HTTP, "http", "", "`host:port` that the first node uses for health checks and metrics (required)")
-	flags.IntVar(&o.Threshold, "threshold", 2, "how many of the hub's keys must sign important commands, such as admitting an institution")
+	flags.IntVar(&o.Threshold, "threshold", 2,
+		"how many of the hub's keys must sign important commands, such as admitting an institution")
 	flags.IntVar(&o.Keys, "keys", 3, "number of signing keys to generate for the hub")
 	flags.BoolVar(&noRules, "no-rules", false, "create the network without the built-in set of risk rules")
 	for _, name := range []string{"name", "dir", "raft", "api", "http"} {

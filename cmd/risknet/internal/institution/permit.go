@@ -21,8 +21,14 @@ import (
 
 func NewPermitCommand() *cobra.Command {
 	return cli.NewCommandGroup("permit", "Manage which acquirers may offer payment products, such as App payment",
-		newPermitAskCommand(), newPermitGrantCommand(), newPermitRefuseCommand(), newPermitRevokeCommand(), newPermitListCommand(), newPermitCheckCommand(),
-		cli.WithDraftFlag(newPermitProductCommand()))
+		newPermitAskCommand(),
+		newPermitGrantCommand(),
+		newPermitRefuseCommand(),
+		newPermitRevokeCommand(),
+		newPermitListCommand(),
+		newPermitCheckCommand(),
+		cli.WithDraftFlag(newPermitProductCommand()),
+	)
 }
 
 // permitJSON is an acquirer's permission to offer a payment product to its merchants.
@@ -60,7 +66,9 @@ type permitsJSON struct {
 }
 
 func newPermitListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List which acquirers may offer which products",
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List which acquirers may offer which products",
 		Long: `Lists which acquirers may offer which products to their merchants. Every institution can see these
 permissions.
 
@@ -69,7 +77,9 @@ requests, and a member sees only its own.
 
 JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","names","state",
 "since","until","reason","way_out"}],"waiting":[{"product","acquirer","from","at"}]}.`,
-		Example: "  risknet permit list\n  risknet permit list --product app\n  risknet permit list --acquirer 0102 -o json", Args: cobra.NoArgs}
+		Example: "  risknet permit list\n  risknet permit list --product app\n  risknet permit list --acquirer 0102 -o json",
+		Args:    cobra.NoArgs,
+	}
 	product := cmd.Flags().String("product", "", "show only the product with this `id`, such as app")
 	acquirer := cmd.Flags().String("acquirer", "", "show only the acquirer with this institution `code` or registered name")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -120,7 +130,16 @@ func loadPendingRequests(cmd *cobra.Command, c *client.Client) ([]client.Waiting
 }
 
 func newPermitJSON(p *apiv1.Permit) permitJSON {
-	out := permitJSON{Product: p.Product, Acquirer: p.Acquirer, Names: p.Names, State: p.State, Since: cli.TimeText(p.SinceMs), Until: cli.TimeText(p.UntilMs), Reason: p.Reason, NextStep: p.WayOut}
+	out := permitJSON{
+		Product:  p.Product,
+		Acquirer: p.Acquirer,
+		Names:    p.Names,
+		State:    p.State,
+		Since:    cli.TimeText(p.SinceMs),
+		Until:    cli.TimeText(p.UntilMs),
+		Reason:   p.Reason,
+		NextStep: p.WayOut,
+	}
 	if p.UntilMs != 0 {
 		out.lastDay = client.LastDay(p.UntilMs)
 	}
@@ -128,7 +147,12 @@ func newPermitJSON(p *apiv1.Permit) permitJSON {
 }
 
 func newPendingRequestJSON(request *client.WaitingPermit) pendingRequestJSON {
-	out := pendingRequestJSON{Product: request.Product, Acquirer: request.Acquirer, From: request.Institution, At: cli.TimeText(request.At)}
+	out := pendingRequestJSON{
+		Product:  request.Product,
+		Acquirer: request.Acquirer,
+		From:     request.Institution,
+		At:       cli.TimeText(request.At),
+	}
 	if request.Err != nil {
 		out.Error = request.Err.Error()
 	}
@@ -138,7 +162,13 @@ func newPendingRequestJSON(request *client.WaitingPermit) pendingRequestJSON {
 func (out *permitsJSON) print(w io.Writer) {
 	var rows []table.Row
 	for _, p := range out.Permits {
-		rows = append(rows, table.Row{p.Product, strings.Join(append([]string{p.Acquirer}, p.Names...), " = "), cli.PermitStateNames.PlainLabel(p.State), p.lastDay, p.Reason})
+		rows = append(rows, table.Row{
+			p.Product,
+			strings.Join(append([]string{p.Acquirer}, p.Names...), " = "),
+			cli.PermitStateNames.PlainLabel(p.State),
+			p.lastDay,
+			p.Reason,
+		})
 	}
 	if len(rows) > 0 {
 		cli.PrintTable(w, cli.Columns("product", "acquirer", "state", "until", "reason"), rows)
@@ -150,7 +180,8 @@ func (out *permitsJSON) print(w io.Writer) {
 			cli.Printf(w, "waiting: unreadable request from %s: %s\n", cli.OneLine(item.From), item.Error)
 			continue
 		}
-		cli.Printf(w, "waiting: %s asks for %s for acquirer %s (%s)\n", cli.OneLine(item.From), item.Product, item.Acquirer, item.At)
+		cli.Printf(w, "waiting: %s asks for %s for acquirer %s (%s)\n",
+			cli.OneLine(item.From), item.Product, item.Acquirer, item.At)
 	}
 }
 
@@ -174,7 +205,9 @@ type sentPermitRequestJSON struct {
 }
 
 func newPermitAskCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "ask --product ID --acquirer CODE", Short: "Ask the hub for permission to offer a product, or for an extension",
+	cmd := &cobra.Command{
+		Use:   "ask --product ID --acquirer CODE",
+		Short: "Ask the hub for permission to offer a product, or for an extension",
 		Long: `Asks the hub for permission to offer a product to your merchants, or to extend a permission that you
 already have. Use "risknet permit list" to see the hub's decision.
 
@@ -182,7 +215,9 @@ The request is sent to the hub encrypted. It is not stored in the shared ledger,
 members could then link your acquirer code to the pseudonym under which you report fraud.
 
 JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the request.`,
-		Example: "  risknet permit ask --product app --acquirer 0102", Args: cobra.NoArgs}
+		Example: "  risknet permit ask --product app --acquirer 0102",
+		Args:    cobra.NoArgs,
+	}
 	products, acquirers := addPermitFlags(cmd, false)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
@@ -209,8 +244,10 @@ func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers 
 	if allowSeveral {
 		listHint = "; separate several with commas"
 	}
-	products = cmd.Flags().StringSlice("product", nil, "`id` of the product: app, pay_score, palm or a product that the hub has added"+listHint+" (required)")
-	acquirers = cmd.Flags().StringSlice("acquirer", nil, "the acquirer's institution `code`, such as 0102, or a name registered for that code"+listHint+" (required)")
+	products = cmd.Flags().StringSlice("product", nil,
+		"`id` of the product: app, pay_score, palm or a product that the hub has added"+listHint+" (required)")
+	acquirers = cmd.Flags().StringSlice("acquirer", nil,
+		"the acquirer's institution `code`, such as 0102, or a name registered for that code"+listHint+" (required)")
 	_ = cmd.MarkFlagRequired("product")
 	_ = cmd.MarkFlagRequired("acquirer")
 	previousPreRun := cmd.PreRunE
@@ -259,7 +296,8 @@ func applyPermitChange(cmd *cobra.Command, products, acquirers []string, templat
 			}
 		}
 		if len(changes) > risk.MaxPermitChanges {
-			return cli.Usagef("acquirer: these products and acquirers add up to %d changes; the limit is %d per command", len(changes), risk.MaxPermitChanges)
+			return cli.Usagef("acquirer: these products and acquirers add up to %d changes; the limit is %d per command",
+				len(changes), risk.MaxPermitChanges)
 		}
 		return sendPermits(cmd, c, signer, changes)
 	})
@@ -275,11 +313,17 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 		cli.Note(cmd, "warning: %v", err)
 	}
 	for _, change := range shortened {
-		cli.Note(cmd, "warning: the %s permit for acquirer %s was valid until %s and now ends earlier; if that was a mistake, grant the permit again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
+		cli.Note(cmd, "warning: the %s permit for acquirer %s was valid until %s and now ends earlier; if that was a mistake, grant the permit again",
+			change.Product, change.Acquirer, client.LastDay(change.UntilMs))
 	}
 	out := permitChangesJSON{Size: receipt.Leaf + 1}
 	for _, item := range changes {
-		row := permitChangeJSON{Product: item.Product, Acquirer: item.Acquirer, Act: item.Act.String(), Until: cli.TimeText(item.Until)}
+		row := permitChangeJSON{
+			Product:  item.Product,
+			Acquirer: item.Acquirer,
+			Act:      item.Act.String(),
+			Until:    cli.TimeText(item.Until),
+		}
 		if item.Reason != 0 {
 			row.Reason = item.Reason.String()
 			row.NextStep, _ = item.Reason.NextStep()
@@ -295,11 +339,14 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 			}
 			switch changes[i].Act {
 			case risk.GrantPermit:
-				cli.Printf(w, "granted %s to acquirer %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
+				cli.Printf(w, "granted %s to acquirer %s until %s\n",
+					item.Product, item.Acquirer, client.LastDay(changes[i].Until))
 			case risk.RefusePermit:
-				cli.Printf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
+				cli.Printf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n",
+					item.Product, item.Acquirer, nextStep)
 			default:
-				cli.Printf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, nextStep)
+				cli.Printf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n",
+					item.Product, item.Acquirer, nextStep)
 			}
 		}
 	})
@@ -326,16 +373,21 @@ func findShortenedPermits(ctx context.Context, c *client.Client, changes []risk.
 }
 
 func newPermitGrantCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "grant --product ID --acquirer CODE --until DATE", Short: "Allow an acquirer to offer a product until a given date (hub only)",
+	cmd := &cobra.Command{
+		Use:   "grant --product ID --acquirer CODE --until DATE",
+		Short: "Allow an acquirer to offer a product until a given date (hub only)",
 		Long: `Allows an acquirer to offer a product to its merchants. The permission expires automatically after
 the date in --until. If the acquirer already has the permission, the command changes its end date.
 This command needs a signature from one of the hub's keys.
 
 JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 		Example: "  risknet --profile hub.yaml permit grant --product app --acquirer 0102 --until 2027-12-31\n" +
-			"  risknet --profile hub.yaml permit grant --product app,pay_score --acquirer 0102,0103 --until 2027-12-31", Args: cobra.NoArgs}
+			"  risknet --profile hub.yaml permit grant --product app,pay_score --acquirer 0102,0103 --until 2027-12-31",
+		Args: cobra.NoArgs,
+	}
 	products, acquirers := addPermitFlags(cmd, true)
-	until := cmd.Flags().String("until", "", "last `date` on which the permission is valid, or the time when it ends; at most three years from now (required)")
+	until := cmd.Flags().String("until", "",
+		"last `date` on which the permission is valid, or the time when it ends; at most three years from now (required)")
 	_ = cmd.MarkFlagRequired("until")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		end, err := client.ParseUntil(cli.ResolveFutureTime(*until, wallclock.Now()))
@@ -360,7 +412,9 @@ func addReasonFlag(cmd *cobra.Command) *string {
 }
 
 func newPermitRefuseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "refuse --product ID --acquirer CODE --reason REASON", Short: "Refuse an acquirer's request to offer a product (hub only)",
+	cmd := &cobra.Command{
+		Use:   "refuse --product ID --acquirer CODE --reason REASON",
+		Short: "Refuse an acquirer's request to offer a product (hub only)",
 		Long: `Refuses an acquirer's request for a new or extended permission. If the acquirer already has the
 permission, it stays valid until its end date. To end it now, use "risknet permit revoke".
 
@@ -369,7 +423,9 @@ ledger keeps the reason forever. The acquirer sees the reason, with advice on wh
 
 JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}. "way_out" tells the
 acquirer what to do next.`,
-		Example: "  risknet --profile hub.yaml permit refuse --product app --acquirer 0102 --reason tests_missing", Args: cobra.NoArgs}
+		Example: "  risknet --profile hub.yaml permit refuse --product app --acquirer 0102 --reason tests_missing",
+		Args:    cobra.NoArgs,
+	}
 	products, acquirers := addPermitFlags(cmd, true)
 	reason := addReasonFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -377,20 +433,27 @@ acquirer what to do next.`,
 		if err != nil {
 			return problem.Usage.Wrap(err)
 		}
-		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RefusePermit, Reason: parsedReason})
+		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{
+			Act:    risk.RefusePermit,
+			Reason: parsedReason,
+		})
 	}
 	return cmd
 }
 
 func newPermitRevokeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "revoke --product ID --acquirer CODE --reason REASON", Short: "Immediately end an acquirer's permission to offer a product (hub only)",
+	cmd := &cobra.Command{
+		Use:   "revoke --product ID --acquirer CODE --reason REASON",
+		Short: "Immediately end an acquirer's permission to offer a product (hub only)",
 		Long: `Immediately ends an acquirer's permission to offer a product. If the rules in force require this
 permission, nodes may then stop payments to any of the acquirer's merchants. This command needs a
 signature from one of the hub's keys.
 
 JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}. "way_out" tells the
 acquirer what to do next.`,
-		Example: "  risknet --profile hub.yaml permit revoke --product app --acquirer 0102 --reason fraud_too_high --yes", Args: cobra.NoArgs}
+		Example: "  risknet --profile hub.yaml permit revoke --product app --acquirer 0102 --reason fraud_too_high --yes",
+		Args:    cobra.NoArgs,
+	}
 	products, acquirers := addPermitFlags(cmd, true)
 	reason := addReasonFlag(cmd)
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -399,16 +462,23 @@ acquirer what to do next.`,
 		if err != nil {
 			return problem.Usage.Wrap(err)
 		}
-		if err := cli.Confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
+		err = cli.Confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?",
+			strings.Join(*acquirers, ", "), strings.Join(*products, ", "))
+		if err != nil {
 			return err
 		}
-		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RevokePermit, Reason: parsedReason})
+		return applyPermitChange(cmd, *products, *acquirers, risk.PermitChange{
+			Act:    risk.RevokePermit,
+			Reason: parsedReason,
+		})
 	}
 	return cmd
 }
 
 func newPermitProductCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "product ID --name NAME --name-zh 名称", Short: "Add or rename a product that acquirers can apply for (hub only)",
+	cmd := &cobra.Command{
+		Use:   "product ID --name NAME --name-zh 名称",
+		Short: "Add or rename a product that acquirers can apply for (hub only)",
 		Long: `Adds a product that acquirers can apply for, or renames a product that was added earlier. The
 products app, pay_score and palm are built in.
 
@@ -416,14 +486,17 @@ A product can never be removed, so the command must be signed with the required 
 (usually two).
 
 JSON: {"id","name","name_zh","size"}.`,
-		Example: "  risknet --profile hub.yaml permit product mini_program --name 'Mini program' --name-zh 小程序", Args: cobra.ExactArgs(1)}
+		Example: "  risknet --profile hub.yaml permit product mini_program --name 'Mini program' --name-zh 小程序",
+		Args:    cobra.ExactArgs(1),
+	}
 	name := cmd.Flags().String("name", "", "English `name` of the product (required)")
 	chinese := cmd.Flags().String("name-zh", "", "Chinese `name` of the product (required)")
 	_ = cmd.MarkFlagRequired("name")
 	_ = cmd.MarkFlagRequired("name-zh")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-			receipt, err := signer.Do(cmd.Context(), &risk.SetProducts{Products: []risk.Product{{ID: args[0], Name: *name, Chinese: *chinese}}}, nil, nil)
+			receipt, err := signer.Do(cmd.Context(),
+				&risk.SetProducts{Products: []risk.Product{{ID: args[0], Name: *name, Chinese: *chinese}}}, nil, nil)
 			if err != nil {
 				return err
 			}
@@ -450,7 +523,9 @@ type permitCheckJSON struct {
 }
 
 func newPermitCheckCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "check --product ID --subject merchant=CODE/NUMBER", Short: "Check whether a merchant may accept payments with a product",
+	cmd := &cobra.Command{
+		Use:   "check --product ID --subject merchant=CODE/NUMBER",
+		Short: "Check whether a merchant may accept payments with a product",
 		Long: `Checks whether a merchant may accept payments with a product, such as App payment. The answer is yes
 if both of these are true:
 
@@ -462,7 +537,9 @@ If the answer is no, the output says why and what to do next.
 JSON: {"allowed","product","reason","text","way_out","acquirer","until","advice","size"}. "reason"
 is granted, unknown_acquirer, retired_acquirer, none (the hub has made no decision), refused,
 revoked, expired or listed (the merchant has been reported).`,
-		Example: "  risknet permit check --product app --subject merchant=0102/4711", Args: cobra.NoArgs}
+		Example: "  risknet permit check --product app --subject merchant=0102/4711",
+		Args:    cobra.NoArgs,
+	}
 	product := cmd.Flags().String("product", "", "`id` of the product, such as app (required)")
 	subject := cmd.Flags().String("subject", "", "the merchant, as `merchant=CODE/NUMBER`, where CODE is the acquirer's code and NUMBER is the merchant number (required)")
 	minSize := cmd.Flags().Uint64("min-size", 0, "wait until the node's ledger has at least this many entries before answering")
@@ -478,7 +555,10 @@ revoked, expired or listed (the merchant has been reported).`,
 			if err != nil {
 				return err
 			}
-			out := permitCheckJSON{answer.Allowed, *product, answer.Reason, answer.Text, answer.WayOut, answer.Acquirer, cli.TimeText(answer.UntilMs), answer.Advice, answer.Size}
+			out := permitCheckJSON{
+				answer.Allowed, *product, answer.Reason, answer.Text, answer.WayOut, answer.Acquirer,
+				cli.TimeText(answer.UntilMs), answer.Advice, answer.Size,
+			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				text := cli.InLocale(out.Text, answer.TextZh)
 				if out.Until != "" { // show the date in the local time zone
@@ -516,17 +596,25 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case len(products) == 0:
 			return nil
 		case isCodeUnknown && revoke:
-			return problem.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke", cmp.Or(institution.Name, institution.Reporter))
+			return problem.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke",
+				cmp.Or(institution.Name, institution.Reporter))
 		case isCodeUnknown:
-			cli.Note(cmd, "cannot look up permits because %s is not in the directory of institution codes; check risknet permit list and revoke any permits manually", cmp.Or(institution.Name, institution.Reporter))
+			cli.Note(cmd, "cannot look up permits because %s is not in the directory of institution codes; check risknet permit list and revoke any permits manually",
+				cmp.Or(institution.Name, institution.Reporter))
 			return nil
 		case !revoke:
-			cli.Note(cmd, "the institution with code %s still has permits for %s; to revoke them: risknet permit revoke --acquirer %s --product %s --reason %s", code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)
+			cli.Note(cmd, "the institution with code %s still has permits for %s; to revoke them: risknet permit revoke --acquirer %s --product %s --reason %s",
+				code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)
 			return nil
 		}
 		var changes []risk.PermitChange
 		for _, product := range products {
-			changes = append(changes, risk.PermitChange{Product: product, Acquirer: code, Act: risk.RevokePermit, Reason: risk.NotInStanding})
+			changes = append(changes, risk.PermitChange{
+				Product:  product,
+				Acquirer: code,
+				Act:      risk.RevokePermit,
+				Reason:   risk.NotInStanding,
+			})
 		}
 		signer, err := client.NewAuthor(cmd.Context(), c)
 		if err != nil {

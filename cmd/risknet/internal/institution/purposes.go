@@ -26,7 +26,9 @@ type purposesOptions struct {
 
 func newInstitutionPurposesCommand() *cobra.Command {
 	var o purposesOptions
-	cmd := &cobra.Command{Use: "purposes --reporter INSTITUTION --add PURPOSE|--remove PURPOSE", Short: "Change the purposes for which an institution may use the shared data",
+	cmd := &cobra.Command{
+		Use:   "purposes --reporter INSTITUTION --add PURPOSE|--remove PURPOSE",
+		Short: "Change the purposes for which an institution may use the shared data",
 		Long: `Changes the purposes for which an institution may use the shared data (数据应用规则). The purposes
 are onboarding, transaction_screening, aml and investigation. To see the current purposes, run
 "risknet institution list". The institution gets a message about the change in its inbox.
@@ -41,7 +43,9 @@ Only the hub can change purposes. A change must be signed with the required numb
 JSON: {"reporter","purposes","before","size"}. "size" is the number of ledger entries after the
 change.`,
 		Example: "  risknet --profile hub.yaml institution purposes --reporter acme-pay --add aml,investigation --comment 'contract 2026/17'\n" +
-			"  risknet --profile hub.yaml institution purposes --reporter 1cf7… --remove onboarding --draft purposes.json", Args: cobra.NoArgs}
+			"  risknet --profile hub.yaml institution purposes --reporter 1cf7… --remove onboarding --draft purposes.json",
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
 	flags.StringSliceVar(&o.add, "add", nil, "allow these `purposes`, separated by commas")
@@ -78,7 +82,8 @@ func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err erro
 }
 
 func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *client.Author, added, removed risk.Purpose) error {
-	if err := cli.RequireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are"); err != nil {
+	err := cli.RequireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are")
+	if err != nil {
 		return err
 	}
 	reporter, err := shared.ResolveReporterID(cmd, c, o.reporter)
@@ -101,7 +106,9 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 		return err
 	}
 	if revoked := params.From &^ params.To; revoked != 0 {
-		if err := cli.Confirm(cmd, o.yes || cli.WritesDraft(cmd), "The nodes of %s will immediately refuse checks for %s. Continue?", institution, revoked); err != nil {
+		err := cli.Confirm(cmd, o.yes || cli.WritesDraft(cmd),
+			"The nodes of %s will immediately refuse checks for %s. Continue?", institution, revoked)
+		if err != nil {
 			return err
 		}
 		noteNodesWithoutReporter(cmd, c, institution.Name)
@@ -126,7 +133,8 @@ func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution 
 	}
 	for _, row := range rows {
 		if row.ReporterMissing && (institution == "" || row.Institution == institution) {
-			cli.Note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; set `reporter` in its node.yaml", cli.OneLine(row.Name), cli.OneLine(row.Institution))
+			cli.Note(cmd, "warning: %s (%s) does not know its institution's reporting id, so it answers checks for all purposes; set `reporter` in its node.yaml",
+				cli.OneLine(row.Name), cli.OneLine(row.Institution))
 		}
 	}
 }

@@ -60,7 +60,8 @@ JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after 
 	flags.StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
 	flags.StringVar(&o.to, "to", "", "the `stage` to move the institution to, such as vetted (required)")
 	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
-	flags.StringVar(&o.proof, "proof", "", "report `file` written by \"risknet institution conformance\"; needed with --to shadow")
+	flags.StringVar(&o.proof, "proof", "",
+		"report `file` written by \"risknet institution conformance\"; needed with --to shadow")
 	flags.StringVar(&o.node, "node", "", "`name` of the institution's own node; needed with --to shadow and --to signed")
 	flags.StringVar(&o.salt, "salt", "", "the salt (32 `hex` digits) printed by \"risknet institution apply --send\", used to verify that the node belongs to the institution; needed with --to shadow and --to signed")
 	flags.StringSliceVar(&o.purposes, "purposes", nil, "purposes for which the institution may use the shared data: onboarding, transaction_screening, aml, investigation; needed with --to signed")
@@ -177,7 +178,9 @@ type applyOptions struct {
 
 func newInstitutionApplyCommand() *cobra.Command {
 	var o applyOptions
-	cmd := &cobra.Command{Use: "apply --name NAME --reporter-key FILE --draft FILE", Short: "Record an institution's application to join the network",
+	cmd := &cobra.Command{
+		Use:   "apply --name NAME --reporter-key FILE --draft FILE",
+		Short: "Record an institution's application to join the network",
 		Long: `Records that an institution applies to join the network. Both the hub and the applicant sign the
 application, so that nobody can be registered with someone else's key. There are three steps:
 
@@ -198,7 +201,8 @@ Step 3 prints {"name","role","reporter","salt","size"}.`,
 		Example: "  risknet --profile hub.yaml institution apply --name acme-pay --reporter-key acme.key.pub --draft acme.json\n" +
 			"  risknet institution apply --cosign acme.json --name acme-pay --signing-key acme.key\n" +
 			"  risknet --profile hub.yaml institution apply --send acme.json",
-		Args: cobra.NoArgs}
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.name, "name", "", "the institution's name; the ledger stores only a salted hash of it")
 	flags.StringVar(&o.role, "role", "member", "the institution's role: member or auditor")
@@ -305,7 +309,8 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	cli.Printf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n", o.name, cli.GlossedInstitutionRoles.Text(role.String()), network)
+	cli.Printf(cmd.ErrOrStderr(), "%s applies as a %s of the network %s\n",
+		o.name, cli.GlossedInstitutionRoles.Text(role.String()), network)
 	return o.writeDraft(cmd, o.cosign, app, "signed")
 }
 
@@ -343,20 +348,25 @@ func readApplication(file string) (*client.Application, *risk.RecordApplication,
 	return client.ParseApplication(text)
 }
 
-func (o *applyOptions) printApplicationResult(cmd *cobra.Command, app *client.Application, receipt *apiv1.Receipt, err error) error {
+func (o *applyOptions) printApplicationResult(
+	cmd *cobra.Command, app *client.Application, receipt *apiv1.Receipt, err error,
+) error {
 	if err != nil {
 		return err
 	}
 	out := admittedInstitutionJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
 	return cli.Emit(cmd, out, func(w io.Writer) {
-		cli.Printf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, cli.Tr("{applicant}the institution")), out.Reporter, out.Salt)
+		cli.Printf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n",
+			cmp.Or(out.Name, cli.Tr("{applicant}the institution")), out.Reporter, out.Salt)
 	})
 }
 
 func newInstitutionConformanceCommand() *cobra.Command {
 	var file string
 	var publish bool
-	cmd := &cobra.Command{Use: "conformance --report FILE", Short: "Test whether an institution's node answers checks correctly (联调测试)",
+	cmd := &cobra.Command{
+		Use:   "conformance --report FILE",
+		Short: "Test whether an institution's node answers checks correctly (联调测试)",
 		Long: `Tests whether an institution's node answers checks correctly, and writes a report for the hub.
 
 Before the test, the hub runs this command with --publish, to create listings for a fixed set of
@@ -376,7 +386,8 @@ only). The exit status is 1 if this mark is missing, or if any result is wrong.
 JSON: {"network","node","protocol","vectors","time","size","root","probes","failures"}, the same
 as in the report. With --publish: {"listed"}.`,
 		Example: "  risknet --profile hub.yaml institution conformance --publish\n  risknet --profile acme.yaml institution conformance --report conformance.json",
-		Args:    cobra.NoArgs}
+		Args:    cobra.NoArgs,
+	}
 	cmd.Flags().StringVar(&file, "report", "", "run the test and write the report to this `file`")
 	cmd.Flags().BoolVar(&publish, "publish", false, "for the hub: create the test listings instead of running the test")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -401,7 +412,9 @@ func publishConformance(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		return cli.Emit(cmd, map[string]int{"listed": count}, func(w io.Writer) { cli.Printf(w, "%s identifiers are listed\n", cli.FormatCount(count)) })
+		return cli.Emit(cmd, map[string]int{"listed": count}, func(w io.Writer) {
+			cli.Printf(w, "%s identifiers are listed\n", cli.FormatCount(count))
+		})
 	})
 }
 

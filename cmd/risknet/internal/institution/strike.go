@@ -25,7 +25,9 @@ type strikeOptions struct {
 
 func newInstitutionStrikeCommand() *cobra.Command {
 	var o strikeOptions
-	cmd := &cobra.Command{Use: "strike --reporter INSTITUTION --errors N", Short: "Strike out errors of an institution, so that its reports weigh more",
+	cmd := &cobra.Command{
+		Use:   "strike --reporter INSTITUTION --errors N",
+		Short: "Strike out errors of an institution, so that its reports weigh more",
 		Long: `Strikes out errors of an institution, beginning with those that would count longest. Use it if an
 honest mistake has taken the weight from the institution's correct listings. To see the number of
 errors, run "risknet institution list -o json".
@@ -35,7 +37,8 @@ Only the hub can strike out errors. The command must be signed with the required
 
 JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors that are left.`,
 		Example: "  risknet --profile hub.yaml institution strike --reporter acme-pay --errors 100 --comment 'decision 2027/3'",
-		Args:    cobra.NoArgs}
+		Args:    cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
 	flags.Uint64Var(&o.errors, "errors", 0, "the `number` of errors to strike out (required)")
@@ -48,7 +51,8 @@ JSON: {"reporter","struck","errors","size"}. "errors" is the number of errors th
 }
 
 func (o *strikeOptions) strike(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
-	if err := cli.RequireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's errors as they are"); err != nil {
+	err := cli.RequireProtocol(cmd, c, risk.KindStrikeErrors.Protocol(), "leave the institution's errors as they are")
+	if err != nil {
 		return err
 	}
 	reporter, err := shared.ResolveReporterID(cmd, c, o.reporter)

@@ -35,7 +35,9 @@ func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*shared.
 func newInstitutionSuspendCommand() *cobra.Command {
 	var o advanceOptions
 	var forGood, yes, revoke bool
-	cmd := &cobra.Command{Use: "suspend --reporter ID", Short: "Suspend an institution",
+	cmd := &cobra.Command{
+		Use:   "suspend --reporter ID",
+		Short: "Suspend an institution",
 		Long: `Suspends an institution. The network then refuses all its reports and other commands, and its nodes
 mark their answers as "unenforced", which tells its systems not to act on them. Only the hub can
 suspend an institution, and the required number of its keys (usually two) must sign. In a terminal,
@@ -57,7 +59,9 @@ permit"). Pass --revoke-products to revoke these permits.
 
 JSON: {"reporter","stage","size"}.`,
 		Example: "  risknet --profile hub.yaml institution suspend --reporter 1cf7… --comment 'licence withdrawn'\n" +
-			"  risknet --profile hub.yaml institution suspend --reporter 1cf7… --for-good --yes", Args: cobra.NoArgs}
+			"  risknet --profile hub.yaml institution suspend --reporter 1cf7… --for-good --yes",
+		Args: cobra.NoArgs,
+	}
 	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
 	cmd.Flags().StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
 	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend the institution even if the suspension cannot be undone")
@@ -78,7 +82,8 @@ JSON: {"reporter","stage","size"}.`,
 				return err
 			}
 			canBeUndone := network.Protocol >= firstProtocolWithUndo
-			if o.to, err = confirmSuspensionStage(cmd, institution, forGood, yes, cli.IsTerminal(os.Stdin), canBeUndone); err != nil {
+			o.to, err = confirmSuspensionStage(cmd, institution, forGood, yes, cli.IsTerminal(os.Stdin), canBeUndone)
+			if err != nil {
 				return err
 			}
 			if err := o.advance(cmd); err != nil {
@@ -90,7 +95,8 @@ JSON: {"reporter","stage","size"}.`,
 			if o.to != risk.StageQuarantined.String() {
 				noteRemainingAccess(cmd, institution)
 				if canBeUndone {
-					cli.Note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s", o.reporter, institution.Stage)
+					cli.Note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s",
+						o.reporter, institution.Stage)
 				}
 				return nil
 			}
@@ -112,23 +118,29 @@ const firstProtocolWithUndo = 4
 // terminal, a live institution is then quarantined instead, unless forGood is true.
 //
 // Without a terminal, confirmation is required only if forGood is true.
-func confirmSuspensionStage(cmd *cobra.Command, institution *shared.Member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
-	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
+func confirmSuspensionStage(
+	cmd *cobra.Command, institution *shared.Member, forGood, yes, isInteractive, canBeUndone bool,
+) (stage string, err error) {
+	suspended := risk.StageSuspended.String()
+	isLive := institution.Stage == risk.StageLive.String()
 	if !forGood && !isInteractive { // scripts always get the suspension they ask for
 		return suspended, nil
 	}
 	nodes := cmp.Or(strings.Join(institution.Nodes, ", "), cli.Tr("{nodes of an institution}none known"))
 	switch {
 	case canBeUndone:
-		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?", institution, cli.GlossedStages.Text(institution.Stage), nodes)
+		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?",
+			institution, cli.GlossedStages.Text(institution.Stage), nodes)
 	case forGood:
-		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?", institution, cli.GlossedStages.Text(institution.Stage), nodes)
+		return suspended, cli.Confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?",
+			institution, cli.GlossedStages.Text(institution.Stage), nodes)
 	case isLive:
 		return risk.StageQuarantined.String(), cli.Confirm(cmd, yes, "%s is live (nodes: %s). Once quarantined, it cannot send reports. You can undo the quarantine. Quarantine it?", institution, nodes)
 	case institution.Stage == risk.StageQuarantined.String():
 		return "", problem.Errorf("reporter: %s is already quarantined and cannot send reports; to suspend it permanently, add --for-good", institution)
 	}
-	return suspended, cli.Confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?", institution, cli.GlossedStages.Text(institution.Stage))
+	return suspended, cli.Confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?",
+		institution, cli.GlossedStages.Text(institution.Stage))
 }
 
 // confirmSuspension asks for confirmation if the command would suspend an institution and runs at a
@@ -157,14 +169,21 @@ func (o *advanceOptions) removeInstitution(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, !cli.IsTerminal(os.Stdin), "%s is %s. An institution that has left can never return. Remove it from the network?", institution, cli.GlossedStages.Text(institution.Stage)); err != nil {
+		err = cli.Confirm(cmd, !cli.IsTerminal(os.Stdin),
+			"%s is %s. An institution that has left can never return. Remove it from the network?",
+			institution, cli.GlossedStages.Text(institution.Stage))
+		if err != nil {
 			return err
 		}
 		id, err := risk.ParseID(o.reporter)
 		if err != nil {
 			return err
 		}
-		receipt, err := signer.Do(cmd.Context(), &risk.ChangeStage{Reporter: id, To: risk.StageExited, Comment: o.comment}, nil, nil)
+		receipt, err := signer.Do(cmd.Context(), &risk.ChangeStage{
+			Reporter: id,
+			To:       risk.StageExited,
+			Comment:  o.comment,
+		}, nil, nil)
 		if err != nil {
 			return err
 		}

@@ -22,7 +22,11 @@ import (
 
 func NewCACommand() *cobra.Command {
 	return cli.NewCommandGroup("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
-		newCAIssueCommand(), newCARequestCommand(), newCARevokeCommand(), newCreateCACommand())
+		newCAIssueCommand(),
+		newCARequestCommand(),
+		newCARevokeCommand(),
+		newCreateCACommand(),
+	)
 }
 
 type issuedCertificateJSON struct {
@@ -84,10 +88,13 @@ certificates.`,
 	flags.StringVar(&o.CAKey, "ca-key", "ca.key", "the CA's private key `file`")
 	flags.StringVar(&o.request, "request", "", "certificate request `file`, made with \"risknet ca request\" or openssl")
 	flags.BoolVar(&o.yes, "yes", false, "with --request: do not ask to confirm the key's fingerprint")
-	flags.StringVar(&o.Identity.Role, "role", "", "role of the certificate's holder: "+strings.Join(certificateRoles, ", ")+" (required without --request)")
-	flags.StringVar(&o.Identity.Institution, "institution", "", "institution of the certificate's holder (required without --request)")
+	flags.StringVar(&o.Identity.Role, "role", "",
+		"role of the certificate's holder: "+strings.Join(certificateRoles, ", ")+" (required without --request)")
+	flags.StringVar(&o.Identity.Institution, "institution", "",
+		"institution of the certificate's holder (required without --request)")
 	flags.StringVar(&o.Identity.Name, "name", "", "name of the node, program or person (required without --request)")
-	flags.StringArrayVar(&o.hosts, "host", nil, "host `name` or IP address at which others reach the node, without a port; may be repeated")
+	flags.StringArrayVar(&o.hosts, "host", nil,
+		"host `name` or IP address at which others reach the node, without a port; may be repeated")
 	flags.StringVar(&o.Out, "out", "", "write the files to this `directory` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(certificateRoles, cobra.ShellCompDirectiveNoFileComp))
@@ -101,7 +108,8 @@ func (o *IssueOptions) validate() error {
 	case !slices.Contains(certificateRoles, o.Identity.Role):
 		return cli.Usagef("role: %q is not known; use %s", o.Identity.Role, strings.Join(certificateRoles, ", "))
 	case !node.IsName(o.Identity.Institution):
-		return cli.Usagef("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.Identity.Institution)
+		return cli.Usagef("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _",
+			o.Identity.Institution)
 	case !node.IsName(o.Identity.Name):
 		return cli.Usagef("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.Identity.Name)
 	case o.Identity.Role == node.RoleNode && len(o.hosts) == 0:
@@ -148,7 +156,11 @@ func (o *IssueOptions) Issue(cmd *cobra.Command, now time.Time) (issuedCertifica
 
 // write saves the certificate, and the key unless it is nil.
 func (o *IssueOptions) write(cmd *cobra.Command, cert, key []byte, now time.Time) (issuedCertificateJSON, error) {
-	out := issuedCertificateJSON{Certificate: filepath.Join(o.Out, "tls.pem"), Identity: o.Identity.String(), Until: now.AddDate(1, 0, 0).UTC().Format(time.DateOnly)}
+	out := issuedCertificateJSON{
+		Certificate: filepath.Join(o.Out, "tls.pem"),
+		Identity:    o.Identity.String(),
+		Until:       now.AddDate(1, 0, 0).UTC().Format(time.DateOnly),
+	}
 	if err := os.MkdirAll(o.Out, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
 	}
@@ -185,7 +197,9 @@ No node trusts the new CA yet. To switch to it:
 3. Remove the old CA's certificate from the CA files.
 
 For the exact commands, see "Renew the CA" in docs/operate/certificates.md.`,
-		Example: "  risknet ca new --ca ca.pem --out new-ca", Args: cobra.NoArgs}
+		Example: "  risknet ca new --ca ca.pem --out new-ca",
+		Args:    cobra.NoArgs,
+	}
 	ca := cmd.Flags().String("ca", "ca.pem", "certificate `file` of the network's current CA")
 	dir := cmd.Flags().String("out", "", "write the files to this `directory` (required)")
 	_ = cmd.MarkFlagRequired("out")
@@ -195,7 +209,8 @@ For the exact commands, see "Renew the CA" in docs/operate/certificates.md.`,
 			return err
 		}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n", out.Certificate, out.Key, out.Network, out.Until)
+			cli.Printf(w, "created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n",
+				out.Certificate, out.Key, out.Network, out.Until)
 		})
 	}
 	return cmd
@@ -229,5 +244,6 @@ func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
 	}
-	return out, errors.Join(durable.ReplaceFile(out.Key, key), durable.Replacement{Mode: 0o644}.Write(out.Certificate, authority.CertificatePEM()))
+	return out, errors.Join(durable.ReplaceFile(out.Key, key),
+		durable.Replacement{Mode: 0o644}.Write(out.Certificate, authority.CertificatePEM()))
 }

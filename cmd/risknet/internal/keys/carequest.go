@@ -65,12 +65,14 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 				return err
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n", out.Request, out.Key, out.Fingerprint)
+				cli.Printf(w, "created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n",
+					out.Request, out.Key, out.Fingerprint)
 			})
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.identity.Role, "role", node.RoleMember, "role of the certificate's holder: "+strings.Join(requestableRoles, ", "))
+	flags.StringVar(&o.identity.Role, "role", node.RoleMember,
+		"role of the certificate's holder: "+strings.Join(requestableRoles, ", "))
 	flags.StringVar(&o.identity.Institution, "institution", "", "name of your institution (required)")
 	flags.StringVar(&o.identity.Name, "name", "", "name of the program or person (required)")
 	flags.StringVar(&o.key, "key", "", "PEM `file` of an existing key (default: make a new key)")
@@ -173,8 +175,9 @@ func (o *IssueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 		return issuedCertificateJSON{}, err
 	}
 	o.Identity.Network = authority.Network()
-	if err := cli.Confirm(cmd, o.yes, "The holder of the key with fingerprint %s will act as %s. Check that %s gave you the same fingerprint. Issue the certificate?",
-		risk.Hash(request.Fingerprint), o.Identity, o.Identity.Institution); err != nil {
+	err = cli.Confirm(cmd, o.yes, "The holder of the key with fingerprint %s will act as %s. Check that %s gave you the same fingerprint. Issue the certificate?",
+		risk.Hash(request.Fingerprint), o.Identity, o.Identity.Institution)
+	if err != nil {
 		return issuedCertificateJSON{}, err
 	}
 	cert, err := authority.Certify(request.Key, o.Identity, nil, now)
@@ -195,12 +198,17 @@ func (o *IssueOptions) completeIdentity(request *node.CertificateRequest) error 
 	for _, field := range []struct {
 		flag, requested string
 		value           *string
-	}{{"role", request.Role, &o.Identity.Role}, {"institution", request.Institution, &o.Identity.Institution}, {"name", request.Name, &o.Identity.Name}} {
+	}{
+		{"role", request.Role, &o.Identity.Role},
+		{"institution", request.Institution, &o.Identity.Institution},
+		{"name", request.Name, &o.Identity.Name},
+	} {
 		switch {
 		case *field.value == "":
 			*field.value = field.requested
 		case field.requested != "" && field.requested != *field.value:
-			return problem.Errorf("request: %s asks for the %s %q, but --%s is %q; correct the flag, or ask for a new request", o.request, field.flag, field.requested, field.flag, *field.value)
+			return problem.Errorf("request: %s asks for the %s %q, but --%s is %q; correct the flag, or ask for a new request",
+				o.request, field.flag, field.requested, field.flag, *field.value)
 		}
 		if *field.value == "" {
 			return cli.Usagef("%s: is missing in the request; specify it with --%s", field.flag, field.flag)
@@ -210,7 +218,8 @@ func (o *IssueOptions) completeIdentity(request *node.CertificateRequest) error 
 		return fmt.Errorf("request: %s: %w", o.request, err)
 	}
 	if role := o.Identity.Role; !hasRoleFlag && (role == node.RoleHub || role == node.RoleAuditor) {
-		return problem.Errorf("request: %s asks for the role %s, which has access to every institution; if that is intended, add --role %s", o.request, role, role)
+		return problem.Errorf("request: %s asks for the role %s, which has access to every institution; if that is intended, add --role %s",
+			o.request, role, role)
 	}
 	return nil
 }

@@ -43,7 +43,8 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 		Example: "  risknet ca revoke --certificate teller/tls.pem --reason stolen\n  risknet ca revoke --fingerprint 5e0c…73 --yes\n  risknet ca revoke --institution acme --reason left",
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("certificate", "", "revoke the certificate in this PEM `file`")
-	fingerprintHex := cmd.Flags().String("fingerprint", "", "revoke the certificate whose public key (SubjectPublicKeyInfo) has this SHA-256 hash, given as 64 `hex` digits")
+	fingerprintHex := cmd.Flags().String("fingerprint", "",
+		"revoke the certificate whose public key (SubjectPublicKeyInfo) has this SHA-256 hash, given as 64 `hex` digits")
 	institution := cmd.Flags().String("institution", "", "revoke all certificates of the institution with this `name`")
 	reason := cmd.Flags().String("reason", "", "a short reason for the revocation, which is stored in the ledger")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -61,7 +62,8 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 			if err := refuseOwnCertificate(c.Profile(), fingerprint); err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, *yes, "No node will ever accept %s again. Revoke it?", certificateText(out)); err != nil {
+			err := cli.Confirm(cmd, *yes, "No node will ever accept %s again. Revoke it?", certificateText(out))
+			if err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RevokeCertificate{Fingerprint: risk.Hash(fingerprint), Reason: *reason}, nil, nil)
@@ -87,7 +89,8 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		}
 		issued = slices.DeleteFunc(issued, func(i shared.IssuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
-			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate", shared.IssuedDir(c.Profile().CA), institution)
+			return problem.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate",
+				shared.IssuedDir(c.Profile().CA), institution)
 		}
 		valid, err := shared.FilterValidCertificates(cmd, c, issued)
 		if err != nil {
@@ -95,12 +98,17 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 		}
 		out := []revokedJSON{}
 		if len(valid) > 0 {
-			if err := cli.Confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?", shared.CertificateHolderNames(valid), i18n.Count(len(valid), "certificate")); err != nil {
+			err := cli.Confirm(cmd, yes, "No node will ever accept %s again. Revoke %s?",
+				shared.CertificateHolderNames(valid), i18n.Count(len(valid), "certificate"))
+			if err != nil {
 				return err
 			}
 		}
 		for _, one := range valid {
-			receipt, err := signer.Do(cmd.Context(), &risk.RevokeCertificate{Fingerprint: risk.Hash(one.Fingerprint), Reason: reason}, nil, nil)
+			receipt, err := signer.Do(cmd.Context(), &risk.RevokeCertificate{
+				Fingerprint: risk.Hash(one.Fingerprint),
+				Reason:      reason,
+			}, nil, nil)
 			if err != nil {
 				return problem.Errorf("%s: %w; run the command again to revoke the others", one.Identity, err)
 			}

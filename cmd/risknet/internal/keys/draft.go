@@ -53,9 +53,12 @@ func findDraft(cmd *cobra.Command, nodeDrafts *client.DraftStore, name string) (
 		return client.StoredDraft{}, err
 	}
 	prefix := strings.TrimPrefix(name, cli.NodeDraftPrefix)
-	drafts = slices.DeleteFunc(drafts, func(d client.StoredDraft) bool { return prefix == "" || !strings.HasPrefix(d.ID, prefix) })
+	drafts = slices.DeleteFunc(drafts, func(d client.StoredDraft) bool {
+		return prefix == "" || !strings.HasPrefix(d.ID, prefix)
+	})
 	if len(drafts) != 1 {
-		return client.StoredDraft{}, problem.Errorf("draft: the node has %s with the name %s; see risknet draft list", i18n.Count(len(drafts), "draft"), name)
+		return client.StoredDraft{}, problem.Errorf("draft: the node has %s with the name %s; see risknet draft list",
+			i18n.Count(len(drafts), "draft"), name)
 	}
 	return drafts[0], nil
 }
@@ -88,7 +91,9 @@ type nodeDraftJSON struct {
 }
 
 func newDraftListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the drafts on the hub's nodes",
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List the drafts on the hub's nodes",
 		Long: `Lists the drafts that were saved with "--draft node:" instead of a file name. They are stored on
 every node of the hub, and only people who hold one of the hub's signing keys can see them.
 
@@ -96,7 +101,8 @@ Each draft has a name of the form node:ID. You can pass this name instead of a f
 "risknet sign", "risknet draft show" and "risknet draft send".
 
 JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
-		Example: "  risknet --profile bea.yaml draft list", Args: cobra.NoArgs,
+		Example: "  risknet --profile bea.yaml draft list",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				nodeDrafts, err := cli.OpenNodeDrafts(cmd, c, nil)
@@ -107,7 +113,8 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 				if err != nil {
 					return err
 				}
-				out, rows := []nodeDraftJSON{}, []table.Row{}
+				out := []nodeDraftJSON{}
+				rows := []table.Row{}
 				for _, stored := range drafts {
 					row := newNodeDraftJSON(stored)
 					out = append(out, row)
@@ -115,7 +122,13 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 					if row.Error != "" {
 						text = cli.InLocale(row.Error, problem.ChineseAlone(stored.Err))
 					}
-					rows = append(rows, table.Row{row.File, text, strings.Join(row.MissingSigners, ", "), row.EndsAt, cli.OneLine(row.Comment)})
+					rows = append(rows, table.Row{
+						row.File,
+						text,
+						strings.Join(row.MissingSigners, ", "),
+						row.EndsAt,
+						cli.OneLine(row.Comment),
+					})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {
 					if len(rows) == 0 {
@@ -125,17 +138,24 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 					cli.PrintTable(w, cli.Columns("draft", "command", "to be signed by", "until", "comment"), rows)
 				})
 			})
-		}}
+		},
+	}
 }
 
 func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
-	row := nodeDraftJSON{File: cli.NodeDraftName(stored.ID), Descriptions: []string{}, SignedBy: []string{}, MissingSigners: []string{}}
+	row := nodeDraftJSON{
+		File:           cli.NodeDraftName(stored.ID),
+		Descriptions:   []string{},
+		SignedBy:       []string{},
+		MissingSigners: []string{},
+	}
 	if stored.Err != nil {
 		row.Error = stored.Err.Error()
 		return row
 	}
 	signed, missing := stored.Draft.Signers()
-	row.SignedBy, row.MissingSigners = cli.IDTexts(signed), cli.IDTexts(missing)
+	row.SignedBy = cli.IDTexts(signed)
+	row.MissingSigners = cli.IDTexts(missing)
 	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips institution names from the comment
 	row.EndsAt = cli.TimeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
@@ -151,10 +171,13 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 }
 
 func newDraftRemoveCommand() *cobra.Command {
-	return &cobra.Command{Use: "remove node:ID", Short: "Remove a draft from the hub's node",
+	return &cobra.Command{
+		Use:   "remove node:ID",
+		Short: "Remove a draft from the hub's node",
 		Long: `Removes a draft from the hub's node. This does not cancel the draft: if somebody has kept a
 copy, that copy can still be signed and sent.`,
-		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd", Args: cobra.ExactArgs(1),
+		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cli.IsNodeDraft(args[0]) {
 				return cli.Usagef("draft: %q is not a name of the form node:ID; if the draft is in a file, delete that file instead", args[0])
@@ -174,5 +197,6 @@ copy, that copy can still be signed and sent.`,
 				out := map[string]string{"removed": cli.NodeDraftName(stored.ID)}
 				return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "{draft}removed %s\n", out["removed"]) })
 			})
-		}}
+		},
+	}
 }

@@ -22,7 +22,11 @@ import (
 
 func NewEpochCommand() *cobra.Command {
 	return cli.NewCommandGroup("epoch", "Rotate the token key, the secret with which identifiers are hashed",
-		newEpochNewCommand(), cli.WithDraftFlag(newEpochOpenCommand()), cli.WithDraftFlag(newEpochCloseCommand()), newEpochListCommand())
+		newEpochNewCommand(),
+		cli.WithDraftFlag(newEpochOpenCommand()),
+		cli.WithDraftFlag(newEpochCloseCommand()),
+		newEpochListCommand(),
+	)
 }
 
 func addEpochNumberFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, error) {
@@ -126,7 +130,8 @@ Once the epoch is open, a node stops if its key for that epoch is missing or dif
 start the node again after you have given it the right key.`,
 		Example: "  risknet epoch open --number 2 --token-keys /etc/risknet/token.keys --yes", Args: cobra.NoArgs}
 	number := addEpochNumberFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
-	file := cmd.Flags().String("token-keys", "", "a node's token_keys `file` that contains the new key; only a hash of the key is sent (required)")
+	file := cmd.Flags().String("token-keys", "",
+		"a node's token_keys `file` that contains the new key; only a hash of the key is sent (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("token-keys")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -146,7 +151,8 @@ start the node again after you have given it the right key.`,
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch); err != nil {
+		err = cli.Confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch)
+		if err != nil {
 			return err
 		}
 		return changeEpoch(cmd, &risk.OpenEpoch{Epoch: epoch, Commitment: commitment}, epoch, "live", nil)
@@ -174,18 +180,24 @@ pass the node's name with --without.
 
 To close the epoch even though listings or exceptions will be lost, pass --anyway.`,
 		Example: "  risknet epoch close --number 1 --yes\n" +
-			"  risknet epoch close --number 1 --without n4 --yes", Args: cobra.NoArgs}
+			"  risknet epoch close --number 1 --without n4 --yes",
+		Args: cobra.NoArgs,
+	}
 	number := addEpochNumberFlag(cmd, "`number` of the epoch to close: the older of the two open epochs (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	anyway := cmd.Flags().Bool("anyway", false, "close the epoch even if checks will no longer find some listings or exceptions")
-	ignoredNodes := cmd.Flags().StringArray("without", nil, "go ahead even if this `node` cannot be asked about its exceptions; may be repeated")
+	ignoredNodes := cmd.Flags().StringArray("without", nil,
+		"go ahead even if this `node` cannot be asked about its exceptions; may be repeated")
 	cmd.MarkFlagsMutuallyExclusive("anyway", "without")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		epoch, err := number()
 		if err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, *yes, "Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.%s", epoch, lostExceptionsText(*anyway, *ignoredNodes)); err != nil {
+		err = cli.Confirm(cmd, *yes,
+			"Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.%s",
+			epoch, lostExceptionsText(*anyway, *ignoredNodes))
+		if err != nil {
 			return err
 		}
 		validate := func(c *client.Client) error {
@@ -206,7 +218,9 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 	return cmd
 }
 
-func changeEpoch(cmd *cobra.Command, params risk.Params, epoch risk.Epoch, state string, validate func(*client.Client) error) error {
+func changeEpoch(
+	cmd *cobra.Command, params risk.Params, epoch risk.Epoch, state string, validate func(*client.Client) error,
+) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if validate != nil {
 			if err := validate(c); err != nil {
@@ -254,9 +268,19 @@ A closed epoch is shown only if it still has listings in force. Checks do not fi
 						row.State = "live"
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.Number, cli.GlossedEpochStates.InLocale(row.State), cli.FormatCount(row.Listings), row.Reporters})
+					lines = append(lines, table.Row{
+						row.Number,
+						cli.GlossedEpochStates.InLocale(row.State),
+						cli.FormatCount(row.Listings),
+						row.Reporters,
+					})
 				}
-				header := table.Row{cli.Tr("{epoch column}epoch"), cli.Tr("{column}state"), cli.Tr("{epoch column}in force"), cli.Tr("{epoch column}reporters")}
+				header := table.Row{
+					cli.Tr("{epoch column}epoch"),
+					cli.Tr("{column}state"),
+					cli.Tr("{epoch column}in force"),
+					cli.Tr("{epoch column}reporters"),
+				}
 				return cli.Emit(cmd, out, func(w io.Writer) { cli.PrintTable(w, header, lines) })
 			})
 		}}
@@ -288,7 +312,8 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	case acceptsLoss:
 		return cli.Tr(" This also ends exceptions that were hashed only with this epoch's key.")
 	case len(ignoredNodes) > 0:
-		return cli.Tr(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
+		return cli.Tr(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.",
+			strings.Join(ignoredNodes, ", "))
 	}
 	return ""
 }

@@ -22,7 +22,14 @@ import (
 
 func NewKeyCommand() *cobra.Command {
 	return cli.NewCommandGroup("key", "Make, add and retire an institution's signing keys",
-		newKeyNewCommand(), newKeyShowCommand(), cli.WithDraftFlag(newKeyAddCommand()), cli.WithDraftFlag(newKeyRetireCommand()), newKeyListCommand(), cli.WithDraftFlag(newKeyRescueCommand()), newKeySealCommand())
+		newKeyNewCommand(),
+		newKeyShowCommand(),
+		cli.WithDraftFlag(newKeyAddCommand()),
+		cli.WithDraftFlag(newKeyRetireCommand()),
+		newKeyListCommand(),
+		cli.WithDraftFlag(newKeyRescueCommand()),
+		newKeySealCommand(),
+	)
 }
 
 type keyFileJSON struct {
@@ -121,7 +128,8 @@ the profile, or use --draft to collect signatures from the key holders.`,
 			return err
 		}
 		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, i18n.Text) {
-			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, i18n.Textf("key %s of %s can now sign commands", key.ID(), reporterID)
+			result := i18n.Textf("key %s of %s can now sign commands", key.ID(), reporterID)
+			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, result
 		})
 	}
 	return cmd
@@ -226,7 +234,8 @@ func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, erro
 		if err != nil {
 			return err
 		}
-		out.Reporter, out.Size = reporterID.String(), receipt.Leaf+1
+		out.Reporter = reporterID.String()
+		out.Size = receipt.Leaf + 1
 		return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "%s\n", result) })
 	})
 }
@@ -240,8 +249,12 @@ type keyJSON struct {
 }
 
 func newKeyListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List an institution's keys, including retired ones",
-		Example: "  risknet key list\n  risknet key list --reporter 5a386e6b68a2007898b5d3ce4845ae65 -o json", Args: cobra.NoArgs}
+	cmd := &cobra.Command{
+		Use:     "list",
+		Short:   "List an institution's keys, including retired ones",
+		Example: "  risknet key list\n  risknet key list --reporter 5a386e6b68a2007898b5d3ce4845ae65 -o json",
+		Args:    cobra.NoArgs,
+	}
 	resolveReporter := addReporterIDFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
@@ -289,7 +302,9 @@ type sealingKeyJSON struct {
 }
 
 func newKeySealCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "seal --out FILE", Short: "Make and publish your institution's encryption key for complaint texts",
+	cmd := &cobra.Command{
+		Use:   "seal --out FILE",
+		Short: "Make and publish your institution's encryption key for complaint texts",
 		Long: `Make an encryption key for your institution. Other institutions use this key to encrypt the
 complaint texts that you may read. The private key is written to FILE and stays on this machine.
 The public key is published to the network, and replaces your previous encryption key.
@@ -300,7 +315,9 @@ have ended.
 
 An auditor that makes an encryption key can read all later complaints, with their answers and
 decisions. Every institution gets a message in its inbox about the auditor's new key.`,
-		Example: "  risknet --profile member.yaml key seal --out acme.seal", Args: cobra.NoArgs}
+		Example: "  risknet --profile member.yaml key seal --out acme.seal",
+		Args:    cobra.NoArgs,
+	}
 	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -37,7 +37,8 @@ type rescueJSON struct {
 
 func newKeyRescueCommand() *cobra.Command {
 	var o rescueOptions
-	cmd := &cobra.Command{Use: "rescue --key FILE… --request FILE | --agree FILE --config FILE | --send FILE…",
+	cmd := &cobra.Command{
+		Use:   "rescue --key FILE… --request FILE | --agree FILE --config FILE | --send FILE…",
 		Short: "Replace the hub's signing keys after too many of them were lost",
 		Long: `Replaces all signing keys of the hub. Use this command if the hub has too few keys left to sign
 "risknet key add". The operator of every voting node outside the hub must approve the new keys. If
@@ -59,12 +60,14 @@ JSON: {"file","code","missing","size"}. "missing" lists the nodes that have not 
 		Example: "  risknet --profile hub.yaml key rescue --key a.key --key b.key --key c.key --request rescue.json\n" +
 			"  risknet key rescue --agree rescue.json --config /etc/risknet/node.yaml\n" +
 			"  risknet --profile hub.yaml key rescue --key a.key --key b.key --send from-n2.json --send from-n3.json",
-		Args: cobra.NoArgs}
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.keys, "key", nil, "`file` of a new signing key for the hub; repeat the flag for each key")
 	flags.StringVar(&o.request, "request", "", "for the hub: write a request for the new keys to this `file`")
 	flags.StringVar(&o.agree, "agree", "", "for a node's operator: approve and sign the request in this `file`")
-	flags.StringArrayVar(&o.send, "send", nil, "for the hub: submit the signed request in this `file`; repeat the flag if operators signed separate copies")
+	flags.StringArrayVar(&o.send, "send", nil,
+		"for the hub: submit the signed request in this `file`; repeat the flag if operators signed separate copies")
 	flags.StringVar(&o.config, "config", "node.yaml", "with --agree: configuration `file` of your node")
 	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.MarkFlagsMutuallyExclusive("request", "agree", "send")
@@ -98,7 +101,8 @@ func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 		if err := writeRescue(o.request, rescue, os.O_EXCL); err != nil {
 			return fmt.Errorf("request: %w", err)
 		}
-		return showRescue(cmd, o.request, rescue, i18n.Textf("Send %s to these operators, and read the code to each of them", o.request))
+		return showRescue(cmd, o.request, rescue,
+			i18n.Textf("Send %s to these operators, and read the code to each of them", o.request))
 	})
 }
 
@@ -167,13 +171,16 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := cli.Confirm(cmd, o.yes, "The hub requests %d new keys to replace all %d of its current keys. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
+	err = cli.Confirm(cmd, o.yes, "The hub requests %d new keys to replace all %d of its current keys. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?",
+		len(rescue.Keys), len(rescue.Ended), code)
+	if err != nil {
 		return err
 	}
 	if err := writeRescue(o.agree, rescue, 0); err != nil {
 		return fmt.Errorf("agree: %w", err)
 	}
-	return showRescue(cmd, o.agree, rescue, i18n.Textf("Signed. Send %s back to the hub. Nodes that have not signed yet", o.agree))
+	return showRescue(cmd, o.agree, rescue,
+		i18n.Textf("Signed. Send %s back to the hub. Nodes that have not signed yet", o.agree))
 }
 
 func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {

@@ -23,7 +23,9 @@ type signOptions struct {
 
 func NewSignCommand() *cobra.Command {
 	var o signOptions
-	cmd := &cobra.Command{Use: "sign FILE", Short: "Review and sign a command that another person has drafted",
+	cmd := &cobra.Command{
+		Use:   "sign FILE",
+		Short: "Review and sign a command that another person has drafted",
 		Long: `Some commands must be signed with several of the hub's keys, which different people hold. The
 first person runs such a command with "--draft FILE", and gives you the file. "risknet sign"
 explains what the draft would change in the network, and then adds your signature.
@@ -39,8 +41,10 @@ JSON: {"file","author","comment","commands":[{"id","kind","does","warnings","tri
 "to_sign","ends_at","size","outcomes"}. "size" (the number of ledger entries) and "outcomes" appear
 only after the draft is sent.`,
 		Example: "  risknet --profile bea.yaml sign policy.draft\n  risknet --profile bea.yaml sign hospital.draft --subject merchant=0102/4711 --send",
-		Args:    cobra.ExactArgs(1)}
-	cmd.Flags().StringArrayVar(&o.keys, "key", nil, "sign with the key in this `file` (default: the keys of the profile); may be repeated")
+		Args:    cobra.ExactArgs(1),
+	}
+	cmd.Flags().StringArrayVar(&o.keys, "key", nil,
+		"sign with the key in this `file` (default: the keys of the profile); may be repeated")
 	cmd.Flags().BoolVar(&o.send, "send", false, "send the draft to the network after signing it")
 	o.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.sign(cmd, args[0]) }
@@ -48,13 +52,22 @@ only after the draft is sent.`,
 }
 
 func NewDraftCommand() *cobra.Command {
-	return cli.NewCommandGroup("draft", "Manage drafts: commands that wait for the signatures of several people", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
+	return cli.NewCommandGroup("draft", "Manage drafts: commands that wait for the signatures of several people",
+		newDraftListCommand(),
+		newDraftShowCommand(),
+		newDraftSendCommand(),
+		newDraftRemoveCommand(),
+	)
 }
 
 func newDraftShowCommand() *cobra.Command {
 	var o signOptions
-	cmd := &cobra.Command{Use: "show FILE", Short: "Show what a draft would change, and who has signed it",
-		Example: "  risknet --profile bea.yaml draft show policy.draft", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{
+		Use:     "show FILE",
+		Short:   "Show what a draft would change, and who has signed it",
+		Example: "  risknet --profile bea.yaml draft show policy.draft",
+		Args:    cobra.ExactArgs(1),
+	}
 	o.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		opened, err := o.openDraft(cmd, args[0])
@@ -69,8 +82,12 @@ func newDraftShowCommand() *cobra.Command {
 
 func newDraftSendCommand() *cobra.Command {
 	o := signOptions{send: true}
-	cmd := &cobra.Command{Use: "send FILE", Short: "Send a fully signed draft to the network",
-		Example: "  risknet --profile ann.yaml draft send policy.draft", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{
+		Use:     "send FILE",
+		Short:   "Send a fully signed draft to the network",
+		Example: "  risknet --profile ann.yaml draft send policy.draft",
+		Args:    cobra.ExactArgs(1),
+	}
 	o.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		opened, err := o.openDraft(cmd, args[0])
@@ -79,7 +96,8 @@ func newDraftSendCommand() *cobra.Command {
 		}
 		defer opened.client.Close()
 		if _, missing := opened.draft.Signers(); len(missing) > 0 {
-			return problem.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy", opened.file, strings.Join(cli.IDTexts(missing), ", "))
+			return problem.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy",
+				opened.file, strings.Join(cli.IDTexts(missing), ", "))
 		}
 		if err := opened.confirm(cmd, o.yes, cli.Tr("Send it?")); err != nil {
 			return err
@@ -180,8 +198,16 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 	signed, missing := d.draft.Signers()
 	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // removes the institution names appended to the comment
 	author := explainer.NameInstitution(d.draft.Author())
-	d.out = draftJSON{File: d.file, Author: author.String(), author: author, Comment: comment, Commands: []cli.CommandEffectJSON{},
-		SignedBy: cli.IDTexts(signed), ToSign: cli.IDTexts(missing), EndsAt: cli.TimeText(d.draft.EndsAt().UnixMilli())}
+	d.out = draftJSON{
+		File:     d.file,
+		Author:   author.String(),
+		author:   author,
+		Comment:  comment,
+		Commands: []cli.CommandEffectJSON{},
+		SignedBy: cli.IDTexts(signed),
+		ToSign:   cli.IDTexts(missing),
+		EndsAt:   cli.TimeText(d.draft.EndsAt().UnixMilli()),
+	}
 	for i := range effects {
 		d.out.Commands = append(d.out.Commands, cli.NewCommandEffectJSON(&effects[i]))
 	}
@@ -247,7 +273,8 @@ func (o *signOptions) sign(cmd *cobra.Command, file string) error {
 		return err
 	}
 	signed, missing := opened.draft.Signers()
-	opened.out.SignedBy, opened.out.ToSign = cli.IDTexts(signed), cli.IDTexts(missing)
+	opened.out.SignedBy = cli.IDTexts(signed)
+	opened.out.ToSign = cli.IDTexts(missing)
 	if o.send && len(missing) == 0 {
 		return opened.send(cmd)
 	}
@@ -297,7 +324,8 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 		}
 	})
 	if refusedCount > 0 {
-		return errors.Join(err, problem.Errorf("draft: the network refused %d of %s; the reasons are above", refusedCount, i18n.Count(len(d.out.Outcomes), "item")))
+		return errors.Join(err, problem.Errorf("draft: the network refused %d of %s; the reasons are above",
+			refusedCount, i18n.Count(len(d.out.Outcomes), "item")))
 	}
 	return err
 }

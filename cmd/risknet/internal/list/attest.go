@@ -22,7 +22,8 @@ import (
 )
 
 func NewAttestCommand() *cobra.Command {
-	return cli.NewCommandGroup("attest", "Record an identity check of a payer, or an inspection of a merchant", newAttestAddCommand())
+	return cli.NewCommandGroup("attest", "Record an identity check of a payer, or an inspection of a merchant",
+		newAttestAddCommand())
 }
 
 // attestOptions holds the flags of `risknet attest add`. The identity and inspection fields hold a
@@ -43,7 +44,9 @@ type attestOptions struct {
 
 func newAttestAddCommand() *cobra.Command {
 	var o attestOptions
-	cmd := &cobra.Command{Use: "add --identity RESULT|--inspection RESULT --subject KIND=VALUE …|--file FILE", Short: "Record the result of a payer's identity check, or of merchant inspections",
+	cmd := &cobra.Command{
+		Use:   "add --identity RESULT|--inspection RESULT --subject KIND=VALUE …|--file FILE",
+		Short: "Record the result of a payer's identity check, or of merchant inspections",
 		Long: `Record the result of a payer's identity check (远程核身), or of a merchant inspection (数字化巡检).
 
 After a payer has passed an identity check on a device, your nodes stop advising step_up (verify the
@@ -70,22 +73,26 @@ To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its colu
 			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
 			"  risknet attest add --inspection passed --subject merchant=0102/4711\n" +
 			"  risknet attest add --file inspections.csv",
-		Args: cobra.NoArgs}
+		Args: cobra.NoArgs,
+	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.identity, "identity", "", "`result` of an identity check: passed or failed")
 	flags.StringArrayVar(&o.subjects, "subject", nil, "identifier of the payer, device, terminal or merchant, as `kind=value` or role.kind=value, such as payer.phone=…; may be repeated")
-	flags.StringVar(&o.transaction, "transaction-id", "", "`id` of the payment that the identity check is for; only for payments at a terminal or in a store")
+	flags.StringVar(&o.transaction, "transaction-id", "",
+		"`id` of the payment that the identity check is for; only for payments at a terminal or in a store")
 	flags.Int64Var(&o.amount, "amount", 0, "amount of the payment in minor units, such as 100 for 1 yuan")
 	flags.StringVar(&o.currency, "currency", "", "currency of the payment as an ISO 4217 `code`, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
 	flags.Uint64Var(&o.ledgerSize, "size", 0, "apply the identity check only to listings that existed at this ledger size; copy it from the \"size\" field of the answer that advised step_up (default: the current ledger size)")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
-	flags.StringVar(&o.nextInspection, "next", "", "`day` of the next inspection, such as 2027-01-15; required with --inspection failed")
+	flags.StringVar(&o.nextInspection, "next", "",
+		"`day` of the next inspection, such as 2027-01-15; required with --inspection failed")
 	flags.StringVar(&o.note, "note", "", "findings of the inspection, which all institutions can read")
 	flags.StringVar(&o.file, "file", "", "read inspections from a csv, xlsx or ndjson `file`; - is standard input")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
-	flags.BoolVar(&o.strict, "strict", false, "reject an inspection if its note contains a personal number, such as a phone number (default: mask the number)")
+	flags.BoolVar(&o.strict, "strict", false,
+		"reject an inspection if its note contains a personal number, such as a phone number (default: mask the number)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.validate(cmd); err != nil {
 			return err
@@ -110,7 +117,9 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 		return cli.Usagef("identity: specify exactly one of --identity passed|failed, --inspection passed|failed or --file")
 	}
 	for _, mode := range []struct{ kind, value, flags string }{
-		{"identity", o.identity, "subject hours size transaction-id amount currency"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
+		{"identity", o.identity, "subject hours size transaction-id amount currency"},
+		{"inspection", o.inspection, "subject next note zone strict"},
+		{"file", o.file, "column format sheet zone rejects strict"},
 	} {
 		for _, flag := range strings.Fields("subject hours size transaction-id amount currency next note column format sheet zone rejects strict") {
 			if mode.value != "" && cmd.Flags().Changed(flag) && !slices.Contains(strings.Fields(mode.flags), flag) {
@@ -148,7 +157,11 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		return err
 	}
 	return cli.WithNode(cmd, func(c *client.Client) error {
-		answer, err := c.AddIdentityCheck(cmd.Context(), query, client.IdentityCheck{Passed: passed, Valid: time.Duration(o.hours) * time.Hour, Size: o.ledgerSize})
+		answer, err := c.AddIdentityCheck(cmd.Context(), query, client.IdentityCheck{
+			Passed: passed,
+			Valid:  time.Duration(o.hours) * time.Hour,
+			Size:   o.ledgerSize,
+		})
 		if err != nil {
 			return err
 		}
@@ -156,9 +169,11 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		return cli.Emit(cmd, out, func(w io.Writer) {
 			switch {
 			case passed && o.transaction != "":
-				cli.Printf(w, "this payer needs no further identity check for this payment until %s\n", cli.LocalTime(answer.ExpiresAtMs))
+				cli.Printf(w, "this payer needs no further identity check for this payment until %s\n",
+					cli.LocalTime(answer.ExpiresAtMs))
 			case passed:
-				cli.Printf(w, "this payer needs no further identity check on this device until %s\n", cli.LocalTime(answer.ExpiresAtMs))
+				cli.Printf(w, "this payer needs no further identity check on this device until %s\n",
+					cli.LocalTime(answer.ExpiresAtMs))
 			case answer.Changed:
 				fmt.Fprintln(w, cli.Tr("the earlier identity check is no longer valid: this payer needs a new one"))
 			default:
@@ -186,7 +201,9 @@ func (o *attestOptions) buildQuery() (*client.Question, error) {
 			return nil, problem.Usage.Wrap(err)
 		}
 	}
-	if err := cmp.Or(query.Set("transaction_id", o.transaction), query.Set("amount", strconv.FormatInt(o.amount, 10)), query.Set("currency", o.currency)); err != nil {
+	err := cmp.Or(query.Set("transaction_id", o.transaction),
+		query.Set("amount", strconv.FormatInt(o.amount, 10)), query.Set("currency", o.currency))
+	if err != nil {
 		return nil, problem.Usage.Wrap(err)
 	}
 	return query, nil
@@ -257,8 +274,17 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			}
 		}
 		// A passed inspection counts in result.Ended. If it ended a listing, it also counts in result.Lifted.
-		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
-			Rejected: result.Rejected, RejectsFile: rejects.Name(), Size: result.Size, ImportUndoJSON: shared.NewImportUndoJSON(result)}
+		out := inspectionsJSON{
+			Read:           result.Read,
+			Listed:         result.Accepted,
+			Changed:        result.Revised + result.Extended,
+			Unchanged:      result.Unchanged + result.Ended - result.Lifted,
+			Ended:          result.Lifted,
+			Rejected:       result.Rejected,
+			RejectsFile:    rejects.Name(),
+			Size:           result.Size,
+			ImportUndoJSON: shared.NewImportUndoJSON(result),
+		}
 		noteEarlierRuns(cmd, c, signer.Reporter, result)
 		if err := cli.Emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
@@ -272,7 +298,8 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 
 func printInspections(w io.Writer, result *inspectionsJSON, rejects *shared.RejectsFile) {
 	cli.Printf(w, "%s read: %s on the watch list now, %s changed, %s unchanged, %s ended, %s rejected\n",
-		cli.FormatCount(result.Read), cli.FormatCount(result.Listed), cli.FormatCount(result.Changed), cli.FormatCount(result.Unchanged), cli.FormatCount(result.Ended), cli.FormatCount(result.Rejected))
+		cli.FormatCount(result.Read), cli.FormatCount(result.Listed), cli.FormatCount(result.Changed),
+		cli.FormatCount(result.Unchanged), cli.FormatCount(result.Ended), cli.FormatCount(result.Rejected))
 	rejects.Print(w)
 }
 
@@ -326,10 +353,16 @@ func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
 		return nil, cli.Usagef("next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
 	}
 	field, value, ok := strings.Cut(o.subjects[0], "=")
-	if field = strings.TrimPrefix(field, "payee."); !ok || value == "" || field != "merchant" {
+	field = strings.TrimPrefix(field, "payee.")
+	if !ok || value == "" || field != "merchant" {
 		return nil, cli.Usagef("subject: only merchants are inspected; use the form --subject merchant=0102/4711")
 	}
-	record, err := json.Marshal(client.Inspection{Merchant: value, Result: o.inspection, Next: o.nextInspection, Note: o.note})
+	record, err := json.Marshal(client.Inspection{
+		Merchant: value,
+		Result:   o.inspection,
+		Next:     o.nextInspection,
+		Note:     o.note,
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -37,7 +37,9 @@ type codesJSON struct {
 }
 
 func NewCodesCommand() *cobra.Command {
-	return &cobra.Command{Use: "codes", Short: "List the risk types and other codes that listings and rules use",
+	return &cobra.Command{
+		Use:   "codes",
+		Short: "List the risk types and other codes that listings and rules use",
 		Long: `Lists the codes that the Payment & Clearing Association of China (PCAC) defines, with their
 names: risk types (why somebody is listed), handling results (what an institution did about it)
 and source channels (how it learned of the risk).
@@ -46,9 +48,13 @@ There are two tables of risk types, one for merchants and one for persons. The s
 different meaning in each table. By default, a number refers to the table for merchants. To
 select a risk type for persons, add 1000 to its number: type 04 becomes "--code 1004". You can
 also write "--code-table person --code 04".`,
-		Example: "  risknet codes\n  risknet codes -o json | jq '.risk_types[] | select(.code == 12)'", Args: cobra.NoArgs,
+		Example: "  risknet codes\n  risknet codes -o json | jq '.risk_types[] | select(.code == 12)'",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out := codesJSON{RiskTypes: newCodesJSON(risk.RiskTypes()), HandlingResults: newCodesJSON(risk.HandlingResults())}
+			out := codesJSON{
+				RiskTypes:       newCodesJSON(risk.RiskTypes()),
+				HandlingResults: newCodesJSON(risk.HandlingResults()),
+			}
 			for _, c := range newCodesJSON(risk.PersonRiskTypes()) {
 				out.PersonRiskTypes = append(out.PersonRiskTypes, personTypeJSON{c, risk.IsVictimType(c.Code)})
 			}
@@ -56,7 +62,8 @@ also write "--code-table person --code 04".`,
 				out.SourceChannels = append(out.SourceChannels, channelJSON{c.Code, c.English, c.Chinese})
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) { printCodes(w, out) })
-		}}
+		},
+	}
 }
 
 func newCodesJSON(codes []risk.CodeName) (list []codeJSON) {

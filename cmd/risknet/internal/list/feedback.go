@@ -35,16 +35,21 @@ type feedbackOptions struct {
 }
 
 func NewFeedbackCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "feedback --listing ID --action ACTION", Short: "Tell the network what action you took on a listing, or what you found out",
+	cmd := &cobra.Command{
+		Use:   "feedback --listing ID --action ACTION",
+		Short: "Tell the network what action you took on a listing, or what you found out",
 		Long: `Tells the network what action your institution took because of a listing (--action), or what
 your own investigation found (--result). "risknet list get" shows how many institutions gave
 each answer, but not their names. New feedback on a listing replaces your earlier feedback on
 it. --result works only if the network uses protocol version 6 or later.
 ` + fmt.Sprintf(shared.ListingIDsHelp, "risknet feedback --action hold_funds"),
-		Example: "  risknet feedback --listing 12.0 --action hold_funds\n  risknet inbox tail -o ndjson | grep subject_listed | risknet feedback --action hold_funds -"}
+		Example: "  risknet feedback --listing 12.0 --action hold_funds\n  risknet inbox tail -o ndjson | grep subject_listed | risknet feedback --action hold_funds -",
+	}
 	o := &feedbackOptions{listings: shared.AddListingFlags(cmd)}
-	cmd.Flags().StringSliceVar(&o.listingIDs, "listing", nil, "id of a listing, such as 12.0, as shown by \"risknet check\" and \"risknet list get\"; may be repeated")
-	cmd.Flags().StringVar(&o.action, "action", "", "action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	cmd.Flags().StringSliceVar(&o.listingIDs, "listing", nil,
+		"id of a listing, such as 12.0, as shown by \"risknet check\" and \"risknet list get\"; may be repeated")
+	cmd.Flags().StringVar(&o.action, "action", "",
+		"action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	cmd.Flags().StringVar(&o.result, "result", "", "what you found out: confirmed (the listing is correct), wrong, clean (the listed terminal or merchant is free of fraud again), or the `number` of a handling result from \"risknet codes\"")
 	cmd.MarkFlagsOneRequired("action", "result")
 	cmd.RunE = o.run
@@ -96,7 +101,8 @@ func (o *feedbackOptions) run(cmd *cobra.Command, args []string) error {
 		}
 		for i, id := range ids {
 			outcome := changes.Outcomes[i]
-			out.Listings, out.Statuses = append(out.Listings, id.String()), append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
+			out.Listings = append(out.Listings, id.String())
+			out.Statuses = append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
 		}
 		return cli.Emit(cmd, out, out.print)
 	})

@@ -31,7 +31,10 @@ type findOptions struct {
 
 // filterFlags are the flags that select listings. Without these flags, `risknet list export` exports
 // all listings.
-var filterFlags = []string{"reporter", "kind", "code", "list", "state", "ends-before", "changed-since", "epoch", "after", "limit"}
+var filterFlags = []string{
+	"reporter", "kind", "code", "list", "state", "ends-before", "changed-since", "epoch", "after",
+	"limit",
+}
 
 func (o *findOptions) addFlags(cmd *cobra.Command) {
 	var states []string
@@ -52,8 +55,10 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&o.states, "state", nil, "only listings in this state: "+strings.Join(states, ", ")+"; may be repeated")
 	f.StringVar(&o.endsBefore, "ends-before", "", "only listings that end (expire or were lifted) before this `time`, such as 2026-12-31 10:00, 2026-12-31 (the start of that day) or 7d (seven days from now)")
 	f.StringVar(&o.changedSince, "changed-since", "", "only listings that were reported, revised, suspended, resumed or lifted since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or 2026-12-31 10:00")
-	f.Uint32Var(&o.epoch, "epoch", 0, "only listings from this epoch (a period with one key for hashing identifiers); see \"risknet epoch list\"")
-	f.StringVar(&o.after, "after", "", "get the next listings: pass the cursor that the previous run printed, and keep the other flags the same")
+	f.Uint32Var(&o.epoch, "epoch", 0,
+		"only listings from this epoch (a period with one key for hashing identifiers); see \"risknet epoch list\"")
+	f.StringVar(&o.after, "after", "",
+		"get the next listings: pass the cursor that the previous run printed, and keep the other flags the same")
 	for name, values := range map[string][]string{"kind": kinds, "state": states, "list": {"black", "hint", "watch"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}
@@ -67,28 +72,41 @@ Members see other institutions under labels such as "institution C", and can pas
 
 // buildRequest converts the flags to a request.
 func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.FindListingsRequest, error) {
-	req := &apiv1.FindListingsRequest{Kind: o.kind, List: o.list, States: o.states, After: o.after, Limit: o.limit, Epoch: o.epoch}
+	req := &apiv1.FindListingsRequest{
+		Kind:   o.kind,
+		List:   o.list,
+		States: o.states,
+		After:  o.after,
+		Limit:  o.limit,
+		Epoch:  o.epoch,
+	}
 	req.Ended, _ = cmd.Flags().GetBool("ended")
 	if o.code != "" {
 		riskType, err := risk.ParseRiskType(o.code, 0)
 		if err != nil {
-			return nil, cli.Usagef("code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
+			return nil, cli.Usagef("code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes",
+				o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
 		}
 		req.Code = new(uint32(riskType.Code))
 	}
-	zone, now := "", wallclock.Now()
+	zone := ""
+	now := wallclock.Now()
 	if _, _, err := cli.ParsePastTime(o.changedSince, now); err != nil { // parsed early, because this error lists the accepted formats
 		return nil, cli.TimeError("changed-since", err)
 	}
 	for _, t := range []struct {
 		name, text string
 		target     *int64
-	}{{"ends-before", cli.ResolveFutureTime(o.endsBefore, now), &req.EndsBeforeMs}, {"changed-since", cli.ResolvePastTime(o.changedSince, now), &req.ChangedSinceMs}} {
+	}{
+		{"ends-before", cli.ResolveFutureTime(o.endsBefore, now), &req.EndsBeforeMs},
+		{"changed-since", cli.ResolvePastTime(o.changedSince, now), &req.ChangedSinceMs},
+	} {
 		millis, usedZone, err := client.ParseLocalTime(t.text)
 		if err != nil {
 			return nil, cli.TimeError(t.name, err)
 		}
-		if *t.target = millis; usedZone != "" {
+		*t.target = millis
+		if usedZone != "" {
 			zone = usedZone
 		}
 	}
@@ -113,7 +131,8 @@ func (o *findOptions) find(cmd *cobra.Command, c *client.Client, handle func(*ap
 		if recordsRead > 0 && progress == nil {
 			progress = cli.NewMeter(cmd, "records read", 0)
 		}
-		if recordsRead += int(page.Read); progress != nil {
+		recordsRead += int(page.Read)
+		if progress != nil {
 			progress.Update(recordsRead)
 		}
 		for _, l := range page.Listings {
@@ -139,7 +158,9 @@ type listingPageJSON struct {
 
 func newListFindCommand() *cobra.Command {
 	var o findOptions
-	cmd := &cobra.Command{Use: "find", Short: "Search listings by reporter, state, risk type, date and more",
+	cmd := &cobra.Command{
+		Use:   "find",
+		Short: "Search listings by reporter, state, risk type, date and more",
 		Long: `Finds the listings that match all the filter flags that you give. Without --state or --ended, it
 finds only listings in force.
 
@@ -151,13 +172,16 @@ No listing appears twice, but a listing that changes between two pages may be mi
 
 JSON: {"listings":[…],"next"}. "next" is the cursor, and is empty on the last page. Listings have
 the same fields as in "risknet list get". With -o ndjson, the cursor is printed on standard error.`,
-		Example: "  risknet list find --reporter member-2 --code 12 --ends-before 2026-12-25\n  risknet list find --state suspended,review_due --kind merchant -o json", Args: cobra.NoArgs}
+		Example: "  risknet list find --reporter member-2 --code 12 --ends-before 2026-12-25\n  risknet list find --state suspended,review_due --kind merchant -o json",
+		Args:    cobra.NoArgs,
+	}
 	o.addFlags(cmd)
 	cmd.Flags().Uint32Var(&o.limit, "limit", 50, "maximum number of listings per page")
 	cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.limit < 1 || o.limit > cli.MaxPageSize {
-			return cli.Usagef("limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"", cli.FormatCount(cli.MaxPageSize))
+			return cli.Usagef("limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"",
+				cli.FormatCount(cli.MaxPageSize))
 		}
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			names, err := shared.ReporterNames(cmd, c)
@@ -187,10 +211,23 @@ func emitListingPage(cmd *cobra.Command, out listingPageJSON) error {
 	return cli.Emit(cmd, out, func(w io.Writer) {
 		var rows []table.Row
 		for _, l := range out.Listings {
-			rows = append(rows, table.Row{l.ID, cli.GlossedKind(l.Kind), l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), cli.OriginNames.PlainLabel(l.Origin), cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt})
+			rows = append(rows, table.Row{
+				l.ID,
+				cli.GlossedKind(l.Kind),
+				l.Code,
+				l.Level,
+				cli.GlossedLists.InLocale(l.List),
+				cli.AdviceText(l.Advice),
+				cli.ListingStateNames.Label(l.State),
+				cli.OriginNames.PlainLabel(l.Origin),
+				cmp.Or(l.Label, l.Name, l.Reporter),
+				l.ReportedAt,
+				l.ExpiresAt,
+			})
 		}
 		if len(rows) > 0 {
-			cli.PrintTable(w, cli.Columns("id", "kind", "code", "level", "list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)
+			cli.PrintTable(w, cli.Columns("id", "kind", "code", "level",
+				"list", "advice", "state", "origin", "reporter", "reported", "expires"), rows)
 		}
 		cli.Printf(w, "%s\n", i18n.Count(len(rows), "listing"))
 		if out.Next != "" {

@@ -41,10 +41,12 @@ func (l *bulkListingChange) run(ids []risk.ListingID, ownOnly bool) (result chan
 	}
 	showProgress, stop := cli.StartProgress(l.cmd, l.verb, len(ids))
 	defer stop()
-	result.ListingOutcomes, err = client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }, showProgress)
+	result.ListingOutcomes, err = client.SendInCommands(ids,
+		risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }, showProgress)
 	if err != nil {
 		if n := len(result.Outcomes); len(ids) > risk.MaxItems && n > 0 {
-			cli.Note(l.cmd, "%s of %s were sent before the interruption; run the command again to continue", cli.FormatCount(n), i18n.Count(len(ids), "listing"))
+			cli.Note(l.cmd, "%s of %s were sent before the interruption; run the command again to continue",
+				cli.FormatCount(n), i18n.Count(len(ids), "listing"))
 		}
 		return result, err
 	}
@@ -73,7 +75,8 @@ func (l *bulkListingChange) verifyListings(ids []risk.ListingID, ownOnly bool) e
 	ownReporter := l.c.Profile().Reporter
 	for i, reporter := range reporters {
 		if ownOnly && reporter != ownReporter && l.c.Profile().Role() != "hub" {
-			return problem.Errorf("listing %s: %s: the listing belongs to another institution, so only the hub may do this; nothing was sent", ids[i], risk.NotPermitted)
+			return problem.Errorf("listing %s: %s: the listing belongs to another institution, so only the hub may do this; nothing was sent",
+				ids[i], risk.NotPermitted)
 		}
 	}
 	return nil

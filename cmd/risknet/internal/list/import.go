@@ -40,7 +40,9 @@ type importOptions struct {
 
 func newListImportCommand() *cobra.Command {
 	var o importOptions
-	cmd := &cobra.Command{Use: "import --kind KIND FILE", Short: "Report the identifiers in a file to the network",
+	cmd := &cobra.Command{
+		Use:   "import --kind KIND FILE",
+		Short: "Report the identifiers in a file to the network",
 		Long: `Reports every identifier in FILE to the network, which creates a listing for it. Use - to read
 standard input. Invalid lines are rejected with their line number and the reason, and the other
 lines are imported. One line can have several identifiers, such as a merchant and its phone
@@ -71,17 +73,20 @@ Your nodes then deny them until the listing expires or is lifted.`,
 			"  risknet list import --kind ip --here deny our-own-blacklist.txt\n" +
 			"  risknet list import --format un-xml --expires 90d --sync consolidated.xml\n" +
 			"  risknet list import --format ofac-sdn --expires 90d --sync sdn.csv alt.csv",
-		Args: validateImportArgs}
+		Args: validateImportArgs,
+	}
 	kind := cli.KindFlag(cmd, "kind of the identifiers in the file")
 	flags := cmd.Flags()
 	o.table = cli.AddTableFlags(cmd, cli.ImportFormatsHelp)
 	o.table.DefaultFormat = client.FormatValues
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
 	flags.BoolVar(&o.DryRun, "dry-run", false, "validate every line, but report nothing")
-	flags.BoolVar(&o.Yes, "yes", false, "do not ask for confirmation, and allow --sync to end more than half of the source's listings")
+	flags.BoolVar(&o.Yes, "yes", false,
+		"do not ask for confirmation, and allow --sync to end more than half of the source's listings")
 	flags.StringVar(&o.Source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
 	flags.BoolVar(&o.acceptsRecentPayees, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
-	flags.BoolVar(&o.Sync, "sync", false, "also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
+	flags.BoolVar(&o.Sync, "sync", false,
+		"also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
 	o.addCommonFlags(cmd)
 	for _, f := range shared.ReportFlags {
 		flags.String(f.Name, f.Value, f.Usage)
@@ -98,9 +103,11 @@ func (o *importOptions) addCommonFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&o.OwnAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	flags.BoolVar(&o.acceptsBroadValues, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
-	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false, "accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
-		"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
-	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
+	flags.BoolVar(&o.acceptsRoundedNumbers, "exact", false,
+		"accept identifiers that look damaged: numbers with only zeros after the 15th digit, "+
+			"UnionPay cards without a Luhn digit, links with &amp;, and cells that seem to have several identifiers")
+	flags.BoolVar(&o.rejectsPersonalNumbers, "strict", false,
+		"reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 }
 
 func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
@@ -140,7 +147,18 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	}
 	o.Format = lines.Format()
 	rejects := &shared.RejectsFile{Path: o.rejects, Header: lines.Header()}
-	im := &client.Importer{Template: template, Reject: rejects.Add, Progress: m.Update, Stage: m.StartStage, Sync: o.Sync, Anyway: o.Yes, Exact: o.acceptsRoundedNumbers, Strict: o.rejectsPersonalNumbers, Own: ownExceptions, AskCodeTable: cli.NewCodeTablePrompt(cmd)}
+	im := &client.Importer{
+		Template:     template,
+		Reject:       rejects.Add,
+		Progress:     m.Update,
+		Stage:        m.StartStage,
+		Sync:         o.Sync,
+		Anyway:       o.Yes,
+		Exact:        o.acceptsRoundedNumbers,
+		Strict:       o.rejectsPersonalNumbers,
+		Own:          ownExceptions,
+		AskCodeTable: cli.NewCodeTablePrompt(cmd),
+	}
 	c, comparison, err := o.connect(cmd, path, im, lines, in)
 	if err != nil {
 		return err
@@ -164,7 +182,8 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	}
 	noteEarlierRuns(cmd, c, im.Reporter, result)
 	out := shared.NewImportJSON(result, rejects, time.Since(start))
-	out.LeftOut, out.Paid = lines.SkippedByReason(), comparisonResult
+	out.LeftOut = lines.SkippedByReason()
+	out.Paid = comparisonResult
 	err = cli.Emit(cmd, out, func(w io.Writer) { shared.PrintImport(w, result, rejects, o.DryRun) })
 	notePredictedShrinkage(cmd, result.PredictedShrinkage)
 	if liftErr != nil {
@@ -175,7 +194,9 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 
 // connect prepares an import. To catch a wrong file, it compares the list with the institution's own recent
 // payments. A dry run without --sync also works offline, in which case the comparison is skipped.
-func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Importer, lines *client.RowReader, in io.Reader) (*client.Client, *paymentComparison, error) {
+func (o *importOptions) connect(
+	cmd *cobra.Command, path string, im *client.Importer, lines *client.RowReader, in io.Reader,
+) (*client.Client, *paymentComparison, error) {
 	if o.DryRun && !o.Sync {
 		im.Cases = true // assume that the protocol supports cases; a dry run does not query it
 		im.HubKeys = countHubKeys(cmd)
@@ -207,13 +228,15 @@ func onlyLiftingFailed(err error) bool {
 // noteUnfinished prints the result of an import that was interrupted, or that was written as a draft.
 func noteUnfinished(cmd *cobra.Command, r client.ImportResult, rejects *shared.RejectsFile) {
 	if r.Accepted > 0 {
-		cli.Note(cmd, "import: %s accepted before the interruption; run the command again to continue", i18n.Count(r.Accepted, "listing"))
+		cli.Note(cmd, "import: %s accepted before the interruption; run the command again to continue",
+			i18n.Count(r.Accepted, "listing"))
 	} else if r.CanUndo {
 		cli.Note(cmd, "import: some listings were changed before the interruption; run the command again to continue")
 	}
 	noteUndoCommand(cmd, r)
 	if cli.WritesDraft(cmd) && r.Rejected > 0 {
-		cli.Note(cmd, "import: the draft omits %s of %s records; see %s for the reasons", cli.FormatCount(r.Rejected), cli.FormatCount(r.Read), rejects.Name())
+		cli.Note(cmd, "import: the draft omits %s of %s records; see %s for the reasons",
+			cli.FormatCount(r.Rejected), cli.FormatCount(r.Read), rejects.Name())
 	}
 }
 
@@ -223,11 +246,14 @@ func allRejectedError(r client.ImportResult, rejects *shared.RejectsFile) error 
 	if r.Rejected == 0 || r.Rejected < r.Read {
 		return nil
 	}
-	return problem.Errorf("import: nothing was accepted: %s read, all rejected; see %s for the reasons", cli.FormatCount(r.Read), rejects.Name())
+	return problem.Errorf("import: nothing was accepted: %s read, all rejected; see %s for the reasons",
+		cli.FormatCount(r.Read), rejects.Name())
 }
 
 // openRows begins to read the file. It returns an error if the kind of its identifiers is unknown.
-func (o *importOptions) openRows(cmd *cobra.Command, template *client.Report, in io.Reader, modTime time.Time) (*client.RowReader, error) {
+func (o *importOptions) openRows(
+	cmd *cobra.Command, template *client.Report, in io.Reader, modTime time.Time,
+) (*client.RowReader, error) {
 	return o.table.Open(cmd, in, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		if options.Zone != nil {
 			template.SetZone(options.Zone)
@@ -248,7 +274,8 @@ func (o *importOptions) openRows(cmd *cobra.Command, template *client.Report, in
 func unknownKindError(lines *client.RowReader) error {
 	rows := lines.Peek()
 	for _, separator := range []string{",", ";", "\t"} {
-		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) && strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
+		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) &&
+			strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
 			return cli.Usagef("kind: no column title was recognised; specify which column contains the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
 		}
 	}
@@ -274,7 +301,8 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 	}
 	advice, err := risk.ParseAdvice(name)
 	if err != nil {
-		return nil, cli.Usagef("here: %q is not known; use one of %s", name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
+		return nil, cli.Usagef("here: %q is not known; use one of %s",
+			name, "observe, step_up, limit, delay_settlement, hold_funds, deny")
 	}
 	if advice == risk.Allow {
 		return nil, cli.Usagef("here: \"allow\" has no effect on an identifier that you list; choose stricter advice, or allow an identifier with \"risknet override put\"")
@@ -306,7 +334,8 @@ func noteInterpretation(cmd *cobra.Command, path string, im *client.Importer, re
 		cli.Note(cmd, "%s has not changed since %s, so it is too old to renew its listings; download the file again, or set --source-date if the file is up to date", path, sourceDay)
 	}
 	if result.Kept > 0 {
-		cli.Note(cmd, "kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date", i18n.Count(result.Kept, "listing"), sourceDay)
+		cli.Note(cmd, "kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date",
+			i18n.Count(result.Kept, "listing"), sourceDay)
 	}
 }
 
@@ -318,7 +347,8 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {
-		return cli.Usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)", i18n.Count(len(args), "file"))
+		return cli.Usagef("file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)",
+			i18n.Count(len(args), "file"))
 	}
 	if len(args) == 2 {
 		return nil
@@ -342,7 +372,11 @@ func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.
 	if modTime.IsZero() || !secondModTime.IsZero() && secondModTime.Before(modTime) {
 		modTime = secondModTime
 	}
-	return &twoFiles{io.MultiReader(first, strings.NewReader("\n\x1a\n"), second), first, second}, size + secondSize, modTime, nil
+	return &twoFiles{
+		io.MultiReader(first, strings.NewReader("\n\x1a\n"), second),
+		first,
+		second,
+	}, size + secondSize, modTime, nil
 }
 
 // validateWholeFile scans the whole input before anything is sent. It rejects the file if a heading
@@ -363,7 +397,8 @@ func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Re
 			return nil, err
 		}
 		if len(text) > cli.MaxPipedBytes {
-			cli.Note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单 (white list); to enable this check, pass a file name", cli.MaxPipedBytes>>20)
+			cli.Note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单 (white list); to enable this check, pass a file name",
+				cli.MaxPipedBytes>>20)
 			return io.MultiReader(bytes.NewReader(text), file), nil
 		}
 		seeker = bytes.NewReader(text)
@@ -403,7 +438,8 @@ func noteSkippedRecordsAndAliases(cmd *cobra.Command, rows *client.RowReader, re
 			i18n.Count(result.KeptUnnamed, "listing"))
 	}
 	if result.Elsewhere > 0 { // listings kept because the missing file may have them
-		cli.Note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", i18n.Count(result.Elsewhere, "listing"), rows.MissingFile())
+		cli.Note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers",
+			i18n.Count(result.Elsewhere, "listing"), rows.MissingFile())
 	}
 }
 
@@ -435,7 +471,9 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		_, _ = buffered.Discard(3)
 	}
 	records := csv.NewReader(buffered)
-	records.Comma, records.LazyQuotes, records.FieldsPerRecord = rune(match[1][0]), true, -1
+	records.Comma = rune(match[1][0])
+	records.LazyQuotes = true
+	records.FieldsPerRecord = -1
 	return &readCloser{&rejectsReader{in: records, line: 1}, file}, nil
 }
 

@@ -66,11 +66,14 @@ func notePredictedShrinkage(cmd *cobra.Command, shrunk *client.ShrunkError) {
 	switch {
 	case shrunk == nil:
 	case shrunk.Unnamed:
-		cli.Note(cmd, "sync: the import would fail and keep the %s listings that are missing, because they may belong to a list without a name; give each list from a pipe its own name with --source", cli.FormatCount(shrunk.Dropped))
+		cli.Note(cmd, "sync: the import would fail and keep the %s listings that are missing, because they may belong to a list without a name; give each list from a pipe its own name with --source",
+			cli.FormatCount(shrunk.Dropped))
 	case shrunk.Other:
-		cli.Note(cmd, "sync: the import would fail and keep the %s listings that are missing from the file, because the file seems to be another list with the same name; give each list its own name with --source", cli.FormatCount(shrunk.Dropped))
+		cli.Note(cmd, "sync: the import would fail and keep the %s listings that are missing from the file, because the file seems to be another list with the same name; give each list its own name with --source",
+			cli.FormatCount(shrunk.Dropped))
 	default:
-		cli.Note(cmd, "sync: the import lifts the missing listings only with --yes, and fails otherwise; the file lacks %s of %s current listings, so it may be cut off", cli.FormatCount(shrunk.Dropped), cli.FormatCount(shrunk.Stood))
+		cli.Note(cmd, "sync: the import lifts the missing listings only with --yes, and fails otherwise; the file lacks %s of %s current listings, so it may be cut off",
+			cli.FormatCount(shrunk.Dropped), cli.FormatCount(shrunk.Stood))
 	}
 }
 
@@ -85,7 +88,8 @@ func noteSuspended(cmd *cobra.Command, result client.ImportResult) {
 			i18n.Count(result.Suspended, "listing"))
 		return
 	}
-	cli.Note(cmd, "%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import", i18n.Count(result.Suspended, "listing"))
+	cli.Note(cmd, "%s stay suspended by the hub. If this list is correct, ask the hub to resume them. Alternatively, undo the earlier import with \"risknet list undo\" and repeat this import",
+		i18n.Count(result.Suspended, "listing"))
 }
 
 // An import is reported as unusually large if it has at least largeImportMinSubjects subjects, and
@@ -108,13 +112,16 @@ type paymentComparison struct {
 
 // compareWithPaymentsInDryRun is like compareWithPayments, but for a dry run without --sync. Dry runs do not require
 // a profile; without one, the comparison is skipped.
-func (o *importOptions) compareWithPaymentsInDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
+func (o *importOptions) compareWithPaymentsInDryRun(
+	cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader,
+) (*paymentComparison, error) {
 	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
 	dryImporter := *baseImporter
 	// Clear Own, which would store data on the institution's node. A dry run must store nothing.
-	dryImporter.Source, dryImporter.Own = o.SourceOf(path), nil
+	dryImporter.Source = o.SourceOf(path)
+	dryImporter.Own = nil
 	c, err := cli.Dial(cmd)
 	if err == nil {
 		defer c.Close()
@@ -133,7 +140,9 @@ func (o *importOptions) compareWithPaymentsInDryRun(cmd *cobra.Command, path str
 // compareWithPayments compares a list with the institution's own payments before anything is sent. At a
 // terminal, it asks the user to confirm an unusual list. If the list cannot be compared, it prints
 // the reason and returns nil.
-func (o *importOptions) compareWithPayments(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
+func (o *importOptions) compareWithPayments(
+	cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader,
+) (*paymentComparison, error) {
 	if len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
@@ -176,10 +185,12 @@ func (p *paymentComparison) paidSubjectsText() explain.Text {
 // block unusual imports.
 func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	if len(p.UnreachableNodes) > 0 {
-		cli.Note(cmd, "the list was not compared with the payments stored on %s, which did not answer", strings.Join(p.UnreachableNodes, ", "))
+		cli.Note(cmd, "the list was not compared with the payments stored on %s, which did not answer",
+			strings.Join(p.UnreachableNodes, ", "))
 	}
 	if len(p.NodesWithoutJournal) > 0 {
-		cli.Note(cmd, "the list was not compared with the payments checked on %s, where no journal is kept", strings.Join(p.NodesWithoutJournal, ", "))
+		cli.Note(cmd, "the list was not compared with the payments checked on %s, where no journal is kept",
+			strings.Join(p.NodesWithoutJournal, ", "))
 	}
 	switch {
 	case !p.IsUnusual || p.confirmed:
@@ -187,7 +198,8 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 			cli.Note(cmd, "%s", p.paidSubjectsText())
 		}
 		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
-			cli.Note(cmd, "the list contains %s; the largest earlier import of this list contained %s", i18n.Count(int(p.Subjects), "subject"), cli.FormatCount(p.LargestImport))
+			cli.Note(cmd, "the list contains %s; the largest earlier import of this list contained %s",
+				i18n.Count(int(p.Subjects), "subject"), cli.FormatCount(p.LargestImport))
 		}
 		return nil
 	case p.dryRun: // nothing is sent, so nobody has to confirm it
@@ -210,7 +222,12 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 	if p == nil {
 		return nil
 	}
-	out := &shared.PaymentComparisonJSON{Subjects: p.Subjects, Paid: p.PaidSubjects, Since: cli.TimeText(p.Since.UnixMilli()), Unusual: p.IsUnusual}
+	out := &shared.PaymentComparisonJSON{
+		Subjects: p.Subjects,
+		Paid:     p.PaidSubjects,
+		Since:    cli.TimeText(p.Since.UnixMilli()),
+		Unusual:  p.IsUnusual,
+	}
 	if result.Size == 0 {
 		return out
 	}
@@ -218,7 +235,8 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 	defer cancel()
 	var err error
 	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, result.From, result.Size, p.confirmed); err != nil {
-		cli.Note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v", cli.CauseForNote(err))
+		cli.Note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v",
+			cli.CauseForNote(err))
 	}
 	return out
 }

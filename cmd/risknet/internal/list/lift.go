@@ -34,7 +34,10 @@ type liftOptions struct {
 }
 
 func newListLiftCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Aliases: []string{"remove"}, Short: "End listings before they expire",
+	cmd := &cobra.Command{
+		Use:     "lift ID … | lift --kind KIND VALUE",
+		Aliases: []string{"remove"},
+		Short:   "End listings before they expire",
 		Long: `Ends (lifts) listings before they expire. Pass the ids of the listings, or pass --kind and an
 identifier to end your own listings of that identifier. Identifiers that were reported together,
 on one line of a file, form a case. Ending one listing ends its whole case, unless you add --alone.
@@ -47,12 +50,15 @@ output shows the "risknet list undo" command to run. A listing that you end with
 cannot be restored, and the network refuses the same report from then on.
 ` + fmt.Sprintf(shared.ListingIDsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
-			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -"}
+			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -",
+	}
 	o := &liftOptions{listings: shared.AddListingFlags(cmd)}
 	kind := cli.KindFlag(cmd, "treat the argument as an identifier of this kind, instead of a listing id")
-	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn", "why the listing ends: \"error\" if it was wrong, otherwise \"withdrawn\"")
+	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn",
+		"why the listing ends: \"error\" if it was wrong, otherwise \"withdrawn\"")
 	cmd.Flags().StringVar(&o.note, "note", "", "explanation, as free text")
-	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false, "end only the selected listings, and keep the other listings of the same case")
+	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false,
+		"end only the selected listings, and keep the other listings of the same case")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.kind = *kind
@@ -129,7 +135,9 @@ func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result 
 }
 
 // findOwnListings returns reporter's current listings for an identifier.
-func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier, reporter string) (ownListings []*apiv1.Listing, ids []risk.ListingID, err error) {
+func findOwnListings(
+	cmd *cobra.Command, c *client.Client, kindName, identifier, reporter string,
+) (ownListings []*apiv1.Listing, ids []risk.ListingID, err error) {
 	kind, err := cli.ParseKind(kindName)
 	if err != nil {
 		return nil, nil, err
@@ -147,9 +155,11 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier,
 			return nil, nil, err
 		}
 		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			cli.Note(cmd, "%s is a case with these identifiers: %s; all its listings will end, unless you add --alone", l.Id, kindList(identifierKinds(shared.IdentifiersOf(l.Identifiers))))
+			cli.Note(cmd, "%s is a case with these identifiers: %s; all its listings will end, unless you add --alone",
+				l.Id, kindList(identifierKinds(shared.IdentifiersOf(l.Identifiers))))
 		}
-		ownListings, ids = append(ownListings, l), append(ids, id)
+		ownListings = append(ownListings, l)
+		ids = append(ids, id)
 	}
 	if len(ids) == 0 {
 		return nil, nil, problem.Errorf("%s: your institution has no listing in force for this identifier; see list get", kind)
@@ -163,8 +173,11 @@ const maxUnconfirmedLifts = 20
 // confirmLift asks for confirmation if the command might end more listings than the user expects.
 // It asks only at a terminal. The listings argument is set only if the user specified an
 // identifier, such as a phone number, instead of listing ids.
-func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing, ids []risk.ListingID, reason risk.LiftReason) error {
-	if o.yes || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) || len(ids) <= maxUnconfirmedLifts && !areFromSeveralImports(listings) {
+func (o *liftOptions) confirmLift(
+	cmd *cobra.Command, listings []*apiv1.Listing, ids []risk.ListingID, reason risk.LiftReason,
+) error {
+	if o.yes || !cli.IsTerminal(os.Stdin) || !cli.IsTerminal(os.Stderr) ||
+		len(ids) <= maxUnconfirmedLifts && !areFromSeveralImports(listings) {
 		return nil
 	}
 	if w := cmd.ErrOrStderr(); len(listings) > 0 {
@@ -206,19 +219,22 @@ func listingSource(l *apiv1.Listing) string { return l.Origin + ":" + l.OriginRe
 // printListingsToLift prints each listing with its date and source list, oldest first. The ledger does not
 // store the names of an institution's lists, so printListingsToLift numbers the lists instead.
 func printListingsToLift(w io.Writer, listings []*apiv1.Listing) {
-	listings = slices.SortedFunc(slices.Values(listings), func(a, b *apiv1.Listing) int { return int(a.ReportedAtMs - b.ReportedAtMs) })
+	oldestFirst := func(a, b *apiv1.Listing) int { return int(a.ReportedAtMs - b.ReportedAtMs) }
+	listings = slices.SortedFunc(slices.Values(listings), oldestFirst)
 	var sources []string
 	for _, l := range listings {
 		source := listingSource(l)
 		index := slices.Index(sources, source)
 		if index < 0 {
-			index, sources = len(sources), append(sources, source)
+			index = len(sources)
+			sources = append(sources, source)
 		}
 		name := cli.Tr("list %d", index+1)
 		if l.Origin != risk.OriginOwn.String() {
 			name = source
 		}
-		cli.Printf(w, "%s, reported %s, from %s%s\n", l.Id, time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
+		cli.Printf(w, "%s, reported %s, from %s%s\n", l.Id,
+			time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
 	}
 	if newest := listings[len(listings)-1]; len(listings) > 1 {
 		cli.Printf(w, "to end only the newest: %s\n", "risknet list lift "+newest.Id)

@@ -16,7 +16,12 @@ import (
 
 func NewLinkCommand() *cobra.Command {
 	return cli.NewCommandGroup("link", "Link a reported merchant's new merchant number to its earlier fraud case",
-		newLinkListCommand(), newLinkYesCommand(), newLinkNoCommand(), newLinkEnterCommand(), newLinkRefuseCommand())
+		newLinkListCommand(),
+		newLinkYesCommand(),
+		newLinkNoCommand(),
+		newLinkEnterCommand(),
+		newLinkRefuseCommand(),
+	)
 }
 
 const linkJSONHelp = `
@@ -37,7 +42,9 @@ func emitLinks(cmd *cobra.Command, rows []*shared.LinkJSON) error {
 }
 
 func newLinkListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List merchants that may have been reported under another merchant number",
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List merchants that may have been reported under another merchant number",
 		Long: `List your merchants that may have been reported under another merchant number.
 
 A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
@@ -50,13 +57,17 @@ Your nodes learn the numbers and credit codes of your merchants from "risknet in
 
 If you are the hub (the institution that runs the network), the command lists the requests that
 acquirers have made by answering yes. Answer with "risknet link enter" or "risknet link refuse".` + linkJSONHelp,
-		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
+		Example: "  risknet link list\n  risknet link list --all --names merchants.csv",
+		Args:    cobra.NoArgs,
+	}
 	all := cmd.Flags().Bool("all", false, "also show questions and requests that no longer need a decision")
-	names := cmd.Flags().String("names", "", "`file` with your merchant numbers, to show which merchant a question is about; the file is not sent to the node")
+	names := cmd.Flags().String("names", "",
+		"`file` with your merchant numbers, to show which merchant a question is about; the file is not sent to the node")
 	fileFlags := shared.AddCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
-			customers, states := &shared.CustomerList{}, []string{"asked", "yes"}
+			customers := &shared.CustomerList{}
+			states := []string{"asked", "yes"}
 			if *names != "" {
 				var err error
 				if customers, err = fileFlags.Read(cmd, c, *names, true); err != nil {
@@ -79,8 +90,11 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 
 // newLinkDecisionCommand sets up cmd to call decide for each link given as an argument. It continues after
 // an error.
-func newLinkDecisionCommand(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
-	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
+func newLinkDecisionCommand(
+	cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error),
+) *cobra.Command {
+	cmd.Args = cobra.MinimumNArgs(1)
+	cmd.Long = cmd.Long + linkJSONHelp
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
 		return cli.WithNode(cmd, func(c *client.Client) error {
 			var links []*apiv1.MerchantLink
@@ -106,35 +120,43 @@ func newLinkDecisionCommand(cmd *cobra.Command, decide func(c *client.Client, ct
 }
 
 func newLinkYesCommand() *cobra.Command {
-	return newLinkDecisionCommand(&cobra.Command{Use: "yes ID...", Short: "Confirm that your merchant is the merchant reported in a case",
+	return newLinkDecisionCommand(&cobra.Command{
+		Use:   "yes ID...",
+		Short: "Confirm that your merchant is the merchant reported in a case",
 		Long: `Confirm that your merchant is the same merchant that was reported in a fraud case. ID is the id of a
 question from "risknet link list".
 
 Your node asks the hub to list the merchant's new number, and sends only hashes of the identifiers.
 The number is listed only if the hub accepts the request. Your inbox shows the hub's decision. The
 ledger, which all members can read, does not name your institution.`,
-		Example: "  risknet link yes 3f9c01d27ab4"},
+		Example: "  risknet link yes 3f9c01d27ab4",
+	},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "yes")
 		})
 }
 
 func newLinkNoCommand() *cobra.Command {
-	return newLinkDecisionCommand(&cobra.Command{Use: "no ID...", Short: "Answer that your merchant is not the merchant reported in a case",
+	return newLinkDecisionCommand(&cobra.Command{
+		Use:   "no ID...",
+		Short: "Answer that your merchant is not the merchant reported in a case",
 		Long: `Answer that your merchant is not the merchant that was reported in a fraud case. ID is the id of a
 question from "risknet link list". You will not be asked again about this merchant number and this
 case.
 
 If you answered yes earlier and the hub has not listed the number yet, this command withdraws your
 request and notifies the hub. Otherwise, no other institution learns of your answer.`,
-		Example: "  risknet link no 3f9c01d27ab4"},
+		Example: "  risknet link no 3f9c01d27ab4",
+	},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "no")
 		})
 }
 
 func newLinkEnterCommand() *cobra.Command {
-	return newLinkDecisionCommand(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request to list a merchant's new number (hub only)",
+	return newLinkDecisionCommand(&cobra.Command{
+		Use:   "enter ID...",
+		Short: "Accept an acquirer's request to list a merchant's new number (hub only)",
 		Long: `Accept an acquirer's request to list the new number of a merchant that was reported earlier. ID is
 the id of a request from "risknet link list". Only the hub can run this command, and one of its
 signing keys is enough.
@@ -142,11 +164,14 @@ signing keys is enough.
 The new listing is linked to the original case, and ends when that case ends. If the merchant number
 has no other listing, the strictest advice is "step_up" (extra verification). If the listing is wrong,
 end it with "risknet list lift".`,
-		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
+		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7",
+	}, (*client.Client).EnterLink)
 }
 
 func newLinkRefuseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "refuse ID... --reason REASON", Short: "Refuse an acquirer's request to list a merchant's new number (hub only)",
+	cmd := &cobra.Command{
+		Use:   "refuse ID... --reason REASON",
+		Short: "Refuse an acquirer's request to list a merchant's new number (hub only)",
 		Long: `Refuse an acquirer's request to list the new number of a merchant. ID is the id of a request from
 "risknet link list". Only the hub can run this command. The acquirer sees your reason in its inbox,
 and can repeat the request with "risknet link yes".
@@ -156,7 +181,8 @@ Specify one of these reasons with --reason:
   other_merchant      the merchant is not the one that was reported
   evidence_missing    nothing shows that it is the same merchant
   not_your_merchant   the number belongs to another acquirer`,
-		Example: "  risknet --profile hub.yaml link refuse 8be2506c91f7 --reason evidence_missing"}
+		Example: "  risknet --profile hub.yaml link refuse 8be2506c91f7 --reason evidence_missing",
+	}
 	reason := cmd.Flags().String("reason", "", "why you refuse: other_merchant, evidence_missing or not_your_merchant (required)")
 	_ = cmd.MarkFlagRequired("reason")
 	return newLinkDecisionCommand(cmd, func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {

@@ -28,8 +28,18 @@ import (
 
 func NewListCommand() *cobra.Command {
 	return cli.NewCommandGroup("list", "Add identifiers to the shared lists, and find, end or export their listings",
-		cli.WithDraftFlag(newListAddCommand()), cli.WithDraftFlag(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), cli.WithDraftFlag(newListUndoCommand()), newListExportCommand(),
-		newListSuspendOrResumeCommand(risk.ItemSuspend), newListSuspendOrResumeCommand(risk.ItemResume), cli.WithDraftFlag(newListLifetimesCommand()))
+		cli.WithDraftFlag(newListAddCommand()),
+		cli.WithDraftFlag(newListImportCommand()),
+		newListRepublishCommand(),
+		newListGetCommand(),
+		newListFindCommand(),
+		newListLiftCommand(),
+		cli.WithDraftFlag(newListUndoCommand()),
+		newListExportCommand(),
+		newListSuspendOrResumeCommand(risk.ItemSuspend),
+		newListSuspendOrResumeCommand(risk.ItemResume),
+		cli.WithDraftFlag(newListLifetimesCommand()),
+	)
 }
 
 // listGetOutputJSON is the output of "list get".
@@ -40,8 +50,13 @@ type listGetOutputJSON struct {
 }
 
 func newListGetCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "get --kind KIND VALUE | get LISTING", Aliases: []string{"show"}, Short: "Show all listings of one identifier, including ended ones, or one listing by its id",
-		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0", Args: cobra.ExactArgs(1)}
+	cmd := &cobra.Command{
+		Use:     "get --kind KIND VALUE | get LISTING",
+		Aliases: []string{"show"},
+		Short:   "Show all listings of one identifier, including ended ones, or one listing by its id",
+		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0",
+		Args:    cobra.ExactArgs(1),
+	}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	minSize := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -106,7 +121,10 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 		if err != nil {
 			return err
 		}
-		out := listGetOutputJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []shared.ListingJSON{names.ToListingJSON(l)}}
+		out := listGetOutputJSON{
+			Listed:   client.InForce(l, wallclock.Now()),
+			Listings: []shared.ListingJSON{names.ToListingJSON(l)},
+		}
 		names.AddLabels(cmd, c, out.Listings)
 		return cli.Emit(cmd, out, func(w io.Writer) { printListings(w, 0 /* kind */, "" /* value */, out) })
 	})
@@ -118,10 +136,12 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 	}
 	lines := listingRows(out.Listings, cli.Tr("{matched by}itself"))
 	for _, l := range out.Around {
-		lines = append(lines, listingRows([]shared.ListingJSON{l}, cmp.Or(matchedRange(kind, value, l.Scope), cli.Tr("{matched by}its %s", l.Kind)))...)
+		lines = append(lines, listingRows([]shared.ListingJSON{l},
+			cmp.Or(matchedRange(kind, value, l.Scope), cli.Tr("{matched by}its %s", l.Kind)))...)
 	}
 	if len(lines) > 0 {
-		cli.PrintTable(w, cli.Columns("id", "code", "level", "list", "advice", "state", "origin", "tier", "reporter", "reported", "expires", "taken", "matched by"), lines)
+		cli.PrintTable(w, cli.Columns("id", "code", "level", "list", "advice", "state",
+			"origin", "tier", "reporter", "reported", "expires", "taken", "matched by"), lines)
 	}
 	for _, l := range slices.Concat(out.Listings, out.Around) {
 		if l.Why != "" {
@@ -138,7 +158,21 @@ func printListings(w io.Writer, kind risk.Kind, value string, out listGetOutputJ
 
 func listingRows(list []shared.ListingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, cli.GlossedLists.InLocale(l.List), cli.AdviceText(l.Advice), cli.ListingStateNames.Label(l.State), cli.OriginNames.PlainLabel(l.Origin), l.Tier, cmp.Or(l.Label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "), matchedBy})
+		lines = append(lines, table.Row{
+			l.ID,
+			l.Code,
+			l.Level,
+			cli.GlossedLists.InLocale(l.List),
+			cli.AdviceText(l.Advice),
+			cli.ListingStateNames.Label(l.State),
+			cli.OriginNames.PlainLabel(l.Origin),
+			l.Tier,
+			cmp.Or(l.Label, l.Name, l.Reporter),
+			l.ReportedAt,
+			l.ExpiresAt,
+			strings.Trim(feedbackCountsText(l.ActionCounts)+", "+feedbackCountsText(l.FindingCounts), ", "),
+			matchedBy,
+		})
 	}
 	return lines
 }
@@ -154,14 +188,18 @@ func feedbackCountsText(counts map[string]uint32) string {
 
 func newListExportCommand() *cobra.Command {
 	var o findOptions
-	cmd := &cobra.Command{Use: "export", Short: "Export listings as JSON, one object per line",
+	cmd := &cobra.Command{
+		Use:   "export",
+		Short: "Export listings as JSON, one object per line",
 		Long: `Writes all listings in force to standard output, one JSON object per line. To export only some
 listings, use the same filter flags as in "risknet list find". If a filtered export is
 interrupted, it prints an --after value on standard error. Run the command again with that value
 to get the rest.
 
 ` + reporterHelp,
-		Example: "  risknet list export --format ndjson > listings.ndjson\n  risknet list export --kind phone --changed-since 2026-12-01 > phones.ndjson", Args: cobra.NoArgs}
+		Example: "  risknet list export --format ndjson > listings.ndjson\n  risknet list export --kind phone --changed-since 2026-12-01 > phones.ndjson",
+		Args:    cobra.NoArgs,
+	}
 	o.addFlags(cmd)
 	cmd.Flags().Uint32Var(&o.limit, "limit", 0, "maximum number of listings to export (default: all)")
 	format := cmd.Flags().String("format", "ndjson", "format of the export; only ndjson is supported")
@@ -179,7 +217,8 @@ to get the rest.
 				return err
 			}
 			out := cli.NewRowWriter(cmd)
-			err = c.Export(cmd.Context(), *includeEnded, func(l *apiv1.Listing) error { return out.Write(names.ToListingJSON(l)) })
+			err = c.Export(cmd.Context(),
+				*includeEnded, func(l *apiv1.Listing) error { return out.Write(names.ToListingJSON(l)) })
 			return out.Finish(err)
 		})
 	}

@@ -19,7 +19,10 @@ import (
 
 func NewOverrideCommand() *cobra.Command {
 	return cli.NewCommandGroup("override", "Manage exceptions: your own advice for an identifier, on your nodes only",
-		newOverridePutCommand(), newOverrideRemoveCommand(), newOverrideListCommand())
+		newOverridePutCommand(),
+		newOverrideRemoveCommand(),
+		newOverrideListCommand(),
+	)
 }
 
 type overrideJSON struct {
@@ -61,11 +64,13 @@ func markUnneededOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.O
 			return err
 		}
 		if at := client.LastWithdrawalTime(listings); at > 0 {
-			out[i].ListingWithdrawnAt, unneeded = cli.TimeText(at), unneeded+1
+			out[i].ListingWithdrawnAt = cli.TimeText(at)
+			unneeded = unneeded + 1
 		}
 	}
 	if unneeded > 0 {
-		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove", i18n.Count(unneeded, "exception"))
+		cli.Note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove",
+			i18n.Count(unneeded, "exception"))
 	}
 	return nil
 }
@@ -76,22 +81,32 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override,
 	if err != nil {
 		return err
 	}
-	out, ended := []overrideJSON{}, 0
+	out := []overrideJSON{}
+	ended := 0
 	for _, o := range list {
-		row := overrideJSON{Kind: o.Kind, Tokens: []string{}, Advice: o.Advice, ExpiresAt: cli.TimeText(o.ExpiresAtMs), Comment: o.Comment, Reporter: o.Reporter}
+		row := overrideJSON{
+			Kind:      o.Kind,
+			Tokens:    []string{},
+			Advice:    o.Advice,
+			ExpiresAt: cli.TimeText(o.ExpiresAtMs),
+			Comment:   o.Comment,
+			Reporter:  o.Reporter,
+		}
 		if o.Scope != nil {
 			row.Scope = risk.Scope{Family: risk.Family(o.Scope.Family), Length: uint8(o.Scope.Length)}.String()
 		}
 		for _, t := range o.Tokens {
 			row.Tokens = append(row.Tokens, fmt.Sprintf("%x", t.Token))
 		}
-		if row.EpochClosed = client.HasEndedWithEpoch(o, network.Epochs); row.EpochClosed {
+		row.EpochClosed = client.HasEndedWithEpoch(o, network.Epochs)
+		if row.EpochClosed {
 			ended++
 		}
 		out = append(out, row)
 	}
 	if ended > 0 {
-		cli.Note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", i18n.Count(ended, "exception"))
+		cli.Note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed",
+			i18n.Count(ended, "exception"))
 	}
 	if err := markUnneededOverrides(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
 		cli.Note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
@@ -118,13 +133,18 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 		case o.ListingWithdrawnAt != "":
 			advice = cli.Tr("%s (listing taken back)", advice)
 		}
-		lines = append(lines, table.Row{cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
+		lines = append(lines, table.Row{
+			cli.GlossedKind(o.Kind), o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment,
+		})
 	}
 	cli.PrintTable(w, cli.Columns("kind", "token", "advice", "expires", "comment"), lines)
 }
 
 func newOverridePutCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "put --kind KIND --advice ADVICE VALUE", Aliases: []string{"add"}, Short: "Add an exception: your own advice for an identifier, for a limited time",
+	cmd := &cobra.Command{
+		Use:     "put --kind KIND --advice ADVICE VALUE",
+		Aliases: []string{"add"},
+		Short:   "Add an exception: your own advice for an identifier, for a limited time",
 		Long: `Adds an exception, which makes your institution's nodes give the advice that you choose for one
 identifier, for a limited time. An exception for an IP range or a domain applies to every
 address or name within it.
@@ -132,9 +152,12 @@ address or name within it.
 All nodes of your institution receive the exception within seconds. A node that is down receives
 it when it comes back. Other institutions never receive it.`,
 		Example: "  risknet override put --kind ip --advice allow --expires 24h --comment 'our own office' 203.0.113.9\n" +
-			"  risknet override put --kind ip --advice deny --expires 30d --comment 'fraud ring, case 17' 198.51.100.0/24", Args: cobra.ExactArgs(1)}
+			"  risknet override put --kind ip --advice deny --expires 30d --comment 'fraud ring, case 17' 198.51.100.0/24",
+		Args: cobra.ExactArgs(1),
+	}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
-	adviceName := cmd.Flags().String("advice", "", "advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	adviceName := cmd.Flags().String("advice", "",
+		"advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	expires := cli.PeriodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in the answers to checks")
 	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
@@ -166,7 +189,9 @@ it when it comes back. Other institutions never receive it.`,
 }
 
 func newOverrideRemoveCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "remove {--kind KIND VALUE | --closed}", Short: "End an exception early",
+	cmd := &cobra.Command{
+		Use:   "remove {--kind KIND VALUE | --closed}",
+		Short: "End an exception early",
 		Long: `Ends the exception for an identifier before it expires.
 
 Identifiers are hashed with a token key, which the hub can replace (see "risknet epoch"). When the
@@ -174,7 +199,8 @@ hub closes an old key, the exceptions made with that key stop working. --closed 
 shows them and asks for confirmation first, because their comments are not stored anywhere else.
 If you still need one of these exceptions, add it again with "risknet override put".`,
 		Example: "  risknet override remove --kind ip 203.0.113.9\n" +
-			"  risknet override remove --closed --yes"}
+			"  risknet override remove --closed --yes",
+	}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	closed := cmd.Flags().Bool("closed", false, "remove all exceptions that stopped working because their token key was closed")
 	yes := cmd.Flags().Bool("yes", false, "with --closed: do not ask for confirmation")
@@ -215,10 +241,13 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 			return err
 		}
 		for _, o := range ended {
-			cli.Note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s", o.Kind, o.Tokens[0].Token, o.Advice, cli.TimeText(o.ExpiresAtMs), cli.OneLine(o.Comment))
+			cli.Note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s",
+				o.Kind, o.Tokens[0].Token, o.Advice, cli.TimeText(o.ExpiresAtMs), cli.OneLine(o.Comment))
 		}
 		if len(ended) > 0 {
-			if err := cli.Confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", i18n.Count(len(ended), "exception")); err != nil {
+			err := cli.Confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.",
+				i18n.Count(len(ended), "exception"))
+			if err != nil {
 				return err
 			}
 		}
@@ -236,7 +265,11 @@ func removeOverridesOfClosedEpochs(cmd *cobra.Command, yes bool) error {
 }
 
 func newOverrideListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the exceptions of your institution", Example: "  risknet override list", Args: cobra.NoArgs,
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List the exceptions of your institution",
+		Example: "  risknet override list",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Overrides(cmd.Context())
@@ -245,5 +278,6 @@ func newOverrideListCommand() *cobra.Command {
 				}
 				return emitOverrides(cmd, c, list, "")
 			})
-		}}
+		},
+	}
 }

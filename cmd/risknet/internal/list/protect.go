@@ -19,7 +19,10 @@ import (
 
 func NewProtectCommand() *cobra.Command {
 	return cli.NewCommandGroup("protect", "Protect important accounts and other identifiers from being blocked by reports",
-		cli.WithDraftFlag(newProtectAddCommand()), cli.WithDraftFlag(newProtectEndCommand()), newProtectListCommand())
+		cli.WithDraftFlag(newProtectAddCommand()),
+		cli.WithDraftFlag(newProtectEndCommand()),
+		newProtectListCommand(),
+	)
 }
 
 type addedProtectionJSON struct {
@@ -29,7 +32,9 @@ type addedProtectionJSON struct {
 }
 
 func newProtectAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add --kind KIND VALUE", Short: "Protect an identifier on every node",
+	cmd := &cobra.Command{
+		Use:   "add --kind KIND VALUE",
+		Short: "Protect an identifier on every node",
 		Long: `Protects an identifier, such as a hospital's salary account, on every node. The strictest advice
 that reports about it can cause is step_up (verify the person again). Only a report from an
 authority can override the protection.
@@ -37,12 +42,14 @@ authority can override the protection.
 Only the hub can do this. The command needs the network's required number of hub signatures,
 with a minimum of two. A protection expires after a year at most.`,
 		Example: "  risknet --profile hub.yaml protect add --kind merchant --expires 90d --covers 'salaries of a hospital' --comment 'approved by A and B, 2026-17' acq/4711",
-		Args:    cobra.ExactArgs(1)}
+		Args:    cobra.ExactArgs(1),
+	}
 	kindName := cli.KindFlag(cmd, "kind of the identifier")
 	expires := cli.PeriodFlag(cmd, "expires", 90*24*time.Hour, "how long the protection lasts, such as 90d; at most 366d")
 	covers := cmd.Flags().String("covers", "", "what is protected, as free text, such as \"salaries of a hospital\"")
 	comment := cmd.Flags().String("comment", "", "reason for the protection, and who approved it")
-	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before protecting a very broad value, such as a large IP range or a top-level domain")
+	yes := cmd.Flags().Bool("yes", false,
+		"do not ask for confirmation before protecting a very broad value, such as a large IP range or a top-level domain")
 	for _, name := range []string{"kind", "covers", "comment"} {
 		_ = cmd.MarkFlagRequired(name)
 	}
@@ -52,7 +59,9 @@ with a minimum of two. A protection expires after a year at most.`,
 			return err
 		}
 		if subject, err := token.Normalise(kind, args[0]); err == nil && subject.Scope.Broad() {
-			if err := cli.Confirm(cmd, *yes, "%s is very broad, and reports could no longer block anybody within it. Protect all of it?", args[0]); err != nil {
+			err := cli.Confirm(cmd, *yes,
+				"%s is very broad, and reports could no longer block anybody within it. Protect all of it?", args[0])
+			if err != nil {
 				return err
 			}
 		}
@@ -68,15 +77,21 @@ with a minimum of two. A protection expires after a year at most.`,
 				return err
 			}
 			out := addedProtectionJSON{id, cli.TimeText(until.UnixMilli()), receipt.Leaf + 1}
-			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt)
+			})
 		})
 	}
 	return cmd
 }
 
 func newProtectEndCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "end ID …", Short: "End protections before they expire",
-		Example: "  risknet --profile hub.yaml protect end 57.0 --note 'no longer needed'", Args: cobra.MinimumNArgs(1)}
+	cmd := &cobra.Command{
+		Use:     "end ID …",
+		Short:   "End protections before they expire",
+		Example: "  risknet --profile hub.yaml protect end 57.0 --note 'no longer needed'",
+		Args:    cobra.MinimumNArgs(1),
+	}
 	text := cmd.Flags().String("note", "", "reason for ending the protections, as free text")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := parseItemIDs(args)
@@ -92,7 +107,9 @@ func newProtectEndCommand() *cobra.Command {
 				Ended []string `json:"ended"`
 				Size  uint64   `json:"size"`
 			}{args, receipt.Leaf + 1}
-			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "{protection}ended %s\n", strings.Join(args, ", ")) })
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "{protection}ended %s\n", strings.Join(args, ", "))
+			})
 		})
 	}
 	return cmd
@@ -112,8 +129,11 @@ type protectionJSON struct {
 }
 
 func newProtectListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List all protections, including those that have ended",
-		Example: "  risknet protect list", Args: cobra.NoArgs,
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List all protections, including those that have ended",
+		Example: "  risknet protect list",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				list, err := c.Protections(cmd.Context())
@@ -128,11 +148,20 @@ func newProtectListCommand() *cobra.Command {
 						row.Scope = risk.Scope{Family: risk.Family(s.Family), Length: uint8(s.Length)}.String()
 					}
 					out = append(out, row)
-					lines = append(lines, table.Row{row.ID, cli.GlossedKind(row.Kind), row.Token, cli.ProtectionActiveNames.Translate(strconv.FormatBool(row.Active)), row.Covers, row.Comment, row.ExpiresAt})
+					lines = append(lines, table.Row{
+						row.ID,
+						cli.GlossedKind(row.Kind),
+						row.Token,
+						cli.ProtectionActiveNames.Translate(strconv.FormatBool(row.Active)),
+						row.Covers,
+						row.Comment,
+						row.ExpiresAt,
+					})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {
 					cli.PrintTable(w, cli.Columns("id", "kind", "token", "active", "covers", "comment", "expires"), lines)
 				})
 			})
-		}}
+		},
+	}
 }

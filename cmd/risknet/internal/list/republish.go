@@ -31,7 +31,9 @@ It skips reports that you lifted afterwards. Sending a file twice changes nothin
 					return err
 				}
 				return cli.Emit(cmd, result, func(w io.Writer) {
-					cli.Printf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n", cli.FormatCount(result.Accepted), cli.FormatCount(result.Refused), cli.FormatCount(result.Ended), cli.FormatCount(result.NotSendable))
+					cli.Printf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n",
+						cli.FormatCount(result.Accepted), cli.FormatCount(result.Refused),
+						cli.FormatCount(result.Ended), cli.FormatCount(result.NotSendable))
 				})
 			})
 		},

@@ -42,7 +42,9 @@ type suspensionJSON struct {
 // newListSuspendOrResumeCommand returns "list suspend" or "list resume", depending on op. Payment
 // checks ignore a listing while it is suspended.
 func newListSuspendOrResumeCommand(op risk.ItemOp) *cobra.Command {
-	verb, short, state := "suspend", "Suspend listings, so that checks ignore them during a review", risk.Suspended
+	verb := "suspend"
+	short := "Suspend listings, so that checks ignore them during a review"
+	state := risk.Suspended
 	if op == risk.ItemResume {
 		verb, short, state = "resume", "Bring suspended listings back into force", risk.Active
 	}
@@ -98,14 +100,18 @@ type lifetimeJSON struct {
 }
 
 func newListLifetimesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lives", Short: "Show or set the maximum lifetime of listings for each risk type",
+	cmd := &cobra.Command{
+		Use:   "lives",
+		Short: "Show or set the maximum lifetime of listings for each risk type",
 		Long: `Shows the maximum lifetime of a listing for each risk type. "risknet codes" lists the risk types
 and their codes.
 
 The hub can change the limit of a risk type with --set. The change must be signed with the required
 number of hub keys (usually two). The network then refuses reports that would last longer than the
 new limit. Existing listings keep their expiry dates, and other risk types keep their limits.`,
-		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes", Args: cobra.NoArgs}
+		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes",
+		Args:    cobra.NoArgs,
+	}
 	changes := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -120,7 +126,9 @@ new limit. Existing listings keep their expiry dates, and other risk types keep 
 			if lifetimes, err = changeLifetimes(lifetimes, *changes); err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, *yes, "Every node will refuse reports that would last longer than the new limit. Set the limit?"); err != nil {
+			err = cli.Confirm(cmd, *yes,
+				"Every node will refuse reports that would last longer than the new limit. Set the limit?")
+			if err != nil {
 				return err
 			}
 			return cli.WithAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
@@ -170,7 +178,9 @@ func emitLifetimes(cmd *cobra.Command, lifetimes []risk.MaxLifetime, otherDays u
 
 func onlyHubSuspendsError(op risk.ItemOp, id risk.ListingID) error {
 	if op == risk.ItemResume {
-		return problem.Errorf("listing %s: %s: only the hub resumes listings; contact the hub, or use the hub's profile", id, risk.NotPermitted)
+		return problem.Errorf("listing %s: %s: only the hub resumes listings; contact the hub, or use the hub's profile",
+			id, risk.NotPermitted)
 	}
-	return problem.Errorf("listing %s: %s: only the hub suspends listings; contact the hub, or use the hub's profile", id, risk.NotPermitted)
+	return problem.Errorf("listing %s: %s: only the hub suspends listings; contact the hub, or use the hub's profile",
+		id, risk.NotPermitted)
 }

@@ -28,7 +28,9 @@ type undoOptions struct {
 
 func newListUndoCommand() *cobra.Command {
 	var o undoOptions
-	cmd := &cobra.Command{Use: "undo FROM-TO | undo --since TIME", Short: "Undo an import, or all changes of one reporter since a time",
+	cmd := &cobra.Command{
+		Use:   "undo FROM-TO | undo --since TIME",
+		Short: "Undo an import, or all changes of one reporter since a time",
 		Long: `Undoes changes that your institution has made to listings. FROM-TO is a range of ledger entries,
 such as 51-57. You can copy it from the last line of the output of "risknet list import".
 
@@ -46,14 +48,18 @@ or when the import is undone.`,
 		Example: "  risknet list undo 51-57\n" +
 			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
 			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
-		Args: cobra.MaximumNArgs(1)}
+		Args: cobra.MaximumNArgs(1),
+	}
 	f := cmd.Flags()
-	f.StringVar(&o.since, "since", "", "undo all changes since this `time`, such as 18:00, 2h (two hours ago), 2026-12-31 or 2026-12-31T18:00")
+	f.StringVar(&o.since, "since", "",
+		"undo all changes since this `time`, such as 18:00, 2h (two hours ago), 2026-12-31 or 2026-12-31T18:00")
 	f.BoolVar(&o.allSources, "all-sources", false, "undo the imports of all lists in FROM-TO (default: only the first list, so that other imports that ran at the same time are kept)")
 	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporting id or a name")
-	f.BoolVar(&o.isAbuse, "abuse", false, "hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
+	f.BoolVar(&o.isAbuse, "abuse", false,
+		"hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
-	f.BoolVar(&o.resume, "resume", false, "hub only: bring the listings back into force that --suspend of this range has suspended")
+	f.BoolVar(&o.resume, "resume", false,
+		"hub only: bring the listings back into force that --suspend of this range has suspended")
 	f.BoolVar(&o.shouldEndAsErrors, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
@@ -80,11 +86,14 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	case o.since != "" && o.allSources:
 		return r, cli.Usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
 	}
-	r.AllSources, r.IsAbuse, r.SkipsPreview = o.allSources, o.isAbuse, o.suspend || o.resume
+	r.AllSources = o.allSources
+	r.IsAbuse = o.isAbuse
+	r.SkipsPreview = o.suspend || o.resume
 	if o.since != "" {
 		now := wallclock.Now()
 		millis, _, err := cli.ParsePastTime(o.since, now)
-		switch r.Since = time.UnixMilli(millis); {
+		r.Since = time.UnixMilli(millis)
+		switch {
 		case err != nil:
 			return r, cli.TimeError("since", err)
 		case r.Since.After(now):
@@ -127,7 +136,8 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		if plan.IsEstimate && !undoRange.SkipsPreview && protocol >= client.UndoProtocol {
 			cli.Note(cmd, "the node could not try the undo, so the following is an estimate")
 		}
-		out, changeCount := newUndoJSON(plan), o.countChanges(plan)
+		out := newUndoJSON(plan)
+		changeCount := o.countChanges(plan)
 		if o.dryRun {
 			return o.printDryRun(cmd, protocol, plan, out)
 		}
@@ -142,7 +152,8 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		}
 		if cli.WritesDraft(cmd) {
 			if omitted := plan.FitDraft(); omitted > 0 {
-				cli.Note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", i18n.Count(omitted, "listing"))
+				cli.Note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest",
+					i18n.Count(omitted, "listing"))
 			}
 		}
 		if err := cli.Confirm(cmd, o.yes, "Do this on all nodes of the network?"); err != nil {
@@ -164,7 +175,8 @@ func (o *undoOptions) printDryRun(cmd *cobra.Command, protocol uint32, plan *cli
 	}
 	out.addRefusals(plan.Refusals)
 	return cli.Emit(cmd, out, func(w io.Writer) {
-		if o.printPlan(w, plan); changeCount == 0 {
+		o.printPlan(w, plan)
+		if changeCount == 0 {
 			printNothingToUndo(w, plan)
 		}
 	})
@@ -179,7 +191,9 @@ func printNothingToUndo(w io.Writer, plan *client.UndoPlan) {
 
 // setReporter determines whose changes to undo, and verifies that the caller may undo them. It
 // returns the network's protocol version.
-func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *client.Author, undoRange *client.UndoRange) (protocol uint32, err error) {
+func (o *undoOptions) setReporter(
+	cmd *cobra.Command, c *client.Client, signer *client.Author, undoRange *client.UndoRange,
+) (protocol uint32, err error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
 		return 0, err
@@ -194,7 +208,8 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 			return 0, cli.Usagef("reporter: %v; see institution list", err)
 		}
 	}
-	isHub, isOtherReporter := signer.Reporter.String() == network.Hub, undoRange.Reporter != signer.Reporter
+	isHub := signer.Reporter.String() == network.Hub
+	isOtherReporter := undoRange.Reporter != signer.Reporter
 	switch {
 	case isOtherReporter && !isHub:
 		return 0, problem.Errorf("reporter: only the hub can undo changes of another institution; ask the hub")
@@ -221,7 +236,8 @@ func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) e
 			"Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone",
 			protocol, client.UndoProtocol, i18n.Count(n, "new listing"))
 	}
-	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.", protocol, client.UndoProtocol)
+	return problem.Errorf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.",
+		protocol, client.UndoProtocol)
 }
 
 // countChanges returns the number of listings that the command changes.
@@ -256,7 +272,8 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 	}
 	progress.Finish()
 	if _, isDrafted := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDrafted {
-		cli.Note(cmd, "%s of %s done before the interruption%s; to continue, run: %s", cli.FormatCount(result.Done()), cli.FormatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
+		cli.Note(cmd, "%s of %s done before the interruption%s; to continue, run: %s",
+			cli.FormatCount(result.Done()), cli.FormatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
 	}
 	if err != nil {
 		return err
@@ -278,7 +295,13 @@ func (o *undoOptions) continueCommand(plan *client.UndoPlan) string {
 	for _, flag := range []struct {
 		isSet bool
 		name  string
-	}{{o.allSources || o.since != "", "all-sources"}, {o.isAbuse, "abuse"}, {o.suspend, "suspend"}, {o.resume, "resume"}, {o.shouldEndAsErrors, "as-errors"}} {
+	}{
+		{o.allSources || o.since != "", "all-sources"},
+		{o.isAbuse, "abuse"},
+		{o.suspend, "suspend"},
+		{o.resume, "resume"},
+		{o.shouldEndAsErrors, "as-errors"},
+	} {
 		if flag.isSet {
 			text += " --" + flag.name
 		}
@@ -302,9 +325,18 @@ type undoneImportJSON struct {
 }
 
 func newUndoHintsJSON(plan *client.UndoPlan) undoHintsJSON {
-	out := undoHintsJSON{Imports: []undoneImportJSON{}, ImportsToUndoFirst: []string{}, RepeatedReports: plan.RepeatedReports, Silenced: plan.Silenced}
+	out := undoHintsJSON{
+		Imports:            []undoneImportJSON{},
+		ImportsToUndoFirst: []string{},
+		RepeatedReports:    plan.RepeatedReports,
+		Silenced:           plan.Silenced,
+	}
 	for _, entry := range plan.Imports {
-		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", entry.From, entry.To), entry.At.UTC().Format(time.RFC3339), entry.ChangedReports})
+		out.Imports = append(out.Imports, undoneImportJSON{
+			fmt.Sprintf("%d-%d", entry.From, entry.To),
+			entry.At.UTC().Format(time.RFC3339),
+			entry.ChangedReports,
+		})
 	}
 	for _, entry := range plan.ImportsToUndoFirst {
 		out.ImportsToUndoFirst = append(out.ImportsToUndoFirst, fmt.Sprintf("%d-%d", entry.From, entry.To))
@@ -319,10 +351,12 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 	now := wallclock.Now()
 	for i, item := range plan.Imports {
 		if remaining := len(plan.Imports) - i; i == maxImportLines-1 && remaining > 1 {
-			cli.Printf(w, "and %s more imports and reports, the last one at %s\n", cli.FormatCount(remaining), cli.TimeWithZone(plan.Imports[len(plan.Imports)-1].At))
+			cli.Printf(w, "and %s more imports and reports, the last one at %s\n",
+				cli.FormatCount(remaining), cli.TimeWithZone(plan.Imports[len(plan.Imports)-1].At))
 			return
 		}
-		cli.Printf(w, "%s, %s ago: changed %s\n", cli.TimeWithZone(item.At), shortDuration(now.Sub(item.At)), i18n.Count(item.ChangedReports, "listing"))
+		cli.Printf(w, "%s, %s ago: changed %s\n", cli.TimeWithZone(item.At),
+			shortDuration(now.Sub(item.At)), i18n.Count(item.ChangedReports, "listing"))
 	}
 }
 
@@ -345,9 +379,11 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 	}
 	switch {
 	case plan.RepeatedReports == 1:
-		cli.Printf(w, "1 of these listings was reported again by another import, at %s; if that import was correct, repeat it after the undo\n", cli.TimeWithZone(plan.LastRepeatedAt))
+		cli.Printf(w, "1 of these listings was reported again by another import, at %s; if that import was correct, repeat it after the undo\n",
+			cli.TimeWithZone(plan.LastRepeatedAt))
 	case plan.RepeatedReports > 1:
-		cli.Printf(w, "%s of these listings were reported again by another import, at %s; if that import was correct, repeat it after the undo\n", cli.FormatCount(plan.RepeatedReports), cli.TimeWithZone(plan.LastRepeatedAt))
+		cli.Printf(w, "%s of these listings were reported again by another import, at %s; if that import was correct, repeat it after the undo\n",
+			cli.FormatCount(plan.RepeatedReports), cli.TimeWithZone(plan.LastRepeatedAt))
 	}
 	if o.shouldEndAsErrors || o.isAbuse {
 		fmt.Fprintln(w, cli.Tr("counts each of the new listings as an error of its reporter"))
@@ -356,7 +392,8 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 		return
 	}
 	if plan.PrecisionAfter < plan.Precision {
-		cli.Printf(w, "lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", plan.Precision, plan.PrecisionAfter)
+		cli.Printf(w, "lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n",
+			plan.Precision, plan.PrecisionAfter)
 	}
 	if plan.PrecisionAfter < plan.Precision && !plan.IsEstimate {
 		cli.Printf(w, "%s of the reporter's listings would then stop no payment any more\n", cli.FormatCount(plan.Silenced))

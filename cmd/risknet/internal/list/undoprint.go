@@ -34,8 +34,17 @@ type undoJSON struct {
 
 // newUndoJSON returns the counts that the plan predicts. A dry run prints them.
 func newUndoJSON(plan *client.UndoPlan) *undoJSON {
-	out := &undoJSON{Reporter: plan.Reporter.String(), Range: fmt.Sprintf("%d-%d", plan.From, plan.To), Ended: plan.NewListings.Total(), ContentsRestored: plan.RevisedListings.Total(), Reinstated: plan.LiftedListings.Total(),
-		Unchanged: plan.AlreadyUndone, SkippedByReason: maps.Clone(plan.UnchangedByReason), Codes: map[string]int{}, undoHintsJSON: newUndoHintsJSON(plan)}
+	out := &undoJSON{
+		Reporter:         plan.Reporter.String(),
+		Range:            fmt.Sprintf("%d-%d", plan.From, plan.To),
+		Ended:            plan.NewListings.Total(),
+		ContentsRestored: plan.RevisedListings.Total(),
+		Reinstated:       plan.LiftedListings.Total(),
+		Unchanged:        plan.AlreadyUndone,
+		SkippedByReason:  maps.Clone(plan.UnchangedByReason),
+		Codes:            map[string]int{},
+		undoHintsJSON:    newUndoHintsJSON(plan),
+	}
 	for _, counts := range []client.CodeCount{plan.NewListings, plan.RevisedListings, plan.LiftedListings} {
 		for code, n := range counts {
 			out.Codes[fmt.Sprintf("%02d", code)] += n
@@ -46,7 +55,10 @@ func newUndoJSON(plan *client.UndoPlan) *undoJSON {
 
 // applyResult replaces the predicted counts with the actual result.
 func (out *undoJSON) applyResult(result client.UndoResult) {
-	out.Ended, out.ContentsRestored, out.Reinstated, out.Size = result.Ended, result.Restored, result.Reinstated, result.LedgerSize
+	out.Ended = result.Ended
+	out.ContentsRestored = result.Restored
+	out.Reinstated = result.Reinstated
+	out.Size = result.LedgerSize
 	out.Unchanged += result.Unchanged
 	out.addRefusals(result.Refusals)
 }
@@ -80,7 +92,8 @@ func (o *undoOptions) printPlan(w io.Writer, plan *client.UndoPlan) {
 			cli.Printf(w, "brings %s back into force\n", i18n.Count(n, "suspended listing"))
 		}
 		if n := plan.SuspendedOtherwise(); n > 0 {
-			cli.Printf(w, "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)\n", i18n.Count(n, "listing"))
+			cli.Printf(w, "skips %s that this range did not suspend (see risknet inbox tail, and risknet list resume)\n",
+				i18n.Count(n, "listing"))
 		}
 	default:
 		o.printPlannedReversals(w, plan)
@@ -104,7 +117,8 @@ func printSuspensionPlan(w io.Writer, plan *client.UndoPlan) {
 		cli.Printf(w, "{undo}suspends %s\n", i18n.Count(n, "listing"))
 	}
 	if n := plan.RevisedListings.Total(); n > 0 {
-		cli.Printf(w, "the import has revised %s: a suspension takes all their effect until the import is undone\n", i18n.Count(n, "older listing"))
+		cli.Printf(w, "the import has revised %s: a suspension takes all their effect until the import is undone\n",
+			i18n.Count(n, "older listing"))
 	}
 	if n := plan.LiftedListings.Total(); n > 0 {
 		cli.Printf(w, "the import has lifted %s: only an undo puts them back\n", i18n.Count(n, "listing"))
@@ -160,7 +174,8 @@ func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 	case o.resume:
 		cli.Printf(w, "%s in force again", cli.FormatCount(result.Ended))
 	default:
-		cli.Printf(w, "%s ended, %s restored, %s in force again", cli.FormatCount(result.Ended), cli.FormatCount(result.Restored), cli.FormatCount(result.Reinstated))
+		cli.Printf(w, "%s ended, %s restored, %s in force again",
+			cli.FormatCount(result.Ended), cli.FormatCount(result.Restored), cli.FormatCount(result.Reinstated))
 	}
 	cli.Printf(w, " (ledger size %d)\n", result.LedgerSize)
 	printRefusals(w, cli.Tr("%s skipped: %s\n"), result.Refusals)
@@ -177,7 +192,8 @@ func translateUndoError(err error) error {
 	case !unchangedErr.Since.IsZero():
 		return problem.Errorf("{nothing changed since}%[1]w", err, unchangedErr.Reporter, cli.TimeWithZone(unchangedErr.Since))
 	case !unchangedErr.OtherReporter.IsZero():
-		return problem.Errorf("{changed by another reporter}%[1]w", err, unchangedErr.From, unchangedErr.To, unchangedErr.OtherReporter)
+		return problem.Errorf("{changed by another reporter}%[1]w",
+			err, unchangedErr.From, unchangedErr.To, unchangedErr.OtherReporter)
 	}
 	return problem.Errorf("{nothing changed in range}%[1]w", err, unchangedErr.Reporter, unchangedErr.From, unchangedErr.To)
 }

@@ -175,7 +175,10 @@ func renameBackup(link func(from, to string) error, temp, file string) error {
 }
 
 func newNodeCleanCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "clean --config FILE", Short: "Remove all traces of erased data from the files of a stopped node", Args: cobra.NoArgs,
+	cmd := &cobra.Command{
+		Use:   "clean --config FILE",
+		Short: "Remove all traces of erased data from the files of a stopped node",
+		Args:  cobra.NoArgs,
 		Long: `After "risknet complaint erase", traces of the erased data can remain in a node's files. This command
 removes the traces by rewriting the files. Stop the node first. While the command runs, it needs about
 three times as much disk space as the node's database.
@@ -183,7 +186,8 @@ three times as much disk space as the node's database.
 When you start the node again, it catches up with the network. If the node was a voter, it can vote
 again only after it has caught up, so clean only one node at a time. If the command is interrupted,
 run it again.`,
-		Example: "  risknet node clean --config /etc/risknet/node.yaml"}
+		Example: "  risknet node clean --config /etc/risknet/node.yaml",
+	}
 	config := cmd.Flags().String("config", "", "the node's configuration `file` (required)")
 	_ = cmd.MarkFlagRequired("config")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -18,7 +18,13 @@ import (
 )
 
 func NewClusterCommand() *cobra.Command {
-	return cli.NewCommandGroup("cluster", "See the state of the network's nodes, and remove or recover nodes", newClusterStatusCommand(), newClusterWaitCommand(), newClusterRemoveCommand(), newClusterRecoverCommand(), cli.WithDraftFlag(newClusterProtocolCommand()))
+	return cli.NewCommandGroup("cluster", "See the state of the network's nodes, and remove or recover nodes",
+		newClusterStatusCommand(),
+		newClusterWaitCommand(),
+		newClusterRemoveCommand(),
+		newClusterRecoverCommand(),
+		cli.WithDraftFlag(newClusterProtocolCommand()),
+	)
 }
 
 // statusJSON is one node in the output of "cluster status". The help text of that command explains
@@ -51,7 +57,9 @@ type statusJSON struct {
 }
 
 func newClusterStatusCommand() *cobra.Command {
-	return &cobra.Command{Use: "status", Short: "Show the state of every node, including nodes that are down",
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Show the state of every node, including nodes that are down",
 		Long: `Shows one row for each node of the network, including nodes that are down. It also prints warnings
 about problems that need an operator's attention. The main columns are:
 
@@ -69,7 +77,8 @@ million listings. Until it has finished, the column shows an upper limit, marked
 In the JSON output, "listings" counts all listings on the node, including those that have ended. To
 write a profile for a node, copy "api" to the profile's setting endpoint, and copy "http" and
 "log_key" to the settings of the same names.`,
-		Example: "  risknet cluster status -o json", Args: cobra.NoArgs,
+		Example: "  risknet cluster status -o json",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				status, err := c.NetworkStatus(cmd.Context())
@@ -79,7 +88,8 @@ write a profile for a node, copy "api" to the profile's setting endpoint, and co
 				shared.NoteWarningsAndCleanup(cmd, c, status.Warnings)
 				return emitStatus(cmd, c, status.Rows)
 			})
-		}}
+		},
+	}
 }
 
 // newNodeListCommand returns "cluster status" under the name that people look for.
@@ -97,11 +107,17 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	}
 	out, lines := []statusJSON{}, []table.Row{}
 	for _, r := range rows {
-		s := statusJSON{r.Name, r.Role, r.Size, fmt.Sprintf("%x", r.Root), r.Lag, r.AgeMs, r.Listings, r.InForce, r.RulesVersion,
-			r.Institution, fmt.Sprintf("%x", r.Digest), r.LedgerFrom, cli.TimeText(r.CertificateExpiresAtMs), append([]string{}, r.Alarms...), "", "", ""}
+		s := statusJSON{
+			r.Name, r.Role, r.Size, fmt.Sprintf("%x", r.Root), r.Lag, r.AgeMs, r.Listings, r.InForce,
+			r.RulesVersion,
+			r.Institution, fmt.Sprintf("%x", r.Digest), r.LedgerFrom, cli.TimeText(r.CertificateExpiresAtMs),
+			append([]string{}, r.Alarms...), "", "", "",
+		}
 		if i := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == r.Name }); i >= 0 {
 			n := network.Nodes[i]
-			s.API, s.HTTP, s.LogKey = n.Api, n.Http, formatLogKey(network.Origin, n.LogKey)
+			s.API = n.Api
+			s.HTTP = n.Http
+			s.LogKey = formatLogKey(network.Origin, n.LogKey)
 		}
 		out = append(out, s)
 		if s.Role == "down" {
@@ -117,11 +133,13 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	shared.PrintAlarms(cmd, rows)
 	for _, r := range rows {
 		if r.ExceptionsAlone { // the node has not synced exceptions with its institution's other nodes
-			cli.Note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
+			cli.Note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution",
+				r.Name, r.Institution)
 		}
 	}
 	return cli.Emit(cmd, out, func(w io.Writer) {
-		cli.PrintTable(w, cli.Columns("node", "role", "institution", "size", "root", "lag", "age", "in force", "rules", "ledger from"), lines)
+		cli.PrintTable(w, cli.Columns("node", "role", "institution",
+			"size", "root", "lag", "age", "in force", "rules", "ledger from"), lines)
 	})
 }
 

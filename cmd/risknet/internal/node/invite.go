@@ -59,12 +59,14 @@ prevent this, add --voter=false. Voters elect the leader and confirm new ledger 
 	flags.StringVar(&o.caKey, "ca-key", "", "`file` with the CA's private key (required)")
 	flags.StringVar(&o.terms.Name, "name", "", "name of the new node, such as n6 (required)")
 	flags.StringVar(&o.terms.Institution, "institution", "", "name of the institution that runs the new node (required)")
-	flags.BoolVar(&o.voter, "voter", false, "make the node a voter once it has copied the network's data (default with --replace: same as the old node)")
+	flags.BoolVar(&o.voter, "voter", false,
+		"make the node a voter once it has copied the network's data (default with --replace: same as the old node)")
 	flags.StringVar(&o.listen, "listen", "127.0.0.1:0", "`host:port` on which this command waits for the new node")
 	flags.StringVar(&o.advertise, "advertise", "", "`host:port` that the new node connects to (default: the --listen address)")
 	flags.DurationVar(&o.ttl, "ttl", 10*time.Minute, "how long the token is valid")
 	flags.BoolVar(&o.yes, "yes", false, "accept the node that presents the token, without asking for confirmation")
-	flags.BoolVar(&o.replace, "replace", false, "replace the existing node with the same name, for example because it was lost or failed to join")
+	flags.BoolVar(&o.replace, "replace", false,
+		"replace the existing node with the same name, for example because it was lost or failed to join")
 	for _, name := range []string{"ca-key", "name", "institution"} {
 		_ = cmd.MarkFlagRequired(name)
 	}
@@ -187,7 +189,8 @@ func (o *inviteOptions) describeReplacement(r *enrol.Request) []string {
 	if old == nil {
 		return nil
 	}
-	hadVote, voteText := old.Suffrage == risk.Voter.String(), cli.Tr("neither node is a voter")
+	hadVote := old.Suffrage == risk.Voter.String()
+	voteText := cli.Tr("neither node is a voter")
 	switch {
 	case hadVote && o.voter:
 		voteText = cli.Tr("the new node will also be a voter")
@@ -203,7 +206,11 @@ func (o *inviteOptions) describeReplacement(r *enrol.Request) []string {
 	if r == nil {
 		return list
 	}
-	for _, address := range []struct{ name, before, now string }{{"raft", old.Raft, r.Raft}, {"api", old.Api, r.API}, {"http", old.Http, r.HTTP}} {
+	for _, address := range []struct{ name, before, now string }{
+		{"raft", old.Raft, r.Raft},
+		{"api", old.Api, r.API},
+		{"http", old.Http, r.HTTP},
+	} {
 		if address.before != address.now {
 			list = append(list, cli.Tr("the old %s address was %q", address.name, address.before))
 		}

@@ -49,23 +49,27 @@ must be able to reach these addresses.`,
 			}
 			o.Tune = func(cfg *node.Config) { cfg.Reporter = reporter }
 			o.Waiting = func(t enrol.Terms, key risk.PublicKey) {
-				cli.Note(cmd, "asking to join as %s of %s; the hub's operator should see the same log key:\n  %x", t.Name, t.Institution, key.Bytes)
+				cli.Note(cmd, "asking to join as %s of %s; the hub's operator should see the same log key:\n  %x",
+					t.Name, t.Institution, key.Bytes)
 			}
 			e, err := enrol.Join(cmd.Context(), o)
 			if err != nil {
 				return err
 			}
 			if e.Reporter.IsZero() {
-				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live", e.Institution, e.Config)
+				cli.Note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live",
+					e.Institution, e.Config)
 			}
 			out := joinResultJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n", out.Name, out.Network, out.Config, out.LogKey)
+				cli.Printf(w, "%s has joined %s; start it with: risknet node run --config %s\nlog key for profiles: %s\n",
+					out.Name, out.Network, out.Config, out.LogKey)
 			})
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&token, "token", "", "the `token` that \"risknet node invite\" printed, or - to read it from standard input (required)")
+	flags.StringVar(&token, "token", "",
+		"the `token` that \"risknet node invite\" printed, or - to read it from standard input (required)")
 	flags.StringVar(&o.Dir, "dir", "", "directory to create for the node's files (required)")
 	flags.StringVar(&o.Raft, "raft", "", "`host:port` for replication between nodes (required)")
 	flags.StringVar(&o.API, "api", "", "`host:port` for the gRPC API, which your programs and other nodes call (required)")

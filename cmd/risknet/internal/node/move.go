@@ -26,7 +26,9 @@ type movedNodeJSON struct {
 }
 
 func newNodeMoveCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "move --node NAME", Short: "Change the addresses at which the other nodes find a node",
+	cmd := &cobra.Command{
+		Use:   "move --node NAME",
+		Short: "Change the addresses at which the other nodes find a node",
 		Long: `Tell the network that a node has new addresses. The node keeps its id, its keys and its data.
 Addresses that you leave out do not change. The hub runs this command, and needs only one of its
 signing keys.
@@ -35,7 +37,9 @@ The node's operator must write the same addresses under "listen" in the node's c
 The node's certificate must be valid for the new host name or IP address.
 
 The JSON output has the fields "name", "raft", "api", "http" and "size" (number of ledger entries).`,
-		Example: "  risknet --profile hub.yaml node move --node n1 --raft 192.0.2.7:7001 --api 192.0.2.7:7002 --http 192.0.2.7:7003", Args: cobra.NoArgs}
+		Example: "  risknet --profile hub.yaml node move --node n1 --raft 192.0.2.7:7001 --api 192.0.2.7:7002 --http 192.0.2.7:7003",
+		Args:    cobra.NoArgs,
+	}
 	name := cmd.Flags().String("node", "", "the node's `name` (required)")
 	raft := cmd.Flags().String("raft", "", "new `host:port` for replication between nodes")
 	api := cmd.Flags().String("api", "", "new `host:port` for the gRPC API")
@@ -56,7 +60,9 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			if err != nil {
 				return err
 			}
-			record.Raft, record.API, record.HTTP = cmp.Or(*raft, record.Raft), cmp.Or(*api, record.API), cmp.Or(*http, record.HTTP)
+			record.Raft = cmp.Or(*raft, record.Raft)
+			record.API = cmp.Or(*api, record.API)
+			record.HTTP = cmp.Or(*http, record.HTTP)
 			if err := enrol.CheckMove(network, record); err != nil {
 				return err
 			}
@@ -64,9 +70,16 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			if err != nil {
 				return err
 			}
-			out := movedNodeJSON{Name: record.Name, Raft: record.Raft, API: record.API, HTTP: record.HTTP, Size: receipt.Leaf + 1}
+			out := movedNodeJSON{
+				Name: record.Name,
+				Raft: record.Raft,
+				API:  record.API,
+				HTTP: record.HTTP,
+				Size: receipt.Leaf + 1,
+			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
+				cli.Printf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n",
+					out.Name, out.Raft, out.API, out.HTTP)
 			})
 		})
 	}

@@ -25,8 +25,17 @@ import (
 
 func NewNodeCommand() *cobra.Command {
 	return cli.NewCommandGroup("node", "Run a node, back it up, or add one to the network",
-		newNodeRunCommand(), newNodeListCommand(), newNodeInviteCommand(), newNodeJoinCommand(), newNodeBackupCommand(), newNodeRestoreCommand(), newNodeRejoinCommand(), newNodeCleanCommand(), newNodeMoveCommand(),
-		newNodeConfigCommand())
+		newNodeRunCommand(),
+		newNodeListCommand(),
+		newNodeInviteCommand(),
+		newNodeJoinCommand(),
+		newNodeBackupCommand(),
+		newNodeRestoreCommand(),
+		newNodeRejoinCommand(),
+		newNodeCleanCommand(),
+		newNodeMoveCommand(),
+		newNodeConfigCommand(),
+	)
 }
 
 func newNodeRunCommand() *cobra.Command {
@@ -98,11 +107,15 @@ func newLogger(cfg node.LogConfig) (*slog.Logger, error) {
 }
 
 func newNodeConfigCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "config --example", Short: "Print an example configuration file that explains every setting",
+	cmd := &cobra.Command{
+		Use:   "config --example",
+		Short: "Print an example configuration file that explains every setting",
 		Long: `Print an example configuration file that explains every setting and shows its default. Settings
 without a default have placeholder values, which you must replace. For a new node, "risknet node join"
 writes a configuration file with the real values.`,
-		Example: "  risknet node config --example > node.yaml", Args: cobra.NoArgs}
+		Example: "  risknet node config --example > node.yaml",
+		Args:    cobra.NoArgs,
+	}
 	example := cmd.Flags().Bool("example", false, "print the example configuration file (required)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*example {
@@ -145,7 +158,8 @@ const (
 // collects the garbage that an import leaves behind. Collections run concurrently with other work, and
 // the runtime returns the freed memory to the operating system in the background.
 func limitHeapGrowth(ctx context.Context) {
-	gcPercent, limitsGrowth := smallHeapGCPercent, os.Getenv("GOGC") == ""
+	gcPercent := smallHeapGCPercent
+	limitsGrowth := os.Getenv("GOGC") == ""
 	if limitsGrowth {
 		debug.SetGCPercent(gcPercent)
 	}

@@ -17,7 +17,9 @@ type protocolJSON struct {
 }
 
 func newClusterProtocolCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "protocol [--raise N]", Short: "Show or raise the network's protocol version",
+	cmd := &cobra.Command{
+		Use:   "protocol [--raise N]",
+		Short: "Show or raise the network's protocol version",
 		Long: `Shows the protocol version that all nodes of the network use. With --raise, the hub moves the
 network to the next version, one version at a time. The required number of the hub's keys (usually
 two) must sign. The version can never be lowered again.
@@ -31,7 +33,9 @@ it. Below protocol 8, the mark stops only the releases that support nothing newe
 From protocol 8 on, it stops all releases that support nothing newer than protocol 7. Early
 releases raised the version without adding the mark. To add a missing mark, pass the current version
 to --raise. See docs/operate/upgrade.md.`,
-		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes", Args: cobra.NoArgs}
+		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes",
+		Args:    cobra.NoArgs,
+	}
 	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, which is the current version plus 1")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	anyway := cmd.Flags().Bool("anyway", false, "raise the version even if some nodes do not support it or are down")
@@ -39,7 +43,8 @@ to --raise. See docs/operate/upgrade.md.`,
 		if *raise == 0 {
 			return showProtocol(cmd)
 		}
-		if err := cli.Confirm(cmd, *yes, "Raise the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise); err != nil {
+		err := cli.Confirm(cmd, *yes, "Raise the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise)
+		if err != nil {
 			return err
 		}
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -69,7 +74,8 @@ func showProtocol(cmd *cobra.Command) error {
 		}
 		out := protocolJSON{network.Protocol, network.Head.GetSize()}
 		return cli.Emit(cmd, out, func(w io.Writer) {
-			cli.Printf(w, "protocol %d is in force; this program supports versions up to %d\n", out.Protocol, risk.ProtocolVersion)
+			cli.Printf(w, "protocol %d is in force; this program supports versions up to %d\n",
+				out.Protocol, risk.ProtocolVersion)
 		})
 	})
 }

@@ -41,7 +41,9 @@ type recoverJSON struct {
 func moveCommand(name string, info *node.RecoverInfo) string {
 	var flags string
 	for _, at := range []struct{ flag, record, listen string }{
-		{"raft", info.Record.Raft, info.Listen.Raft}, {"api", info.Record.API, info.Listen.API}, {"http", info.Record.HTTP, info.Listen.HTTP},
+		{"raft", info.Record.Raft, info.Listen.Raft},
+		{"api", info.Record.API, info.Listen.API},
+		{"http", info.Record.HTTP, info.Listen.HTTP},
 	} {
 		if at.record != "" && at.record != at.listen {
 			flags += fmt.Sprintf(" --%s %s", at.flag, at.listen)
@@ -67,7 +69,14 @@ func newMissingLedgerDataJSON(m *node.MissingData) *missingLedgerDataJSON {
 	if m.Node == "" {
 		return nil
 	}
-	out := &missingLedgerDataJSON{Node: m.Node, Institution: m.Institution, Size: m.Size, Leaves: m.Leaves, Confirmed: m.Cosigners, Forked: m.Forked}
+	out := &missingLedgerDataJSON{
+		Node:        m.Node,
+		Institution: m.Institution,
+		Size:        m.Size,
+		Leaves:      m.Leaves,
+		Confirmed:   m.Cosigners,
+		Forked:      m.Forked,
+	}
 	if !m.Since.IsZero() {
 		out.Since = m.Since.UTC().Format(time.RFC3339)
 	}
@@ -75,10 +84,25 @@ func newMissingLedgerDataJSON(m *node.MissingData) *missingLedgerDataJSON {
 }
 
 func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverInfo) error {
-	out := &recoverJSON{Server: info.Server, Size: info.Size, Root: info.Root.String(), Index: info.State.Index, Listings: info.Listings,
-		LastTerm: info.Last.Term, LastIndex: info.Last.Index, LogTerm: info.Log.Term, LogIndex: info.Log.Index, StateTerm: info.State.Term,
-		NodesAsked: info.Asked.Nodes, NodesAnswered: info.Asked.Answered, NodesRefused: info.Asked.Refused, IsNetworkRunning: info.Asked.Live,
-		ProvenExtraData: newMissingLedgerDataJSON(&info.MissingData), ClaimedExtraData: newMissingLedgerDataJSON(&info.ClaimedData), MoveCommand: moveCommand(name, info)}
+	out := &recoverJSON{
+		Server:           info.Server,
+		Size:             info.Size,
+		Root:             info.Root.String(),
+		Index:            info.State.Index,
+		Listings:         info.Listings,
+		LastTerm:         info.Last.Term,
+		LastIndex:        info.Last.Index,
+		LogTerm:          info.Log.Term,
+		LogIndex:         info.Log.Index,
+		StateTerm:        info.State.Term,
+		NodesAsked:       info.Asked.Nodes,
+		NodesAnswered:    info.Asked.Answered,
+		NodesRefused:     info.Asked.Refused,
+		IsNetworkRunning: info.Asked.Live,
+		ProvenExtraData:  newMissingLedgerDataJSON(&info.MissingData),
+		ClaimedExtraData: newMissingLedgerDataJSON(&info.ClaimedData),
+		MoveCommand:      moveCommand(name, info),
+	}
 	return cli.Emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
@@ -97,13 +121,15 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	} else {
 		cli.Printf(w, "%s would continue as the only voter from %s\n", name, position)
 	}
-	cli.Printf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n", cli.FormatCount(out.Listings), out.Size, out.Root[:16])
+	cli.Printf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n",
+		cli.FormatCount(out.Listings), out.Size, out.Root[:16])
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.MoveCommand != "" {
 		cli.Printf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
 	}
 	if m := out.ClaimedExtraData; m != nil {
-		cli.Printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
+		cli.Printf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n",
+			m.Node, m.Institution, m.Size)
 	}
 	if m := out.ProvenExtraData; m != nil && done {
 		cli.Printf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
@@ -138,7 +164,8 @@ func missingRecoverFlagError(info *node.RecoverInfo, o node.RecoverOptions) erro
 	}
 	finding := i18n.Textf("no running node has proved that it has more data than this node")
 	if m := &info.MissingData; m.Node != "" {
-		finding = i18n.Textf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, cli.FormatCount(m.Size), cli.FormatCount(m.Leaves))
+		finding = i18n.Textf("%s of %s holds %s leaves, and this node lacks %s of them",
+			m.Node, m.Institution, cli.FormatCount(m.Size), cli.FormatCount(m.Leaves))
 	}
 	if o.FetchFrom != "" {
 		return cli.Usagef("yes: is missing, so nothing was changed: %s. Add --yes to copy the data from %s and then recover", finding, o.FetchFrom)
@@ -197,8 +224,10 @@ Either copy that node's data first with --fetch-from, or give up the extra data 
 	}
 	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required)")
 	cmd.Flags().BoolVar(&yes, "yes", false, "make this node the only voter; without this flag, nothing is changed")
-	cmd.Flags().StringVar(&o.FetchFrom, "fetch-from", "", "with --yes: first copy the data from the named `node`, which has more data")
-	cmd.Flags().BoolVar(&o.AcceptLoss, "without-it", false, "with --yes: recover even though another node has more data, and give up that extra data")
+	cmd.Flags().StringVar(&o.FetchFrom, "fetch-from", "",
+		"with --yes: first copy the data from the named `node`, which has more data")
+	cmd.Flags().BoolVar(&o.AcceptLoss, "without-it", false,
+		"with --yes: recover even though another node has more data, and give up that extra data")
 	cmd.MarkFlagsMutuallyExclusive("fetch-from", "without-it")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd

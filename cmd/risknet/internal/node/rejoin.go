@@ -54,7 +54,15 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 	if err != nil {
 		return missingCommandJSON{}, err
 	}
-	out := missingCommandJSON{LedgerIndex: c.Leaf, At: c.At, Command: command.Params.Kind().String(), ItemCount: len(command.Items), Kinds: []string{}, Codes: []string{}, Sources: []string{}}
+	out := missingCommandJSON{
+		LedgerIndex: c.Leaf,
+		At:          c.At,
+		Command:     command.Params.Kind().String(),
+		ItemCount:   len(command.Items),
+		Kinds:       []string{},
+		Codes:       []string{},
+		Sources:     []string{},
+	}
 	addUnique := func(list *[]string, text string) {
 		if text != "" && !slices.Contains(*list, text) {
 			*list = append(*list, text)
@@ -81,12 +89,21 @@ func (out *rejoinJSON) print(w io.Writer) {
 	if own := len(out.OwnCommands); own == 1 {
 		cli.Printf(w, "%s has %s that the network has lost. Of these, 1 is from your institution.\n", out.Node, lost)
 	} else {
-		cli.Printf(w, "%s has %s that the network has lost. Of these, %s are from your institution.\n", out.Node, lost, cli.FormatCount(own))
+		cli.Printf(w, "%s has %s that the network has lost. Of these, %s are from your institution.\n",
+			out.Node, lost, cli.FormatCount(own))
 	}
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
-			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, kindsText(g.Kinds), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.ItemCount, g.LiftCount})
+			rows = append(rows, table.Row{
+				g.At.Format(time.DateOnly),
+				g.Command,
+				kindsText(g.Kinds),
+				strings.Join(g.Codes, ", "),
+				strings.Join(g.Sources, ", "),
+				g.ItemCount,
+				g.LiftCount,
+			})
 		}
 		cli.PrintColumns(w, 5, cli.Columns("day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"), rows)
 	}
@@ -104,10 +121,12 @@ func (out *rejoinJSON) print(w io.Writer) {
 	}
 	cli.Printf(w, "The old data is in %s. Start the node now.\n", out.SavedDir)
 	if out.MissingCommandsFile != "" {
-		cli.Printf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
+		cli.Printf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n",
+			out.MissingCommandsFile)
 	}
 	for _, file := range out.EarlierFiles {
-		cli.Printf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n", filepath.Base(file), file)
+		cli.Printf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n",
+			filepath.Base(file), file)
 	}
 }
 
@@ -120,7 +139,8 @@ func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 				slices.Equal(group.Kinds, c.Kinds) && slices.Equal(group.Codes, c.Codes) && slices.Equal(group.Sources, c.Sources)
 		}
 		if i := slices.IndexFunc(groups, isSameGroup); i >= 0 {
-			groups[i].ItemCount, groups[i].LiftCount = groups[i].ItemCount+c.ItemCount, groups[i].LiftCount+c.LiftCount
+			groups[i].ItemCount = groups[i].ItemCount + c.ItemCount
+			groups[i].LiftCount = groups[i].LiftCount + c.LiftCount
 			continue
 		}
 		groups = append(groups, &c)
@@ -159,7 +179,16 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 			if err != nil {
 				return err
 			}
-			out := &rejoinJSON{Node: cfg.Name, Commands: info.Commands, OwnCommands: make([]missingCommandJSON, len(info.OwnCommands)), Others: info.OtherInstitutions, Done: info.Server != "", SavedDir: info.SavedDir, MissingCommandsFile: info.File, EarlierFiles: info.EarlierFiles}
+			out := &rejoinJSON{
+				Node:                cfg.Name,
+				Commands:            info.Commands,
+				OwnCommands:         make([]missingCommandJSON, len(info.OwnCommands)),
+				Others:              info.OtherInstitutions,
+				Done:                info.Server != "",
+				SavedDir:            info.SavedDir,
+				MissingCommandsFile: info.File,
+				EarlierFiles:        info.EarlierFiles,
+			}
 			if out.Others == nil {
 				out.Others = []node.MissingCount{}
 			}

@@ -17,7 +17,9 @@ type removedJSON struct {
 }
 
 func newClusterRemoveCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "remove --node NAME", Short: "Permanently remove a node from the network",
+	cmd := &cobra.Command{
+		Use:   "remove --node NAME",
+		Short: "Permanently remove a node from the network",
 		Long: `Permanently removes a node from the network. The other nodes then refuse its connections, send it
 no more data, and no longer count its vote. The data on the node's disk is not deleted. Only the
 hub can remove a node, and one of its keys is enough to sign.
@@ -26,7 +28,9 @@ Before you remove a voting node, add another voting node, so that the network ke
 majority. To replace a node instead of removing it, use "risknet node invite --replace".
 
 JSON: {"name","size"}.`,
-		Example: "  risknet --profile hub.yaml cluster remove --node n4", Args: cobra.NoArgs}
+		Example: "  risknet --profile hub.yaml cluster remove --node n4",
+		Args:    cobra.NoArgs,
+	}
 	name := cmd.Flags().String("node", "", "the node's `name` (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("node")
@@ -36,7 +40,9 @@ JSON: {"name","size"}.`,
 			if err != nil {
 				return err
 			}
-			if err := cli.Confirm(cmd, *yes, "Node %s will no longer receive data, and its vote will no longer count. Remove it?", *name); err != nil {
+			err = cli.Confirm(cmd, *yes,
+				"Node %s will no longer receive data, and its vote will no longer count. Remove it?", *name)
+			if err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RemoveNode{Node: id}, nil, nil)

@@ -48,7 +48,8 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 	for {
 		list, err := c.Status(ctx)
 		if err == nil {
-			if unmet = unmetWaitConditions(list, names, voters); len(unmet) == 0 {
+			unmet = unmetWaitConditions(list, names, voters)
+			if len(unmet) == 0 {
 				return list, nil
 			}
 		} else if ctx.Err() == nil {
@@ -56,7 +57,8 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 		}
 		select {
 		case <-ctx.Done():
-			return nil, problem.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes", i18n.Textf("%s", unmet))
+			return nil, problem.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes",
+				i18n.Textf("%s", unmet))
 		case <-time.After(cli.WaitPollInterval):
 		}
 	}

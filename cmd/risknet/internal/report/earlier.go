@@ -37,7 +37,9 @@ type earlierTotalsJSON struct {
 
 func newReportEarlierCommand() *cobra.Command {
 	o := &reportEarlierOptions{}
-	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payment totals for the time before daily reporting began",
+	cmd := &cobra.Command{
+		Use:   "earlier --file FILE --launched DATE --until DATE",
+		Short: "Enter the payment totals for the time before daily reporting began",
 		Long: `Enters the number and the amount of all payments from the launch of the payment service until daily
 reporting began. The hub runs this command once. The monthly reports of the hub and the auditors
 then include these payments in their totals since launch. To avoid counting payments twice,
@@ -50,7 +52,9 @@ that they were corrected.
 The file can be CSV, XLSX or NDJSON. The columns count and amount are required. The optional columns
 are rail (the clearing network), channel (the payment method), scene, country, payer_country,
 wallet_name and currency. They have the same meaning as in "risknet report close".`,
-		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30", Args: cobra.NoArgs}
+		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30",
+		Args:    cobra.NoArgs,
+	}
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "`file` of totals, with one row for each combination of rail and channel, and one for each foreign wallet (required)")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
@@ -100,10 +104,18 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	out := &earlierTotalsJSON{State: "not entered", Launched: o.totals.Launched, Until: o.totals.Until, Amounts: []figures.Sum{}, Figures: []figures.Figure{}, Faults: rowErrs}
+	out := &earlierTotalsJSON{
+		State:    "not entered",
+		Launched: o.totals.Launched,
+		Until:    o.totals.Until,
+		Amounts:  []figures.Sum{},
+		Figures:  []figures.Figure{},
+		Faults:   rowErrs,
+	}
 	if len(rowErrs) > 0 {
 		_ = cli.Emit(cmd, out, func(w io.Writer) { printRowFaults(w, rowErrs) })
-		return problem.Errorf("file: %s cannot be read, so nothing was entered; correct the file", i18n.Count(len(rowErrs), "row"))
+		return problem.Errorf("file: %s cannot be read, so nothing was entered; correct the file",
+			i18n.Count(len(rowErrs), "row"))
 	}
 	return cli.WithAuthor(cmd, func(c *client.Client, author *client.Author) error {
 		namer, err := client.NewWalletNamer(cmd.Context(), c)
@@ -117,7 +129,12 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 		}
 		noteWalletWarning(cmd, namer)
 		sums := figures.Day{Figures: change.Totals.Figures}
-		out.State, out.Version, out.Payments, out.Amounts, out.Figures, out.before = change.State, change.Totals.Version, sums.Payments(), sums.Amounts(), sums.Figures, change.Before
+		out.State = change.State
+		out.Version = change.Totals.Version
+		out.Payments = sums.Payments()
+		out.Amounts = sums.Amounts()
+		out.Figures = sums.Figures
+		out.before = change.Before
 		if !o.dryRun {
 			err = change.Send(cmd.Context(), author, wallclock.Now())
 		} else if out.State != "unchanged" && out.State != "differs" {
@@ -136,7 +153,8 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 func (j *earlierTotalsJSON) print(w io.Writer) {
 	describe := func(launched, until string, list []figures.Figure) string {
 		sums := figures.Day{Figures: list}
-		return cli.Tr("%s of %s, from %s to %s", i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
+		return cli.Tr("%s of %s, from %s to %s",
+			i18n.Count(int(sums.Payments()), "payment"), sumsText(sums.Amounts()), launched, until)
 	}
 	state := cli.ClosedDayStates.PlainLabel(j.State)
 	if j.Version > 1 && j.State != "differs" {

@@ -27,7 +27,11 @@ import (
 )
 
 func NewReportCommand() *cobra.Command {
-	return cli.NewCommandGroup("report", "Submit daily payment totals, and create monthly reports", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
+	return cli.NewCommandGroup("report", "Submit daily payment totals, and create monthly reports",
+		newReportCloseCommand(),
+		newReportMonthCommand(),
+		newReportEarlierCommand(),
+	)
 }
 
 // reportCloseOptions holds the flags of `risknet report close`. An institution closes a day by
@@ -61,7 +65,9 @@ type rowFaultJSON struct {
 
 func newReportCloseCommand() *cobra.Command {
 	o := &reportCloseOptions{}
-	cmd := &cobra.Command{Use: "close --file FILE...", Short: "Submit your daily payment totals to the hub",
+	cmd := &cobra.Command{
+		Use:   "close --file FILE...",
+		Short: "Submit your daily payment totals to the hub",
 		Long: `Adds up the payments in your settlement files by day, and submits the totals to your node and the
 hub. A day whose totals you have submitted is "closed". The individual payments stay on this
 machine. The totals are encrypted so that only you, the hub and the auditors can read them.
@@ -81,7 +87,9 @@ transaction_type. The scene is domestic, inbound or outbound. The rail is the cl
 
 Rows are not counted if their result is declined, or if their transaction_type or result marks them
 as a refund or a reversal. Days begin at midnight in this machine's time zone (TZ), or in --zone.`,
-		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct", Args: cobra.NoArgs}
+		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct",
+		Args:    cobra.NoArgs,
+	}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
 	o.table = cli.AddTableFlags(cmd, cli.TableFormatsHelp)
@@ -90,7 +98,8 @@ as a refund or a reversal. Days begin at midnight in this machine's time zone (T
 	f.StringVar(&o.rail, "rail", "", "clearing network to use for rows that do not specify one, such as unionpay")
 	f.BoolVar(&o.correct, "correct", false, "replace the totals of days that are already closed, if they differ")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show which days would be closed or corrected, and submit nothing")
-	f.StringSliceVar(&o.emptyDays, "none", nil, "close this `date` as a day without payments, such as 2026-10-01; may be repeated")
+	f.StringSliceVar(&o.emptyDays, "none", nil,
+		"close this `date` as a day without payments, such as 2026-10-01; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.files)+len(o.emptyDays) == 0 {
 			return cli.Usagef("file: no file was specified; use --file for a file of payments, or --none DATE for a day without payments")
@@ -112,10 +121,14 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	out.Read, out.Duplicates, out.Declined, out.Refunds = settlement.Read, settlement.Book.Twice, settlement.Declined, settlement.Refunds
+	out.Read = settlement.Read
+	out.Duplicates = settlement.Book.Twice
+	out.Declined = settlement.Declined
+	out.Refunds = settlement.Refunds
 	if len(out.Faults) > 0 {
 		_ = cli.Emit(cmd, out, out.print)
-		return problem.Errorf("file: %s cannot be read, so no day was closed; correct the file", i18n.Count(len(out.Faults), "row"))
+		return problem.Errorf("file: %s cannot be read, so no day was closed; correct the file",
+			i18n.Count(len(out.Faults), "row"))
 	}
 	cli.NoteTableWarnings(cmd, settlement.WarningTexts())
 	days, err := o.addEmptyDays(settlement.Book.Days())
@@ -181,7 +194,9 @@ func noteWalletWarning(cmd *cobra.Command, namer *client.WalletNamer) {
 
 // compareWithClosed returns what closing each day would change. If no node answers, it returns only
 // the totals from the files.
-func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, settlement *client.SettlementReader, days []figures.Day) []client.CloseDayResult {
+func (o *reportCloseOptions) compareWithClosed(
+	cmd *cobra.Command, settlement *client.SettlementReader, days []figures.Day,
+) []client.CloseDayResult {
 	c, err := cli.Dial(cmd)
 	cli.NoteDayZone(cmd, c, settlement, o.table)
 	if err == nil {
@@ -190,14 +205,21 @@ func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, settlement *c
 	}
 	if err == nil {
 		var closings []client.CloseDayResult
-		if closings, err = client.CompareDays(cmd.Context(), c, days, o.correct, wallclock.Now()); err == nil {
+		closings, err = client.CompareDays(cmd.Context(), c, days, o.correct, wallclock.Now())
+		if err == nil {
 			return closings
 		}
 	}
 	cli.Note(cmd, "failed to compare the totals with previously closed days: %v", err)
 	out := []client.CloseDayResult{}
 	for i := range days {
-		out = append(out, client.CloseDayResult{Date: days[i].Date, Payments: days[i].Payments(), Amounts: days[i].Amounts(), AmountsBefore: []figures.Sum{}, State: "not compared"})
+		out = append(out, client.CloseDayResult{
+			Date:          days[i].Date,
+			Payments:      days[i].Payments(),
+			Amounts:       days[i].Amounts(),
+			AmountsBefore: []figures.Sum{},
+			State:         "not compared",
+		})
 	}
 	return out
 }
@@ -210,7 +232,8 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 		return nil, err
 	}
 	if minProtocol := risk.KindCloseDays.Protocol(); network.Protocol < minProtocol {
-		cli.Note(cmd, "the hashes of closed days will not be recorded in the ledger: that requires protocol %d, but the network uses protocol %d", minProtocol, network.Protocol)
+		cli.Note(cmd, "the hashes of closed days will not be recorded in the ledger: that requires protocol %d, but the network uses protocol %d",
+			minProtocol, network.Protocol)
 		return nil, nil
 	}
 	signer, err := client.NewAuthor(cmd.Context(), c)
@@ -230,7 +253,8 @@ func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, er
 		if _, err := time.Parse(time.DateOnly, date); err != nil {
 			return nil, cli.Usagef("none: %q is not a date like 2026-10-01", date)
 		}
-		index, exists := slices.BinarySearchFunc(days, date, func(d figures.Day, date string) int { return strings.Compare(d.Date, date) })
+		index, exists := slices.BinarySearchFunc(days,
+			date, func(d figures.Day, date string) int { return strings.Compare(d.Date, date) })
 		if exists {
 			return nil, cli.Usagef("none: the files contain payments for %s; remove that date from --none", date)
 		}
@@ -242,7 +266,8 @@ func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, er
 func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 	settlement := &client.SettlementReader{Several: len(o.files) > 1}
 	var ok bool
-	if settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
+	settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency)))
+	if !ok {
 		return nil, cli.Usagef("currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
 	}
 	var err error
@@ -326,7 +351,9 @@ func sumsText(sums []figures.Sum) string {
 }
 
 func newReportMonthCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "month YYYY-MM", Short: "Create the monthly report of payment totals",
+	cmd := &cobra.Command{
+		Use:   "month YYYY-MM",
+		Short: "Create the monthly report of payment totals",
 		Long: `Creates the report for a month from the daily totals that were submitted with
 "risknet report close". A member sees only its own payments. The hub and the auditors see the
 payments of all members.
@@ -339,7 +366,9 @@ on the year before, and the month's checks, listings and complaints.
 Use --out to save the report as a printable page (.html), an Excel workbook (.xlsx) or a plain table
 (.csv). Pages and workbooks include charts. Choose their language with --lang or the environment
 variable LANG. If neither selects a language, the default is Chinese.`,
-		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12", Args: cobra.ExactArgs(1)}
+		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12",
+		Args:    cobra.ExactArgs(1),
+	}
 	language := cmd.Flags().String("lang", "", "language of the report: zh or en (default: from the environment variable LANG)")
 	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

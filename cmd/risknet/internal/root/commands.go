@@ -84,8 +84,22 @@ func commandMap() []commandGroup {
 			{report.NewReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
 		}},
 		{listsTitle, []commandEntry{
-			{list.NewListCommand, map[string]string{reportingRoles: "add import republish lift undo", hub: "suspend resume", allRoles: "get find export lives"}},
-			{complaint.NewComplaintCommand, map[string]string{reportingRoles: "open notice answer share", hub: "take decide erase", allRoles: "list show closed"}},
+			{
+				list.NewListCommand,
+				map[string]string{
+					reportingRoles: "add import republish lift undo",
+					hub:            "suspend resume",
+					allRoles:       "get find export lives",
+				},
+			},
+			{
+				complaint.NewComplaintCommand,
+				map[string]string{
+					reportingRoles: "open notice answer share",
+					hub:            "take decide erase",
+					allRoles:       "list show closed",
+				},
+			},
 			{list.NewLinkCommand, map[string]string{ownNodeRoles: "list", reportingRoles: "yes no", hub: "enter refuse"}},
 			{list.NewOverrideCommand, map[string]string{ownNodeRoles: "put remove", allRoles: "list"}},
 			{list.NewFeedbackCommand, nil},
@@ -93,15 +107,45 @@ func commandMap() []commandGroup {
 			{list.NewCodesCommand, nil},
 		}},
 		{"Other institutions", []commandEntry{
-			{hold.NewHoldCommand, map[string]string{reportingRoles: "ask allow refuse place release return extend withdraw", ownNodeRoles: "list watch notice"}},
-			{hold.NewEscrowCommand, map[string]string{reportingRoles: "start add delivered refunded paid returned remove decide end rekey confirm", ownNodeRoles: "list show orders notice customers confirmations"}},
+			{
+				hold.NewHoldCommand,
+				map[string]string{
+					reportingRoles: "ask allow refuse place release return extend withdraw",
+					ownNodeRoles:   "list watch notice",
+				},
+			},
+			{
+				hold.NewEscrowCommand,
+				map[string]string{
+					reportingRoles: "start add delivered refunded paid returned remove decide end rekey confirm",
+					ownNodeRoles:   "list show orders notice customers confirmations",
+				},
+			},
 			{hold.NewWarningCommand, map[string]string{reportingRoles: "send seen done", ownNodeRoles: "list"}},
 			{hold.NewPartnerCommand, map[string]string{reportingRoles: "accept", ownNodeRoles: "list"}},
-			{institution.NewPermitCommand, map[string]string{member: "ask", hub: "grant refuse revoke product", allRoles: "list check"}},
+			{
+				institution.NewPermitCommand,
+				map[string]string{member: "ask", hub: "grant refuse revoke product", allRoles: "list check"},
+			},
 		}},
 		{networkTitle, []commandEntry{
-			{institution.NewInstitutionCommand, map[string]string{hub: "apply admit advance suspend purposes strike", hub + " " + node.RoleAuditor: "names", allRoles: "list code conformance"}},
-			{rulescmd.NewRulesCommand, map[string]string{allRoles: "lint test show diff facts history", ownNodeRoles: "try hits brake", reportingRoles: "asked", hub: "add publish activate stage rollback off"}},
+			{
+				institution.NewInstitutionCommand,
+				map[string]string{
+					hub:                          "apply admit advance suspend purposes strike",
+					hub + " " + node.RoleAuditor: "names",
+					allRoles:                     "list code conformance",
+				},
+			},
+			{
+				rulescmd.NewRulesCommand,
+				map[string]string{
+					allRoles:       "lint test show diff facts history",
+					ownNodeRoles:   "try hits brake",
+					reportingRoles: "asked",
+					hub:            "add publish activate stage rollback off",
+				},
+			},
 			{keys.NewSignCommand, nil},
 			{keys.NewDraftCommand, map[string]string{hub: "list remove", allRoles: "show send"}},
 			{rulescmd.NewPolicyCommand, map[string]string{hub: "set rollback", ownNodeRoles: "try", allRoles: "show"}},
@@ -113,14 +157,20 @@ func commandMap() []commandGroup {
 			{audit.NewAuditCommand, map[string]string{allRoles: "verify prove replay monitor evidence messages tail"}},
 		}},
 		{nodeTitle, []commandEntry{
-			{nodecmd.NewNodeCommand, map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"}},
+			{
+				nodecmd.NewNodeCommand,
+				map[string]string{hub: "invite move", allRoles: "run list join backup restore config clean rejoin"},
+			},
 			{keys.NewKeyCommand, map[string]string{hub: "rescue", allRoles: "new show list add retire seal"}},
 			{keys.NewCACommand, map[string]string{hub: "new issue revoke", allRoles: "request"}},
 			{newVersionCommand, nil},
 		}},
 		{"Try and measure", []commandEntry{
 			{try.NewDemoCommand, nil},
-			{try.NewTestnetCommand, map[string]string{allRoles: "up down status add later kill stop pause resume restart cut heal"}},
+			{
+				try.NewTestnetCommand,
+				map[string]string{allRoles: "up down status add later kill stop pause resume restart cut heal"},
+			},
 			{try.NewReplayCommand, map[string]string{allRoles: "generate"}},
 			{try.NewBenchCommand, map[string]string{reportingRoles: "publish import", allRoles: "check"}},
 		}},

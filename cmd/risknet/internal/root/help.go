@@ -82,7 +82,8 @@ func sortGroups(groups []*cobra.Group, firstIDs []string) {
 // groupVerbs splits a noun's help into the verbs for the user's role and a section "For other
 // roles".
 func groupVerbs(noun *cobra.Command, role string) {
-	roleGroup, otherGroup := &cobra.Group{ID: "own", Title: "Available Commands:"}, &cobra.Group{ID: "others", Title: "For other roles:"}
+	roleGroup := &cobra.Group{ID: "own", Title: "Available Commands:"}
+	otherGroup := &cobra.Group{ID: "others", Title: "For other roles:"}
 	used := map[*cobra.Group]bool{}
 	for _, verb := range noun.Commands() {
 		group := roleGroup
@@ -109,9 +110,11 @@ func helpInChinese(english string) string {
 }
 
 // cobraHeadings are the English texts in the template for the usage.
-var cobraHeadings = []string{"Usage:", "Aliases:", "Examples:", "Available Commands:", "Additional Commands:", "Global Flags:",
+var cobraHeadings = []string{
+	"Usage:", "Aliases:", "Examples:", "Available Commands:", "Additional Commands:", "Global Flags:",
 	"Common Flags:", "Other Flags:", "Flags:",
-	`Use "{{.CommandPath}} [command] --help" for more information about a command.`}
+	`Use "{{.CommandPath}} [command] --help" for more information about a command.`,
+}
 
 // translateHelp replaces each text that the help of cmd shows with the result of translate.
 func translateHelp(cmd *cobra.Command, translate func(english string) string) {

@@ -57,7 +57,8 @@ To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 		},
 	}
 	flags := root.PersistentFlags()
-	flags.String("profile", os.Getenv(client.ProfileEnv), "profile `file` with the node's address and your credentials (or set "+client.ProfileEnv+")")
+	flags.String("profile", os.Getenv(client.ProfileEnv),
+		"profile `file` with the node's address and your credentials (or set "+client.ProfileEnv+")")
 	flags.String("endpoint", "", "connect to the node at `host:port` instead of the profile's node")
 	flags.StringP("output", "o", "human", "output `format`: human, json or ndjson")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"human", "json", "ndjson"}, cobra.ShellCompDirectiveNoFileComp))
@@ -96,7 +97,8 @@ func trackCommandStarted(root *cobra.Command) *bool {
 func Run(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	stdout, stderr := &cli.EscapingWriter{Out: os.Stdout}, &cli.EscapingWriter{Out: os.Stderr}
+	stdout := &cli.EscapingWriter{Out: os.Stdout}
+	stderr := &cli.EscapingWriter{Out: os.Stderr}
 	defer stdout.Close()
 	defer stderr.Close()
 	root := NewCommand()

@@ -28,9 +28,11 @@ func flagError(cmd *cobra.Command, err error) error {
 		switch invalidErr.GetFlag().Value.Type() {
 		case "int", "int64", "uint16", "uint32", "uint64":
 			if name := invalidErr.GetFlag().Name; cmd.Flags().Lookup(name+"-decimal") != nil && !errors.Is(err, strconv.ErrRange) {
-				return cli.Usagef("%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal", name, invalidErr.GetValue())
+				return cli.Usagef("%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal",
+					name, invalidErr.GetValue())
 			}
-			name, value := invalidErr.GetFlag().Name, invalidErr.GetValue()
+			name := invalidErr.GetFlag().Name
+			value := invalidErr.GetValue()
 			if errors.Is(err, strconv.ErrRange) {
 				return cli.Usagef("%s: must be a smaller number, and is %q; see %s --help", name, value, cmd.CommandPath())
 			}
@@ -76,7 +78,8 @@ func missingChoiceError(cmd *cobra.Command) (err error) {
 			}
 			last := len(names) - 1
 			err = cli.Usagef("%[1]s: one of them is required; add --%[2]s or --%[3]s",
-				strings.Join(names, ", "), i18n.Pair(strings.Join(names[:last], ", --"), strings.Join(names[:last], "、--")), names[last], cmd.CommandPath())
+				strings.Join(names, ", "),
+				i18n.Pair(strings.Join(names[:last], ", --"), strings.Join(names[:last], "、--")), names[last], cmd.CommandPath())
 		}
 	})
 	return err

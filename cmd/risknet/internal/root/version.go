@@ -30,14 +30,16 @@ type versionJSON struct {
 
 func newVersionCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "version", Short: "Show the version of this program, and the protocol versions that it supports",
+		Use:   "version",
+		Short: "Show the version of this program, and the protocol versions that it supports",
 		Long: `Shows the commit and the Go version that this program was built from, and the versions of the
 network protocol that it supports. To see which protocol version the network uses, run
 "risknet cluster protocol".
 
 JSON: {"version","commit","committed_at","go_version","platform","protocols"}. "commit" is empty
 if the build did not record it, for example after "go install".`,
-		Example: "  risknet version\n  risknet version -o json", Args: cobra.NoArgs,
+		Example: "  risknet version\n  risknet version -o json",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := describeProgram()
 			return cli.Emit(cmd, out, out.print)
@@ -46,9 +48,14 @@ if the build did not record it, for example after "go install".`,
 }
 
 func describeProgram() versionJSON {
-	out := versionJSON{Version: cli.SourceVersion(), GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	out := versionJSON{
+		Version:   cli.SourceVersion(),
+		GoVersion: runtime.Version(),
+		Platform:  runtime.GOOS + "/" + runtime.GOARCH,
+	}
 	if commit, ok := cli.ParseGitArchiveVersion(cli.VersionFile); ok {
-		out.Commit, out.CommittedAt = commit.Hash, commit.Time.Format(time.RFC3339)
+		out.Commit = commit.Hash
+		out.CommittedAt = commit.Time.Format(time.RFC3339)
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, setting := range info.Settings {

@@ -28,7 +28,9 @@ type activationJSON struct {
 }
 
 func newRulesActivateCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "activate [VERSION|FILE]", Short: "Put a published rule set in force on every node",
+	cmd := &cobra.Command{
+		Use:   "activate [VERSION|FILE]",
+		Short: "Put a published rule set in force on every node",
 		Long: `Puts a published rule set in force on every node at once. Select the set by its version number or by
 the file that you published. The default is the newest set. To roll a set out gradually, use
 "risknet rules stage".
@@ -40,7 +42,9 @@ offending rules to their previous version (see "risknet rules brake").
 If you expect the new set to stop more payments than that, raise the limit with --may-stop. To
 change the limit later, activate the same version again with --may-stop. This flag needs network
 protocol 8 or later.`,
-		Example: "  risknet rules activate 2 --yes\n  risknet rules activate rules.yaml --yes\n  risknet rules activate 2 --may-stop 3%", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet rules activate 2 --yes\n  risknet rules activate rules.yaml --yes\n  risknet rules activate 2 --may-stop 3%",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	stopLimit := addStopLimitFlag(cmd)
 	addTrialFlag(cmd)
@@ -55,11 +59,16 @@ protocol 8 or later.`,
 				return err
 			}
 			if *stopLimit != cli.Percentage(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
-				params := &risk.SetRulesStage{Version: version, Stage: risk.RulesEverywhere, StopLimitPPM: uint32(*stopLimit)}
+				params := &risk.SetRulesStage{
+					Version:      version,
+					Stage:        risk.RulesEverywhere,
+					StopLimitPPM: uint32(*stopLimit),
+				}
 				return changeRulesStage(cmd, c, signer, sets, params, *yes)
 			}
 			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)
-			question := cli.Tr("Put rule set %d in force on every node, in place of %d?%s%s", version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
+			question := cli.Tr("Put rule set %d in force on every node, in place of %d?%s%s",
+				version, sets.Active, endedRolloutWarning(sets, version), stopLimitText(*stopLimit, sets.Active, trial))
 			if err := confirmRules(cmd, c, sets, *yes, question); err != nil {
 				return err
 			}
@@ -70,7 +79,12 @@ protocol 8 or later.`,
 			if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == version {
 				noteRulesOff(cmd, current)
 			}
-			out := activationJSON{Version: version, Before: sets.Active, Ended: endedRolloutVersion(sets, version), Size: receipt.Leaf + 1}
+			out := activationJSON{
+				Version: version,
+				Before:  sets.Active,
+				Ended:   endedRolloutVersion(sets, version),
+				Size:    receipt.Leaf + 1,
+			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				cli.Printf(w, "rule set %d is in force\n", version)
 				printEndedRollout(w, out.Ended)
@@ -83,7 +97,10 @@ protocol 8 or later.`,
 // previewRules shows the effect of a published rule set: its warnings, its differences from the
 // active set, and a trial on the last day's payments. It returns the trial, or nil if the set
 // cannot be read.
-func previewRules(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, version uint32, stopLimit cli.Percentage) *client.DraftTrial {
+func previewRules(
+	cmd *cobra.Command, c *client.Client, signer *client.Author,
+	sets *apiv1.RuleSetsResponse, version uint32, stopLimit cli.Percentage,
+) *client.DraftTrial {
 	source, err := c.RuleSource(cmd.Context(), version)
 	if err != nil {
 		return nil
@@ -152,7 +169,8 @@ func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.A
 	if err != nil || explain.WasInForce(sets, ruleSetText) {
 		return err
 	}
-	return problem.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign", network.Threshold, keyCount)
+	return problem.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign",
+		network.Threshold, keyCount)
 }
 
 // confirmRules asks the user to confirm a change to the active or staged rule set, unless yes is
@@ -170,7 +188,8 @@ func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsRes
 		return err
 	}
 	// MayStop caps the extra share of payments that a new set may stop.
-	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs || current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
+	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs ||
+		current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
 		return problem.Errorf("rules: the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again")
 	}
 	return nil
@@ -198,7 +217,8 @@ func stopLimitText(stopLimit cli.Percentage, previousVersion uint32, trial *clie
 	if trial != nil && trial.Stopped != nil {
 		trialText = cli.Tr("in the trial it stopped %s", formatRoundedPercent(*trial.Stopped))
 	}
-	return cli.Tr(" It may stop an extra %s of all payments, compared with rule set %d; %s.", &stopLimit, previousVersion, trialText)
+	return cli.Tr(" It may stop an extra %s of all payments, compared with rule set %d; %s.",
+		&stopLimit, previousVersion, trialText)
 }
 
 // formatRoundedPercent formats millionths as a percentage. One decimal is enough, because a trial

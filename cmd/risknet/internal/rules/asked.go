@@ -38,7 +38,9 @@ type hubQuestionJSON struct {
 }
 
 func newRulesAskedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "asked", Short: "Show the hub's queries about your payments, and what your nodes answered",
+	cmd := &cobra.Command{
+		Use:   "asked",
+		Short: "Show the hub's queries about your payments, and what your nodes answered",
 		Long: `Shows the queries that the hub has run on your payments, and what your nodes answered. The hub sends
 a query to all members when it runs "risknet rules try", "risknet policy try" or
 "risknet rules hits". Your nodes answer only with counts.
@@ -50,7 +52,9 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
   key                     the id of the hub's key that signed the query
   source, policy          the rule set or the policy that the hub tried out
   trial, hits, refusals   the answer that the hub received`,
-		Example: "  risknet rules asked\n  risknet rules asked --limit 1 -o json", Args: cobra.NoArgs}
+		Example: "  risknet rules asked\n  risknet rules asked --limit 1 -o json",
+		Args:    cobra.NoArgs,
+	}
 	limit := cmd.Flags().Uint32("limit", 20, "number of queries to show, newest first, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > 100 {
@@ -62,13 +66,21 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 				return err
 			}
 			if len(result.Unreachable) > 0 {
-				cli.Note(cmd, "%s cannot be reached, so the questions recorded there are not shown", strings.Join(result.Unreachable, ", "))
+				cli.Note(cmd, "%s cannot be reached, so the questions recorded there are not shown",
+					strings.Join(result.Unreachable, ", "))
 			}
-			out, rows, cache := []hubQuestionJSON{}, []table.Row{}, ruleSetCache{cmd: cmd, c: c}
+			out := []hubQuestionJSON{}
+			rows := []table.Row{}
+			cache := ruleSetCache{cmd: cmd, c: c}
 			for _, q := range result.Questions {
 				question := newHubQuestionJSON(q)
 				out = append(out, question)
-				rows = append(rows, table.Row{cli.LocalTime(q.AtMs), question.Key, question.questionText(&cache), question.answerText()})
+				rows = append(rows, table.Row{
+					cli.LocalTime(q.AtMs),
+					question.Key,
+					question.questionText(&cache),
+					question.answerText(),
+				})
 			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				if len(rows) == 0 {
@@ -83,7 +95,15 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 }
 
 func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
-	out := hubQuestionJSON{At: cli.TimeText(q.AtMs), Key: q.Key, Node: q.Node, AnsweredBy: q.AnsweredBy, From: cli.TimeText(q.FromMs), To: cli.TimeText(q.ToMs), Source: string(q.Source)}
+	out := hubQuestionJSON{
+		At:         cli.TimeText(q.AtMs),
+		Key:        q.Key,
+		Node:       q.Node,
+		AnsweredBy: q.AnsweredBy,
+		From:       cli.TimeText(q.FromMs),
+		To:         cli.TimeText(q.ToMs),
+		Source:     string(q.Source),
+	}
 	if len(q.Hash) > 0 {
 		out.Hash = fmt.Sprintf("%x", q.Hash)
 	}
@@ -127,7 +147,8 @@ func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	if err != nil {
 		return cli.Tr("trial of %s on payments since %s", q.Hash[:12], q.From)
 	}
-	text := cli.Tr("trial of %s (%s) on payments since %s", cli.OneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
+	text := cli.Tr("trial of %s (%s) on payments since %s",
+		cli.OneLine(strconv.Quote(set.Name)), i18n.Count(len(set.Rules), "rule"), q.From)
 	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
 		text += describeAddedOrChangedRules(oldSet, set)
 	}
@@ -148,7 +169,8 @@ func describeAddedOrChangedRules(oldSet, set *rules.Set) (text string) {
 		if index >= 0 && oldSet.Rules[index].When == r.When && oldSet.Rules[index].Advice == r.Advice {
 			continue
 		}
-		if count++; count > maxNewRules {
+		count++
+		if count > maxNewRules {
 			continue
 		}
 		condition := []rune(cli.OneLine(r.When))

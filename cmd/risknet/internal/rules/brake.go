@@ -46,7 +46,9 @@ type brakedNodeJSON struct {
 }
 
 func newRulesBrakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "brake [off|on]", Short: "Show which rules your node has reverted because they stopped too many payments",
+	cmd := &cobra.Command{
+		Use:   "brake [off|on]",
+		Short: "Show which rules your node has reverted because they stopped too many payments",
 		Long: `The brake protects you from a faulty rule set. For one day after a new set is put in force, each
 node counts the payers that the new set stops but the previous set would have allowed. If there are
 too many, the node reverts the rules that stop them to their previous version. The other new rules
@@ -63,7 +65,10 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
   state      watching, off, over (the first day has passed) or idle (no set to compare with)
   may_stop   the extra share of all payments that the new set may stop, in percent
   stopped    the number of different payers that only the new set stops`,
-		Example: "  risknet rules brake\n  risknet rules brake off --yes", Args: cobra.MaximumNArgs(1), ValidArgs: []string{"off", "on"}}
+		Example:   "  risknet rules brake\n  risknet rules brake off --yes",
+		Args:      cobra.MaximumNArgs(1),
+		ValidArgs: []string{"off", "on"},
+	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && args[0] != "off" && args[0] != "on" {
@@ -98,8 +103,19 @@ func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus
 }
 
 func newBrakeJSON(status *apiv1.BrakeStatus) *brakeJSON {
-	out := &brakeJSON{RulesVersion: status.RulesVersion, State: status.State, Since: cli.TimeText(status.SinceMs), Until: cli.TimeText(status.UntilMs), FormerVersion: status.FormerVersion,
-		MayStop: float64(status.MayStop) / 10_000, Payments: status.Payments, Stopped: status.Stopped, NoKnownPayers: status.NoPayers, Rules: []brakeRuleJSON{}, OtherNodes: []brakedNodeJSON{}}
+	out := &brakeJSON{
+		RulesVersion:  status.RulesVersion,
+		State:         status.State,
+		Since:         cli.TimeText(status.SinceMs),
+		Until:         cli.TimeText(status.UntilMs),
+		FormerVersion: status.FormerVersion,
+		MayStop:       float64(status.MayStop) / 10_000,
+		Payments:      status.Payments,
+		Stopped:       status.Stopped,
+		NoKnownPayers: status.NoPayers,
+		Rules:         []brakeRuleJSON{},
+		OtherNodes:    []brakedNodeJSON{},
+	}
 	for _, r := range status.Rules {
 		out.Rules = append(out.Rules, brakeRuleJSON{r.Rule, r.Stopped, cli.TimeText(r.BrakedAtMs)})
 	}
@@ -116,7 +132,8 @@ func (brake *brakeJSON) print(w io.Writer) {
 	}
 	switch brake.State {
 	case "watching":
-		cli.Printf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
+		cli.Printf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n",
+			brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
 	case "off":
 		cli.Printf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
 	case "over":
@@ -128,7 +145,8 @@ func (brake *brakeJSON) print(w io.Writer) {
 	if brake.NoKnownPayers {
 		fmt.Fprintln(w, cli.Tr("this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment"))
 	}
-	cli.Printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n", i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, cli.FormatCount(brake.Stopped))
+	cli.Printf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n",
+		i18n.Count(int(brake.Payments), "payment"), brake.RulesVersion, cli.FormatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
 		status := cli.Tr("as published")
@@ -141,6 +159,7 @@ func (brake *brakeJSON) print(w io.Writer) {
 		cli.PrintTable(w, cli.Columns("rule", "payers stopped", "runs"), rows)
 	}
 	for _, n := range brake.OtherNodes {
-		cli.Printf(w, "%s reverted these rules to rule set %d at %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
+		cli.Printf(w, "%s reverted these rules to rule set %d at %s: %s\n",
+			n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
 	}
 }

@@ -31,10 +31,13 @@ type diffJSON struct {
 }
 
 func newRulesDiffCommand() *cobra.Command {
-	return &cobra.Command{Use: "diff A [B]", Short: "Show the differences between two rule sets",
+	return &cobra.Command{
+		Use:   "diff A [B]",
+		Short: "Show the differences between two rule sets",
 		Long: `Shows the differences between the rule sets A and B. Each argument is either a file or the
 version number of a published set. If you pass only A, the command compares the set in force with A.`,
-		Example: "  risknet rules diff rules.yaml\n  risknet rules diff 1 2\n  risknet rules diff old.yaml new.yaml", Args: cobra.RangeArgs(1, 2),
+		Example: "  risknet rules diff rules.yaml\n  risknet rules diff 1 2\n  risknet rules diff old.yaml new.yaml",
+		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				args = []string{"", args[0]}
@@ -51,7 +54,8 @@ version number of a published set. If you pass only A, the command compares the 
 			}
 			out := diffSets(sets[0], sets[1])
 			return cli.Emit(cmd, out, func(w io.Writer) { printDiff(w, out) })
-		}}
+		},
+	}
 }
 
 // readRulesFromFileOrVersion returns the source of a rule set. The name is a file path or a version
@@ -85,8 +89,13 @@ func activeVersion(cmd *cobra.Command, c *client.Client) (uint64, error) {
 func diffSets(before, after *rules.Set) diffJSON {
 	diff := explain.Compare(before, after)
 	summary := explain.Summary(before, after)
-	out := diffJSON{Added: append([]string{}, diff.Added...), Removed: append([]string{}, diff.Removed...), Changed: []fieldChangeJSON{},
-		Summary: explain.Strings(summary), summary: summary}
+	out := diffJSON{
+		Added:   append([]string{}, diff.Added...),
+		Removed: append([]string{}, diff.Removed...),
+		Changed: []fieldChangeJSON{},
+		Summary: explain.Strings(summary),
+		summary: summary,
+	}
 	for _, change := range diff.Changed {
 		out.Changed = append(out.Changed, fieldChangeJSON(change))
 	}

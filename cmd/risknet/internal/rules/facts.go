@@ -24,7 +24,9 @@ type factJSON struct {
 }
 
 func newRulesFactsCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "facts [NAME]", Short: "List the fields (facts) that you can use in a rule",
+	cmd := &cobra.Command{
+		Use:   "facts [NAME]",
+		Short: "List the fields (facts) that you can use in a rule",
 		Long: `Lists the facts that you can use in the condition of a rule. A fact is a field such as
 payment.amount or payee.count_1h.
 
@@ -33,7 +35,9 @@ each of these facts once, with SUBJECT as its prefix. JSON output lists them sep
 
 Pass a prefix such as payee to see all facts that begin with it. Pass a full name such as
 payment.channel to see that fact, and its possible values if it has a fixed set of values.`,
-		Example: "  risknet rules facts\n  risknet rules facts payment.channel\n  risknet rules facts payee --json", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet rules facts\n  risknet rules facts payment.channel\n  risknet rules facts payee --json",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	asJSON := cmd.Flags().Bool("json", false, "the same as -o json")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *asJSON {
@@ -111,10 +115,14 @@ func factHeading(g rules.FactGroup) string {
 		}
 		return cli.Tr("Values of advice, for use in comparisons")
 	}
-	isKind := func(subject string) bool { _, err := risk.ParseKind(subject); return err == nil }
+	isKind := func(subject string) bool {
+		_, err := risk.ParseKind(subject)
+		return err == nil
+	}
 	firstKind := slices.IndexFunc(g.Subjects, isKind)
 	if firstKind < 0 {
 		return cli.Tr("SUBJECT is %s", strings.Join(g.Subjects, ", "))
 	}
-	return cli.Tr("SUBJECT is %s, or an identifier kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
+	return cli.Tr("SUBJECT is %s, or an identifier kind: %s",
+		strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
 }

@@ -13,7 +13,12 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-var ruleSetStatesInChinese = map[string]string{"published": "已发布", "active": "生效中", "superseded": "已被取代", "rolled_back": "已回退"}
+var ruleSetStatesInChinese = map[string]string{
+	"published":   "已发布",
+	"active":      "生效中",
+	"superseded":  "已被取代",
+	"rolled_back": "已回退",
+}
 
 type historyJSON struct {
 	Version     uint32 `json:"version"`
@@ -44,21 +49,35 @@ func (h *historyJSON) addActiveDetails(sets *apiv1.RuleSetsResponse) {
 }
 
 func (h *historyJSON) addStageDetails(s *apiv1.StagedRules) {
-	h.Stage, h.StageSince, h.Institutions, h.MayStop = s.Stage, cli.TimeText(s.SinceMs), s.Institutions, float64(s.MayStop)/10_000
+	h.Stage = s.Stage
+	h.StageSince = cli.TimeText(s.SinceMs)
+	h.Institutions = s.Institutions
+	h.MayStop = float64(s.MayStop) / 10_000
 }
 
 func newRulesHistoryCommand() *cobra.Command {
-	return &cobra.Command{Use: "history", Aliases: []string{"list"}, Short: "List all published rule sets",
-		Example: "  risknet rules history -o json", Args: cobra.NoArgs,
+	return &cobra.Command{
+		Use:     "history",
+		Aliases: []string{"list"},
+		Short:   "List all published rule sets",
+		Example: "  risknet rules history -o json",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				sets, err := c.RuleSets(cmd.Context())
 				if err != nil {
 					return err
 				}
-				out, rows := []historyJSON{}, []table.Row{}
+				out := []historyJSON{}
+				rows := []table.Row{}
 				for _, set := range sets.RuleSets {
-					row := historyJSON{Version: set.Version, State: set.State, Author: set.Author, PublishedAt: cli.TimeText(set.PublishedAtMs), Hash: fmt.Sprintf("%x", set.Hash)}
+					row := historyJSON{
+						Version:     set.Version,
+						State:       set.State,
+						Author:      set.Author,
+						PublishedAt: cli.TimeText(set.PublishedAtMs),
+						Hash:        fmt.Sprintf("%x", set.Hash),
+					}
 					if set.Version == sets.Active {
 						row.addActiveDetails(sets)
 					}
@@ -67,7 +86,9 @@ func newRulesHistoryCommand() *cobra.Command {
 					}
 					out = append(out, row)
 					state := cli.Glossed(cli.Colourize(row.State), ruleSetStatesInChinese[row.State])
-					rows = append(rows, table.Row{row.Version, cli.Tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))]})
+					rows = append(rows, table.Row{
+						row.Version, cli.Tr("%s", state), row.Author, row.PublishedAt, row.Hash[:min(16, len(row.Hash))],
+					})
 				}
 				return cli.Emit(cmd, out, func(w io.Writer) {
 					cli.PrintTable(w, cli.Columns("version", "state", "author", "published", "hash"), rows)
@@ -81,5 +102,6 @@ func newRulesHistoryCommand() *cobra.Command {
 					}
 				})
 			})
-		}}
+		},
+	}
 }

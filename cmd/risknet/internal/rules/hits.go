@@ -39,7 +39,9 @@ type ruleHitJSON struct {
 }
 
 func newRulesHitsCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "hits", Short: "Count the payments that each rule matched, and show how many were fraud",
+	cmd := &cobra.Command{
+		Use:   "hits",
+		Short: "Count the payments that each rule matched, and show how many were fraud",
 		Long: `Shows how many payments each rule in force has matched, and which advice it gave. Matches in shadow
 mode, where a rule does not affect the advice, are counted separately. Matches under an earlier
 rule set count too, if the rule had the same condition. If you have recorded outcomes with
@@ -66,10 +68,14 @@ JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut",
   fraud_percent      a low and a high estimate of the share of fraud
   network_refusals   the refusals of all members added together
 For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules try --help".`,
-		Example: "  risknet rules hits\n  risknet rules hits --since 7d -o json", Args: cobra.NoArgs}
-	since := cmd.Flags().String("since", "24h", "include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+		Example: "  risknet rules hits\n  risknet rules hits --since 7d -o json",
+		Args:    cobra.NoArgs,
+	}
+	since := cmd.Flags().String("since", "24h",
+		"include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	until := cmd.Flags().String("until", "", "include only payments before this `time`; if you pass a date, that day is included")
-	within := cmd.Flags().Duration("within", 10*time.Minute, "time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
+	within := cmd.Flags().Duration("within", 10*time.Minute,
+		"time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		req := &apiv1.CountHitsRequest{}
 		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
@@ -98,7 +104,13 @@ func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
 		if strings.Contains(rule.Rule, "@") {
 			list = &out.Staged
 		}
-		*list = append(*list, ruleHitJSON{rule.Rule, rule.Mode, newTallyJSON(rule.Live), sortedTallies(rule.ByAdvice), newTallyJSON(rule.Shadow)})
+		*list = append(*list, ruleHitJSON{
+			rule.Rule,
+			rule.Mode,
+			newTallyJSON(rule.Live),
+			sortedTallies(rule.ByAdvice),
+			newTallyJSON(rule.Shadow),
+		})
 	}
 	return out
 }
@@ -183,7 +195,8 @@ func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 		cli.Note(cmd, "cannot count the outcomes of refused payments: %v", err)
 		return
 	}
-	h.Refusals, h.Network = shared.NewRefusalsList(result.Refusals), shared.NewNetworkRefusalsJSON(result.Network)
+	h.Refusals = shared.NewRefusalsList(result.Refusals)
+	h.Network = shared.NewNetworkRefusalsJSON(result.Network)
 }
 
 func (h *ruleMatchesJSON) printRefusals(w io.Writer) {

@@ -26,7 +26,9 @@ type ruleOffJSON struct {
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func newRulesOffCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "off ID", Short: "Turn off one rule for up to 24 hours",
+	cmd := &cobra.Command{
+		Use:   "off ID",
+		Short: "Turn off one rule for up to 24 hours",
 		Long: `Turns off one rule of the rule set in force, on every node. The rule turns back on automatically
 after 24 hours, or after the time that you set with --hours. Listings and all other rules still
 apply. If a different rule set is put in force, all rules of that set are on.
@@ -39,7 +41,9 @@ Every member can see that the rule is off: in "risknet cluster status", "risknet
 "risknet audit tail", in each node's log, and in the metric risknet_rules_off.
 
 JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
-		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes", Args: cobra.ExactArgs(1)}
+		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes",
+		Args:    cobra.ExactArgs(1),
+	}
 	hours := cmd.Flags().Int("hours", maxOffHours, "number of `hours` to keep the rule off, from 1 to 24")
 	turnOn := cmd.Flags().Bool("end", false, "turn the rule back on now")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -63,7 +67,8 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
 	return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		// Turning off rules was added in the same protocol version as two-person approval.
-		if err := cli.RequireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
+		err := cli.RequireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule")
+		if err != nil {
 			return err
 		}
 		sets, err := c.RuleSets(cmd.Context())
@@ -79,7 +84,8 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 			if err != nil {
 				return err
 			}
-			cli.Note(cmd, "{rules off}rule %s advises %s when %s", id, ruleAdviceText(rule.Advice.String()), cli.OneLine(rule.When))
+			cli.Note(cmd, "{rules off}rule %s advises %s when %s",
+				id, ruleAdviceText(rule.Advice.String()), cli.OneLine(rule.When))
 			question = cli.Tr("Turn rule %s off for %s, on every node?", id, i18n.Count(int(duration.Hours()), "hour"))
 		}
 		if err := cli.Confirm(cmd, yes, "%s", question); err != nil {
@@ -109,6 +115,7 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 // off from an earlier period in which the set was active.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
-		cli.Note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, cli.TimeText(rule.UntilMs), rule.Rule)
+		cli.Note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end",
+			rule.Rule, cli.TimeText(rule.UntilMs), rule.Rule)
 	}
 }

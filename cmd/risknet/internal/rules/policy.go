@@ -18,16 +18,24 @@ import (
 )
 
 func NewPolicyCommand() *cobra.Command {
-	return cli.NewCommandGroup("policy", "Show or change the policy that determines how much nodes trust fraud reports", newPolicyShowCommand(), newPolicyTryCommand(), cli.WithDraftFlag(newPolicySetCommand()), newPolicyRollbackCommand())
+	return cli.NewCommandGroup("policy", "Show or change the policy that determines how much nodes trust fraud reports",
+		newPolicyShowCommand(),
+		newPolicyTryCommand(),
+		cli.WithDraftFlag(newPolicySetCommand()),
+		newPolicyRollbackCommand(),
+	)
 }
 
 func newPolicyShowCommand() *cobra.Command {
-	return &cobra.Command{Use: "show", Short: "Print the policy in force as YAML",
+	return &cobra.Command{
+		Use:   "show",
+		Short: "Print the policy in force as YAML",
 		Long: `Prints the policy in force. The policy determines how much nodes trust the fraud reports about a
 subject, and the strictest advice that these reports can lead to. Version 0 is the built-in policy.
 
 To change the policy, save the output to a file, edit it, and pass it to "risknet policy set".`,
-		Example: "  risknet policy show > policy.yaml", Args: cobra.NoArgs,
+		Example: "  risknet policy show > policy.yaml",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.WithNode(cmd, func(c *client.Client) error {
 				policy, err := c.Policy(cmd.Context())
@@ -37,7 +45,8 @@ To change the policy, save the output to a file, edit it, and pass it to "riskne
 				out := client.WritePolicy(policy)
 				return cli.Emit(cmd, out, func(w io.Writer) { _ = yaml.NewEncoder(w).Encode(out) })
 			})
-		}}
+		},
+	}
 }
 
 type activatedPolicyJSON struct {
@@ -46,7 +55,9 @@ type activatedPolicyJSON struct {
 }
 
 func newPolicySetCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "set FILE", Short: "Put a new policy in force on every node",
+	cmd := &cobra.Command{
+		Use:   "set FILE",
+		Short: "Put a new policy in force on every node",
 		Long: `Puts the policy in FILE in force on every node. The policy affects every check in the network, so
 the command needs as many signatures from the hub's keys as the network requires for major changes.
 
@@ -57,7 +68,9 @@ change. It also fails if FILE changes no setting.
 Before it asks for confirmation, the command shows the changes, and how they would have affected the
 payments of the last 24 hours. To undo the change, use "risknet policy rollback", which needs
 network protocol 8 or later.`,
-		Example: "  risknet policy show > policy.yaml\n  risknet --profile hub.yaml policy set policy.yaml", Args: cobra.ExactArgs(1)}
+		Example: "  risknet policy show > policy.yaml\n  risknet --profile hub.yaml policy set policy.yaml",
+		Args:    cobra.ExactArgs(1),
+	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.Flags().Bool("no-trial", false, "skip the trial run of the policy on the payments of the last 24 hours")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -75,7 +88,8 @@ network protocol 8 or later.`,
 			}
 			printPolicyChanges(cmd, active, policy)
 			signer.AttachTrial(previewPolicy(cmd, policy))
-			if err := cli.Confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version); err != nil {
+			err = cli.Confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version)
+			if err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.SetPolicy{Policy: *policy}, nil, nil)
@@ -144,7 +158,9 @@ type policyRollbackJSON struct {
 }
 
 func newPolicyRollbackCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rollback", Short: "Go back to the previous policy",
+	cmd := &cobra.Command{
+		Use:   "rollback",
+		Short: "Go back to the previous policy",
 		Long: `Restores the settings of the previous policy on every node, under a new version number. A rollback
 needs a signature from only one of the hub's keys, because these settings were already approved. It
 works only if the current policy was set under network protocol 8 or later.
@@ -154,12 +170,16 @@ This keeps two operators who react to the same problem from restoring the faulty
 
 JSON: {"version","taken_back","like","size"}. "like" is the version whose settings were restored,
 and "size" is the number of ledger entries after the change.`,
-		Example: "  risknet policy rollback\n  risknet policy rollback --from 3 --yes", Args: cobra.NoArgs}
+		Example: "  risknet policy rollback\n  risknet policy rollback --from 3 --yes",
+		Args:    cobra.NoArgs,
+	}
 	from := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return cli.WithAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			if err := cli.RequireProtocol(cmd, c, firstProtocolWithPolicyRollback, "restore the earlier settings with risknet policy set"); err != nil {
+			err := cli.RequireProtocol(cmd, c, firstProtocolWithPolicyRollback,
+				"restore the earlier settings with risknet policy set")
+			if err != nil {
 				return err
 			}
 			active, previous, err := c.Policies(cmd.Context())
@@ -170,7 +190,9 @@ and "size" is the number of ledger entries after the change.`,
 				return err
 			}
 			printPolicyChanges(cmd, active, &previous.Policy)
-			if err := cli.Confirm(cmd, *yes, "Roll back from policy %d to policy %d on every node?", active.Version, previous.Policy.Version); err != nil {
+			err = cli.Confirm(cmd, *yes, "Roll back from policy %d to policy %d on every node?",
+				active.Version, previous.Policy.Version)
+			if err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RollbackPolicy{From: active.Version}, nil, nil)
@@ -179,7 +201,8 @@ and "size" is the number of ledger entries after the change.`,
 			}
 			out := policyRollbackJSON{active.Version + 1, active.Version, previous.Policy.Version, receipt.Leaf + 1}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.RestoredVersion, out.RolledBackVersion)
+				cli.Printf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n",
+					out.Version, out.RestoredVersion, out.RolledBackVersion)
 			})
 		})
 	}
@@ -195,7 +218,8 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case active.Version == 0:
 		return problem.Errorf("policy: the built-in policy 0 is in force, so there is no earlier policy to go back to")
 	case previous == nil:
-		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set", active.Version, active.Version)
+		return problem.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set",
+			active.Version, active.Version)
 	case previous.RolledBack && !hasFromFlag:
 		return problem.Errorf("policy: policy %d was already rolled back, and policy %d is now in force; nothing was done. To restore policy %d, run: risknet policy rollback --from %d",
 			previous.Policy.Version, active.Version, previous.Policy.Version, active.Version)
@@ -204,7 +228,9 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 }
 
 func newPolicyTryCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "try FILE", Short: "Show which past payments a policy would have stopped",
+	cmd := &cobra.Command{
+		Use:   "try FILE",
+		Short: "Show which past payments a policy would have stopped",
 		Long: `Repeats the past checks that your nodes have stored, using the policy in FILE and the rules in
 force. The output shows which allowed payments the policy would have stopped, and which stopped
 payments it would have allowed. If you have recorded their outcomes with "risknet decision outcome",
@@ -218,10 +244,14 @@ If you run this command as the hub, it asks one node of each member. Members sen
 counts.
 
 JSON: the same as for "risknet rules try". The field "unknown" counts the payments without a result.`,
-		Example: "  risknet policy show > policy.yaml\n  risknet policy try policy.yaml\n  risknet policy try policy.yaml --since 7d -o json", Args: cobra.ExactArgs(1)}
-	since := cmd.Flags().String("since", "24h", "include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+		Example: "  risknet policy show > policy.yaml\n  risknet policy try policy.yaml\n  risknet policy try policy.yaml --since 7d -o json",
+		Args:    cobra.ExactArgs(1),
+	}
+	since := cmd.Flags().String("since", "24h",
+		"include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	until := cmd.Flags().String("until", "", "include only payments before this `time`; if you pass a date, that day is included")
-	within := cmd.Flags().Duration("within", 10*time.Minute, "time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
+	within := cmd.Flags().Duration("within", 10*time.Minute,
+		"time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
 	examples := cmd.Flags().Uint32("examples", 5, "number of stopped payments to show as examples, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		req := &apiv1.TryRulesRequest{Examples: *examples}

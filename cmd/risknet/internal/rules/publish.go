@@ -28,7 +28,9 @@ type publicationJSON struct {
 }
 
 func newRulesPublishCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "publish FILE", Short: "Upload a rule set to the network, without putting it in force",
+	cmd := &cobra.Command{
+		Use:   "publish FILE",
+		Short: "Upload a rule set to the network, without putting it in force",
 		Long: `Uploads a rule set to the network, where it gets a version number. The set has no effect until you
 put it in force with --activate or "risknet rules activate". It then replaces all previous rules. To
 keep the current rules and add more, use "risknet rules add".
@@ -37,7 +39,9 @@ Before it asks for confirmation, the command shows how the set differs from the 
 how many payments of the last 24 hours it would have stopped.
 
 Pass "starter" as FILE to publish the rule set that comes with risknet.`,
-		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes", Args: cobra.ExactArgs(1)}
+		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes",
+		Args:    cobra.ExactArgs(1),
+	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
 	addTrialFlag(cmd)
@@ -49,7 +53,12 @@ Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 		if err != nil {
 			return err
 		}
-		out := publicationJSON{State: "published", Hash: program.Hash().String(), Rules: len(program.Rules()), Warnings: warningsOf(program)}
+		out := publicationJSON{
+			State:    "published",
+			Hash:     program.Hash().String(),
+			Rules:    len(program.Rules()),
+			Warnings: warningsOf(program),
+		}
 		noteWarnings(cmd, args[0], out.Warnings)
 		activeVersion, summary := noteChangesFromActive(cmd, source)
 		out.Summary = summary
@@ -151,7 +160,9 @@ type mergedRulesJSON struct {
 }
 
 func newRulesAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add FILE", Short: "Publish a new rule set made of the current rules and the rules in a file",
+	cmd := &cobra.Command{
+		Use:   "add FILE",
+		Short: "Publish a new rule set made of the current rules and the rules in a file",
 		Long: `Copies the rule set in force, adds the rules in FILE, and publishes the result as a new version. The
 new version has no effect until you put it in force with --activate or "risknet rules activate".
 
@@ -161,7 +172,9 @@ are always copied from the set in force.
 
 Before it asks for confirmation, the command shows how the new set would have affected the payments
 of the last 24 hours.`,
-		Example: "  risknet rules add one-rule.yaml --dry-run > rules.yaml\n  risknet rules add one-rule.yaml --activate --yes", Args: cobra.ExactArgs(1)}
+		Example: "  risknet rules add one-rule.yaml --dry-run > rules.yaml\n  risknet rules add one-rule.yaml --activate --yes",
+		Args:    cobra.ExactArgs(1),
+	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
 	addTrialFlag(cmd)
@@ -182,9 +195,12 @@ of the last 24 hours.`,
 		if *dryRun {
 			return cli.Emit(cmd, out, func(w io.Writer) { _, _ = w.Write(source) })
 		}
-		if out.Source = ""; len(out.Added)+len(out.Replaced) == 0 {
+		out.Source = ""
+		if len(out.Added)+len(out.Replaced) == 0 {
 			out.Version, out.State = out.Before, "active"
-			return cli.Emit(cmd, out, func(w io.Writer) { cli.Printf(w, "rule set %d has these rules already\n", out.Before) })
+			return cli.Emit(cmd, out, func(w io.Writer) {
+				cli.Printf(w, "rule set %d has these rules already\n", out.Before)
+			})
 		}
 		trial := tryRulesOnLastDay(cmd, source)
 		out.Trial = trial.Text
@@ -212,7 +228,11 @@ func readRulesToAdd(cmd *cobra.Command, path string) ([]byte, error) {
 
 // mergeWithActive adds rules to the active set. It prints the changes and any new warnings.
 func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRulesJSON, error) {
-	out := mergedRulesJSON{publicationJSON: publicationJSON{State: "merged", Warnings: []warningJSON{}, Summary: []string{}}, Added: []string{}, Replaced: []string{}}
+	out := mergedRulesJSON{
+		publicationJSON: publicationJSON{State: "merged", Warnings: []warningJSON{}, Summary: []string{}},
+		Added:           []string{},
+		Replaced:        []string{},
+	}
 	c, err := cli.Dial(cmd)
 	if err != nil {
 		return out, err
@@ -222,7 +242,8 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	if err != nil {
 		return out, err
 	}
-	if out.Before = sets.Active; out.Before == 0 {
+	out.Before = sets.Active
+	if out.Before == 0 {
 		return out, problem.Errorf("rules: cannot add rules because no set is in force; publish a complete set with risknet rules publish --activate")
 	}
 	current, err := c.RuleSource(cmd.Context(), out.Before)
@@ -241,17 +262,23 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 	if err != nil {
 		return out, err
 	}
-	out.Source, out.Hash, out.Rules = string(merged.Source), after.Hash().String(), len(after.Rules())
-	out.Added, out.Replaced = append(out.Added, merged.Added...), append(out.Replaced, merged.Replaced...)
+	out.Source = string(merged.Source)
+	out.Hash = after.Hash().String()
+	out.Rules = len(after.Rules())
+	out.Added = append(out.Added, merged.Added...)
+	out.Replaced = append(out.Replaced, merged.Replaced...)
 	oldWarnings := before.Warnings()
 	for _, warning := range after.Warnings() {
-		if !slices.ContainsFunc(oldWarnings, func(o rules.Warning) bool { return o.Rule == warning.Rule && o.Text == warning.Text }) {
+		if !slices.ContainsFunc(oldWarnings, func(o rules.Warning) bool {
+			return o.Rule == warning.Rule && o.Text == warning.Text
+		}) {
 			out.Warnings = append(out.Warnings, newWarningJSON(warning))
 			cli.Note(cmd, "warning: %s", warning)
 		}
 	}
 	if len(out.Replaced) > 0 {
-		cli.Note(cmd, "%s in the active set would be replaced: %s", i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
+		cli.Note(cmd, "%s in the active set would be replaced: %s",
+			i18n.Count(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
 	}
 	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
 	return out, nil
@@ -267,7 +294,8 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 			return err
 		}
 		if sets.Active != out.Before {
-			return problem.Errorf("rules: rule set %d replaced rule set %d while this command was running, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
+			return problem.Errorf("rules: rule set %d replaced rule set %d while this command was running, so nothing was sent; run the command again to add your rules to the new set",
+				sets.Active, out.Before)
 		}
 		if activate {
 			if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {
@@ -277,7 +305,8 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 		if out.Version, err = publishRuleSet(cmd, c, signer, source); err != nil {
 			return err
 		}
-		if out.State = "published"; activate {
+		out.State = "published"
+		if activate {
 			if err := c.ReplaceRules(cmd.Context(), signer, out.Version, out.Before); err != nil {
 				return err
 			}

@@ -25,7 +25,9 @@ const firstProtocolWithApproval = 5
 const rollbackCooldown = 10 * time.Minute
 
 func newRulesRollbackCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rollback [VERSION]", Short: "Go back to the previous rule set, or to an earlier version",
+	cmd := &cobra.Command{
+		Use:   "rollback [VERSION]",
+		Short: "Go back to the previous rule set, or to an earlier version",
 		Long: `Puts the previous rule set back in force on every node. To go back to any other set that was once in
 force, pass its VERSION; this needs network protocol 5 or later. A rollback needs a signature from
 only one of the hub's keys.
@@ -33,7 +35,9 @@ only one of the hub's keys.
 For 10 minutes after a rollback, the command refuses another rollback unless you pass VERSION or
 --from. Otherwise, two operators reacting to the same problem could go back two sets. Networks
 with protocol 4 or older do not have this safeguard.`,
-		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes", Args: cobra.MaximumNArgs(1)}
+		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes",
+		Args:    cobra.MaximumNArgs(1),
+	}
 	fromVersion := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -22,9 +22,23 @@ import (
 
 func NewRulesCommand() *cobra.Command {
 	return cli.NewCommandGroup("rules", "Write, test, publish and activate the rules that nodes apply to payments",
-		newRulesLintCommand(), newRulesTestCommand(), cli.WithDraftFlag(newRulesPublishCommand()), cli.WithDraftFlag(newRulesAddCommand()),
-		cli.WithDraftFlag(newRulesActivateCommand()), cli.WithDraftFlag(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(), newRulesShowCommand(),
-		newRulesDiffCommand(), newRulesFactsCommand(), newRulesTryCommand(), newRulesHitsCommand(), newRulesAskedCommand())
+		newRulesLintCommand(),
+		newRulesTestCommand(),
+		cli.WithDraftFlag(newRulesPublishCommand()),
+		cli.WithDraftFlag(newRulesAddCommand()),
+		cli.WithDraftFlag(newRulesActivateCommand()),
+		cli.WithDraftFlag(newRulesStageCommand()),
+		newRulesRollbackCommand(),
+		newRulesOffCommand(),
+		newRulesBrakeCommand(),
+		newRulesHistoryCommand(),
+		newRulesShowCommand(),
+		newRulesDiffCommand(),
+		newRulesFactsCommand(),
+		newRulesTryCommand(),
+		newRulesHitsCommand(),
+		newRulesAskedCommand(),
+	)
 }
 
 // starterName is the file argument that selects the built-in rule set.
@@ -90,7 +104,9 @@ type lintJSON struct {
 }
 
 func newRulesLintCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lint FILE…", Short: "Check rule set files for errors and likely mistakes",
+	cmd := &cobra.Command{
+		Use:   "lint FILE…",
+		Short: "Check rule set files for errors and likely mistakes",
 		Long: `Checks rule set files, and shows each error with its line and column. It also warns about a rule
 that is valid but probably wrong, for example because the rule:
 
@@ -101,7 +117,9 @@ that is valid but probably wrong, for example because the rule:
 
 Warnings do not prevent nodes from running the rules. They make this command fail only with
 --strict.`,
-		Example: "  risknet rules lint rules.yaml\n  risknet rules lint --strict rules.yaml", Args: cobra.MinimumNArgs(1)}
+		Example: "  risknet rules lint rules.yaml\n  risknet rules lint --strict rules.yaml",
+		Args:    cobra.MinimumNArgs(1),
+	}
 	strict := cmd.Flags().Bool("strict", false, "treat warnings as errors")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var out []lintJSON
@@ -122,7 +140,8 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 			return err
 		}
 		if failed > 0 {
-			return problem.Errorf("rules: problems in %d of %s; fix the errors above and try again", failed, i18n.Count(len(out), "file"))
+			return problem.Errorf("rules: problems in %d of %s; fix the errors above and try again",
+				failed, i18n.Count(len(out), "file"))
 		}
 		if *strict && warnings > 0 {
 			return problem.Errorf("rules: %s; correct the rules, or omit --strict", i18n.Count(warnings, "warning"))
@@ -212,7 +231,13 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 					return err
 				}
 				for _, r := range results {
-					out = append(out, testJSON{Name: r.Name, Line: r.Line, Passed: r.Diff == "", Diff: r.Diff, diffText: r.DiffText()})
+					out = append(out, testJSON{
+						Name:     r.Name,
+						Line:     r.Line,
+						Passed:   r.Diff == "",
+						Diff:     r.Diff,
+						diffText: r.DiffText(),
+					})
 					if r.Diff != "" {
 						failed++
 					}
@@ -222,7 +247,8 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 				return err
 			}
 			if failed > 0 {
-				return problem.Errorf("rules: %d of %s failed; correct the rules or the tests", failed, i18n.Count(len(out), "test"))
+				return problem.Errorf("rules: %d of %s failed; correct the rules or the tests",
+					failed, i18n.Count(len(out), "test"))
 			}
 			return nil
 		}}
@@ -246,7 +272,8 @@ func testFiles(args []string) ([]string, error) {
 			return []string{path}, nil
 		}
 	}
-	return nil, problem.Errorf("tests: neither %s nor %s exists; create one of them, or specify a test file", ownTests, commonTests)
+	return nil, problem.Errorf("tests: neither %s nor %s exists; create one of them, or specify a test file",
+		ownTests, commonTests)
 }
 
 func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {

@@ -28,7 +28,9 @@ type ruleStageJSON struct {
 }
 
 func newRulesStageCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "stage VERSION shadow|INSTITUTION…|everywhere|off", Short: "Roll out a rule set in stages: first in shadow mode, then at some institutions, then everywhere",
+	cmd := &cobra.Command{
+		Use:   "stage VERSION shadow|INSTITUTION…|everywhere|off",
+		Short: "Roll out a rule set in stages: first in shadow mode, then at some institutions, then everywhere",
 		Long: `Rolls out a published rule set in stages. Run the command once for each stage. You can also go back
 to an earlier stage. The stages are:
 
@@ -47,7 +49,9 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
   may_stop   the value of --may-stop, in percent
   ended      the version of another set, if this command ended the rollout of that set
   size       the number of ledger entries after the change`,
-		Example: "  risknet rules stage 3 shadow\n  risknet rules stage 3 Bank Wallet --may-stop 2%\n  risknet rules stage 3 everywhere\n  risknet rules stage 3 off --yes", Args: cobra.MinimumNArgs(2)}
+		Example: "  risknet rules stage 3 shadow\n  risknet rules stage 3 Bank Wallet --may-stop 2%\n  risknet rules stage 3 everywhere\n  risknet rules stage 3 off --yes",
+		Args:    cobra.MinimumNArgs(2),
+	}
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	stopLimit := addStopLimitFlag(cmd)
 	addTrialFlag(cmd)
@@ -82,7 +86,11 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 // parseStage parses a rollout stage: "shadow", "everywhere", "off", or a list of the institutions
 // at which the set becomes active.
 func parseStage(words []string) (*risk.SetRulesStage, error) {
-	stages := map[string]risk.RulesStage{"off": risk.RulesNotStaged, "shadow": risk.RulesInShadow, "everywhere": risk.RulesEverywhere}
+	stages := map[string]risk.RulesStage{
+		"off":        risk.RulesNotStaged,
+		"shadow":     risk.RulesInShadow,
+		"everywhere": risk.RulesEverywhere,
+	}
 	for _, word := range words {
 		if stage, ok := stages[strings.ToLower(word)]; ok {
 			if len(words) > 1 {
@@ -97,8 +105,12 @@ func parseStage(words []string) (*risk.SetRulesStage, error) {
 }
 
 // changeRulesStage asks for confirmation and moves a rule set to a rollout stage.
-func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage, yes bool) error {
-	if err := cli.RequireProtocol(cmd, c, firstProtocolWithStages, "use risknet rules activate %d without --may-stop", params.Version); err != nil {
+func changeRulesStage(
+	cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage, yes bool,
+) error {
+	err := cli.RequireProtocol(cmd, c, firstProtocolWithStages,
+		"use risknet rules activate %d without --may-stop", params.Version)
+	if err != nil {
 		return err
 	}
 	if err := verifyInstitutions(cmd, c, params.Institutions); err != nil {
@@ -115,7 +127,15 @@ func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Autho
 	if err != nil {
 		return err
 	}
-	out := ruleStageJSON{Version: params.Version, Stage: params.Stage.String(), Institutions: params.Institutions, MayStop: float64(params.StopLimitPPM) / 10_000, InForce: sets.Active, Ended: endedRolloutVersion(sets, params.Version), Size: receipt.Leaf + 1}
+	out := ruleStageJSON{
+		Version:      params.Version,
+		Stage:        params.Stage.String(),
+		Institutions: params.Institutions,
+		MayStop:      float64(params.StopLimitPPM) / 10_000,
+		InForce:      sets.Active,
+		Ended:        endedRolloutVersion(sets, params.Version),
+		Size:         receipt.Leaf + 1,
+	}
 	if params.Stage == risk.RulesEverywhere {
 		out.InForce = params.Version
 		if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == params.Version {
@@ -140,7 +160,8 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 	for _, node := range nodes {
 		validNames = append(validNames, node.Institution)
 	}
-	err = problem.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status", strings.Join(missing, ", "))
+	err = problem.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status",
+		strings.Join(missing, ", "))
 	if nearest := rules.Nearest(strings.ToLower(missing[0]), validNames); nearest != "" {
 		return problem.Errorf("%w; did you mean %q?", err, nearest)
 	}
@@ -149,8 +170,11 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 
 // stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
 // set at any institution, stageQuestion first prints what would change.
-func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage) (string, error) {
-	stopLimit, warning := cli.Percentage(params.StopLimitPPM), endedRolloutWarning(sets, params.Version)
+func stageQuestion(
+	cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage,
+) (string, error) {
+	stopLimit := cli.Percentage(params.StopLimitPPM)
+	warning := endedRolloutWarning(sets, params.Version)
 	switch {
 	case params.Stage == risk.RulesNotStaged:
 		return cli.Tr("Stop running rule set %d, on every node?", params.Version), nil
@@ -159,12 +183,14 @@ func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, 
 	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
 		return "", problem.Errorf("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
 	case params.Version == sets.Active:
-		return cli.Tr("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+		return cli.Tr("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.",
+			params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
 	}
 	trial := previewRules(cmd, c, signer, sets, params.Version, stopLimit)
 	question := cli.Tr("Put rule set %d in force on every node, in place of %d?", params.Version, sets.Active)
 	if params.Stage == risk.RulesAtSomeInstitutions {
-		question = cli.Tr("Put rule set %d in force at %s, in place of %d?", params.Version, strings.Join(params.Institutions, ", "), sets.Active)
+		question = cli.Tr("Put rule set %d in force at %s, in place of %d?",
+			params.Version, strings.Join(params.Institutions, ", "), sets.Active)
 	}
 	return question + warning + stopLimitText(stopLimit, sets.Active, trial), nil
 }
@@ -176,7 +202,8 @@ func (s ruleStageJSON) print(w io.Writer) {
 	case risk.RulesInShadow.String():
 		cli.Printf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
 	case risk.RulesAtSomeInstitutions.String():
-		cli.Printf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n", s.Version, strings.Join(s.Institutions, ", "), s.InForce)
+		cli.Printf(w, "rule set %d is in force at %s, and in shadow at all others; to compare it with %d: risknet rules hits\n",
+			s.Version, strings.Join(s.Institutions, ", "), s.InForce)
 	default:
 		cli.Printf(w, "rule set %d is in force\n", s.Version)
 	}

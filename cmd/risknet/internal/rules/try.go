@@ -21,7 +21,9 @@ import (
 )
 
 func newRulesTryCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "try FILE|VERSION", Short: "Show which past payments a rule set would have stopped",
+	cmd := &cobra.Command{
+		Use:   "try FILE|VERSION",
+		Short: "Show which past payments a rule set would have stopped",
 		Long: `Runs a rule set on the past payments that your nodes have stored, and compares the result with the
 set in force. The output shows which allowed payments the new set would have stopped, and which
 stopped payments it would have allowed. "Stopped" means any advice stricter than observe. Advice
@@ -51,10 +53,14 @@ JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut",
   blind          for each rule, the payments for which a counter such as payer.count_1h had no data yet
 "stopped" and "released" each contain "payments", "few" (the number of members that answered "few"),
 a count for each outcome, and the lists by_rule, by_advice, by_channel and by_amount.`,
-		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json", Args: cobra.ExactArgs(1)}
-	since := cmd.Flags().String("since", "24h", "include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json",
+		Args:    cobra.ExactArgs(1),
+	}
+	since := cmd.Flags().String("since", "24h",
+		"include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	until := cmd.Flags().String("until", "", "include only payments before this `time`; if you pass a date, that day is included")
-	within := cmd.Flags().Duration("within", 10*time.Minute, "time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
+	within := cmd.Flags().Duration("within", 10*time.Minute,
+		"time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
 	examples := cmd.Flags().Uint32("examples", 5, "number of stopped payments to show as examples, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		req := &apiv1.TryRulesRequest{Examples: *examples}
@@ -113,7 +119,8 @@ func parseTrialPeriod(since, until string, now time.Time) (start, end int64, err
 	if since == "" {
 		return 0, 0, cli.Usagef("since: the value is empty; specify a time such as 7d, or omit the flag to use the last 24 hours")
 	}
-	if start, end, err = cli.ParsePastPeriodWithEndFlag("until", since, until, now); err == nil && start > now.UnixMilli() {
+	start, end, err = cli.ParsePastPeriodWithEndFlag("until", since, until, now)
+	if err == nil && start > now.UnixMilli() {
 		err = cli.Usagef("since: %s is in the future; specify a time in the past", since)
 	}
 	return start, end, err
@@ -157,7 +164,8 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), previewTrialTimeout)
 	defer cancel()
-	req.FromMs, req.Seconds = wallclock.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
+	req.FromMs = wallclock.Now().Add(-trialPeriod).UnixMilli()
+	req.Seconds = nodeTrialSeconds
 	trial, err := requestTrial(ctx, cmd, req)
 	var text i18n.Text
 	switch {
@@ -170,7 +178,8 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 		}
 	case len(trial.Missing) > 0:
 		node := trial.Missing[0]
-		text = i18n.Textf("not tried: %s %s", cli.OneLine(node.Name), i18n.Pair(cli.OneLine(node.Why), cli.OneLine(node.WhyInChinese)))
+		text = i18n.Textf("not tried: %s %s", cli.OneLine(node.Name),
+			i18n.Pair(cli.OneLine(node.Why), cli.OneLine(node.WhyInChinese)))
 	default:
 		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
 	}

@@ -66,7 +66,15 @@ type trialJSON struct {
 }
 
 func newTallyJSON(t *apiv1.Tally) tallyJSON {
-	return tallyJSON{t.GetName(), shared.NewCountJSON(t.GetAll()), shared.NewCountJSON(t.GetApproved()), shared.NewCountJSON(t.GetDeclined()), shared.NewCountJSON(t.GetChargedBack()), shared.NewCountJSON(t.GetConfirmedFraud()), shared.NewCountJSON(t.GetConfirmedGood())}
+	return tallyJSON{
+		t.GetName(),
+		shared.NewCountJSON(t.GetAll()),
+		shared.NewCountJSON(t.GetApproved()),
+		shared.NewCountJSON(t.GetDeclined()),
+		shared.NewCountJSON(t.GetChargedBack()),
+		shared.NewCountJSON(t.GetConfirmedFraud()),
+		shared.NewCountJSON(t.GetConfirmedGood()),
+	}
 }
 
 // sortedTallies converts tallies and sorts them, largest first.
@@ -80,17 +88,35 @@ func sortedTallies(tallies []*apiv1.Tally) []tallyJSON {
 }
 
 func newChangeJSON(c *apiv1.Change) changedPaymentsJSON {
-	return changedPaymentsJSON{newTallyJSON(c.GetAll()), sortedTallies(c.GetByRule()), sortedTallies(c.GetByAdvice()), sortedTallies(c.GetByChannel()), sortedTallies(c.GetByAmount())}
+	return changedPaymentsJSON{
+		newTallyJSON(c.GetAll()),
+		sortedTallies(c.GetByRule()),
+		sortedTallies(c.GetByAdvice()),
+		sortedTallies(c.GetByChannel()),
+		sortedTallies(c.GetByAmount()),
+	}
 }
 
 func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
-	out := &trialJSON{CoverageJSON: shared.NewCoverageJSON(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), CurrentlyAllowed: shared.NewCountJSON(r.Passing),
-		Stopped: newChangeJSON(r.Stopped), NewlyAllowed: newChangeJSON(r.Released), MissingCounters: sortedTallies(r.Blind), Examples: []trialExampleJSON{}, result: r}
+	out := &trialJSON{
+		CoverageJSON:     shared.NewCoverageJSON(r.Reach),
+		InForce:          r.Version,
+		Hash:             fmt.Sprintf("%x", r.Hash),
+		CurrentlyAllowed: shared.NewCountJSON(r.Passing),
+		Stopped:          newChangeJSON(r.Stopped),
+		NewlyAllowed:     newChangeJSON(r.Released),
+		MissingCounters:  sortedTallies(r.Blind),
+		Examples:         []trialExampleJSON{},
+		result:           r,
+	}
 	if r.Unknown != nil {
 		out.Unknown = new(shared.NewCountJSON(r.Unknown))
 	}
 	for _, e := range r.Examples {
-		out.Examples = append(out.Examples, trialExampleJSON{e.DecisionId, e.TransactionId, cli.TimeText(e.AtMs), e.Amount, e.Currency, e.Advice, append([]string{}, e.Rules...), e.Outcome, e.AtMs})
+		out.Examples = append(out.Examples, trialExampleJSON{
+			e.DecisionId, e.TransactionId, cli.TimeText(e.AtMs), e.Amount, e.Currency, e.Advice,
+			append([]string{}, e.Rules...), e.Outcome, e.AtMs,
+		})
 	}
 	return out
 }
@@ -109,7 +135,8 @@ func (t *trialJSON) print(w io.Writer) {
 		if tally.Payments == 0 {
 			continue
 		}
-		cli.Printf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.CountJSON)
+		cli.Printf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n",
+			tally.Name, tally.CountJSON)
 	}
 	t.Stopped.printBreakdown(w, cli.Tr("{column}would stop"))
 	t.NewlyAllowed.printBreakdown(w, cli.Tr("{column}would let through"))
@@ -123,7 +150,15 @@ func (t *trialJSON) print(w io.Writer) {
 	var rows []table.Row
 	for _, e := range t.Examples {
 		outcome := cli.Glossed(e.Outcome, trialOutcomesInChinese[e.Outcome])
-		rows = append(rows, table.Row{cli.LocalTime(e.atMs), cli.AdviceText(e.Advice), cli.OneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), cli.Tr("%s", outcome), e.Decision})
+		rows = append(rows, table.Row{
+			cli.LocalTime(e.atMs),
+			cli.AdviceText(e.Advice),
+			cli.OneLine(e.Transaction),
+			client.AmountText(e.Amount, e.Currency),
+			strings.Join(e.Rules, " "),
+			cli.Tr("%s", outcome),
+			e.Decision,
+		})
 	}
 	cli.PrintTable(w, cli.Columns("time", "advice", "transaction", "amount", "rules", "outcome", "id"), rows)
 }
@@ -150,7 +185,8 @@ func (c *changedPaymentsJSON) printBreakdown(w io.Writer, title string) {
 }
 
 func tallyHeader(title string) table.Row {
-	return append(table.Row{title}, cli.Columns("payments", "confirmed fraud", "charged back", "confirmed good", "approved", "declined")...)
+	return append(table.Row{title},
+		cli.Columns("payments", "confirmed fraud", "charged back", "confirmed good", "approved", "declined")...)
 }
 
 func tallyRow(name string, t *tallyJSON) table.Row {

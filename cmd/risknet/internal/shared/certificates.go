@@ -122,7 +122,10 @@ func FilterValidCertificates(cmd *cobra.Command, c *client.Client, certs []Issue
 		}
 	}
 	return slices.DeleteFunc(certs, func(issued IssuedCertificate) bool {
-		_, err := issued.cert.Verify(x509.VerifyOptions{Roots: tlsConfig.RootCAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+		_, err := issued.cert.Verify(x509.VerifyOptions{
+			Roots:     tlsConfig.RootCAs,
+			KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+		})
 		return revokedKeys[issued.Fingerprint] || err != nil
 	}), nil
 }

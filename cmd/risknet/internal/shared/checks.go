@@ -16,13 +16,22 @@ import (
 // CheckFlags lists the flags that describe a payment. Each flag sets the payment's field of the
 // same name, with underscores in place of hyphens.
 var CheckFlags = []struct{ Name, Usage string }{
-	{"amount", "amount of the payment in minor units, such as 1250 for 12.50 yuan"}, {"amount-decimal", "amount of the payment as a decimal number, such as 12.50"},
+	{"amount", "amount of the payment in minor units, such as 1250 for 12.50 yuan"},
+	{"amount-decimal", "amount of the payment as a decimal number, such as 12.50"},
 	{"currency", "currency of the payment, as an ISO 4217 code such as CNY"},
-	{"mcc", "merchant category code, four digits"}, {"channel", "how the payer pays: " + strings.Join(risk.Channels.Words(), ", ")},
-	{"scene", "whether the payment crosses the border (inbound is a foreign wallet at a domestic merchant, outbound is the reverse): " + strings.Join(risk.Scenes.Words(), ", ")},
-	{"country", "country where the payment is accepted, as a two-letter ISO 3166 code such as CN"}, {"payer-country", "country where the payer's account is held, such as CN"},
-	{"phase", "when the check is made: before (pre), during (in) or after (post) the payment"}, {"purpose", "what the answer is used for: transaction_screening, onboarding, aml or investigation"},
-	{"time", "when the payment was made (default: now; there is no default with --phase post)"}, {"transaction-id", "id of the payment in your own system"},
+	{"mcc", "merchant category code, four digits"},
+	{"channel", "how the payer pays: " + strings.Join(risk.Channels.Words(), ", ")},
+	{
+		"scene",
+		"whether the payment crosses the border (inbound is a foreign wallet at a domestic merchant, outbound is the reverse): " +
+			strings.Join(risk.Scenes.Words(), ", "),
+	},
+	{"country", "country where the payment is accepted, as a two-letter ISO 3166 code such as CN"},
+	{"payer-country", "country where the payer's account is held, such as CN"},
+	{"phase", "when the check is made: before (pre), during (in) or after (post) the payment"},
+	{"purpose", "what the answer is used for: transaction_screening, onboarding, aml or investigation"},
+	{"time", "when the payment was made (default: now; there is no default with --phase post)"},
+	{"transaction-id", "id of the payment in your own system"},
 }
 
 // CheckOptions holds the flags of "risknet check".
@@ -37,13 +46,15 @@ type CheckOptions struct {
 // SetKind applies --kind. With a kind, each line of the file is by default one identifier of that
 // kind. If kind is empty, the file must be a table.
 func (o *CheckOptions) SetKind(kind string) {
-	if o.kind = kind; kind != "" {
+	o.kind = kind
+	if kind != "" {
 		o.Table.DefaultFormat = client.FormatValues
 	}
 }
 
 func AddNoSubjectsFlag(cmd *cobra.Command, q *client.Question) {
-	cmd.Flags().BoolVar(&q.NoSubjects, "no-subjects", false, "accept a payment without identifiers, and check it against the rules only")
+	cmd.Flags().BoolVar(&q.NoSubjects, "no-subjects", false,
+		"accept a payment without identifiers, and check it against the rules only")
 }
 
 func AddAmountUnitFlag(cmd *cobra.Command, q *client.Question) {
@@ -85,14 +96,21 @@ func (o *CheckOptions) ReadFlags(cmd *cobra.Command) error {
 	case len(o.Subjects) == 0 && !o.Question.NoSubjects:
 		return cli.Usagef("subject: is missing; use --subject KIND=VALUE or --file, or add --no-subjects if the payment has no identifiers")
 	}
-	if payment := o.Question.Payment; (payment.GetAmount() != 0 || payment.GetAmountDecimal() != "") && payment.GetCurrency() == "" {
+	payment := o.Question.Payment
+	if (payment.GetAmount() != 0 || payment.GetAmountDecimal() != "") && payment.GetCurrency() == "" {
 		return cli.Usagef("currency: an amount requires a currency, such as --currency CNY")
 	}
 	return o.Question.Validate()
 }
 
-func IsKind(name string) bool { _, err := risk.ParseKind(name); return err == nil }
-func IsRole(name string) bool { _, err := risk.ParseRole(name); return err == nil }
+func IsKind(name string) bool {
+	_, err := risk.ParseKind(name)
+	return err == nil
+}
+func IsRole(name string) bool {
+	_, err := risk.ParseRole(name)
+	return err == nil
+}
 
 type answerJSON struct {
 	Line     int                  `json:"line"`
@@ -116,7 +134,8 @@ type FailedCheckJSON struct {
 
 // OpenRows returns a reader for a file of checks.
 func (o *CheckOptions) OpenRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-	if options.Identity = o.kind; IsOnePerLine(options.Format) {
+	options.Identity = o.kind
+	if IsOnePerLine(options.Format) {
 		if _, err := cli.ParseKind(o.kind); err != nil {
 			return nil, err
 		}
@@ -158,13 +177,24 @@ func (w *AnswerWriter) WriteAnswer(a client.Answer) error {
 		return w.Rows.Write(FailedCheckJSON{a.Line, a.Error})
 	}
 	w.Status = stricterStatus(w.Status, ExitStatusForAdvice(a.Response.Advice, a.Response.Enforced()))
-	return w.Rows.Write(answerJSON{a.Line, a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), a.Response.Enforced(), a.Response.OtherInstitution.GetName(),
-		a.Response.DecisionId, a.Response.ResponseCode, a.Response.BrakedRules, apiv1.SettlementOf(a.Response)})
+	return w.Rows.Write(answerJSON{
+		a.Line,
+		a.Response.Advice,
+		a.Response.Listed,
+		apiv1.ReasonsOf(a.Response.Reasons),
+		a.Response.Enforced(),
+		a.Response.OtherInstitution.GetName(),
+		a.Response.DecisionId,
+		a.Response.ResponseCode,
+		a.Response.BrakedRules,
+		apiv1.SettlementOf(a.Response),
+	})
 }
 
 func (w *AnswerWriter) FailedChecksError(answered int) error {
 	if w.failedCount > 0 {
-		return problem.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer", cli.FormatCount(w.failedCount), cli.FormatCount(answered))
+		return problem.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer",
+			cli.FormatCount(w.failedCount), cli.FormatCount(answered))
 	}
 	return nil
 }

@@ -23,9 +23,10 @@ type customerFileFlags struct {
 func AddCustomerFileFlags(cmd *cobra.Command, kindUsage string) *customerFileFlags {
 	flags := cmd.Flags()
 	f := &customerFileFlags{
-		kind:                  cli.KindFlag(cmd, kindUsage+" (default merchant)"),
-		table:                 cli.AddTableFlags(cmd, cli.ListFormatsHelp),
-		acceptsRoundedNumbers: flags.Bool("exact", false, "accept numbers that look rounded by a spreadsheet (only zeros after the 15th digit)"),
+		kind:  cli.KindFlag(cmd, kindUsage+" (default merchant)"),
+		table: cli.AddTableFlags(cmd, cli.ListFormatsHelp),
+		acceptsRoundedNumbers: flags.Bool("exact", false,
+			"accept numbers that look rounded by a spreadsheet (only zeros after the 15th digit)"),
 	}
 	f.table.DefaultFormat = client.FormatValues
 	return f
@@ -66,7 +67,8 @@ func (f *customerFileFlags) Read(cmd *cobra.Command, c *client.Client, path stri
 	}
 	customers := &CustomerList{}
 	reject := func(line int, err error) {
-		if customers.ErrorCount++; customers.ErrorCount <= maxShownLines {
+		customers.ErrorCount++
+		if customers.ErrorCount <= maxShownLines {
 			customers.lineErrors = append(customers.lineErrors, i18n.Textf("line %d: %v", line, err))
 		}
 	}
@@ -110,7 +112,8 @@ func (customers *CustomerList) NoteSkippedLines(cmd *cobra.Command, path string)
 // institution still has to confirm or reject each match.
 func (customers *CustomerList) WatchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*LinkJSON, error) {
 	if codes := customers.creditCodes; codes != nil && codes.Unreadable > 0 {
-		cli.Note(cmd, "warning: failed to read %s, so the affected merchants are not compared with reported cases: %v", i18n.Count(codes.Unreadable, "credit code"), codes.FirstError)
+		cli.Note(cmd, "warning: failed to read %s, so the affected merchants are not compared with reported cases: %v",
+			i18n.Count(codes.Unreadable, "credit code"), codes.FirstError)
 	}
 	matches, merchantNumbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
 	if client.IsLinksServiceUnavailable(err) { // the node is too old to find such matches

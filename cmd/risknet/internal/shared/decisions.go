@@ -27,7 +27,8 @@ func NoteMissingDecisions(cmd *cobra.Command, page *apiv1.ListDecisionsResponse,
 // decisionRetentionText is page.KeptSince in the user's language. Stored "allow" answers go back to
 // AllowedFromMs, and stricter answers to AdvisedFromMs.
 func decisionRetentionText(page *apiv1.ListDecisionsResponse) string {
-	allowedFrom, advisedFrom := cli.LocalTime(page.AllowedFromMs), cli.LocalTime(page.AdvisedFromMs)
+	allowedFrom := cli.LocalTime(page.AllowedFromMs)
+	advisedFrom := cli.LocalTime(page.AdvisedFromMs)
 	switch {
 	case page.AllowedFromMs > 0 && page.AdvisedFromMs > 0:
 		return cli.Tr("stored allow answers go back to %s, and all other answers to %s", allowedFrom, advisedFrom)

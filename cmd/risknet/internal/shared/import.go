@@ -23,24 +23,50 @@ var ReportFlags = []struct{ Name, Value, Usage string }{
 	{"code", "99", "risk type, as a number or a name from \"risknet codes\"; applies to any kind of identifier"},
 	{"level", "2", "severity of the risk: 1 (most severe), 2 or 3"},
 	{"list", "black", "list to put the identifiers on: black, hint or watch"},
-	{"expires", "720h", "when the listings expire: after a duration such as 30d, at a given time, or at the end of a day such as 2026-12-31"},
-	{"advice", "", "action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe for the watch list, step_up for the hint list and for level 3 of the black list, otherwise deny)"},
-	{"origin", "own", "where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (somebody else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list"},
+	{
+		"expires",
+		"720h",
+		"when the listings expire: after a duration such as 30d, at a given time, or at the end of a day such as 2026-12-31",
+	},
+	{
+		"advice",
+		"",
+		"action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe for the watch list, step_up for the hint list and for level 3 of the black list, otherwise deny)",
+	},
+	{
+		"origin",
+		"own",
+		"where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (somebody else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list",
+	},
 	{"tier", "2", "strength of the evidence: 0 suspicion, 1 probable, 2 established by an inquiry, 3 judged or confessed"},
 	{"role", "suspect", "role of the listed party in the case: suspect, victim or linked"},
 	{"category", "", "category of the risk, as short free text"},
-	{"purposes", "all", "purposes for which others may use the listings: all, or any of onboarding, transaction_screening, aml and investigation, joined with +"},
-	{"phases", "", "use the listings only in checks before (pre), during (in) or after (post) a payment; join several with +, such as pre+in (default: all phases)"},
+	{
+		"purposes",
+		"all",
+		"purposes for which others may use the listings: all, or any of onboarding, transaction_screening, aml and investigation, joined with +",
+	},
+	{
+		"phases",
+		"",
+		"use the listings only in checks before (pre), during (in) or after (post) a payment; join several with +, such as pre+in (default: all phases)",
+	},
 	{"legal-basis", "", "legal basis for the report, as free text"},
 	{"channel", "", "how you learned of the risk, as a source channel from \"risknet codes\""},
 	{"reference", "", "case or reference number, such as a case number assigned by an authority"},
 	{"handling", "0", "action that your institution took, as the number of a handling result from \"risknet codes\""},
-	{"occurred-from", "", "when the reported incident began"}, {"occurred-to", "", "when the reported incident ended"},
-	{"found", "", "when the reported incident was discovered"}, {"effective", "", "when the listing comes into force"}, {"review", "", "when the listing is due for review (default: halfway to its expiry)"},
+	{"occurred-from", "", "when the reported incident began"},
+	{"occurred-to", "", "when the reported incident ended"},
+	{"found", "", "when the reported incident was discovered"},
+	{"effective", "", "when the listing comes into force"},
+	{"review", "", "when the listing is due for review (default: halfway to its expiry)"},
 	{"source-date", "", "date of the source data (default: the day of the import)"},
-	{"note", "", "note in English, which every member can read"}, {"note-zh", "", "note in Chinese, which every member can read"},
-	{"exit-how", "", "how the listed party can appeal"}, {"exit-papers", "", "documents that the listed party needs for an appeal"},
-	{"exit-whom", "", "whom the listed party should contact to appeal"}, {"exit-days", "7", "number of days within which an appeal is answered"},
+	{"note", "", "note in English, which every member can read"},
+	{"note-zh", "", "note in Chinese, which every member can read"},
+	{"exit-how", "", "how the listed party can appeal"},
+	{"exit-papers", "", "documents that the listed party needs for an appeal"},
+	{"exit-whom", "", "whom the listed party should contact to appeal"},
+	{"exit-days", "7", "number of days within which an appeal is answered"},
 }
 
 // ImportMode says how reports are sent to the network.
@@ -59,7 +85,9 @@ func PrepareImport(cmd *cobra.Command, o ImportMode, path string, im *client.Imp
 		return nil, cli.Usagef("draft: --draft cannot be used with --sync or --here, which depend on the results of the reports; omit --sync and --here")
 	}
 	if path != "-" && !o.DryRun && cli.IsTerminal(os.Stdin) && cli.IsTerminal(os.Stderr) {
-		if err := cli.Confirm(cmd, o.Yes, "Add the identifiers in %s to the network's shared %s list?", path, cli.GlossedLists.Text(im.Template.Item.List.String())); err != nil {
+		err := cli.Confirm(cmd, o.Yes, "Add the identifiers in %s to the network's shared %s list?",
+			path, cli.GlossedLists.Text(im.Template.Item.List.String()))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -102,7 +130,8 @@ func (o *ImportMode) SourceOf(path string) string {
 func capExpiryAtNetworkLimit(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
 	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {
-		return cli.Usagef("expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
+		return cli.Usagef("expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less",
+			lifeErr.Code, lifeErr.Days, lifeErr.Days)
 	}
 	return err
 }
@@ -117,7 +146,8 @@ func ReportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 			return client.Report{}, err
 		}
 	}
-	template, err := client.NewReport(kind, wallclock.Now()), error(nil)
+	template := client.NewReport(kind, wallclock.Now())
+	var err error
 	if template.CodeTable, err = cli.ReadCodeTableFlag(cmd); err != nil {
 		return template, err
 	}
@@ -129,7 +159,8 @@ func ReportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 		if f.Name == "origin" && !cmd.Flags().Changed(f.Name) {
 			value = client.OriginOf(format)
 		}
-		if err := template.Set(strings.ReplaceAll(f.Name, "-", "_"), cli.ResolveReportTime(f.Name, value, wallclock.Now())); err != nil {
+		err := template.Set(strings.ReplaceAll(f.Name, "-", "_"), cli.ResolveReportTime(f.Name, value, wallclock.Now()))
+		if err != nil {
 			return client.Report{}, problem.Usage.Wrap(err)
 		}
 	}
@@ -164,12 +195,35 @@ type ImportJSON struct {
 }
 
 func NewImportJSON(r client.ImportResult, rejects *RejectsFile, duration time.Duration) ImportJSON {
-	return ImportJSON{ImportUndoJSON: NewImportUndoJSON(r), Read: r.Read, Accepted: r.Accepted, Unchanged: r.Unchanged, Revised: r.Revised, Extended: r.Extended, Suspended: r.Suspended,
-		Rejected: r.Rejected, RejectsFile: rejects.Name(), Seconds: duration.Seconds(), Size: r.Size, Ended: r.Ended, Lifted: r.Lifted, Moved: r.Moved, Here: r.Own, Masked: r.Masked}
+	return ImportJSON{
+		ImportUndoJSON: NewImportUndoJSON(r),
+		Read:           r.Read,
+		Accepted:       r.Accepted,
+		Unchanged:      r.Unchanged,
+		Revised:        r.Revised,
+		Extended:       r.Extended,
+		Suspended:      r.Suspended,
+		Rejected:       r.Rejected,
+		RejectsFile:    rejects.Name(),
+		Seconds:        duration.Seconds(),
+		Size:           r.Size,
+		Ended:          r.Ended,
+		Lifted:         r.Lifted,
+		Moved:          r.Moved,
+		Here:           r.Own,
+		Masked:         r.Masked,
+	}
 }
 
 func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry bool) {
-	counts := []any{cli.FormatCount(r.Read), cli.FormatCount(r.Accepted), cli.FormatCount(r.Unchanged), cli.FormatCount(r.Revised), cli.FormatCount(r.Extended), cli.FormatCount(r.Rejected)}
+	counts := []any{
+		cli.FormatCount(r.Read),
+		cli.FormatCount(r.Accepted),
+		cli.FormatCount(r.Unchanged),
+		cli.FormatCount(r.Revised),
+		cli.FormatCount(r.Extended),
+		cli.FormatCount(r.Rejected),
+	}
 	if dry {
 		cli.Printf(w, "%s read: %s would be accepted, %s unchanged, %s revised, %s extended, %s rejected\n", counts...)
 	} else {
@@ -186,10 +240,12 @@ func PrintImport(w io.Writer, r client.ImportResult, rejects *RejectsFile, dry b
 		cli.Printf(w, "your nodes keep %s for as long as the listings are in force\n", i18n.Count(r.Own, "exception"))
 	}
 	if r.Masked > 0 {
-		cli.Printf(w, "personal numbers masked in the notes of %s, because every member can read the notes\n", i18n.Count(r.Masked, "record"))
+		cli.Printf(w, "personal numbers masked in the notes of %s, because every member can read the notes\n",
+			i18n.Count(r.Masked, "record"))
 	}
 	if r.Moved > 0 {
-		cli.Printf(w, "ended %s under the old token key; the identifiers were reported again with the new key\n", i18n.Count(r.Moved, "listing"))
+		cli.Printf(w, "ended %s under the old token key; the identifiers were reported again with the new key\n",
+			i18n.Count(r.Moved, "listing"))
 	}
 	rejects.Print(w)
 	if r.Size > 0 {
@@ -231,9 +287,11 @@ func verifySeparateListsSupported(cmd *cobra.Command, c *client.Client, o Import
 		return cli.RequireProtocol(cmd, c, firstProtocolWithSources, "use risknet list import")
 	}
 	if hasName {
-		return cli.Usagef("origin: the network uses protocol %d, but naming your own lists requires protocol %d; use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
+		return cli.Usagef("origin: the network uses protocol %d, but naming your own lists requires protocol %d; use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol",
+			network.Protocol, firstProtocolWithSources)
 	}
-	cli.Note(cmd, "the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing; give each list its own code (--code) until the hub raises the protocol to %d", network.Protocol, firstProtocolWithSources)
+	cli.Note(cmd, "the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing; give each list its own code (--code) until the hub raises the protocol to %d",
+		network.Protocol, firstProtocolWithSources)
 	return nil
 }
 
@@ -272,6 +330,7 @@ func PrintUndoCommand(w io.Writer, result client.ImportResult) {
 	case command == "":
 		cli.Printf(w, "this cannot be undone, because the network's protocol is below %d; to correct it, import the right data\n", client.UndoProtocol)
 	default:
-		cli.Printf(w, "this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n", client.UndoProtocol, command)
+		cli.Printf(w, "this cannot be undone, because the network's protocol is below %d; to end only the new listings, each as a false report: %s\n",
+			client.UndoProtocol, command)
 	}
 }

@@ -33,8 +33,20 @@ func NewLinkJSON(link *apiv1.MerchantLink, names client.IdentifiersByToken) *Lin
 	if link == nil {
 		return nil
 	}
-	return &LinkJSON{ID: link.Id, State: link.State, Value: names.Lookup(&apiv1.InboxEntry{Token: link.Merchant}), Acquirer: link.Acquirer, CaseListing: link.CaseListing,
-		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsFromOwnAcquirer: link.IsOwnCode, link: link}
+	return &LinkJSON{
+		ID:                link.Id,
+		State:             link.State,
+		Value:             names.Lookup(&apiv1.InboxEntry{Token: link.Merchant}),
+		Acquirer:          link.Acquirer,
+		CaseListing:       link.CaseListing,
+		Code:              link.Code,
+		Listing:           link.Listing,
+		Reason:            link.Reason,
+		IsDelivered:       link.State == "yes" && link.IsDelivered,
+		From:              link.Institution,
+		IsFromOwnAcquirer: link.IsOwnCode,
+		link:              link,
+	}
 }
 
 func NewLinksJSON(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*LinkJSON {
@@ -79,7 +91,8 @@ func LinkQuestionLines(rows []*LinkJSON) (lines []string) {
 // questions also appear in the inbox.
 func PrintOnboardingQuestions(cmd *cobra.Command, c *client.Client, o *CheckOptions) {
 	purpose, _ := risk.ParsePurpose(o.Question.Payment.GetPurpose()) // zero if there is none
-	if purpose != risk.PurposeOnboarding || o.File == "" && (!o.Question.NamesKind(risk.KindMerchant) || !o.Question.NamesKind(risk.KindCompany)) {
+	if purpose != risk.PurposeOnboarding ||
+		o.File == "" && (!o.Question.NamesKind(risk.KindMerchant) || !o.Question.NamesKind(risk.KindCompany)) {
 		return
 	}
 	questions, err := c.LinkQuestions(cmd.Context(), &o.Question)

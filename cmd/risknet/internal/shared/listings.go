@@ -77,14 +77,44 @@ func listingOf(l *apiv1.Listing) ListingJSON {
 	for _, f := range l.Findings {
 		findings[f.Result] = f.Institutions
 	}
-	return ListingJSON{FindingCounts: findings, Complaint: l.Complaint, VerifiesFrom: cli.TimeText(l.VerifiesFromMs), ID: l.Id, Kind: l.Kind, Code: l.Code, Level: l.Level, List: l.List, Advice: l.Advice,
-		Reporter: l.Reporter, ReportedAt: cli.TimeText(l.ReportedAtMs), ExpiresAt: cli.TimeText(l.ExpiresAtMs), State: l.State,
-		Scope: scope, Origin: l.Origin, OriginRef: l.OriginRef, Role: l.Role, Category: l.Category, Channel: l.Channel, Reference: l.Reference,
-		OccurredFrom: cli.TimeText(l.OccurredFromMs), Tier: l.Tier,
-		Purposes: l.Purposes, EffectiveAt: cli.TimeText(l.EffectiveMs), EndedAt: cli.TimeText(l.EndedAtMs),
-		SourceDate: cli.TimeText(l.SourceDateMs), Note: l.Note, NoteZH: l.NoteZh, Exit: apiv1.ExitOf(l.Exit), Why: l.Why,
-		Revisions: l.Revisions, Epoch: l.Epoch, Token: fmt.Sprintf("%x", l.Token), ActionCounts: apiv1.TakenOf(l.Taken),
-		CaseID: l.CaseId, Identifiers: IdentifiersOf(l.Identifiers)}
+	return ListingJSON{
+		FindingCounts: findings,
+		Complaint:     l.Complaint,
+		VerifiesFrom:  cli.TimeText(l.VerifiesFromMs),
+		ID:            l.Id,
+		Kind:          l.Kind,
+		Code:          l.Code,
+		Level:         l.Level,
+		List:          l.List,
+		Advice:        l.Advice,
+		Reporter:      l.Reporter,
+		ReportedAt:    cli.TimeText(l.ReportedAtMs),
+		ExpiresAt:     cli.TimeText(l.ExpiresAtMs),
+		State:         l.State,
+		Scope:         scope,
+		Origin:        l.Origin,
+		OriginRef:     l.OriginRef,
+		Role:          l.Role,
+		Category:      l.Category,
+		Channel:       l.Channel,
+		Reference:     l.Reference,
+		OccurredFrom:  cli.TimeText(l.OccurredFromMs),
+		Tier:          l.Tier,
+		Purposes:      l.Purposes,
+		EffectiveAt:   cli.TimeText(l.EffectiveMs),
+		EndedAt:       cli.TimeText(l.EndedAtMs),
+		SourceDate:    cli.TimeText(l.SourceDateMs),
+		Note:          l.Note,
+		NoteZH:        l.NoteZh,
+		Exit:          apiv1.ExitOf(l.Exit),
+		Why:           l.Why,
+		Revisions:     l.Revisions,
+		Epoch:         l.Epoch,
+		Token:         fmt.Sprintf("%x", l.Token),
+		ActionCounts:  apiv1.TakenOf(l.Taken),
+		CaseID:        l.CaseId,
+		Identifiers:   IdentifiersOf(l.Identifiers),
+	}
 }
 
 // A fraud report with several identifiers creates a "case", with one listing per identifier. The
@@ -180,7 +210,8 @@ func (f *ListingIDFlags) Read(cmd *cobra.Command, arguments []string) (ids []ris
 			return nil, entry.LineError(err)
 		}
 		if !seen[id] {
-			seen[id], ids = true, append(ids, id)
+			seen[id] = true
+			ids = append(ids, id)
 		}
 	}
 	return ids, nil

@@ -87,7 +87,9 @@ func addDepartureWarnings(warnings []string, members []Member) (cleanupWarnings 
 		for i := range warnings {
 			warnings[i] = strings.ReplaceAll(warnings[i], "institution "+m.Reporter, m.String())
 		}
-		isAdmittedAgain := slices.ContainsFunc(members, func(other Member) bool { return other.Name == m.Name && other.Stage != m.Stage })
+		isAdmittedAgain := slices.ContainsFunc(members, func(other Member) bool {
+			return other.Name == m.Name && other.Stage != m.Stage
+		})
 		if m.Stage != risk.StageExited.String() || isAdmittedAgain {
 			continue
 		}
@@ -106,7 +108,8 @@ func (m *Member) validCertificatesWarning() string {
 	if len(m.certificates) == 1 {
 		return cli.Tr("%s has left, but 1 certificate is still valid (%s); run: risknet ca revoke --institution %s", m, holders, m.Name)
 	}
-	return cli.Tr("%s has left, but %s certificates are still valid (%s); run: risknet ca revoke --institution %s", m, cli.FormatCount(len(m.certificates)), holders, m.Name)
+	return cli.Tr("%s has left, but %s certificates are still valid (%s); run: risknet ca revoke --institution %s",
+		m, cli.FormatCount(len(m.certificates)), holders, m.Name)
 }
 
 // NoteWarningsAndCleanup prints the given warnings, plus any cleanup that remains after

@@ -50,7 +50,14 @@ func NewRefusalsJSON(r *apiv1.Refusals) *RefusalsJSON {
 	if r == nil {
 		return nil
 	}
-	row := &RefusalsJSON{Rule: r.Rule, Code: r.Code, CountJSON: NewCountJSON(r.Payments), Fraud: NewCountJSON(r.Fraud), Good: NewCountJSON(r.Good), Row: r}
+	row := &RefusalsJSON{
+		Rule:      r.Rule,
+		Code:      r.Code,
+		CountJSON: NewCountJSON(r.Payments),
+		Fraud:     NewCountJSON(r.Fraud),
+		Good:      NewCountJSON(r.Good),
+		Row:       r,
+	}
 	if minPercent, maxPercent, ok := r.FraudPercent(); ok {
 		row.FraudPercent = []int{minPercent, maxPercent}
 	}
@@ -131,7 +138,18 @@ type CountJSON struct {
 func NewCountJSON(c *apiv1.Count) CountJSON { return CountJSON{c.GetPayments(), c.GetFew()} }
 
 func NewCoverageJSON(r *apiv1.Reach) CoverageJSON {
-	out := CoverageJSON{From: cli.TimeText(r.GetFromMs()), To: cli.TimeText(r.GetToMs()), Payments: NewCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), QuietMembers: r.GetQuiet(), Missing: []missingRespondentJSON{}, WhyShortened: r.GetCut(), OutcomesTimedOut: r.GetOutcomesCut(), reach: r}
+	out := CoverageJSON{
+		From:             cli.TimeText(r.GetFromMs()),
+		To:               cli.TimeText(r.GetToMs()),
+		Payments:         NewCountJSON(r.GetPayments()),
+		LeftOut:          r.GetLeftOut(),
+		Institutions:     r.GetInstitutions(),
+		QuietMembers:     r.GetQuiet(),
+		Missing:          []missingRespondentJSON{},
+		WhyShortened:     r.GetCut(),
+		OutcomesTimedOut: r.GetOutcomesCut(),
+		reach:            r,
+	}
 	for _, m := range r.GetMissing() {
 		out.Missing = append(out.Missing, missingRespondentJSON{m.Name, m.Why, m.WhyZh})
 	}

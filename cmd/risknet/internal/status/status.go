@@ -210,7 +210,9 @@ func (s *statusJSON) printNodes(w io.Writer) {
 		if n.Role == "down" {
 			rows = append(rows, table.Row{n.Name, shared.NodeRoleInStatus(n.Role), "–", "–", "–"})
 		} else {
-			rows = append(rows, table.Row{n.Name, shared.NodeRoleInStatus(n.Role), n.Lag, cli.AgeText(n.AgeMillis), n.RulesVersion})
+			rows = append(rows, table.Row{
+				n.Name, shared.NodeRoleInStatus(n.Role), n.Lag, cli.AgeText(n.AgeMillis), n.RulesVersion,
+			})
 		}
 	}
 	if len(rows) > 0 {

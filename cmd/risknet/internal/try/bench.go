@@ -25,7 +25,10 @@ import (
 
 func NewBenchCommand() *cobra.Command {
 	return cli.NewCommandGroup("bench", "Measure the speed of a running network",
-		newBenchCheckCommand(), newBenchPublishCommand(), newBenchImportCommand())
+		newBenchCheckCommand(),
+		newBenchPublishCommand(),
+		newBenchImportCommand(),
+	)
 }
 
 // restoreRulesTimeout limits how long restoreRules may take.
@@ -116,7 +119,9 @@ type benchPublishJSON struct {
 }
 
 func newBenchPublishCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "publish", Short: "Measure how long it takes until a new or lifted listing reaches every node",
+	cmd := &cobra.Command{
+		Use:   "publish",
+		Short: "Measure how long it takes until a new or lifted listing reaches every node",
 		Long: `Measure how long it takes until a change to the list reaches every node. The benchmark reports
 made-up devices one at a time, and then lifts (removes) each listing. Any listing that is not lifted
 expires after an hour.
@@ -124,9 +129,12 @@ expires after an hour.
 Each measurement starts when the report or lift is sent. It ends when every node has answered a check
 with the new data. These checks are sent in advance and wait at the nodes, so the time to send them
 is not included.`,
-		Example: "  risknet bench publish --count 100 --every 100ms -o json", Args: cobra.NoArgs}
+		Example: "  risknet bench publish --count 100 --every 100ms -o json",
+		Args:    cobra.NoArgs,
+	}
 	count := cmd.Flags().Int("count", 100, "number of devices to report")
-	interval := cli.DurationFlag(cmd, "every", 0, "time between two reports; each listing is lifted after half of this time; 0s means no pauses")
+	interval := cli.DurationFlag(cmd, "every", 0,
+		"time between two reports; each listing is lifted after half of this time; 0s means no pauses")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
 			return cli.Usagef("count: must be at least 1")
@@ -144,10 +152,19 @@ is not included.`,
 			if err != nil {
 				return err
 			}
-			out := benchPublishJSON{millisAt(latencies.All, 50), millisAt(latencies.All, 99), millisAt(latencies.All, 100),
-				millisAt(latencies.Own, 50), millisAt(latencies.Own, 99),
-				millisAt(latencies.AllLift, 50), millisAt(latencies.AllLift, 99), *count, latencies.Nodes, latencies.Failures,
-				float64(pace.Every.Microseconds()) / 1000}
+			out := benchPublishJSON{
+				millisAt(latencies.All, 50),
+				millisAt(latencies.All, 99),
+				millisAt(latencies.All, 100),
+				millisAt(latencies.Own, 50),
+				millisAt(latencies.Own, 99),
+				millisAt(latencies.AllLift, 50),
+				millisAt(latencies.AllLift, 99),
+				*count,
+				latencies.Nodes,
+				latencies.Failures,
+				float64(pace.Every.Microseconds()) / 1000,
+			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
 				cli.Printf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
 					out.Nodes, out.P50, out.P99, out.OwnNodeP50, out.LiftP50, out.LiftP99, out.Failures, 2*out.Count)
@@ -170,9 +187,13 @@ type benchImportJSON struct {
 }
 
 func newBenchImportCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "import", Short: "Measure how many new listings the network accepts per second",
+	cmd := &cobra.Command{
+		Use:     "import",
+		Short:   "Measure how many new listings the network accepts per second",
 		Long:    "Report made-up devices, and measure how many listings the network accepts per second.\nThe listings expire after an hour.",
-		Example: "  risknet bench import --count 100000 -o json", Args: cobra.NoArgs}
+		Example: "  risknet bench import --count 100000 -o json",
+		Args:    cobra.NoArgs,
+	}
 	count := cmd.Flags().Int("count", 100_000, "number of devices to report")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
@@ -188,9 +209,12 @@ func newBenchImportCommand() *cobra.Command {
 				return err
 			}
 			seconds := time.Since(start).Seconds()
-			out := benchImportJSON{float64(result.Accepted) / seconds, seconds, result.Accepted, result.Rejected, result.Size}
+			out := benchImportJSON{
+				float64(result.Accepted) / seconds, seconds, result.Accepted, result.Rejected, result.Size,
+			}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "%s listings per second (%s in %.1f s)\n", cli.FormatCount(int64(out.PerSecond)), cli.FormatCount(out.Accepted), out.Seconds)
+				cli.Printf(w, "%s listings per second (%s in %.1f s)\n",
+					cli.FormatCount(int64(out.PerSecond)), cli.FormatCount(out.Accepted), out.Seconds)
 			})
 		})
 	}
@@ -233,7 +257,9 @@ type benchCheckOptions struct {
 }
 
 func newBenchCheckCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "check", Short: "Measure how fast one node answers checks",
+	cmd := &cobra.Command{
+		Use:   "check",
+		Short: "Measure how fast one node answers checks",
 		Long: `Send checks to one node, and measure throughput and latency. --mode selects how the checks are sent:
 
   unary   one gRPC call for each check
@@ -260,7 +286,9 @@ The benchmark changes the network's data. Unless --hits is 0, it first reports m
 checks to find. These listings expire after an hour. With --rules, it also activates its own rule set.
 If another rule set was active before, the benchmark activates that set again at the end.`,
 		Example: "  risknet bench check --mode batch --duration 10s --subjects 6 --hits 0.01 --rules 100 -o json\n" +
-			"  risknet bench check --mode client --rate 50000 --plot latency.svg", Args: cobra.NoArgs}
+			"  risknet bench check --mode client --rate 50000 --plot latency.svg",
+		Args: cobra.NoArgs,
+	}
 	o := &benchCheckOptions{}
 	flags := cmd.Flags()
 	flags.StringVar(&o.Mode, "mode", "unary", "how to send the checks: "+strings.Join(client.LoadModes, ", "))
@@ -286,7 +314,8 @@ func (o *benchCheckOptions) validate() error {
 	case !slices.Contains(client.LoadModes, o.Mode):
 		return cli.Usagef("mode: %q is not known; use %s", o.Mode, strings.Join(client.LoadModes, ", "))
 	case o.Duration <= 0 || o.Subjects < 1 || o.Subjects > risk.MaxSubjects || o.Hits < 0 || o.Hits > 1 || o.rules < 0 || o.rules > risk.MaxRules || o.Callers < 0:
-		return cli.Usagef("bench: a flag is out of range; --duration must be positive, --subjects 1 to %d, --hits 0 to 1, --rules 0 to %d, and --callers 0 or more", risk.MaxSubjects, risk.MaxRules)
+		return cli.Usagef("bench: a flag is out of range; --duration must be positive, --subjects 1 to %d, --hits 0 to 1, --rules 0 to %d, and --callers 0 or more",
+			risk.MaxSubjects, risk.MaxRules)
 	case !(o.Rate >= 0 && o.Rate <= maxRate):
 		return cli.Usagef("rate: %g is out of range; specify 0 to %s checks per second", o.Rate, cli.FormatCount(maxRate))
 	}
@@ -364,7 +393,8 @@ func (out *benchCheckJSON) print(w io.Writer) {
 	cli.Printf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
 		cli.FormatCount(int64(out.ChecksPerSecond)), cli.FormatCount(out.Checks), out.Seconds, cli.FormatCount(out.ServerChecks), cli.FormatCount(out.Errors), cli.FormatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
 	if out.Rate > 0 {
-		cli.Printf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", cli.FormatCount(int64(out.Rate)), cli.FormatCount(out.Unsent))
+		cli.Printf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n",
+			cli.FormatCount(int64(out.Rate)), cli.FormatCount(out.Unsent))
 	}
 	if out.NotStored > 0 {
 		cli.Printf(w, "the node did not store %s of its %s answers as decisions; its setting decisions.allowed limits how many \"allow\" answers it stores per second, and its log shows failed writes\n",

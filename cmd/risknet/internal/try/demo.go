@@ -47,10 +47,16 @@ The demo's files are temporary, and are removed when it exits. With 3 nodes, the
 				level = slog.LevelInfo
 			}
 			log := slog.New(tint.NewHandler(os.Stderr, &tint.Options{Level: level, NoColor: os.Getenv("NO_COLOR") != ""}))
-			demo := &testnet.Demo{Nodes: nodes, Out: cmd.OutOrStdout(), Log: log, Chinese: cli.IsChineseLocale(), Stay: !exit,
+			demo := &testnet.Demo{
+				Nodes:   nodes,
+				Out:     cmd.OutOrStdout(),
+				Log:     log,
+				Chinese: cli.IsChineseLocale(),
+				Stay:    !exit,
 				Open: func(ctx context.Context, profiles map[string]string) error {
 					return openConsoles(ctx, cmd.OutOrStdout(), profiles)
-				}}
+				},
+			}
 			err := demo.Run(ctx)
 			if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 				return nil
@@ -71,7 +77,9 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 	var links strings.Builder
 	var serve []func() error
 	for _, console := range []struct{ profile, name string }{
-		{"member-1", cli.Tr("{demo console}acquirer")}, {"hub", cli.Tr("{demo console}hub")}, {"auditor", cli.Tr("{demo console}auditor")},
+		{"member-1", cli.Tr("{demo console}acquirer")},
+		{"hub", cli.Tr("{demo console}hub")},
+		{"auditor", cli.Tr("{demo console}auditor")},
 	} {
 		path := profiles[console.profile]
 		profile, err := client.LoadProfile(path)

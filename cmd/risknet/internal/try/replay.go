@@ -46,7 +46,8 @@ func simulationOf(r *replay.Result, o replay.Options, duration time.Duration) si
 		out.ByPolicy[name] = policyTally{FraudsCaught: t.Caught(), GenuineStopped: t.Stopped, Scenarios: countsByScenarioName(t.Frauds),
 			ProtectedAfterHours: float64(t.ProtectedAfter()) / float64(time.Hour.Milliseconds())}
 	}
-	out.FraudsCaught, out.GenuineStopped = out.ByPolicy[replay.Default].FraudsCaught, out.ByPolicy[replay.Default].GenuineStopped
+	out.FraudsCaught = out.ByPolicy[replay.Default].FraudsCaught
+	out.GenuineStopped = out.ByPolicy[replay.Default].GenuineStopped
 	return out
 }
 
@@ -67,7 +68,9 @@ type simulationOptions struct {
 
 func NewReplayCommand() *cobra.Command {
 	o := simulationOptions{}
-	cmd := &cobra.Command{Use: "replay FILE…", Short: "Simulate a network on past payments, to measure the benefit of sharing reports",
+	cmd := &cobra.Command{
+		Use:   "replay FILE…",
+		Short: "Simulate a network on past payments, to measure the benefit of sharing reports",
 		Long: `Runs past payments, each marked as fraud or genuine, through a simulated network that uses the
 real checks and rules. Customers are divided among the institutions by customer number. After a
 fraud, the customer's institution reports the terminal after the time set by --delay.
@@ -86,11 +89,13 @@ customer_id, terminal_id, tx_amount, tx_fraud and tx_fraud_scenario, as in the d
 Detection Handbook. Use --column if your columns have other titles. The same files and flags
 give the same results on every machine.`,
 		Example: "  risknet replay payments-04.csv.gz payments-05.csv.gz --plot worth.svg\n  risknet replay --column at=time --column label=fraud payments.csv -o json",
-		Args:    cobra.MinimumNArgs(1)}
+		Args:    cobra.MinimumNArgs(1),
+	}
 	flags := cmd.Flags()
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
 	o.delay = cli.PeriodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
-	o.life = cli.PeriodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
+	o.life = cli.PeriodFlag(cmd, "life", 28*24*time.Hour,
+		"how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
 	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
@@ -103,25 +108,30 @@ give the same results on every machine.`,
 
 func newGenerateCommand() *cobra.Command {
 	w := replay.DefaultWorld()
-	cmd := &cobra.Command{Use: "generate", Short: "Generate simulated payments that include frauds",
+	cmd := &cobra.Command{
+		Use:   "generate",
+		Short: "Generate simulated payments that include frauds",
 		Long: `Writes simulated payments to standard output, as CSV for "risknet replay". Customers pay at
 terminals near their homes. There are three kinds of fraud: payments of large amounts, terminals
 that fraudsters have taken over, and stolen card data. The same flags always give the same
 output.`,
-		Example: "  risknet replay generate --seed 7 --days 120 > payments.csv", Args: cobra.NoArgs,
+		Example: "  risknet replay generate --seed 7 --days 120 > payments.csv",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := w.Check(); err != nil {
 				return problem.Usage.Wrap(err)
 			}
 			return replay.Write(cmd.OutOrStdout(), w.Generate())
-		}}
+		},
+	}
 	flags := cmd.Flags()
 	flags.Uint64Var(&w.Seed, "seed", w.Seed, "seed for the random number generator")
 	flags.IntVar(&w.Customers, "customers", w.Customers, "number of customers")
 	flags.IntVar(&w.Terminals, "terminals", w.Terminals, "number of terminals")
 	flags.IntVar(&w.Days, "days", w.Days, "number of days to simulate")
 	flags.Float64Var(&w.Radius, "radius", w.Radius, "how far from home a customer pays, on a map of 100 by 100 units")
-	flags.IntVar(&w.TerminalsPerDay, "terminals-per-day", w.TerminalsPerDay, "number of terminals that fraudsters take over each day")
+	flags.IntVar(&w.TerminalsPerDay, "terminals-per-day",
+		w.TerminalsPerDay, "number of terminals that fraudsters take over each day")
 	flags.IntVar(&w.TerminalDays, "terminal-days", w.TerminalDays, "number of days that fraudsters control a terminal")
 	flags.IntVar(&w.CustomersPerDay, "cards-per-day", w.CustomersPerDay, "number of cards whose data is stolen each day")
 	flags.IntVar(&w.CustomerDays, "card-days", w.CustomerDays, "number of days that a stolen card is misused")
@@ -174,7 +184,8 @@ func replayColumns(flags []string) (map[string]string, error) {
 }
 
 func printSimulation(w io.Writer, out simulationJSON) {
-	cli.Printf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
+	cli.Printf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n",
+		out.Payments, out.Frauds, out.Institutions, out.DelayHours)
 	scenarios := slices.Sorted(maps.Keys(out.Scenarios))
 	header := cli.Columns("policy", "frauds caught", "good payments stopped")
 	for _, s := range scenarios {

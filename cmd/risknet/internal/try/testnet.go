@@ -19,18 +19,48 @@ import (
 )
 
 func NewTestnetCommand() *cobra.Command {
-	verbs := []*cobra.Command{newTestnetUpCommand(), newTestnetDownCommand(), newTestnetStatusCommand(), newTestnetAddCommand(), newTestnetLaterCommand()}
+	verbs := []*cobra.Command{
+		newTestnetUpCommand(),
+		newTestnetDownCommand(),
+		newTestnetStatusCommand(),
+		newTestnetAddCommand(),
+		newTestnetLaterCommand(),
+	}
 	for _, fault := range []struct {
 		verb, short string
 		inject      func(context.Context, *testnet.Processes, string) error
 	}{
-		{"kill", "Kill a node's process to simulate a crash (SIGKILL)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Kill(n) }},
-		{"stop", "Shut down a node cleanly (SIGTERM)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Stop(n) }},
-		{"pause", "Freeze a node's process until you resume it (SIGSTOP)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Pause(n) }},
-		{"resume", "Resume a paused node (SIGCONT)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Resume(n) }},
+		{
+			"kill",
+			"Kill a node's process to simulate a crash (SIGKILL)",
+			func(_ context.Context, p *testnet.Processes, n string) error { return p.Kill(n) },
+		},
+		{
+			"stop",
+			"Shut down a node cleanly (SIGTERM)",
+			func(_ context.Context, p *testnet.Processes, n string) error { return p.Stop(n) },
+		},
+		{
+			"pause",
+			"Freeze a node's process until you resume it (SIGSTOP)",
+			func(_ context.Context, p *testnet.Processes, n string) error { return p.Pause(n) },
+		},
+		{
+			"resume",
+			"Resume a paused node (SIGCONT)",
+			func(_ context.Context, p *testnet.Processes, n string) error { return p.Resume(n) },
+		},
 		{"restart", "Restart a node and wait until it is ready; without --node, restart all nodes", restartTestNodes},
-		{"cut", "Disconnect a node from the other nodes; clients can still reach it", func(_ context.Context, p *testnet.Processes, n string) error { return p.Cut(n) }},
-		{"heal", "Reconnect a node that was disconnected with \"risknet testnet cut\"", func(_ context.Context, p *testnet.Processes, n string) error { return p.Heal(n) }},
+		{
+			"cut",
+			"Disconnect a node from the other nodes; clients can still reach it",
+			func(_ context.Context, p *testnet.Processes, n string) error { return p.Cut(n) },
+		},
+		{
+			"heal",
+			"Reconnect a node that was disconnected with \"risknet testnet cut\"",
+			func(_ context.Context, p *testnet.Processes, n string) error { return p.Heal(n) },
+		},
 	} {
 		verbs = append(verbs, newTestnetFaultCommand(fault.verb, fault.short, fault.inject))
 	}
@@ -49,9 +79,11 @@ func newTestnetUpCommand() *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			if o.Protocol < 1 || o.Protocol > risk.ProtocolVersion {
-				return cli.Usagef("protocol: there is no protocol %d; specify a version from 1 to %d", o.Protocol, risk.ProtocolVersion)
+				return cli.Usagef("protocol: there is no protocol %d; specify a version from 1 to %d",
+					o.Protocol, risk.ProtocolVersion)
 			}
-			if o.Now = time.Now(); o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
+			o.Now = time.Now()
+			if o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
 				o.Rules = industry.Source
 			}
 			if !cmd.Flags().Changed("nodes") && len(o.Institutions) > 0 {
@@ -71,9 +103,11 @@ func newTestnetUpCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&o.Dir, "dir", "", "directory with the test network's files (required)")
 	cmd.Flags().IntVar(&o.Nodes, "nodes", 3, "number of nodes")
-	cmd.Flags().IntVar(&o.Voters, "voters", 0, "number of nodes that vote in leader elections (default 3, or all nodes if there are fewer than 3)")
+	cmd.Flags().IntVar(&o.Voters, "voters", 0,
+		"number of nodes that vote in leader elections (default 3, or all nodes if there are fewer than 3)")
 	cmd.Flags().StringSliceVar(&o.Institutions, "institutions", nil, "the institution that runs each node, such as hub,member-1,member-1 for three nodes (default: a different institution for each node)")
-	cmd.Flags().Uint32Var(&o.Protocol, "protocol", risk.ProtocolVersion, "start with this `protocol` version, for example to rehearse an upgrade; with an older version than the default, the network starts without rules")
+	cmd.Flags().Uint32Var(&o.Protocol,
+		"protocol", risk.ProtocolVersion, "start with this `protocol` version, for example to rehearse an upgrade; with an older version than the default, the network starts without rules")
 	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "give up after this time")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
@@ -115,13 +149,15 @@ func newTestnetAddCommand() *cobra.Command {
 			}
 			out := addedTestNodeJSON{a.Node.Name, a.Node.Institution, a.Node.API, a.Node.HTTP, a.Node.Config, a.Profile}
 			return cli.Emit(cmd, out, func(w io.Writer) {
-				cli.Printf(w, "%s of %s has joined and is ready at %s\nprofile: %s\n", out.Name, out.Institution, out.API, out.Profile)
+				cli.Printf(w, "%s of %s has joined and is ready at %s\nprofile: %s\n",
+					out.Name, out.Institution, out.API, out.Profile)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
 	cmd.Flags().BoolVar(&voter, "voter", false, "let the node vote in leader elections once it has copied the network's data")
-	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "stop waiting after this time; a node that has already started keeps running")
+	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute,
+		"stop waiting after this time; a node that has already started keeps running")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
 }
@@ -243,7 +279,8 @@ new time too.`,
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Minute)
 		defer cancel()
-		if err := errors.Join(plan.AdvanceClocks(ctx, time.Duration(*duration)), wallclock.Follow(plan.ProfileDir())); err != nil {
+		err = errors.Join(plan.AdvanceClocks(ctx, time.Duration(*duration)), wallclock.Follow(plan.ProfileDir()))
+		if err != nil {
 			return err
 		}
 		now := wallclock.Now()
