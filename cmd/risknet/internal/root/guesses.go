@@ -48,6 +48,7 @@ var commandsByGuess = map[string]string{
 	"whitelist": "override",
 	"allowlist": "override",
 	"exception": "override",
+	"nodes":     "node list",
 	"member":    "institution",
 	"members":   "institution",
 	"payment":   "decision",
