@@ -53,7 +53,7 @@ says 'node of your own'
 invite page deploy/hosted#with-a-node-in-its-name 1
 page deploy/hosted#with-a-node-in-its-name 2 REPORTER="$small" < "$work/token"
 joined
-page deploy/hosted#as-a-guest 2 REPORTER="$small" LOG_KEY="$(printed_log_key)" :7002=:7012 :7003=:7013
+page deploy/hosted#as-a-guest 2 REPORTER="$small" LOG_KEY="$(printed_log_key)" n2.example:700=small.example:701
 risknet cluster wait
 page deploy/hosted#with-a-node-in-its-name 3
 listed small 203.0.113.7

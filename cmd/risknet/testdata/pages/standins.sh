@@ -5,6 +5,7 @@ mkdir -p "$nodes" "$work/services"
 
 on_this_machine() {
   sed -E "s#(/var/lib/risknet|/srv/backups|/etc/systemd|/etc/prometheus)#$work/root\1#g
+    s#small\.example#n2.example#g
     s#n([0-9])\.example:70#127.0.0.1:${PORTS%000}\1#g
     s#(hub\.example|0\.0\.0\.0):7000#127.0.0.1:$PORTS#g
     s#n[0-9]\.example#127.0.0.1#g"
