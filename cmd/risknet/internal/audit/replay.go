@@ -262,7 +262,7 @@ func (w *replayedAnswerWriter) writeAnswer(a client.Answer) error {
 	cause := w.notKnown
 	w.notKnown = nil
 	if cause == nil {
-		return w.AnswerWriter.WriteAnswer(a)
+		return w.WriteAnswer(a)
 	}
 	w.notKnownCount++
 	row := notKnownJSON{
@@ -290,7 +290,7 @@ func (w *replayedAnswerWriter) writeAnswer(a client.Answer) error {
 
 // failedChecksError returns an error if any check failed or has an unknown answer.
 func (w *replayedAnswerWriter) failedChecksError(answered int) error {
-	err := w.AnswerWriter.FailedChecksError(answered)
+	err := w.FailedChecksError(answered)
 	if w.notKnownCount == 0 {
 		return err
 	}

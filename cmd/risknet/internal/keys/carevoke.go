@@ -112,7 +112,7 @@ func revokeInstitutionCertificates(cmd *cobra.Command, institution, reason strin
 			if err != nil {
 				return problem.Errorf("%s: %w; run the command again to revoke the others", one.Identity, err)
 			}
-			out = append(out, revokedJSON{risk.Hash(one.Fingerprint).String(), one.Identity.String(), receipt.Leaf + 1})
+			out = append(out, revokedJSON{risk.Hash(one.Fingerprint).String(), one.String(), receipt.Leaf + 1})
 		}
 		return cli.Emit(cmd, out, func(w io.Writer) {
 			for _, one := range out {

@@ -103,7 +103,7 @@ func newLogger(cfg node.LogConfig) (*slog.Logger, error) {
 		return slog.New(slog.NewJSONHandler(&cli.EscapingWriter{Out: os.Stderr}, &slog.HandlerOptions{Level: level})), nil
 	}
 	noColor := os.Getenv("NO_COLOR") != "" || !isatty.IsTerminal(os.Stderr.Fd())
-	return slog.New(tint.NewHandler(os.Stderr, &tint.Options{Level: level, NoColor: noColor})), nil
+	return slog.New(tint.NewTextHandler(os.Stderr, &tint.Options{Level: level, NoColor: noColor})), nil
 }
 
 func newNodeConfigCommand() *cobra.Command {

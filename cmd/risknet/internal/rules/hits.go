@@ -116,7 +116,7 @@ func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
 }
 
 func (h *ruleMatchesJSON) print(w io.Writer) {
-	h.CoverageJSON.Print(w)
+	h.Print(w)
 	var rows []table.Row
 	var rulesWithFewHits, rulesWithoutHits []string
 	for _, r := range h.Rules {

@@ -122,7 +122,7 @@ func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
 }
 
 func (t *trialJSON) print(w io.Writer) {
-	t.CoverageJSON.Print(w)
+	t.Print(w)
 	if t.Institutions == 0 {
 		return
 	}

@@ -46,7 +46,7 @@ The demo's files are temporary, and are removed when it exits. With 3 nodes, the
 			if verbose {
 				level = slog.LevelInfo
 			}
-			log := slog.New(tint.NewHandler(os.Stderr, &tint.Options{Level: level, NoColor: os.Getenv("NO_COLOR") != ""}))
+			log := slog.New(tint.NewTextHandler(os.Stderr, &tint.Options{Level: level, NoColor: os.Getenv("NO_COLOR") != ""}))
 			demo := &testnet.Demo{
 				Nodes:   nodes,
 				Out:     cmd.OutOrStdout(),
