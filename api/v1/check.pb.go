@@ -523,7 +523,10 @@ type CheckRequest struct {
 	Explain bool `protobuf:"varint,6,opt,name=explain,proto3" json:"explain,omitempty"`
 	// The payment names nobody, and that is meant: only rules judge it. It changes
 	// nothing where subjects are given.
-	NoSubjects    bool `protobuf:"varint,7,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
+	NoSubjects bool `protobuf:"varint,7,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
+	// The payment is a row of a file of earlier payments. It counts at payment.time, but never later
+	// than now. Any other check counts at the node's time. From protocol 9 on.
+	Past          bool `protobuf:"varint,8,opt,name=past,proto3" json:"past,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -603,6 +606,13 @@ func (x *CheckRequest) GetExplain() bool {
 func (x *CheckRequest) GetNoSubjects() bool {
 	if x != nil {
 		return x.NoSubjects
+	}
+	return false
+}
+
+func (x *CheckRequest) GetPast() bool {
+	if x != nil {
+		return x.Past
 	}
 	return false
 }
@@ -1940,7 +1950,7 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12'\n" +
 	"\x05scope\x18\x02 \x01(\v2\x11.risknet.v1.ScopeR\x05scope\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\rR\x05epoch\x12\x14\n" +
-	"\x05token\x18\x04 \x01(\fR\x05token\"\x89\x02\n" +
+	"\x05token\x18\x04 \x01(\fR\x05token\"\x9d\x02\n" +
 	"\fCheckRequest\x12-\n" +
 	"\apayment\x18\x01 \x01(\v2\x13.risknet.v1.PaymentR\apayment\x12/\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x13.risknet.v1.SubjectR\bsubjects\x12\x19\n" +
@@ -1950,7 +1960,8 @@ const file_risknet_v1_check_proto_rawDesc = "" +
 	"\x0escopes_version\x18\x05 \x01(\x04R\rscopesVersion\x12\x18\n" +
 	"\aexplain\x18\x06 \x01(\bR\aexplain\x12\x1f\n" +
 	"\vno_subjects\x18\a \x01(\bR\n" +
-	"noSubjects\"\xe5\x06\n" +
+	"noSubjects\x12\x12\n" +
+	"\x04past\x18\b \x01(\bR\x04past\"\xe5\x06\n" +
 	"\rCheckResponse\x12\x16\n" +
 	"\x06advice\x18\x01 \x01(\tR\x06advice\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12,\n" +

@@ -196,9 +196,12 @@ type Facts struct {
 	HabitSpread   int64   `protobuf:"varint,22,opt,name=habit_spread,json=habitSpread,proto3" json:"habit_spread,omitempty"`
 	Excess        int64   `protobuf:"varint,23,opt,name=excess,proto3" json:"excess,omitempty"`
 	// Payments of the last 7 days that suggest that somebody else has the payer's card.
-	Signs         int64 `protobuf:"varint,24,opt,name=signs,proto3" json:"signs,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Signs int64 `protobuf:"varint,24,opt,name=signs,proto3" json:"signs,omitempty"`
+	// Payments since midnight that were neither denied nor declined, and their sum.
+	PaidCountToday  int64 `protobuf:"varint,25,opt,name=paid_count_today,json=paidCountToday,proto3" json:"paid_count_today,omitempty"`
+	PaidAmountToday int64 `protobuf:"varint,26,opt,name=paid_amount_today,json=paidAmountToday,proto3" json:"paid_amount_today,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Facts) Reset() {
@@ -395,6 +398,20 @@ func (x *Facts) GetExcess() int64 {
 func (x *Facts) GetSigns() int64 {
 	if x != nil {
 		return x.Signs
+	}
+	return 0
+}
+
+func (x *Facts) GetPaidCountToday() int64 {
+	if x != nil {
+		return x.PaidCountToday
+	}
+	return 0
+}
+
+func (x *Facts) GetPaidAmountToday() int64 {
+	if x != nil {
+		return x.PaidAmountToday
 	}
 	return 0
 }
@@ -1159,7 +1176,7 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"\boutcomes\x18\n" +
 	" \x03(\v2\x1a.risknet.v1.PaymentOutcomeR\boutcomes\x12\x1a\n" +
 	"\bproducts\x18\v \x01(\tR\bproducts\x12&\n" +
-	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\"\xeb\x04\n" +
+	"\x0fproducts_in_use\x18\f \x01(\bR\rproductsInUse\"\xc1\x05\n" +
 	"\x05Facts\x12\x14\n" +
 	"\x05about\x18\x01 \x01(\tR\x05about\x12\x16\n" +
 	"\x06listed\x18\x02 \x01(\bR\x06listed\x12\x18\n" +
@@ -1188,7 +1205,9 @@ const file_risknet_v1_decisions_proto_rawDesc = "" +
 	"habit_mean\x18\x15 \x01(\x03R\thabitMean\x12!\n" +
 	"\fhabit_spread\x18\x16 \x01(\x03R\vhabitSpread\x12\x16\n" +
 	"\x06excess\x18\x17 \x01(\x03R\x06excess\x12\x14\n" +
-	"\x05signs\x18\x18 \x01(\x03R\x05signs\"\x8a\x02\n" +
+	"\x05signs\x18\x18 \x01(\x03R\x05signs\x12(\n" +
+	"\x10paid_count_today\x18\x19 \x01(\x03R\x0epaidCountToday\x12*\n" +
+	"\x11paid_amount_today\x18\x1a \x01(\x03R\x0fpaidAmountToday\"\x8a\x02\n" +
 	"\x0ePaymentOutcome\x12\x1f\n" +
 	"\vdecision_id\x18\x01 \x01(\tR\n" +
 	"decisionId\x12%\n" +

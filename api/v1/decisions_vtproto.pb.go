@@ -187,6 +187,20 @@ func (m *Facts) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.PaidAmountToday != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PaidAmountToday))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xd0
+	}
+	if m.PaidCountToday != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PaidCountToday))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc8
+	}
 	if m.Signs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Signs))
 		i--
@@ -1243,6 +1257,12 @@ func (m *Facts) SizeVT() (n int) {
 	}
 	if m.Signs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Signs))
+	}
+	if m.PaidCountToday != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.PaidCountToday))
+	}
+	if m.PaidAmountToday != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.PaidAmountToday))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2698,6 +2718,44 @@ func (m *Facts) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.Signs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 25:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PaidCountToday", wireType)
+			}
+			m.PaidCountToday = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PaidCountToday |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 26:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field PaidAmountToday", wireType)
+			}
+			m.PaidAmountToday = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.PaidAmountToday |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: risknet/v1/siblings.proto
 
-// Confirms that a second node of an institution has its own data.
+// Confirms that a second node of an institution has its own data, and passes payments to it.
 
 package apiv1
 
@@ -185,6 +185,149 @@ func (*CopyNowResponse) Descriptor() ([]byte, []int) {
 	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{3}
 }
 
+type FollowPaymentsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the last response that the caller has applied outside a copy. Zero if there was none.
+	Feed          uint64 `protobuf:"fixed64,1,opt,name=feed,proto3" json:"feed,omitempty"`
+	Position      uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowPaymentsRequest) Reset() {
+	*x = FollowPaymentsRequest{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowPaymentsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowPaymentsRequest) ProtoMessage() {}
+
+func (x *FollowPaymentsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowPaymentsRequest.ProtoReflect.Descriptor instead.
+func (*FollowPaymentsRequest) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *FollowPaymentsRequest) GetFeed() uint64 {
+	if x != nil {
+		return x.Feed
+	}
+	return 0
+}
+
+func (x *FollowPaymentsRequest) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+type FollowPaymentsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the run of the called node's process.
+	Feed uint64 `protobuf:"fixed64,1,opt,name=feed,proto3" json:"feed,omitempty"`
+	// The number of the first payment that was not sent yet.
+	Position uint64 `protobuf:"varint,2,opt,name=position,proto3" json:"position,omitempty"`
+	// Payments, in the format of package check. The caller applies them before the portion.
+	Payments []byte `protobuf:"bytes,3,opt,name=payments,proto3" json:"payments,omitempty"`
+	// A part of the copy, in the format of the saved counters.
+	Portion []byte `protobuf:"bytes,4,opt,name=portion,proto3" json:"portion,omitempty"`
+	// More parts of the copy follow.
+	Copying bool `protobuf:"varint,5,opt,name=copying,proto3" json:"copying,omitempty"`
+	// The time of the called node, in Unix milliseconds.
+	AtMs          int64 `protobuf:"varint,6,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowPaymentsResponse) Reset() {
+	*x = FollowPaymentsResponse{}
+	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowPaymentsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowPaymentsResponse) ProtoMessage() {}
+
+func (x *FollowPaymentsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_risknet_v1_siblings_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowPaymentsResponse.ProtoReflect.Descriptor instead.
+func (*FollowPaymentsResponse) Descriptor() ([]byte, []int) {
+	return file_risknet_v1_siblings_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *FollowPaymentsResponse) GetFeed() uint64 {
+	if x != nil {
+		return x.Feed
+	}
+	return 0
+}
+
+func (x *FollowPaymentsResponse) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *FollowPaymentsResponse) GetPayments() []byte {
+	if x != nil {
+		return x.Payments
+	}
+	return nil
+}
+
+func (x *FollowPaymentsResponse) GetPortion() []byte {
+	if x != nil {
+		return x.Portion
+	}
+	return nil
+}
+
+func (x *FollowPaymentsResponse) GetCopying() bool {
+	if x != nil {
+		return x.Copying
+	}
+	return false
+}
+
+func (x *FollowPaymentsResponse) GetAtMs() int64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
 var File_risknet_v1_siblings_proto protoreflect.FileDescriptor
 
 const file_risknet_v1_siblings_proto_rawDesc = "" +
@@ -196,10 +339,21 @@ const file_risknet_v1_siblings_proto_rawDesc = "" +
 	"\vunconfirmed\x18\x01 \x01(\bR\vunconfirmed\"$\n" +
 	"\x0eCopyNowRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x11\n" +
-	"\x0fCopyNowResponse2\x98\x01\n" +
+	"\x0fCopyNowResponse\"G\n" +
+	"\x15FollowPaymentsRequest\x12\x12\n" +
+	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
+	"\bposition\x18\x02 \x01(\x04R\bposition\"\xad\x01\n" +
+	"\x16FollowPaymentsResponse\x12\x12\n" +
+	"\x04feed\x18\x01 \x01(\x06R\x04feed\x12\x1a\n" +
+	"\bposition\x18\x02 \x01(\x04R\bposition\x12\x1a\n" +
+	"\bpayments\x18\x03 \x01(\fR\bpayments\x12\x18\n" +
+	"\aportion\x18\x04 \x01(\fR\aportion\x12\x18\n" +
+	"\acopying\x18\x05 \x01(\bR\acopying\x12\x13\n" +
+	"\x05at_ms\x18\x06 \x01(\x03R\x04atMs2\xf3\x01\n" +
 	"\bSiblings\x12H\n" +
 	"\tAwaitCopy\x12\x1c.risknet.v1.AwaitCopyRequest\x1a\x1d.risknet.v1.AwaitCopyResponse\x12B\n" +
-	"\aCopyNow\x12\x1a.risknet.v1.CopyNowRequest\x1a\x1b.risknet.v1.CopyNowResponseB)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
+	"\aCopyNow\x12\x1a.risknet.v1.CopyNowRequest\x1a\x1b.risknet.v1.CopyNowResponse\x12Y\n" +
+	"\x0eFollowPayments\x12!.risknet.v1.FollowPaymentsRequest\x1a\".risknet.v1.FollowPaymentsResponse0\x01B)Z'github.com/risknet/risknet/api/v1;apiv1b\x06proto3"
 
 var (
 	file_risknet_v1_siblings_proto_rawDescOnce sync.Once
@@ -213,20 +367,24 @@ func file_risknet_v1_siblings_proto_rawDescGZIP() []byte {
 	return file_risknet_v1_siblings_proto_rawDescData
 }
 
-var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_risknet_v1_siblings_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_risknet_v1_siblings_proto_goTypes = []any{
-	(*AwaitCopyRequest)(nil),  // 0: risknet.v1.AwaitCopyRequest
-	(*AwaitCopyResponse)(nil), // 1: risknet.v1.AwaitCopyResponse
-	(*CopyNowRequest)(nil),    // 2: risknet.v1.CopyNowRequest
-	(*CopyNowResponse)(nil),   // 3: risknet.v1.CopyNowResponse
+	(*AwaitCopyRequest)(nil),       // 0: risknet.v1.AwaitCopyRequest
+	(*AwaitCopyResponse)(nil),      // 1: risknet.v1.AwaitCopyResponse
+	(*CopyNowRequest)(nil),         // 2: risknet.v1.CopyNowRequest
+	(*CopyNowResponse)(nil),        // 3: risknet.v1.CopyNowResponse
+	(*FollowPaymentsRequest)(nil),  // 4: risknet.v1.FollowPaymentsRequest
+	(*FollowPaymentsResponse)(nil), // 5: risknet.v1.FollowPaymentsResponse
 }
 var file_risknet_v1_siblings_proto_depIdxs = []int32{
 	0, // 0: risknet.v1.Siblings.AwaitCopy:input_type -> risknet.v1.AwaitCopyRequest
 	2, // 1: risknet.v1.Siblings.CopyNow:input_type -> risknet.v1.CopyNowRequest
-	1, // 2: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
-	3, // 3: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
-	2, // [2:4] is the sub-list for method output_type
-	0, // [0:2] is the sub-list for method input_type
+	4, // 2: risknet.v1.Siblings.FollowPayments:input_type -> risknet.v1.FollowPaymentsRequest
+	1, // 3: risknet.v1.Siblings.AwaitCopy:output_type -> risknet.v1.AwaitCopyResponse
+	3, // 4: risknet.v1.Siblings.CopyNow:output_type -> risknet.v1.CopyNowResponse
+	5, // 5: risknet.v1.Siblings.FollowPayments:output_type -> risknet.v1.FollowPaymentsResponse
+	3, // [3:6] is the sub-list for method output_type
+	0, // [0:3] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
 	0, // [0:0] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
@@ -243,7 +401,7 @@ func file_risknet_v1_siblings_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_risknet_v1_siblings_proto_rawDesc), len(file_risknet_v1_siblings_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

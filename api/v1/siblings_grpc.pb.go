@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: risknet/v1/siblings.proto
 
-// Confirms that a second node of an institution has its own data.
+// Confirms that a second node of an institution has its own data, and passes payments to it.
 
 package apiv1
 
@@ -21,8 +21,9 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Siblings_AwaitCopy_FullMethodName = "/risknet.v1.Siblings/AwaitCopy"
-	Siblings_CopyNow_FullMethodName   = "/risknet.v1.Siblings/CopyNow"
+	Siblings_AwaitCopy_FullMethodName      = "/risknet.v1.Siblings/AwaitCopy"
+	Siblings_CopyNow_FullMethodName        = "/risknet.v1.Siblings/CopyNow"
+	Siblings_FollowPayments_FullMethodName = "/risknet.v1.Siblings/FollowPayments"
 )
 
 // SiblingsClient is the client API for Siblings service.
@@ -36,6 +37,9 @@ type SiblingsClient interface {
 	AwaitCopy(ctx context.Context, in *AwaitCopyRequest, opts ...grpc.CallOption) (*AwaitCopyResponse, error)
 	// CopyNow makes the called node copy the calling node's own data, and returns when that is done.
 	CopyNow(ctx context.Context, in *CopyNowRequest, opts ...grpc.CallOption) (*CopyNowResponse, error)
+	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
+	// If the caller cannot continue from its position, a copy of the counters is sent as well.
+	FollowPayments(ctx context.Context, in *FollowPaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowPaymentsResponse], error)
 }
 
 type siblingsClient struct {
@@ -66,6 +70,25 @@ func (c *siblingsClient) CopyNow(ctx context.Context, in *CopyNowRequest, opts .
 	return out, nil
 }
 
+func (c *siblingsClient) FollowPayments(ctx context.Context, in *FollowPaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FollowPaymentsResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Siblings_ServiceDesc.Streams[0], Siblings_FollowPayments_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[FollowPaymentsRequest, FollowPaymentsResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Siblings_FollowPaymentsClient = grpc.ServerStreamingClient[FollowPaymentsResponse]
+
 // SiblingsServer is the server API for Siblings service.
 // All implementations must embed UnimplementedSiblingsServer
 // for forward compatibility.
@@ -77,6 +100,9 @@ type SiblingsServer interface {
 	AwaitCopy(context.Context, *AwaitCopyRequest) (*AwaitCopyResponse, error)
 	// CopyNow makes the called node copy the calling node's own data, and returns when that is done.
 	CopyNow(context.Context, *CopyNowRequest) (*CopyNowResponse, error)
+	// FollowPayments sends the payments that the called node counts, for as long as the call lasts.
+	// If the caller cannot continue from its position, a copy of the counters is sent as well.
+	FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error
 	mustEmbedUnimplementedSiblingsServer()
 }
 
@@ -92,6 +118,9 @@ func (UnimplementedSiblingsServer) AwaitCopy(context.Context, *AwaitCopyRequest)
 }
 func (UnimplementedSiblingsServer) CopyNow(context.Context, *CopyNowRequest) (*CopyNowResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CopyNow not implemented")
+}
+func (UnimplementedSiblingsServer) FollowPayments(*FollowPaymentsRequest, grpc.ServerStreamingServer[FollowPaymentsResponse]) error {
+	return status.Error(codes.Unimplemented, "method FollowPayments not implemented")
 }
 func (UnimplementedSiblingsServer) mustEmbedUnimplementedSiblingsServer() {}
 func (UnimplementedSiblingsServer) testEmbeddedByValue()                  {}
@@ -150,6 +179,17 @@ func _Siblings_CopyNow_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Siblings_FollowPayments_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(FollowPaymentsRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(SiblingsServer).FollowPayments(m, &grpc.GenericServerStream[FollowPaymentsRequest, FollowPaymentsResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Siblings_FollowPaymentsServer = grpc.ServerStreamingServer[FollowPaymentsResponse]
+
 // Siblings_ServiceDesc is the grpc.ServiceDesc for Siblings service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -166,6 +206,12 @@ var Siblings_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Siblings_CopyNow_Handler,
 		},
 	},
-	Streams:  []grpc.StreamDesc{},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "FollowPayments",
+			Handler:       _Siblings_FollowPayments_Handler,
+			ServerStreams: true,
+		},
+	},
 	Metadata: "risknet/v1/siblings.proto",
 }
