@@ -43,6 +43,7 @@ type compiledRule struct {
 	velocity        subjects // subjects whose velocity counters the rule reads
 	windows         uint8    // bit set of the time windows of those counters
 	habits          bool     // the rule reads a subject's usual amounts
+	today           bool     // the rule reads a subject's payments since midnight
 
 	products        bool // the rule reads the products of the payee's acquirer
 	stolenCardSigns bool // the rule reads signs that the payer's card is stolen
@@ -96,6 +97,7 @@ func (p *Program) buildIndexes() {
 	p.chooseKeys()
 	for _, r := range p.rules {
 		p.neededFacts.add(r.velocity, r.windows)
+		p.neededFacts.Today = p.neededFacts.Today || r.today
 		p.neededFacts.Products, p.neededFacts.Habits, p.neededFacts.StolenCardSigns = p.neededFacts.Products || r.products, p.neededFacts.Habits || r.habits, p.neededFacts.StolenCardSigns || r.stolenCardSigns
 	}
 	gates := p.extractGates()
@@ -230,7 +232,8 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiledRule {
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
 	rule.velocity, rule.windows = closures.countersRead()
 	rule.products = closures.readsFact(func(f *fact) bool { return f.isAboutProducts })
-	rule.habits = closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 })
+	rule.habits = closures.readsFact(func(f *fact) bool { return f.isPaymentCounter && f.windows == 0 && !f.isAboutToday })
+	rule.today = closures.readsFact(func(f *fact) bool { return f.isAboutToday })
 	rule.stolenCardSigns = closures.readsFact(func(f *fact) bool { return f.isAboutStolenCard })
 	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {

@@ -98,7 +98,7 @@ A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
 	}
-	page.WriteString("\nA habit is a subject's usual payment amount. A node remembers it for half a year. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in the [settings](settings.md#dynamics)), so they differ between nodes. These values survive a restart, except for at most the last minute. While a restarted node is still loading them, its answers say so in a reason with the id `input`.\n" + velocityText)
+	page.WriteString("\nA habit is a subject's usual payment amount. A node remembers it for half a year. The nodes of an institution compute counts, amounts, counterparties and habits from the checks of all of them (`dynamics` in the [settings](settings.md#dynamics)), so they differ between institutions. A guest has its own, and checks of other institutions get none. These values survive a restart, except for at most the last minute. While a node is still loading or copying them, its answers say so in a reason with the id `input`.\n" + velocityText)
 }
 
 const velocityText = `
@@ -110,6 +110,9 @@ A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `
 More about the counts:
 
 - In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is only a look-up and does not count. Nor does a check whose purpose is onboarding or an investigation.
+- A payment counts at the node's time. Only a row of ` + "`check --file`" + ` counts at its own time, and never later than now.
+- A placeholder counts neither as a subject nor as a counterparty. An IP address counts by its /32 or /64, and a domain by its last ten labels.
+- The payer's counts and sums are the maximum over his identifiers, with the device and without the IP address. His habit comes from a device only if nothing else identifies him.
 - The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
 - To recognise repeated checks, a node remembers recent payments in a table. By default, the number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot per counted subject: two if rules count both payer and payee. When all slots are taken, the node forgets the oldest payments. If a forgotten payment is checked again, it counts twice.
 `

@@ -120,7 +120,8 @@ func (reader *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
 		errorNode, offset = n, reader.offset(n)
 	}
 	readsClock := func(r *Rule) bool {
-		return strings.Contains(r.When, "payment.hour") || strings.Contains(r.When, "payment.weekday")
+		return strings.Contains(r.When, "payment.hour") || strings.Contains(r.When, "payment.weekday") ||
+			strings.Contains(r.When, ".paid_count_today") || strings.Contains(r.When, ".paid_amount_today")
 	}
 	if offset != set.UTCOffset && slices.ContainsFunc(set.Rules, readsClock) {
 		formatOffset := func(offset time.Duration) string {

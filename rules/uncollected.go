@@ -16,6 +16,9 @@ func (p *Program) RulesWithUncollectedFacts(collected *NeededFacts) (list []*Rul
 }
 
 func (r *compiledRule) readsUncollectedFacts(collected *NeededFacts) bool {
+	if r.today && !collected.Today {
+		return true
+	}
 	return r.velocity != 0 && !collected.includes(r.velocity, r.windows) || r.products && !collected.Products || r.stolenCardSigns && !collected.StolenCardSigns
 }
 

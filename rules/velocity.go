@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"time"
+
 	"cel.dev/cel-go/common/ast"
 	"go.yaml.in/yaml/v3"
 
@@ -16,13 +18,13 @@ var WindowNames = [Windows]string{"1m", "10m", "1h", "24h", "7d", "30d"}
 
 var windowZH = [Windows]string{"1分钟", "10分钟", "1小时", "24小时", "7天", "30天"}
 
-// Velocity holds the counters of a subject's earlier payments, as seen by this node (事中交易动态). It is
-// stored in SubjectFacts.Moves. All fields are zero if the node has counted no payment of the
-// subject.
+// Velocity holds the counters of a subject's earlier payments, as seen by the nodes of one institution
+// (事中交易动态). It is stored in SubjectFacts.Moves. All fields are zero if no payment of the subject
+// was counted.
 type Velocity struct {
 	Count   [Windows]int64 // number of payments, each counted once
-	Amount  [Windows]int64 // their total, in minor units of all currencies
-	Parties [Windows]int64 // approximate number of different counterparties
+	Amount  [Windows]int64 // total of those in this payment's currency, in minor units
+	Parties [Windows]int64 // number of different counterparties; estimated above 16
 
 	// The next four fields describe the subject's usual amounts, called its habit. They are
 	// computed from earlier payments in the same currency. Stopped payments are left out.
@@ -32,6 +34,10 @@ type Velocity struct {
 	Excess   int64 // how far this amount is above Mean, in 1/100 of Spread
 
 	StolenCardSigns int64 // payments of the last 7 days that suggest a stolen card
+
+	// The payments since midnight that were neither denied nor reported as declined.
+	PaidCountToday  int64
+	PaidAmountToday int64 // total of those in this payment's currency, in minor units
 }
 
 // addVelocityFacts adds the velocity facts of one subject.
@@ -44,11 +50,11 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 	for w, window := range WindowNames {
 		windows = 1 << w
 		span := i18n.Pair(window, windowZH[w])
-		num("count_"+window, i18n.Textf("{fact}number of payments that this node has checked in the last %s for %s", span, who),
+		num("count_"+window, i18n.Textf("{fact}number of payments that the institution has checked in the last %s for %s, stopped ones included. A window is never shorter than its name, and at most an eighth longer", span, who),
 			func(m *Velocity) int64 { return m.Count[w] })
-		num("amount_"+window, i18n.Textf("{fact}total amount, in minor units, that this node has checked in the last %s for %s", span, who),
+		num("amount_"+window, i18n.Textf("{fact}total amount, in minor units of this payment's currency, checked in the last %s for %s, stopped payments included. A busy subject keeps its 8 latest currencies", span, who),
 			func(m *Velocity) int64 { return m.Amount[w] })
-		num("parties_"+window, i18n.Textf("{fact}approximate number of different counterparties in the last %s for %s", span, who),
+		num("parties_"+window, i18n.Textf("{fact}number of different counterparties in the last %s for %s. It is exact up to 16, and up to 100,000 within a fifth in 95 of 100 readings", span, who),
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
@@ -56,7 +62,22 @@ func (t *factCatalog) addVelocityFacts(prefix string, who i18n.Text, bit subject
 	num("habit_mean", i18n.Textf("{fact}usual amount, in minor units: the mean of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Mean })
 	num("habit_spread", i18n.Textf("{fact}standard deviation, in minor units, of the earlier payments of %s", who), func(m *Velocity) int64 { return m.Spread })
 	num("excess", i18n.Textf("{fact}how unusual this amount is: 300 means 3 standard deviations above the usual amount of %s", who), func(m *Velocity) int64 { return m.Excess })
+
+	today := func(name string, doc i18n.Text, get func(*Velocity) int64) {
+		num(name, doc, get)
+		added := t.facts[len(t.facts)-1]
+		added.isAboutToday = true
+		added.protocol = paidTodayProtocol
+	}
+	today("paid_count_today", i18n.Textf("{fact}number of payments since midnight at the set's utc_offset for %s, without those denied or reported as declined", who),
+		func(m *Velocity) int64 { return m.PaidCountToday })
+	today("paid_amount_today", i18n.Textf("{fact}total amount, in minor units of this payment's currency, since midnight at the set's utc_offset for %s, without payments denied or reported as declined", who),
+		func(m *Velocity) int64 { return m.PaidAmountToday })
 }
+
+// paidTodayProtocol is the first protocol version in which a rule set may read paid_count_today and
+// paid_amount_today.
+const paidTodayProtocol = 9
 
 // stolenCardSignsProtocol is the first protocol version in which a rule set may read
 // payer.signs_7d. Older nodes do not know this fact, and could not run the set.
@@ -84,6 +105,8 @@ type NeededFacts struct {
 	StolenCardSigns bool
 	// Products is true if a rule reads the products of the payee's acquirer.
 	Products bool
+	// Today is true if a rule reads the payments since midnight.
+	Today bool
 }
 
 func (w *NeededFacts) add(set subjects, windows uint8) {
@@ -106,7 +129,11 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 		w.Kinds[k] = w.Kinds[k] || o.Kinds[k]
 	}
 	w.Any, w.Products, w.Habits, w.StolenCardSigns, w.Windows = w.Any || o.Any, w.Products || o.Products, w.Habits || o.Habits, w.StolenCardSigns || o.StolenCardSigns, w.Windows|o.Windows
+	w.Today = w.Today || o.Today
 }
+
+// UTCOffset returns the utc_offset of the program's rule set.
+func (p *Program) UTCOffset() time.Duration { return p.set.UTCOffset }
 
 // NeededFacts returns the facts that the node has to count or look up for this program.
 func (p *Program) NeededFacts() *NeededFacts { return &p.neededFacts }
@@ -171,6 +198,10 @@ func (m *Velocity) field(name string) *int64 {
 		return &m.Excess
 	case "signs_7d":
 		return &m.StolenCardSigns
+	case "paid_count_today":
+		return &m.PaidCountToday
+	case "paid_amount_today":
+		return &m.PaidAmountToday
 	}
 	return nil
 }
@@ -196,7 +227,7 @@ func (reader *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 		for j := 0; j+1 < len(facts.Content); j += 2 {
 			counter := subjectFacts.Moves.field(facts.Content[j].Value)
 			if counter == nil {
-				reader.errorAt(facts.Content[j], "%q is not a known counter; use count, amount or parties with a window, such as count_1h, or one of habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
+				reader.errorAt(facts.Content[j], "%q is not a known counter; use count, amount or parties with a window, such as count_1h, or one of paid_count_today, paid_amount_today, habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
 				continue
 			}
 			*counter = reader.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)

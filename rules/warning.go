@@ -8,6 +8,8 @@ import (
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/types"
 
 	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
@@ -37,11 +39,13 @@ func (w Warning) Chinese() string {
 //   - are redundant, because another rule always gives the same or stricter advice
 //   - compare a field with an impossible value, or use yuan where fen (1/100 yuan) are expected
 //   - read payment counters but run only in the phase "post", in which payments are not counted
+//   - multiply the result of a division, which has lost its fraction
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
 	v.trySample()
 	for _, r := range v.rules {
 		v.reportImpossibleValues(r)
+		v.reportEarlyDivision(r)
 		if !r.warned && v.isImpossible(r) {
 			v.warn(r, "can never be true: its conditions contradict each other; correct one of them")
 			continue
@@ -117,6 +121,38 @@ func (v *review) reportVelocity(r *reviewedRule) {
 	i := slices.IndexFunc(r.reads, func(f *fact) bool { return f.isPaymentCounter })
 	v.warn(r, "%s counts only payments that are checked in phase pre or in, so it stays 0 if payments are checked only in phase %s; add pre and in to the rule's phases",
 		r.reads[i].name, strings.Join(r.PhaseNames(), " or "))
+}
+
+// reportEarlyDivision warns if a rule multiplies a quotient. It skips a / n * n, because that rounds
+// a down on purpose.
+func (v *review) reportEarlyDivision(r *reviewedRule) {
+	isFound := false
+	ast.PreOrderVisit(r.ast.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+		if factors := operandsOf(e, operators.Multiply); factors != nil {
+			isFound = isFound || losesFraction(factors[0], factors[1]) || losesFraction(factors[1], factors[0])
+		}
+	}))
+	if isFound {
+		v.warn(r, "a division of whole numbers drops the fraction, so 16 / 20 * 100 is 0; multiply first, as in 16 * 100 / 20")
+	}
+}
+
+// losesFraction reports whether quotient is a division by something other than the constant factor.
+func losesFraction(quotient, factor ast.Expr) bool {
+	operands := operandsOf(quotient, operators.Divide)
+	if operands == nil {
+		return false
+	}
+	divisor := operands[1]
+	return divisor.Kind() != ast.LiteralKind || factor.Kind() != ast.LiteralKind || divisor.AsLiteral().Equal(factor.AsLiteral()) != types.True
+}
+
+// operandsOf returns the operands of e if it applies the operator, and nil otherwise.
+func operandsOf(e ast.Expr, operator string) []ast.Expr {
+	if e.Kind() != ast.CallKind || e.AsCall().FunctionName() != operator {
+		return nil
+	}
+	return e.AsCall().Args()
 }
 
 // PhaseNames returns the names of the phases in which a rule runs.

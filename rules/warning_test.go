@@ -301,3 +301,29 @@ func makeConsistent(f *rules.Facts) *rules.Facts {
 	}
 	return f
 }
+
+func TestDivisionBeforeMultiplicationIsReported(t *testing.T) {
+	for condition, isReported := range map[string]bool{
+		"payer.count_1h / payer.count_24h * 100 > 50":   true,
+		"100 * (payer.count_1h / payer.count_24h) > 50": true,
+		"payer.count_1h * 100 / payer.count_24h > 50":   false,
+		"payment.amount / 100 * 100 == payment.amount":  false,
+	} {
+		got := warnings(t, "observe payer.count_24h >= 10 && "+condition)
+		if strings.Contains(got, "multiply first") != isReported {
+			t.Errorf("%s: got warnings %q", condition, got)
+		}
+	}
+}
+
+func TestPaymentsOfTodayNeedProtocol9(t *testing.T) {
+	for _, name := range []string{"payer.paid_count_today", "merchant.paid_amount_today"} {
+		p, err := rules.Compile(ruleSet("deny " + name + " > 5"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if protocol, fact := p.NeededProtocol(); protocol != 9 || fact != name || !p.NeededFacts().Today || p.NeededFacts().Habits {
+			t.Errorf("%s: needs protocol %d for %q, and %+v", name, protocol, fact, p.NeededFacts())
+		}
+	}
+}
