@@ -1,0 +1,340 @@
+package counters
+
+import (
+	"math"
+	"slices"
+
+	"github.com/risknet/risknet/rules"
+)
+
+const (
+	// A subject is busy if it has busyPayments within a day, or within the longest window that a rule
+	// reads. One in busyTestEvery of its payments tests that, or one in crowdedTestEvery if it would have
+	// to take the buckets of another subject.
+	busyPayments     = 32
+	busyTestEvery    = 16
+	crowdedTestEvery = 512
+
+	// A window advances in steps of an eighth. It has one more bucket, which is partly outside.
+	bucketsPerWindow = 8
+	bucketSlots      = bucketsPerWindow + 1
+	allBuckets       = rules.Windows * bucketSlots
+
+	// maxCurrencies is the number of currencies whose sums a busy subject has.
+	maxCurrencies = 8
+
+	// BytesPerBusySubject is the memory that a busy subject takes.
+	BytesPerBusySubject = 8 << 10
+)
+
+// busySubject holds the counters of a subject with too many payments to list.
+type busySubject struct {
+	totals
+	parties   partyCounter
+	isUnsaved bool
+}
+
+// totals holds counts and sums in buckets. A bucket's number is its start divided by its width.
+type totals struct {
+	last       int64 // time of the newest payment
+	numbers    [allBuckets]uint32
+	counts     [allBuckets]uint32
+	currencies [maxCurrencies]currencyTotals
+	paidDay    int64 // noon of the day that paidCount and paidAmount are about; see isToday
+	paidCount  int64
+}
+
+type currencyTotals struct {
+	last       int64 // time of the newest payment; 0 if the entry is free
+	currency   Currency
+	amounts    [allBuckets]int64
+	paidAmount int64
+}
+
+// bucketAt returns the index and the number of a window's bucket for a time.
+func bucketAt(window int, at int64) (index int, number uint32) {
+	number = uint32(max(0, at) / (windowLengths[window] / bucketsPerWindow))
+	return window*bucketSlots + int(number%bucketSlots), number
+}
+
+func (t *totals) find(currency Currency) *currencyTotals {
+	for i := range t.currencies {
+		if c := &t.currencies[i]; c.currency == currency && c.last != 0 {
+			return c
+		}
+	}
+	return nil
+}
+
+// use returns the sums of a currency. A new currency replaces the one that was idle longest.
+func (t *totals) use(currency Currency, at int64) *currencyTotals {
+	c := t.find(currency)
+	if c == nil {
+		c = &t.currencies[0]
+		for i := range t.currencies {
+			if t.currencies[i].last < c.last {
+				c = &t.currencies[i]
+			}
+		}
+		*c = currencyTotals{currency: currency}
+	}
+	c.last = max(c.last, at, 1)
+	return c
+}
+
+func (t *totals) resetBucket(index int, number uint32) {
+	t.numbers[index], t.counts[index] = number, 0
+	for i := range t.currencies {
+		t.currencies[i].amounts[index] = 0
+	}
+}
+
+// add counts e. p supplies the node's time and the start of a day.
+func (b *busySubject) add(e *recentPayment, p *Payment) {
+	b.addSum(e, 1, p.Now)
+	if e.isPaid {
+		b.addPaid(b.find(e.currency), e.at, 1, e.amount, p)
+	}
+	b.parties.add(e.party, e.at, p.Now)
+}
+
+// addSum counts several payments at the time of e, whose amount is their total.
+func (t *totals) addSum(e *recentPayment, count uint32, now int64) {
+	t.last = max(e.at, min(t.last, now+maxLead))
+	sums := t.use(e.currency, e.at)
+	for w := range windowLengths {
+		index, number := bucketAt(w, e.at)
+		if t.numbers[index] != number {
+			if _, latest := bucketAt(w, now+maxLead); number < t.numbers[index] && t.numbers[index] <= latest {
+				continue // the payment has left this window
+			}
+			t.resetBucket(index, number)
+		}
+		t.counts[index] += min(count, math.MaxUint32-t.counts[index])
+		sums.amounts[index] = addCapped(sums.amounts[index], e.amount)
+	}
+}
+
+// addPaid changes the paid payments of the day of at, unless a later day has begun. sums may be nil.
+func (t *totals) addPaid(sums *currencyTotals, at, count, amount int64, p *Payment) {
+	midnight := p.midnightBefore(at)
+	if !t.isToday(midnight) {
+		if midnight < t.paidDay && t.paidDay < p.Now+day {
+			return
+		}
+		t.resetPaid(midnight + day/2)
+	}
+	t.paidCount = max(0, t.paidCount+count)
+	if sums != nil {
+		sums.paidAmount = max(0, addCapped(sums.paidAmount, amount))
+	}
+}
+
+// isToday reports whether the paid payments are those of the day that begins at midnight. A day is
+// known by its noon, so that a rule set with another utc_offset keeps the day's sums.
+func (t *totals) isToday(midnight int64) bool {
+	return midnight <= t.paidDay && t.paidDay < midnight+day
+}
+
+func (t *totals) resetPaid(noon int64) {
+	t.paidDay, t.paidCount = noon, 0
+	for i := range t.currencies {
+		t.currencies[i].paidAmount = 0
+	}
+}
+
+// setPaid adds a counted payment to the paid ones, or removes it.
+func (t *totals) setPaid(p *Payment, at int64, isPaid bool) {
+	if isPaid {
+		t.addPaid(t.find(p.Currency), at, 1, p.Amount, p)
+	} else {
+		t.addPaid(t.find(p.Currency), at, -1, -p.Amount, p)
+	}
+}
+
+// noSums is read for a currency in which a subject has not paid.
+var noSums currencyTotals
+
+// read sets the facts about windows and about today.
+func (b *busySubject) read(p *Payment, earlier *countedPayment, into *rules.Velocity) {
+	sums := b.find(p.Currency)
+	if sums == nil {
+		sums = &noSums
+	}
+	ownParty, ownAt := Party(0), int64(0)
+	if earlier.isCounted {
+		ownParty, ownAt = p.Party, earlier.countedAt(p)
+	}
+	for w, length := range windowLengths {
+		if p.Windows>>w&1 == 0 {
+			continue
+		}
+		_, first := bucketAt(w, p.At-length)
+		_, last := bucketAt(w, p.latest())
+		_, own := bucketAt(w, ownAt)
+		for i := w * bucketSlots; i < (w+1)*bucketSlots; i++ {
+			if b.numbers[i] < first || b.numbers[i] > last {
+				continue
+			}
+			count, amount := int64(b.counts[i]), sums.amounts[i]
+			if earlier.isCounted && b.numbers[i] == own {
+				count, amount = max(0, count-1), max(0, amount-p.Amount)
+			}
+			into.Count[w] += count
+			into.Amount[w] = addCapped(into.Amount[w], amount)
+		}
+		into.Parties[w] = b.parties.count(p.At-length, p.latest(), ownParty, ownAt)
+	}
+	midnight := p.midnightBefore(p.At)
+	if !p.ReadsToday || !b.isToday(midnight) {
+		return
+	}
+	into.PaidCountToday, into.PaidAmountToday = b.paidCount, sums.paidAmount
+	if earlier.isCounted && earlier.marks().isPaid() && ownAt >= midnight {
+		into.PaidCountToday, into.PaidAmountToday = max(0, b.paidCount-1), max(0, sums.paidAmount-p.Amount)
+	}
+}
+
+// countSince returns about how many payments are in the shortest window that covers a duration.
+func (t *totals) countSince(now, duration int64) (count int64) {
+	w, _ := slices.BinarySearch(windowLengths[:], duration)
+	_, first := bucketAt(w, now-duration)
+	for i := w * bucketSlots; i < (w+1)*bucketSlots; i++ {
+		if t.numbers[i] >= first {
+			count += int64(t.counts[i])
+		}
+	}
+	return count
+}
+
+// merge takes each bucket of other that is newer or has more payments. Both have mostly counted the
+// same payments, so adding them would count these twice.
+func (t *totals) merge(other *totals) {
+	t.last = max(t.last, other.last)
+	var sums [maxCurrencies]*currencyTotals
+	for i := range other.currencies {
+		if c := &other.currencies[i]; c.last != 0 {
+			sums[i] = t.use(c.currency, c.last)
+		}
+	}
+	for index, number := range other.numbers {
+		if number < t.numbers[index] || number == t.numbers[index] && other.counts[index] <= t.counts[index] {
+			continue
+		}
+		t.resetBucket(index, number)
+		t.counts[index] = other.counts[index]
+		for i, c := range sums {
+			if c != nil && c.currency == other.currencies[i].currency {
+				c.amounts[index] = other.currencies[i].amounts[index]
+			}
+		}
+	}
+	if other.paidDay > t.paidDay || other.paidDay == t.paidDay && other.paidCount > t.paidCount {
+		t.resetPaid(other.paidDay)
+		t.paidCount = other.paidCount
+		for i, c := range sums {
+			if c != nil && c.currency == other.currencies[i].currency {
+				c.paidAmount = other.currencies[i].paidAmount
+			}
+		}
+	}
+}
+
+// busyTable holds the busy subjects of a shard. They are few, so it is searched in order.
+type busyTable struct {
+	subjects []uint64 // 0 for a free entry
+	entries  []*busySubject
+}
+
+func (t *busyTable) find(subject uint64) *busySubject {
+	if i := slices.Index(t.subjects, subject); i >= 0 {
+		return t.entries[i]
+	}
+	return nil
+}
+
+func (t *busyTable) isFull(limit int) bool {
+	return len(t.subjects) == limit && !slices.Contains(t.subjects, 0)
+}
+
+// reserve adds a free entry, unless there is one or the table has reached its limit.
+func (t *busyTable) reserve(limit int) {
+	if len(t.subjects) < limit && !slices.Contains(t.subjects, 0) {
+		t.subjects = append(t.subjects, 0)
+		t.entries = append(t.entries, &busySubject{})
+	}
+}
+
+// busyReach returns the time within which payments make a subject busy.
+func (p *Payment) busyReach() int64 { return max(day, longestWindow(p.Windows)) }
+
+// promoteIfBusy gives the subject of a new payment its buckets if it has become busy. Counting its
+// payments costs cache misses, so only some payments do it. The key decides, so that all nodes do it at
+// the same payment. While portions are loaded, buckets would hide the saved payments.
+func (s *Store) promoteIfBusy(sh *shard, p *Payment) {
+	if !p.readsCounts() { // the ring is faster, and nobody misses the payments that it drops
+		return
+	}
+	if mixBits(p.Key)%busyTestEvery != 0 || s.loads.Load() != 0 || sh.busy.find(p.Subject) != nil {
+		return
+	}
+	// Without free buckets the test mostly fails, and the subject's chain is long.
+	if sh.busy.isFull(s.limits.busy) && mixBits(p.Key)%crowdedTestEvery != 0 {
+		return
+	}
+	count := int64(0)
+	for range sh.recent.since(p.Subject, p.Now-p.busyReach()) {
+		count++
+	}
+	if count >= busyPayments {
+		s.promote(sh, p.Subject, count, p)
+	}
+}
+
+// replaceFactor is how many times busier a subject must be to take the buckets of another. The other
+// loses its counts, so the subject stays in the ring unless it would flood it.
+const replaceFactor = 4
+
+// promote moves a subject with count payments from the ring into buckets. It returns nil if no buckets
+// can be had.
+func (s *Store) promote(sh *shard, subject uint64, count int64, p *Payment) *busySubject {
+	t := &sh.busy
+	t.reserve(s.limits.busy)
+	index := slices.Index(t.subjects, 0)
+	if index < 0 {
+		fewest := count / replaceFactor
+		for i, b := range t.entries {
+			if n := b.countSince(p.Now, p.busyReach()); n < fewest {
+				index, fewest = i, n
+			}
+		}
+		if index < 0 {
+			return nil
+		}
+		sh.lostUntil = max(sh.lostUntil, min(p.Now, t.entries[index].last))
+	}
+	t.subjects[index] = subject
+	*t.entries[index] = busySubject{}
+	b := s.touchBusy(sh, subject)
+	for _, e := range sh.recent.since(subject, 0) {
+		if e.at <= p.Now+maxLead {
+			b.add(e, p)
+		}
+		e.subject = 0
+	}
+	return b
+}
+
+// mergeBusy merges buckets that may include the payments which the shard has of the subject.
+func (s *Store) mergeBusy(sh *shard, subject uint64, other *busySubject, p *Payment) {
+	b := s.touchBusy(sh, subject)
+	if b == nil {
+		b = s.promote(sh, subject, other.countSince(p.Now, p.busyReach()), p)
+	}
+	if b == nil {
+		sh.lostUntil = max(sh.lostUntil, min(p.Now, other.last))
+		return
+	}
+	b.merge(&other.totals)
+	b.parties.merge(&other.parties)
+}

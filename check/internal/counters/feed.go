@@ -1,0 +1,220 @@
+package counters
+
+import (
+	"crypto/rand"
+	"errors"
+	"sort"
+	"sync"
+
+	"github.com/risknet/risknet/risk"
+)
+
+// Feed holds the newest events of this node's own checks, for the institution's other nodes. Events
+// from other nodes are not passed on. An event has a position, which counts from 0.
+type Feed struct {
+	ID uint64 // differs between processes, because positions start again; never 0
+
+	mu     sync.Mutex
+	events [][eventBytes]byte // a ring
+	end    uint64             // position of the next event
+	wake   chan struct{}      // closed by the next event; nil if nobody waits
+}
+
+// event is the kind of an event. Applying an event twice changes nothing.
+type event uint8
+
+const (
+	eventCount       event = iota // the first check of a payment at its node
+	eventAnswerAgain              // another check, with a different verdict
+	eventPayer                    // an allowed payment; Subject and Former hold the payer's token, and Party its kind
+	eventCorrection               // plus the Correction
+)
+
+// eventBytes is the size of an event. Its layout is in [Payment.encode]. Nodes of different releases
+// exchange events, so a node skips kinds that it does not know.
+const eventBytes = 60
+
+// StartFeed begins to keep the newest events, within the given bytes. Later calls return the same Feed.
+func (s *Store) StartFeed(bytes int64) *Feed {
+	if s.feed.Load() == nil {
+		var random [8]byte
+		_, _ = rand.Read(random[:]) // never fails
+		f := &Feed{ID: byteOrder.Uint64(random[:]) | 1, events: make([][eventBytes]byte, max(1, bytes/eventBytes))}
+		s.uniqueKeys.Add(f.ID) // so that two nodes make different keys
+		s.feed.CompareAndSwap(nil, f)
+	}
+	return s.feed.Load()
+}
+
+// HasFeed reports whether StartFeed was called.
+func (s *Store) HasFeed() bool { return s.feed.Load() != nil }
+
+// AddPayer tells the other nodes about the payer of an allowed payment. It counts nothing.
+func (s *Store) AddPayer(kind risk.Kind, token *risk.Token, now int64) {
+	p := Payment{Subject: byteOrder.Uint64(token[:]), Former: byteOrder.Uint64(token[8:]), Party: Party(kind), Now: now}
+	s.feed.Load().append(eventPayer, &p)
+}
+
+// append does nothing if f is nil.
+func (f *Feed) append(kind event, p *Payment) {
+	if f == nil {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p.encode(kind, f.at(f.end))
+	f.end++
+	if f.wake != nil {
+		close(f.wake)
+		f.wake = nil
+	}
+}
+
+func (f *Feed) at(position uint64) *[eventBytes]byte {
+	return &f.events[position%uint64(len(f.events))]
+}
+
+func (f *Feed) start() uint64 { return f.end - min(f.end, uint64(len(f.events))) }
+
+// Has reports whether a reader can continue at a position.
+func (f *Feed) Has(position uint64) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.start() <= position && position <= f.end
+}
+
+// End returns the position of the next event.
+func (f *Feed) End() uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.end
+}
+
+// Since returns about the position of the first event from a time on. It leaves half of the ring
+// free, so that the reader is not overtaken at once.
+func (f *Feed) Since(from int64) uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	start := f.end - min(f.end, uint64(len(f.events))/2)
+	return start + uint64(sort.Search(int(f.end-start), func(i int) bool {
+		_, p := decodeEvent(f.at(start + uint64(i))[:])
+		return p.Now >= from
+	}))
+}
+
+// Append appends events from a position on, up to maxBytes, and returns the next position. ok is
+// false if the event at the position was overwritten.
+func (f *Feed) Append(dst []byte, position uint64, maxBytes int) (events []byte, next uint64, ok bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if position < f.start() {
+		return dst, position, false
+	}
+	for end := min(f.end, position+uint64(maxBytes/eventBytes)); position < end; position++ {
+		dst = append(dst, f.at(position)[:]...)
+	}
+	return dst, position, true
+}
+
+// Wait returns a channel that is closed when there is an event at the position.
+func (f *Feed) Wait(position uint64) <-chan struct{} {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if position < f.end {
+		ready := make(chan struct{})
+		close(ready)
+		return ready
+	}
+	if f.wake == nil {
+		f.wake = make(chan struct{})
+	}
+	return f.wake
+}
+
+func (p *Payment) encode(kind event, dst *[eventBytes]byte) {
+	dst[0], dst[1] = byte(kind), p.Windows
+	dst[2] = byteOf(p.HasID) | byteOf(p.IsPast)<<1 | byteOf(p.IsAddress)<<2
+	dst[3] = byteOf(p.IsUsual) | byteOf(p.IsDenied)<<1 | byteOf(p.HasUnusualAmount)<<2
+	byteOrder.PutUint16(dst[4:], uint16(p.UTCOffsetMinutes))
+	byteOrder.PutUint16(dst[6:], uint16(p.Currency))
+	byteOrder.PutUint32(dst[8:], uint32(p.Party))
+	byteOrder.PutUint64(dst[12:], p.Subject)
+	byteOrder.PutUint64(dst[20:], p.Former)
+	byteOrder.PutUint64(dst[28:], p.Key)
+	byteOrder.PutUint64(dst[36:], uint64(p.Now))
+	byteOrder.PutUint64(dst[44:], uint64(p.At))
+	byteOrder.PutUint64(dst[52:], uint64(p.Amount))
+}
+
+func decodeEvent(src []byte) (event, Payment) {
+	return event(src[0]), Payment{
+		Windows: src[1],
+		HasID:   src[2]&1 != 0, IsPast: src[2]&2 != 0, IsAddress: src[2]&4 != 0,
+		IsUsual: src[3]&1 != 0, IsDenied: src[3]&2 != 0, HasUnusualAmount: src[3]&4 != 0,
+
+		UTCOffsetMinutes: int16(byteOrder.Uint16(src[4:])),
+		Currency:         Currency(byteOrder.Uint16(src[6:])),
+		Party:            Party(byteOrder.Uint32(src[8:])),
+		Subject:          byteOrder.Uint64(src[12:]),
+		Former:           byteOrder.Uint64(src[20:]),
+		Key:              byteOrder.Uint64(src[28:]),
+		Now:              int64(byteOrder.Uint64(src[36:])),
+		At:               int64(byteOrder.Uint64(src[44:])),
+		Amount:           int64(byteOrder.Uint64(src[52:])),
+	}
+}
+
+var errBadEvents = errors.New("the payments of the other node have an invalid format")
+
+// Apply counts the events of another node's Feed, never later than now. It calls onPayer for each payer
+// that was passed to AddPayer.
+func (s *Store) Apply(events []byte, now int64, onPayer func(risk.Kind, risk.Token)) error {
+	if len(events)%eventBytes != 0 {
+		return errBadEvents
+	}
+	for ; len(events) > 0; events = events[eventBytes:] {
+		kind, p := decodeEvent(events)
+		switch {
+		case kind >= eventCorrection+event(corrections):
+		case kind == eventPayer:
+			onPayer(risk.Kind(p.Party), risk.Token(events[12:28]))
+		case p.Subject == 0 || p.Key == 0 || p.At < 0 || p.Now < p.At || p.Currency == signsCurrency:
+			return errBadEvents
+		default:
+			p.Now, p.At = min(p.Now, now), min(p.At, now)
+			s.apply(kind, &p)
+			if now-p.Now > minute { // a save would not take the entry for new
+				s.payments.changedSets.set(s.payments.setIndex(p.Key))
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Store) apply(kind event, p *Payment) {
+	s.inherit(p)
+	sh := s.lock(p.Subject)
+	defer sh.mu.Unlock()
+	if kind >= eventCorrection {
+		s.correct(sh, p, Correction(kind-eventCorrection))
+		return
+	}
+	earlier := s.payments.find(p)
+	switch {
+	case !earlier.isCounted && sh.recent.has(p): // it came with a copy
+		s.payments.add(&earlier, p, p.marks())
+	case !earlier.isCounted:
+		s.count(sh, p, &earlier)
+	case kind == eventAnswerAgain:
+		s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p))
+	default:
+		s.setMarks(sh, p, &earlier, earlier.marks().afterRace(p.marks()))
+	}
+}
+
+// afterRace returns the state of a payment that two nodes have both taken for new. Neither knows which
+// answer the caller has used, so both keep the milder one: the payment may have gone on.
+func (m marks) afterRace(other marks) marks {
+	const stops = markDenied | markSign
+	return m&^stops | m&other&stops | other&markUsual
+}

@@ -1,0 +1,215 @@
+package counters
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/risknet/risknet/rules"
+)
+
+// recentPayment is one payment of one subject.
+type recentPayment struct {
+	subject  uint64 // 0 if the entry was removed
+	at       int64
+	amount   int64
+	party    Party
+	id       uint32 // the low bits of Payment.Key
+	currency Currency
+	back     uint16 // distance to the previous entry of its chain; 0 for none
+	isPaid   bool
+	// isLate is set if an entry before this one has a later time. Otherwise a search for newer
+	// payments can end here.
+	isLate    bool
+	isUnsaved bool
+}
+
+// recentRing holds a shard's newest payments. A new one replaces the oldest, whoever made it. So
+// the memory covers the same time for all subjects, and no subject keeps old payments at the cost of
+// another's new ones.
+//
+// Payments whose subjects have the same low hash bits form a chain, newest first. A link to an
+// overwritten entry is recognised by its age, so overwriting needs no unlinking.
+type recentRing struct {
+	entries []recentPayment
+	heads   []uint32 // for each chain, the value of added after its newest entry
+	added   uint32   // number of entries ever added
+	next    int      // position of the oldest entry, once the ring is full
+	newest  int64    // latest time of an entry
+}
+
+const (
+	bytesPerRecent = 40 + 4 // the entry, and at most one head
+	maxRecent      = math.MaxUint16
+	// maxAge is the age beyond which no window has a payment.
+	maxAge = 30*day + 30*day/bucketsPerWindow
+)
+
+func (r *recentRing) head(subject uint64) *uint32 {
+	return &r.heads[mixBits(subject)&uint64(len(r.heads)-1)]
+}
+
+// since yields the positions and payments of a subject from a time on, the last added first.
+func (r *recentRing) since(subject uint64, from int64) iter.Seq2[int, *recentPayment] {
+	return func(yield func(int, *recentPayment) bool) {
+		for age := uint64(r.added - *r.head(subject)); age < uint64(len(r.entries)); {
+			position := r.next - 1 - int(age)
+			if position < 0 {
+				position += len(r.entries)
+			}
+			e := &r.entries[position]
+			if e.subject == subject && e.at >= from && !yield(position, e) {
+				return
+			}
+			if e.back == 0 || e.at < from && !e.isLate {
+				return
+			}
+			age += uint64(e.back)
+		}
+	}
+}
+
+// has reports whether the ring has a payment at about its time.
+func (r *recentRing) has(p *Payment) bool {
+	for _, e := range r.since(p.Subject, p.At-maxLead) {
+		if e.id == uint32(p.Key) && e.at <= p.At+maxLead {
+			return true
+		}
+	}
+	return false
+}
+
+// link makes e the newest entry of its chain.
+func (r *recentRing) link(e *recentPayment) {
+	head := r.head(e.subject)
+	r.added++
+	e.back = 0
+	if distance := r.added - *head; *head != 0 && distance <= maxRecent {
+		e.back = uint16(distance)
+	}
+	*head = r.added
+	e.isLate = e.at < r.newest
+	r.newest = max(r.newest, e.at)
+}
+
+// grow enlarges a ring that has not reached its limit, and so has never wrapped around.
+func (r *recentRing) grow(limit int) {
+	if cap(r.entries) < limit {
+		r.resize(min(limit, 2*cap(r.entries)))
+	}
+}
+
+func (r *recentRing) resize(capacity int) {
+	r.entries = append(make([]recentPayment, 0, capacity), r.entries...)
+	r.heads = make([]uint32, 1<<(bits.Len(uint(capacity))-1))
+	r.relink()
+}
+
+// relink rebuilds the chains of a ring whose oldest entry is the first.
+func (r *recentRing) relink() {
+	clear(r.heads)
+	r.added, r.next, r.newest = 0, 0, 0
+	for i := range r.entries {
+		r.link(&r.entries[i])
+	}
+}
+
+// pushRecent adds a payment to a shard's ring.
+func (s *Store) pushRecent(sh *shard, e *recentPayment, now int64) {
+	r := &sh.recent
+	if len(r.entries) == cap(r.entries) {
+		r.grow(s.limits.recent)
+	}
+	position := len(r.entries)
+	if position < cap(r.entries) {
+		r.entries = r.entries[:position+1]
+	} else {
+		position = r.next
+		r.next++
+		if r.next == len(r.entries) {
+			r.next = 0
+		}
+		if oldest := &r.entries[position]; oldest.subject != 0 && oldest.at <= now {
+			sh.lostUntil = max(sh.lostUntil, oldest.at)
+		}
+	}
+	r.entries[position] = *e
+	r.link(&r.entries[position])
+	s.touchRecent(sh, position)
+}
+
+// sortRecent orders a ring by time, so that the oldest payment is the next to be replaced. It keeps
+// at most the newest limit payments.
+func (s *Store) sortRecent(sh *shard, limit int) {
+	r := &sh.recent
+	r.entries = slices.DeleteFunc(r.entries, func(e recentPayment) bool { return e.subject == 0 })
+	slices.SortFunc(r.entries, func(a, b recentPayment) int { return cmp.Compare(a.at, b.at) })
+	if excess := len(r.entries) - limit; excess > 0 {
+		sh.lostUntil = max(sh.lostUntil, r.entries[excess-1].at)
+		r.entries = slices.Delete(r.entries, 0, excess)
+	}
+	r.relink()
+	for position := range r.entries { // an entry may have moved into a group that is already saved
+		s.touchRecent(sh, position)
+	}
+}
+
+// read sets the facts about windows and about today.
+func (r *recentRing) read(p *Payment, earlier *countedPayment, into *rules.Velocity) {
+	midnight, latest := p.midnightBefore(p.At), p.latest()
+	// A row of a file does not see payments beyond maxAge, because a save may or may not have deleted them.
+	from := max(p.At-longestWindow(p.Windows)+1, p.Now-maxAge)
+	if p.ReadsToday {
+		from = min(from, midnight)
+	}
+	var parties partyList
+	mustSkip := earlier.isCounted
+	for _, e := range r.since(p.Subject, from) {
+		if mustSkip && e.id == earlier.id() {
+			mustSkip = false
+			continue
+		}
+		if e.at > latest {
+			continue
+		}
+		amount := int64(0)
+		if e.currency == p.Currency {
+			amount = e.amount
+		}
+		for w := rules.Windows - 1; w >= 0 && p.At-e.at < windowLengths[w]; w-- {
+			if p.Windows>>w&1 == 1 {
+				into.Count[w]++
+				into.Amount[w] = addCapped(into.Amount[w], amount)
+			}
+		}
+		if p.ReadsToday && e.isPaid && e.at >= midnight {
+			into.PaidCountToday++
+			into.PaidAmountToday = addCapped(into.PaidAmountToday, amount)
+		}
+		parties.add(e.party, e.at)
+	}
+	for w, length := range windowLengths {
+		if p.Windows>>w&1 == 1 {
+			into.Parties[w] = parties.countSince(p.At - length + 1)
+		}
+	}
+	if parties.isFull() {
+		r.estimateParties(p, from, into)
+	}
+}
+
+// estimateParties raises the numbers of counterparties of a subject that has too many for a
+// partyList. Such a subject is in the ring only if all buckets belong to busier ones.
+func (r *recentRing) estimateParties(p *Payment, from int64, into *rules.Velocity) {
+	var parties partyCounter
+	for _, e := range r.since(p.Subject, from) {
+		parties.add(e.party, e.at, p.Now)
+	}
+	for w, length := range windowLengths {
+		if p.Windows>>w&1 == 1 {
+			into.Parties[w] = max(into.Parties[w], parties.count(p.At-length, p.latest(), 0, 0))
+		}
+	}
+}

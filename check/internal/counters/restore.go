@@ -1,0 +1,262 @@
+package counters
+
+import (
+	"math/bits"
+)
+
+// Restorer loads portions while checks go on. It is not safe for concurrent use.
+//
+// Saved portions must be added newest first, because only the first record of each entry is used.
+// They are added to what was counted since the start.
+//
+// The portions of another node's copy are merged instead, because both nodes have mostly counted the
+// same payments. Rings are united. For a habit or a bucket, the one with more payments wins. So taking a
+// copy twice changes nothing.
+type Restorer struct {
+	Loaded
+	store  *Store
+	isCopy bool
+	// clock supplies the time, the windows and the start of a day.
+	clock  Payment
+	bounds timeBounds
+
+	unsorted       []bool          // for each shard, whether its ring has got payments
+	legacySubjects map[uint64]bool // subjects whose counts were restored from an earlier release
+	buckets        busySubject
+}
+
+// Loaded tells what a Restorer has loaded.
+type Loaded struct {
+	Subjects int   // habits and busy subjects
+	Payments int   // payments that are recognised if they are checked again
+	Newest   int64 // time of the newest payment; 0 if none
+	Ahead    int   // records that were ignored, because they are ahead of the clock
+	Resized  bool  // the table of payments had another size, so its portions were ignored
+}
+
+// Restore returns a Restorer for the portions that an earlier process has saved.
+func (s *Store) Restore(now int64) *Restorer {
+	s.loads.Add(1)
+	return &Restorer{
+		store: s, clock: Payment{Now: now, Windows: AllWindows}, bounds: s.boundsAt(now),
+		unsorted: make([]bool, len(s.shards)), legacySubjects: map[uint64]bool{},
+	}
+}
+
+// TakeCopy returns a Restorer for the portions of another node's [Store.AppendCopy].
+func (s *Store) TakeCopy(now int64) *Restorer {
+	r := s.Restore(now)
+	r.isCopy = true
+	return r
+}
+
+// SetTime tells a Restorer the node's time, and when a day begins.
+func (r *Restorer) SetTime(now int64, utcOffsetMinutes int16) {
+	r.clock.Now, r.clock.UTCOffsetMinutes = now, utcOffsetMinutes
+	r.bounds = r.store.boundsAt(now)
+}
+
+// Done ends the loading. Further calls do nothing.
+func (r *Restorer) Done() {
+	if r.unsorted == nil {
+		return
+	}
+	r.store.eachShard(func(sh *shard) {
+		if r.unsorted[sh.index] {
+			r.store.sortRecent(sh, r.store.limits.recent)
+		}
+	})
+	r.unsorted, r.legacySubjects = nil, nil
+	r.store.loads.Add(-1)
+}
+
+// Add loads a portion that was written at savedAt. If the portion is damaged, Add loads the records
+// before the damage and returns an error.
+func (r *Restorer) Add(portion []byte, savedAt int64) error {
+	in := &reader{data: portion, failed: r.unsorted == nil}
+	portionType := in.byte()
+	if IsPaymentsPortion(portion) {
+		r.addPayments(in, savedAt, portionType == legacyPaymentsPortion)
+	}
+	for in.hasMore() {
+		r.addRecord(in, portionType, savedAt)
+	}
+	if in.failed {
+		return errBadPortion
+	}
+	return nil
+}
+
+func (r *Restorer) addRecord(in *reader, portionType byte, savedAt int64) {
+	switch portionType {
+	case recentPortion:
+		if e := in.recent(savedAt); !in.failed {
+			r.addRecent(&e)
+		}
+	case busyPortion:
+		if subject := in.busy(&r.buckets); !in.failed {
+			r.addBusy(subject, &r.buckets)
+		}
+	case habitsPortion:
+		if h := in.habit(); !in.failed {
+			r.addHabit(h)
+		}
+	case legacySubjectsPortion:
+		r.addLegacySubject(in, savedAt)
+	case legacyHabitsPortion:
+		r.addLegacyHabit(in)
+	default:
+		in.failed = true
+	}
+}
+
+// isAhead reports whether a record is dated in the future, and counts it.
+func (r *Restorer) isAhead(at int64) bool {
+	if r.bounds.isFuture(at) {
+		r.Ahead++
+		return true
+	}
+	r.Newest = max(r.Newest, at)
+	return false
+}
+
+func (r *Restorer) addRecent(e *recentPayment) {
+	if r.bounds.isExpired(e.at) || r.isAhead(e.at) {
+		return
+	}
+	s := r.store
+	sh := s.lock(e.subject)
+	defer sh.mu.Unlock()
+	if sh.busy.find(e.subject) != nil { // the buckets are newer, and include the payment
+		return
+	}
+	// Two nodes have different times for a payment whose retry overtook the stream.
+	for position, known := range sh.recent.since(e.subject, e.at-maxLead) {
+		if known.id != e.id || known.at > e.at+maxLead {
+			continue
+		}
+		if r.isCopy && known.isPaid && !e.isPaid {
+			known.isPaid = false
+			s.touchRecent(sh, position)
+		}
+		return
+	}
+	if limit := s.limits.recent; len(sh.recent.entries) == limit {
+		if e.at <= sh.lostUntil {
+			return
+		}
+		s.sortRecent(sh, limit-limit/8) // portions are not in the order of time
+	}
+	s.pushRecent(sh, e, r.clock.Now)
+	r.unsorted[sh.index] = true
+}
+
+func (r *Restorer) addBusy(subject uint64, saved *busySubject) {
+	if r.bounds.isExpired(saved.last) || r.isAhead(saved.last) {
+		return
+	}
+	s := r.store
+	sh := s.lock(subject)
+	defer sh.mu.Unlock()
+	if r.isCopy {
+		s.mergeBusy(sh, subject, saved, &r.clock)
+		return
+	}
+	if sh.busy.find(subject) != nil { // a newer record was restored
+		return
+	}
+	// The payments in the ring are newer than the record, so they are added to it.
+	var newer []recentPayment
+	for _, e := range sh.recent.since(subject, 0) {
+		newer = append(newer, *e)
+	}
+	b := s.promote(sh, subject, saved.countSince(r.clock.Now, r.clock.busyReach()), &r.clock)
+	if b == nil {
+		sh.lostUntil = max(sh.lostUntil, saved.last)
+		return
+	}
+	b.totals, b.parties = saved.totals, saved.parties
+	clock := r.clock
+	if saved.paidDay != 0 { // the rule set may not be loaded yet
+		clock.UTCOffsetMinutes = int16(-(saved.paidDay - day/2) % day / minute)
+	}
+	for i := range newer {
+		b.add(&newer[i], &clock)
+	}
+	r.Subjects++
+}
+
+func (r *Restorer) addHabit(saved habit) {
+	if r.bounds.isIdle(saved.lastUntil()) || r.isAhead(saved.last()) {
+		return
+	}
+	s := r.store
+	sh := s.lock(saved.subject)
+	defer sh.mu.Unlock()
+	position := sh.habits.positionOf(saved.subject, saved.currency)
+	if position < 0 {
+		saved.flags |= habitRestored
+		s.putHabit(sh, saved)
+		r.Subjects++
+		return
+	}
+	known := &sh.habits.entries[position]
+	if known.flags&habitRestored != 0 && !r.isCopy {
+		return
+	}
+	before := *known
+	last := max(known.last(), saved.last())
+	known.moveTo(last)
+	saved.moveTo(last)
+	known.merge(&saved, r.isCopy)
+	known.flags |= habitRestored
+	if before.count != known.count || before.sum != known.sum || before.minute != known.minute {
+		s.touchHabitAt(sh, position)
+	}
+}
+
+// merge adds the payments of other. If isCopy is set, both have mostly the same payments.
+func (h *habit) merge(other *habit, isCopy bool) {
+	isSigns := h.currency == signsCurrency
+	switch {
+	case isSigns && (!isCopy || h.removals == other.removals):
+		h.count |= other.count
+		h.removals = max(h.removals, other.removals)
+	case !isCopy:
+		h.count += other.count
+		h.sum += other.sum
+		h.squares += other.squares
+		h.removals = max(h.removals, other.removals)
+	case isSigns && other.removals > h.removals, !isSigns && other.isAheadOf(h):
+		h.count, h.sum, h.squares, h.removals = other.count, other.sum, other.squares, other.removals
+	}
+}
+
+func (r *Restorer) addPayments(in *reader, savedAt int64, isLegacy bool) {
+	t := &r.store.payments
+	if sets := in.uvarint(); sets != t.sets {
+		r.Resized = true
+		in.data = nil
+	}
+	for set := uint64(0); in.hasMore(); {
+		set += in.uvarint()
+		in.require(set < t.sets)
+		for range bits.OnesCount8(in.byte()) {
+			entry := in.uint64()
+			if in.failed {
+				return
+			}
+			if isLegacy {
+				entry &^= marksMask &^ uint64(markUsual)
+			}
+			// An entry stores only the lower bits of its time. The upper bits come from savedAt.
+			age := r.clock.Now/tickMillis - (savedAt/tickMillis - entryAge(entry, savedAt))
+			if -maxFutureMillis/tickMillis <= age && age <= maxEntryAge && restoreEntry(t.setAt(set), entry, r.clock.Now) {
+				r.Payments++
+				if r.isCopy {
+					t.changedSets.set(set)
+				}
+			}
+		}
+	}
+}

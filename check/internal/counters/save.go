@@ -1,0 +1,296 @@
+package counters
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"sync/atomic"
+)
+
+// The tables are saved in groups, which are ranges of entries. The groups of the rings come first,
+// then those of busy subjects, of habits, and of the table of payments. Rings must precede busy
+// subjects: a subject that moves between them during a pass over all groups is then saved at least once.
+const (
+	recentPerGroup = 1024
+	busyPerGroup   = 4
+	habitsPerGroup = 1024
+	setsPerGroup   = bitsPerWord
+
+	// MaxPortion is the maximum length of a portion, in bytes.
+	MaxPortion = 1 << 17
+	// fullPortion is the length at which another group might not fit into a portion.
+	fullPortion = MaxPortion / 2
+)
+
+// dirtyBits has a bit for each thing that can change. A bit that is already set is not written again,
+// which avoids contention.
+type dirtyBits []uint64
+
+const bitsPerWord = 64
+
+func newDirtyBits(size int) dirtyBits { return make(dirtyBits, divideUp(size, bitsPerWord)) }
+
+func divideUp(a, b int) int { return (a + b - 1) / b }
+
+// set does nothing if b is nil.
+func (b dirtyBits) set(index uint64) {
+	word, bit := index/bitsPerWord, uint64(1)<<(index%bitsPerWord)
+	if word < uint64(len(b)) && atomic.LoadUint64(&b[word])&bit == 0 {
+		atomic.OrUint64(&b[word], bit)
+	}
+}
+
+// take returns and clears one bit.
+func (b dirtyBits) take(index int) bool {
+	word, bit := &b[index/bitsPerWord], uint64(1)<<(index%bitsPerWord)
+	if atomic.LoadUint64(word)&bit == 0 {
+		return false
+	}
+	atomic.AndUint64(word, ^bit)
+	return true
+}
+
+// takeWord returns and clears one word of bits.
+func (b dirtyBits) takeWord(word int) uint64 {
+	if atomic.LoadUint64(&b[word]) == 0 {
+		return 0
+	}
+	return atomic.SwapUint64(&b[word], 0)
+}
+
+// table identifies one of the tables that a shard has, or the table of payments.
+type table int
+
+const (
+	ofRecent table = iota
+	ofBusy
+	ofHabits
+	ofPayments
+)
+
+// groupsPerShard returns the number of groups that a table has in each shard.
+func (s *Store) groupsPerShard(t table) int {
+	switch t {
+	case ofRecent:
+		return divideUp(s.limits.recent, recentPerGroup)
+	case ofBusy:
+		return divideUp(s.limits.busy, busyPerGroup)
+	default:
+		return divideUp(s.limits.habits, habitsPerGroup)
+	}
+}
+
+func (s *Store) firstGroup(t table) (group int) {
+	for earlier := range t {
+		group += len(s.shards) * s.groupsPerShard(earlier)
+	}
+	return group
+}
+
+// GroupCount returns the number of groups. It never changes.
+func (s *Store) GroupCount() int {
+	return s.firstGroup(ofPayments) + divideUp(int(s.payments.sets), setsPerGroup)
+}
+
+// TrackChanges starts recording changes. Call it before the first payment.
+func (s *Store) TrackChanges() {
+	s.changed = newDirtyBits(s.firstGroup(ofPayments))
+	s.marked = newDirtyBits(s.firstGroup(ofPayments))
+	s.payments.setsWithAdditions = newDirtyBits(int(s.payments.sets))
+	s.payments.changedSets = newDirtyBits(int(s.payments.sets))
+}
+
+// IsTracked reports whether TrackChanges was called.
+func (s *Store) IsTracked() bool { return s.changed != nil }
+
+func (s *Store) touchGroup(t table, sh *shard, group int) {
+	s.changed.set(uint64(s.firstGroup(t) + sh.index*s.groupsPerShard(t) + group))
+}
+
+func (s *Store) touchRecent(sh *shard, position int) {
+	sh.recent.entries[position].isUnsaved = true
+	s.touchGroup(ofRecent, sh, position/recentPerGroup)
+}
+
+func (s *Store) touchHabitAt(sh *shard, position int) *habit {
+	h := &sh.habits.entries[position]
+	if h.flags&habitUnsaved == 0 {
+		h.flags |= habitUnsaved
+		s.touchGroup(ofHabits, sh, position/habitsPerGroup)
+	}
+	return h
+}
+
+// touchBusy returns a subject's buckets for a change, or nil if the subject is not busy.
+func (s *Store) touchBusy(sh *shard, subject uint64) *busySubject {
+	for i, known := range sh.busy.subjects {
+		if known == subject {
+			sh.busy.entries[i].isUnsaved = true
+			s.touchGroup(ofBusy, sh, i/busyPerGroup)
+			return sh.busy.entries[i]
+		}
+	}
+	return nil
+}
+
+// MarkGroupChanged marks everything in a group as changed.
+func (s *Store) MarkGroupChanged(group int) {
+	if index := group - s.firstGroup(ofPayments); index < 0 {
+		s.marked.set(uint64(group))
+	} else if index < len(s.payments.changedSets) {
+		atomic.StoreUint64(&s.payments.changedSets[index], ^uint64(0))
+	}
+}
+
+// AppendChanges appends one portion with the changes in groups [from, to), and returns the group at
+// which the next portion starts. If nothing changed, nothing is appended. It also deletes the expired
+// entries of these groups.
+func (s *Store) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
+	return s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now)}, from, to)
+}
+
+// AppendCopy is like AppendChanges, but appends all entries and leaves them unsaved.
+func (s *Store) AppendCopy(dst []byte, from int, now int64) (portion []byte, next int) {
+	return s.appendPortion(&portionWriter{data: dst, now: now, bounds: s.boundsAt(now), isCopy: true}, from, s.GroupCount())
+}
+
+// portionWriter holds the state of one portion.
+type portionWriter struct {
+	data        []byte
+	now         int64
+	bounds      timeBounds
+	isCopy      bool
+	isWhole     bool   // the current group is written whole
+	previousSet uint64 // the last set of the table of payments that was written
+}
+
+// portionTypes has the first byte of a portion for each table.
+var portionTypes = [...]byte{ofRecent: recentPortion, ofBusy: busyPortion, ofHabits: habitsPortion, ofPayments: paymentsPortion}
+
+func (s *Store) appendPortion(w *portionWriter, from, to int) (portion []byte, next int) {
+	t := ofPayments
+	for from < s.firstGroup(t) {
+		to = min(to, s.firstGroup(t))
+		t--
+	}
+	start, first := len(w.data), s.firstGroup(t)
+	w.data = append(w.data, portionTypes[t])
+	if t == ofPayments {
+		w.data = binary.AppendUvarint(w.data, s.payments.sets)
+	}
+	headerEnd := len(w.data)
+	for ; from < to && len(w.data)-start < fullPortion; from++ {
+		if t == ofPayments {
+			w.writePayments(&s.payments, from-first)
+			continue
+		}
+		w.isWhole = w.isCopy || s.marked.take(from)
+		if hasChanged := !w.isCopy && s.changed.take(from); hasChanged || w.isWhole {
+			s.writeGroup(w, t, from-first)
+		}
+	}
+	if len(w.data) == headerEnd {
+		return w.data[:start], from
+	}
+	return w.data, from
+}
+
+func (s *Store) writeGroup(w *portionWriter, t table, index int) {
+	sh, group := &s.shards[index/s.groupsPerShard(t)], index%s.groupsPerShard(t)
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	switch t {
+	case ofRecent:
+		for i := group * recentPerGroup; i < min((group+1)*recentPerGroup, len(sh.recent.entries)); i++ {
+			w.writeRecent(&sh.recent.entries[i])
+		}
+	case ofBusy:
+		for i := group * busyPerGroup; i < min((group+1)*busyPerGroup, len(sh.busy.entries)); i++ {
+			w.writeBusy(&sh.busy, i)
+		}
+	default:
+		for i := group * habitsPerGroup; i < min((group+1)*habitsPerGroup, len(sh.habits.entries)); i++ {
+			w.writeHabit(&sh.habits, i)
+		}
+	}
+}
+
+func (w *portionWriter) writeRecent(e *recentPayment) {
+	switch {
+	case w.bounds.isExpired(e.at):
+		*e = recentPayment{at: e.at, back: e.back, isLate: e.isLate} // the chain leads through it
+	case e.subject != 0 && (w.isWhole || e.isUnsaved):
+		e.isUnsaved = e.isUnsaved && w.isCopy
+		w.data = e.appendTo(w.data, w.now)
+	}
+}
+
+func (w *portionWriter) writeBusy(t *busyTable, i int) {
+	b := t.entries[i]
+	switch {
+	case t.subjects[i] == 0:
+	case w.bounds.isExpired(b.last):
+		t.subjects[i] = 0
+		*b = busySubject{}
+	case w.isWhole || b.isUnsaved:
+		if w.bounds.isFuture(b.last) { // or the next start would not restore it
+			b.last = w.bounds.latest
+		}
+		b.isUnsaved = b.isUnsaved && w.isCopy
+		w.data = b.appendTo(w.data, t.subjects[i])
+	}
+}
+
+func (w *portionWriter) writeHabit(t *habitTable, i int) {
+	h := &t.entries[i]
+	switch {
+	case h.subject == 0:
+	case w.bounds.isIdle(h.lastUntil()):
+		t.remove(i)
+	case w.isWhole || h.flags&habitUnsaved != 0:
+		if w.bounds.isFuture(h.last()) { // or it would never be evicted, and not be restored
+			h.moveTo(w.bounds.latest)
+		}
+		if !w.isCopy {
+			h.flags &^= habitUnsaved
+		}
+		w.data = h.appendTo(w.data)
+	}
+}
+
+// newEntryTicks is the maximum age of an entry that counts as new. It must exceed the interval
+// between two saves.
+const newEntryTicks = 2 * minute / tickMillis
+
+// writePayments writes the new payments of a group. For a set whose older entries changed, it writes
+// all payments of the last day.
+func (w *portionWriter) writePayments(t *paymentTable, group int) {
+	withNewEntries, withChanges := uint64(0), ^uint64(0)
+	if !w.isCopy {
+		withNewEntries, withChanges = t.setsWithAdditions.takeWord(group), t.changedSets.takeWord(group)
+	}
+	for marked := withNewEntries | withChanges; marked != 0; marked &= marked - 1 {
+		setIndex := uint64(group*setsPerGroup + bits.TrailingZeros64(marked))
+		if setIndex >= t.sets {
+			break
+		}
+		maxTicks := newEntryTicks
+		if withChanges&(marked&-marked) != 0 {
+			maxTicks = maxEntryAge
+		}
+		start := len(w.data)
+		w.data = append(binary.AppendUvarint(w.data, setIndex-w.previousSet), 0)
+		bitmapIndex := len(w.data) - 1
+		for i, set := 0, t.setAt(setIndex); i < entriesPerSet; i++ {
+			entry := atomic.LoadUint64(&set[i])
+			if age := entryAge(entry, w.now); entry != 0 && -maxTicks <= age && age <= maxTicks {
+				w.data[bitmapIndex] |= 1 << i
+				w.data = byteOrder.AppendUint64(w.data, entry)
+			}
+		}
+		if w.data[bitmapIndex] == 0 {
+			w.data = w.data[:start]
+			continue
+		}
+		w.previousSet = setIndex
+	}
+}

@@ -1,0 +1,336 @@
+package counters
+
+import (
+	"math/bits"
+	"sync"
+	"sync/atomic"
+
+	"github.com/risknet/risknet/internal/prefetch"
+	"github.com/risknet/risknet/rules"
+)
+
+// Store holds the counters of one node. It is safe for concurrent use. The same calls in the same
+// order give the same facts on every machine, so replays are reliable.
+type Store struct {
+	shards   []shard
+	limits   limits
+	payments paymentTable
+
+	// changed has a bit for each group of the shards' tables that has unsaved entries, and marked for
+	// each group that must be saved whole. Both are nil if the store is not saved.
+	changed, marked dirtyBits
+
+	clockBounds func(now int64) (earliest, latest int64) // may be nil
+	feed        atomic.Pointer[Feed]                     // nil without other nodes
+	loads       atomic.Int32                             // Restorers that are not done
+
+	_          [64]byte // keeps the counter below off the cache line that checks read
+	uniqueKeys atomic.Uint64
+}
+
+// limits are the largest numbers of entries in the tables of one shard.
+type limits struct{ recent, busy, habits int }
+
+// shard holds everything about some of the subjects.
+type shard struct {
+	mu     sync.Mutex
+	index  int
+	recent recentRing
+	busy   busyTable
+	habits habitTable
+	// lostUntil is the time of the newest payment that was dropped for lack of memory.
+	lostUntil int64
+}
+
+const (
+	// shardBytes is small enough that a shard is copied or sorted in about a millisecond.
+	shardBytes = 1 << 20
+	// busyDivisor gives busy subjects a quarter of the memory.
+	busyDivisor = 4
+	minBusy     = 2
+	// firstEntries is the size with which a table starts.
+	firstEntries = 64
+)
+
+// New returns a store that takes up to the given bytes for counts. It also recognises that many
+// repeated payments, at 8 bytes each, and keeps that many habits.
+func New(bytes int64, payments, habits int) *Store {
+	shards := max(1, bytes/shardBytes)
+	bytesEach := int(bytes / shards)
+	s := &Store{shards: make([]shard, shards), payments: newPaymentTable(max(1, payments))}
+	s.limits.busy = max(minBusy, bytesEach/busyDivisor/BytesPerBusySubject)
+	s.limits.recent = min(maxRecent, max(firstEntries, (bytesEach-bytesEach/busyDivisor)/bytesPerRecent))
+	for i := range s.shards {
+		s.shards[i].index = i
+		s.shards[i].recent.resize(firstEntries)
+	}
+	s.SetMaxHabits(habits)
+	return s
+}
+
+// SetMaxHabits replaces the number of habits given to New. Call it before any other method.
+func (s *Store) SetMaxHabits(habits int) {
+	s.limits.habits = max(1, (habits+len(s.shards)-1)/len(s.shards))
+	for i := range s.shards {
+		s.shards[i].habits.resize(min(firstEntries, s.limits.habits))
+	}
+}
+
+// lock locks the shard of a subject.
+func (s *Store) lock(subject uint64) *shard {
+	i, _ := bits.Mul64(mixBits(subject), uint64(len(s.shards)))
+	sh := &s.shards[i]
+	sh.mu.Lock()
+	return sh
+}
+
+// Grow enlarges the tables that are nearly full. If it is called every second, a check allocates
+// only when a burst fills a table in between.
+func (s *Store) Grow() {
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.mu.Lock()
+		if entries := sh.recent.entries; 4*len(entries) >= 3*cap(entries) {
+			sh.recent.grow(s.limits.recent)
+		}
+		if entries := sh.habits.entries; 8*len(entries) >= 7*cap(entries) {
+			sh.habits.grow(s.limits.habits)
+		}
+		if len(sh.recent.entries) >= busyPayments {
+			sh.busy.reserve(s.limits.busy)
+		}
+		sh.mu.Unlock()
+	}
+}
+
+// Read stores the facts about a subject in *into, as they are without this payment. So a repeated
+// check gets the same answer as the first.
+func (s *Store) Read(p *Payment, into *rules.Velocity) {
+	*into = rules.Velocity{}
+	s.inherit(p)
+	sh := s.lock(p.Subject)
+	defer sh.mu.Unlock()
+	prefetch.Line(sh.habits.head(p.Subject))
+	prefetch.Line(sh.recent.head(p.Subject))
+	earlier := s.payments.find(p)
+	s.readHabit(sh, p, &earlier, into)
+	if !p.readsCounts() {
+		return
+	}
+	if p.Key != 0 && !earlier.isCounted { // Add would do it, and a retry would then read other windows
+		s.promoteIfBusy(sh, p)
+	}
+	if b := sh.busy.find(p.Subject); b != nil {
+		b.read(p, &earlier, into)
+	} else {
+		sh.recent.read(p, &earlier, into)
+	}
+}
+
+// Add counts a payment for a subject. If it was counted before, the newest answer decides whether
+// it is paid and whether its amount is usual.
+func (s *Store) Add(p *Payment) {
+	if p.Key == 0 {
+		unique := s.withUniqueKey(*p)
+		p = &unique
+	}
+	sh := s.lock(p.Subject)
+	defer sh.mu.Unlock()
+	earlier := s.payments.find(p)
+	if !earlier.isCounted {
+		s.count(sh, p, &earlier)
+		s.feed.Load().append(eventCount, p)
+	} else if s.setMarks(sh, p, &earlier, earlier.marks().afterAnswer(p)) {
+		s.feed.Load().append(eventAnswerAgain, p)
+	}
+}
+
+// withUniqueKey gives p a key that no other payment has, so that other nodes count it once even if
+// they get it twice.
+func (s *Store) withUniqueKey(p Payment) Payment {
+	p.Key = max(1, MixHashes(s.uniqueKeys.Add(1), uint64(p.Now))) // the counter starts again in each process
+	p.HasID = true
+	return p
+}
+
+// afterAnswer returns the state of a payment after another check. It is no longer declined, because
+// the check may be a new attempt that succeeds.
+func (m marks) afterAnswer(p *Payment) marks {
+	newest := p.marks()
+	next := m&(markSign|markPast) | newest&(markUsual|markDenied)
+	if p.HasUnusualAmount && m.has(markUsual) != next.has(markUsual) {
+		next = next.with(markSign, !next.has(markUsual))
+	}
+	return next
+}
+
+// count counts a new payment.
+func (s *Store) count(sh *shard, p *Payment, place *countedPayment) {
+	m := p.marks()
+	s.payments.add(place, p, m)
+	if h := s.touchHabit(sh, p, p.Currency, m.has(markUsual)); h != nil && m.has(markUsual) {
+		h.add(p.Amount)
+	}
+	if m.has(markSign) {
+		s.setSign(sh, p, p.At, true)
+	}
+	s.promoteIfBusy(sh, p)
+	if p.Now-p.At > maxAge {
+		return
+	}
+	e := recentPayment{subject: p.Subject, at: p.At, amount: p.Amount, party: p.Party, id: uint32(p.Key), currency: p.Currency, isPaid: m.isPaid()}
+	if b := s.touchBusy(sh, p.Subject); b != nil {
+		b.add(&e, p)
+	} else {
+		s.pushRecent(sh, &e, p.Now)
+	}
+}
+
+// setMarks changes the state of a counted payment, and reports whether it was different.
+func (s *Store) setMarks(sh *shard, p *Payment, earlier *countedPayment, next marks) bool {
+	old := earlier.marks()
+	if old == next {
+		return false
+	}
+	s.payments.setMarks(earlier, p.Key, next)
+	at := earlier.countedAt(p)
+	if old.has(markUsual) != next.has(markUsual) {
+		s.setUsual(sh, p, next.has(markUsual))
+	}
+	if old.has(markSign) != next.has(markSign) {
+		s.setSign(sh, p, at, next.has(markSign))
+	}
+	if old.isPaid() == next.isPaid() {
+		return true
+	}
+	if b := s.touchBusy(sh, p.Subject); b != nil {
+		b.setPaid(p, at, next.isPaid())
+		return true
+	}
+	for position, e := range sh.recent.since(p.Subject, 0) {
+		if e.id == earlier.id() {
+			e.isPaid = next.isPaid()
+			s.touchRecent(sh, position)
+			break
+		}
+	}
+	return true
+}
+
+// Correction is something that becomes known about a payment after its check.
+type Correction uint8
+
+// Each correction is followed by the one that undoes it.
+const (
+	Declined      Correction = iota // the payment does not count as paid
+	NotDeclined                     // it was approved after all
+	Fraud                           // its amount leaves the habit
+	NotFraud                        // its amount returns
+	Suspicious                      // it is a sign of a stolen card
+	NotSuspicious                   // it is no sign
+	corrections
+)
+
+// Correct applies a correction. p describes the payment and its verdict, and p.At is the time of
+// the check. Repeating a correction changes nothing, unless p.Key is zero.
+func (s *Store) Correct(p *Payment, c Correction) {
+	if p.Key == 0 {
+		if c <= NotDeclined {
+			return // the payment cannot be found
+		}
+		unique := s.withUniqueKey(*p)
+		p = &unique
+	}
+	sh := s.lock(p.Subject)
+	defer sh.mu.Unlock()
+	if s.correct(sh, p, c) {
+		s.feed.Load().append(eventCorrection+event(c), p)
+	}
+}
+
+// correct reports whether the correction is new.
+func (s *Store) correct(sh *shard, p *Payment, c Correction) bool {
+	isSet := c%2 == 0
+	if c <= NotDeclined {
+		earlier := s.payments.find(p)
+		if !earlier.isCounted { // the table has dropped it
+			s.payments.add(&earlier, p, p.marks().with(markDeclined, !isSet))
+		}
+		return s.setMarks(sh, p, &earlier, earlier.marks().with(markDeclined, isSet))
+	}
+	// A finding has an entry of its own in the table of payments, because each node that has checked
+	// the payment reports it. The entry's only mark is whether the finding is set.
+	finding := *p
+	finding.Key ^= mixBits(uint64(c/2)) &^ timeMask
+	earlier, state := s.payments.find(&finding), marks(0).with(markSign, isSet)
+	switch {
+	case !earlier.isCounted:
+		s.payments.add(&earlier, &finding, state)
+	case earlier.marks() == state:
+		return false
+	default:
+		s.payments.setMarks(&earlier, finding.Key, state)
+	}
+	if c >= Suspicious {
+		s.setSign(sh, p, p.At, isSet)
+	} else if h := sh.habits.find(p.Subject, p.Currency); h != nil && p.Amount > 0 && (!isSet || h.mayContain(p.Amount)) {
+		s.setUsual(sh, p, !isSet)
+	}
+	return true
+}
+
+// inherit copies a subject's counters from its former hash, if it has none under the new one.
+// Counterparties are left out, because their hashes have changed too and each would count twice.
+func (s *Store) inherit(p *Payment) {
+	if p.Former == 0 || s.isKnown(p.Subject) {
+		return
+	}
+	var habits []habit
+	var payments []recentPayment
+	var buckets *busySubject
+	from := s.lock(p.Former)
+	for _, h := range from.habits.of(p.Former) {
+		habits = append(habits, *h)
+	}
+	for _, e := range from.recent.since(p.Former, 0) {
+		payments = append(payments, *e)
+	}
+	if b := from.busy.find(p.Former); b != nil {
+		buckets = &busySubject{totals: b.totals}
+	}
+	from.mu.Unlock()
+
+	to := s.lock(p.Subject)
+	defer to.mu.Unlock()
+	if to.has(p.Subject) { // another check was faster
+		return
+	}
+	for _, h := range habits {
+		h.subject = p.Subject
+		s.putHabit(to, h)
+	}
+	for i := len(payments) - 1; i >= 0; i-- {
+		payments[i].subject = p.Subject
+		payments[i].party = 0
+		s.pushRecent(to, &payments[i], p.Now)
+	}
+	if buckets != nil {
+		s.mergeBusy(to, p.Subject, buckets, p)
+	}
+}
+
+func (s *Store) isKnown(subject uint64) bool {
+	sh := s.lock(subject)
+	defer sh.mu.Unlock()
+	return sh.has(subject)
+}
+
+func (sh *shard) has(subject uint64) bool {
+	for range sh.habits.of(subject) {
+		return true
+	}
+	for range sh.recent.since(subject, 0) {
+		return true
+	}
+	return sh.busy.find(subject) != nil
+}
