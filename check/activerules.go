@@ -46,6 +46,8 @@ type period struct {
 	brakeFallback *rules.Program    // former rules that replace braked rules; may be nil
 	formerProgram *rules.Program    // the former set; nil after the first day
 	neededFacts   rules.NeededFacts // facts that these sets and the staged set read
+
+	utcOffsetMinutes int16 // of the active set; decides when a day begins for the counters
 }
 
 // noActiveRules is the initial, empty value of a checker's rules.
@@ -159,6 +161,7 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	if a.program == nil {
 		return p
 	}
+	p.utcOffsetMinutes = int16(a.program.UTCOffset() / time.Minute)
 	off, formerOff := rulesOffUntil(a.rulesOff, until), rulesOffUntil(a.formerRulesOff, until)
 	p.program = removeRules(a.program, slices.Concat(off, a.brakedRules))
 	p.neededFacts.Merge(a.program.NeededFacts())

@@ -36,6 +36,7 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 		q.Foreign.addRuleResults(w)
 	}
 	w.countPayment(q)
+	w.sharePayer(q)
 	if w.programs.formerProgram != nil {
 		w.reportFirstDay(q)
 	}

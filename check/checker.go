@@ -20,7 +20,7 @@ type Checker struct {
 
 	building    atomic.Bool
 	buildSignal chan struct{} // signaled when the filter may need a build
-	counters    counters
+	counters    statistics
 }
 
 // New returns a checker without a state. Its checks return [ErrEmpty] until [Checker.Begin] or

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 )
 
-// counters are written by those who change the view, and by checks that find a token in the filter.
+// statistics are written by those who change the view, and by checks that find a token in the filter.
 // A check of unlisted subjects does not write to them.
-type counters struct {
+type statistics struct {
 	_ [64]byte // keeps them out of the cache line with the pointers that every check reads
 
 	lookups               atomic.Uint64 // added in steps; see workspace.countLookups
@@ -42,7 +42,7 @@ type Stats struct {
 	Bytes  int // memory of the filter
 
 	Seen     int    // subjects with counts of payments
-	Unlearnt uint64 // payments that were not counted; see VelocityCounters.UncountedPayments
+	Unlearnt uint64 // always 0; see VelocityCounters.UncountedPayments
 }
 
 // Stats returns counters and sizes for metrics.

@@ -2,104 +2,119 @@ package check
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
 const startTime = int64(1_767_225_600_000) // on a bucket boundary of all time windows except the longest
 
-func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
-	var m rules.Velocity
-	d.read(hashKey(k), &subjectPayment{now: now, amount: amount, currency: encodeCurrency("CNY")}, &m)
+var yuan = counters.CurrencyOf("CNY")
+
+func hashKey(k Key) uint64 { return hashToken(k.Kind, &k.Token) }
+
+// paymentAt returns an allowed payment in yuan that is never taken for a retry.
+func paymentAt(k Key, at, amount int64) *counters.Payment {
+	return &counters.Payment{Subject: hashKey(k), Now: at, At: at, Amount: amount, Currency: yuan, Windows: counters.AllWindows, IsUsual: true}
+}
+
+// withID gives a payment a transaction id.
+func withID(p *counters.Payment, id int) *counters.Payment {
+	p.Key, p.HasID = counters.MixHashes(uint64(id), p.Subject), true
+	return p
+}
+
+func readFacts(d *VelocityCounters, p *counters.Payment) (m rules.Velocity) {
+	d.store.Read(p, &m)
 	return m
 }
 
-func countAllowedPayment(d *VelocityCounters, k Key, at, amount int64) {
-	d.countPayment(hashKey(k), &subjectPayment{now: at, amount: amount, currency: encodeCurrency("CNY"), isUsual: true})
+func velocityAt(d *VelocityCounters, k Key, now, amount int64) rules.Velocity {
+	return readFacts(d, paymentAt(k, now, amount))
 }
 
-// Payments are counted in sliding time windows. Each window has eight buckets, so a payment may
-// leave it up to an eighth of its length early.
+func countAllowedPayment(d *VelocityCounters, k Key, at, amount int64) {
+	d.store.Add(paymentAt(k, at, amount))
+}
+
+var windowLengths = [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
+
+// A window is exact for a subject with few payments, and up to an eighth longer for a busy one.
 func TestWindowsEndOnTime(t *testing.T) {
-	lengths := [rules.Windows]time.Duration{time.Minute, 10 * time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour}
-	for w, length := range lengths {
-		d, k := NewVelocityCounters(4), keyNumber(1)
-		countAllowedPayment(d, k, startTime, 100)
-		countAllowedPayment(d, k, startTime, 250)
-		for _, c := range []struct {
-			after time.Duration
-			count int64
-		}{{0, 2}, {length * 3 / 4, 2}, {length, 0}, {100 * length, 0}} {
-			m := velocityAt(d, k, startTime+c.after.Milliseconds(), 1)
-			if m.Count[w] != c.count || m.Amount[w] != c.count*175 {
-				t.Errorf("%s: after %v there are %d payments of %d, want %d", rules.WindowNames[w], c.after, m.Count[w], m.Amount[w], c.count)
+	for w, length := range windowLengths {
+		for payments, extra := range map[int64]time.Duration{2: 0, 300: length / 8} {
+			d, k := NewVelocityCounters(100), keyNumber(1)
+			for range payments {
+				countAllowedPayment(d, k, startTime, 175)
+			}
+			for after, count := range map[time.Duration]int64{0: payments, length - time.Millisecond: payments, length + extra: 0, 100 * length: 0} {
+				m := velocityAt(d, k, startTime+after.Milliseconds(), 1)
+				if m.Count[w] != count || m.Amount[w] != count*175 {
+					t.Errorf("%s: after %v there are %d payments of %d, want %d", rules.WindowNames[w], after, m.Count[w], m.Amount[w], count)
+				}
 			}
 		}
 	}
 }
 
 // The usual amounts of a subject have a mean and a standard deviation. Stopped payments do not
-// count, and a new currency starts again.
+// count, and each currency has its own.
 func TestStoppedPaymentsAreNotUsualAmounts(t *testing.T) {
 	d, k := NewVelocityCounters(4), keyNumber(1)
 	for i := range int64(10) {
 		countAllowedPayment(d, k, startTime+i, 1000+100*(i%2)) // mean 1050, deviation 52.7
 	}
-	d.countPayment(hashKey(k), &subjectPayment{now: startTime, amount: 1_000_000, currency: encodeCurrency("CNY")}) // stopped
-	m := velocityAt(d, k, startTime+20, 1050+6*131)                                                                 // the deviation is raised to mean/8 = 131
+	stopped := paymentAt(k, startTime, 1_000_000)
+	stopped.IsUsual = false
+	d.store.Add(stopped)
+	m := velocityAt(d, k, startTime+20, 1050+6*131) // the deviation is raised to mean/8 = 131
 	if m.Payments != 10 || m.Mean != 1050 || m.Spread != 52 || m.Excess != 600 || m.Count[5] != 11 {
 		t.Errorf("%+v", m)
 	}
 	if m := velocityAt(d, k, startTime+20, 1000); m.Excess != 0 {
 		t.Errorf("a usual amount exceeds by %d", m.Excess)
 	}
-	d.countPayment(hashKey(k), &subjectPayment{now: startTime + 30, amount: 7, currency: encodeCurrency("EUR"), isUsual: true})
-	if m := velocityAt(d, k, startTime+40, 1000); m.Payments != 0 || m.Excess != 0 {
-		t.Errorf("the usual amounts in EUR were applied to CNY: %+v", m)
+	abroad := paymentAt(k, startTime+30, 7)
+	abroad.Currency = counters.CurrencyOf("EUR")
+	d.store.Add(abroad)
+	if m := velocityAt(d, k, startTime+40, 1000); m.Payments != 10 || m.Mean != 1050 {
+		t.Errorf("a payment in EUR has changed the usual amounts in CNY: %+v", m)
+	}
+	if m := readFacts(d, abroad); m.Payments != 1 || m.Mean != 7 || m.Amount[0] != 7 || m.Count[0] != 12 {
+		t.Errorf("in EUR: %+v", m)
 	}
 }
 
-func TestCounterpartiesAreEstimated(t *testing.T) {
-	for _, many := range []int{1, 2, 5, 20, 100} {
-		d, k := NewVelocityCounters(4), keyNumber(1)
-		for i := range 3 * many {
-			d.countPayment(hashKey(k), &subjectPayment{now: startTime, counterparty: rand.New(rand.NewPCG(uint64(i%many), 1)).Uint64()})
-		}
-		if got := velocityAt(d, k, startTime, 1).Parties[0]; got < int64(many)*8/10 || got > int64(many)*12/10+1 {
-			t.Errorf("%d counterparties are estimated as %d", many, got)
-		}
-	}
-}
-
-// A new subject replaces the one that was idle longest. No subject may get the counts of another.
-func TestNewSubjectReplacesTheOneIdleLongest(t *testing.T) {
+// A full memory forgets the oldest payments. No subject may get the counts of another.
+func TestNewPaymentReplacesTheOldest(t *testing.T) {
+	const payments = 1000
 	d := NewVelocityCounters(4)
-	for i := range 5 {
-		countAllowedPayment(d, keyNumber(i), startTime+int64(i), 100)
+	for i := range payments {
+		countAllowedPayment(d, newPhoneKey(i), startTime+int64(i), 100)
 	}
-	if m := velocityAt(d, keyNumber(0), startTime+10, 1); m.Count[5] != 0 {
-		t.Errorf("the oldest is still there: %+v", m)
+	remembered := d.Subjects()
+	if remembered < 100 || remembered == payments {
+		t.Fatalf("%d subjects are known", remembered)
 	}
-	for i := 1; i < 5; i++ {
-		if m := velocityAt(d, keyNumber(i), startTime+10, 1); m.Count[5] != 1 || m.Payments != 1 {
-			t.Errorf("subject %d: %+v", i, m)
+	for i := range payments {
+		want := int64(0)
+		if i >= payments-remembered {
+			want = 1
 		}
-	}
-	if d.Subjects() != 4 {
-		t.Errorf("%d subjects are known", d.Subjects())
+		if m := velocityAt(d, newPhoneKey(i), startTime+payments, 1); m.Count[5] != want {
+			t.Fatalf("subject %d: %+v", i, m)
+		}
 	}
 }
 
-// Several goroutines count payments of one subject at once. Each payment must be counted once,
-// either for the subject or in UncountedPayments.
+// Several goroutines count payments of one subject at once. Each payment must be counted once.
 func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	const paymentsPerWriter, writers = 5_000, 4
-	d, k := NewVelocityCounters(4), keyNumber(1)
+	d, k := NewVelocityCounters(100), keyNumber(1)
 	var all sync.WaitGroup
 	for range writers {
 		all.Go(func() {
@@ -113,13 +128,13 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	}
 	all.Wait()
 	m := velocityAt(d, k, startTime, 1)
-	if got := m.Count[0] + int64(d.UncountedPayments()); got != paymentsPerWriter*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
-		t.Errorf("%d of %d payments: %+v, %d lost", got, paymentsPerWriter*writers, m, d.UncountedPayments())
+	if got := m.Count[0]; got != paymentsPerWriter*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
+		t.Errorf("%d of %d payments: %+v", got, paymentsPerWriter*writers, m)
 	}
 }
 
-// If several checks add the same new subject at once, it must get only one slot.
-func TestNewSubjectGetsOneSlot(t *testing.T) {
+// If several checks add the same new subject at once, it must be known only once.
+func TestNewSubjectIsKnownOnce(t *testing.T) {
 	const rounds, writers = 3_000, 4
 	for round := range rounds {
 		d, k := NewVelocityCounters(4), keyNumber(round)
@@ -133,7 +148,7 @@ func TestNewSubjectGetsOneSlot(t *testing.T) {
 		}
 		close(start)
 		all.Wait()
-		if got := velocityAt(d, k, startTime, 1).Count[0] + int64(d.UncountedPayments()); got != writers || d.Subjects() > 1 {
+		if got := velocityAt(d, k, startTime, 1).Count[0]; got != writers || d.Subjects() > 1 {
 			t.Fatalf("round %d: %d of %d payments, %d subjects", round, got, writers, d.Subjects())
 		}
 	}

@@ -12,7 +12,7 @@ func TestSetFraudUpdatesUsualAmounts(t *testing.T) {
 			countAllowedPayment(d, key, env.now, amount)
 		}
 		if !isStillInMainTable { // evict the payer by counting many others
-			for other := 10; other < 60; other++ {
+			for other := 10; other < 200; other++ {
 				countAllowedPayment(d, newPhoneKey(other), env.now+int64(other), 1)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules/industry"
 )
@@ -25,10 +26,10 @@ const simulationDivisor = 1024
 func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	const customers, checksPerSecond, month = 1_000_000 / simulationDivisor, 100.0 / simulationDivisor, 30 * 24 * time.Hour
 	rng, now := rand.New(rand.NewPCG(47, 1)), startTime
-	counters := NewVelocityCounters(32_768 / simulationDivisor)
+	d := NewVelocityCounters(32_768 / simulationDivisor)
 	// A habit is the statistics of a customer's usual amounts.
-	counters.SetMaxHabits(counters.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
-	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: counters, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
+	d.SetMaxHabits(d.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
+	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
 	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})
 
 	// Some customers pay often, others about once a week. weights is their cumulative distribution.
@@ -42,19 +43,19 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	q, v := queryFor(keysFrom(0, 3)...), &risk.Verdict{}
 	unusualPayments, detected, falseAlarms := 0, 0, 0
 	for n := uint64(1); now < startTime+month.Milliseconds(); n++ {
-		counters.GrowHabits()
+		d.GrowHabits()
 		now += int64(rng.ExpFloat64() * 1000 / checksPerSecond)
 		customer := searchCumulative(weights[:], rng.Float64()*total)
 		for i, kind := range []risk.Kind{risk.KindCard, risk.KindPhone, risk.KindIP} {
 			token := risk.Token{byte(kind)}
-			binary.BigEndian.PutUint64(token[:], mixHashes(uint64(kind), uint64(customer)))
+			binary.BigEndian.PutUint64(token[:], counters.MixHashes(uint64(kind), uint64(customer)))
 			if kind == risk.KindIP {
-				binary.BigEndian.PutUint64(token[:], mixHashes(uint64(kind), n))
+				binary.BigEndian.PutUint64(token[:], counters.MixHashes(uint64(kind), n))
 			}
 			q.Subjects[i] = Subject{Kind: kind, Role: risk.RolePayer, Asked: append(q.Subjects[i].Asked[:0], risk.TokenLookup{Kind: kind, Token: token})}
 		}
 		q.Payment = risk.Payment{TransactionID: fmt.Sprint(n), Amount: 9_000 + rng.Int64N(2_000), Currency: "CNY", Phase: risk.PhaseIn}
-		isUnusual := paymentCounts[customer] >= minUsualAmounts && rng.IntN(100) == 0
+		isUnusual := paymentCounts[customer] >= counters.MinUsualAmounts && rng.IntN(100) == 0
 		if isUnusual {
 			q.Payment.Amount = 5_000_000
 		}
@@ -73,7 +74,7 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 			paymentCounts[customer]++
 		}
 	}
-	t.Logf("detected %d of %d unusual amounts, with %d false alarms; the usual amounts of %d subjects are in memory", detected, unusualPayments, falseAlarms, counters.habits.subjects.Load())
+	t.Logf("detected %d of %d unusual amounts, with %d false alarms", detected, unusualPayments, falseAlarms)
 	if unusualPayments < 2000 || detected*100 < unusualPayments*99 || falseAlarms > 0 {
 		t.Errorf("detected %d of %d unusual amounts, with %d false alarms", detected, unusualPayments, falseAlarms)
 	}

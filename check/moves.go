@@ -2,102 +2,218 @@ package check
 
 import (
 	"cmp"
+	"encoding/binary"
+	"math"
 	"slices"
+	"sync"
 
+	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/internal/i18n"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
 
 // countedSubject is a subject whose counters or usual amounts are read by rules.
 type countedSubject struct {
-	subject       int // index in the query
-	role          risk.Role
-	kind          risk.Kind
-	hash          uint64
-	paymentHash   uint64        // hash of the payment and the subject; 0 if the payment cannot be identified
-	tablePosition entryPosition // position of paymentHash in the payment table
+	subject   int // index in the query
+	role      risk.Role
+	kind      risk.Kind
+	isForRole bool // its facts count for its role, and not only for its kind
+	party     counters.Party
+	hash      uint64
+	former    uint64 // its hash under the previous token key; 0 for none
+	key       uint64 // hash of the payment and the subject; 0 if the payment cannot be identified
 }
 
 // setVelocity fills in the subjects' payment counters and usual amounts (the Moves facts). It skips
 // subjects for which no rule reads these facts.
 func (w *workspace) setVelocity(q *Query) {
+	w.countedSubjects = w.countedSubjects[:0]
 	wants := w.neededVelocityFacts()
 	if wants == nil {
 		return
 	}
-	currency, _ := risk.Currencies.Canonical(q.Payment.Currency) // RMB and CNY are the same currency
-	w.payment = subjectPayment{now: w.now, amount: q.Payment.Amount, currency: encodeCurrency(cmp.Or(currency, q.Payment.Currency)), unreadWindows: ^wants.Windows}
-	w.partyHashes[risk.RolePayer], w.partyHashes[risk.RolePayee] = partyHash(q, risk.RolePayer), partyHash(q, risk.RolePayee)
 	w.findCountedSubjects(q, wants)
-	w.filledFacts.Moves = len(w.countedSubjects) > 0
-	if len(w.countedSubjects) > 0 && w.checker.config.Dynamics.isRestoring.Load() {
-		w.addNote(&restoringNote)
+	if len(w.countedSubjects) == 0 {
+		return
 	}
-	if note := w.checker.config.Dynamics.shortageWarning.Load(); note != nil && len(w.countedSubjects) > 0 {
-		w.addNote(note)
+	if q.Foreign != nil {
+		if w.readsCounters(w.programs.program) || w.readsCounters(w.programs.brakeFallback) {
+			w.addNote(foreignCountsNote())
+		}
+		w.countedSubjects = w.countedSubjects[:0]
+		return
 	}
+	d := w.checker.config.Dynamics
+	w.addCounterNotes(d)
+	w.filledFacts.Moves = true
+	hasPayer := slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return q.Subjects[s.subject].IsPayer() })
 	for i := range w.countedSubjects {
 		s := &w.countedSubjects[i]
-		w.payment.counterparty, w.payment.hash = w.counterpartyHash(s), s.paymentHash
 		var m rules.Velocity
-		if d := w.checker.config.Dynamics; !d.read(s.hash, &w.payment, &m) && len(q.Subjects[s.subject].Asked) > 1 {
-			if former := formerHash(&q.Subjects[s.subject]); former != 0 && d.copyToNewHash(former, s.hash, w.now) {
-				d.read(s.hash, &w.payment, &m)
-			}
-		}
-		s.tablePosition = w.payment.tablePosition
-		if wants.Roles[s.role] {
-			mergeVelocity(&w.facts.ByRole[s.role].Moves, &m)
-		}
+		d.store.Read(w.paymentOf(s), &m)
 		if wants.Kinds[s.kind] {
-			mergeVelocity(&w.facts.ByKind[s.kind].Moves, &m)
+			mergeCounts(&w.facts.ByKind[s.kind].Moves, &m)
+			mergeHabit(&w.facts.ByKind[s.kind].Moves, &m)
+		}
+		if !s.isForRole {
+			continue
+		}
+		mergeCounts(&w.facts.ByRole[s.role].Moves, &m)
+		// Several people may share a device, so its habit counts only if nothing else identifies the payer.
+		if s.role != risk.RolePayer || q.Subjects[s.subject].IsPayer() || s.kind == risk.KindDevice && !hasPayer {
+			mergeHabit(&w.facts.ByRole[s.role].Moves, &m)
 		}
 	}
 }
 
-// restoringNote is added to answers while the saved counters are being loaded at startup.
-var restoringNote = Note{Subject: noSubject, Text: "this node has just started and is still loading its payment counters, so rules may see too few payments",
-	TextZH: "本节点刚刚启动，仍在读取已记住的交易：按交易计数的规则可能偏低"}
-
-// findCountedSubjects collects the subjects whose payments are counted. It also prefetches their
-// entries in the payment table, so that the cache misses overlap.
-func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
-	payment := uint64(0)
-	if w.isPayment(&q.Payment) {
-		payment = w.hashPayment(&q.Payment)
+// readsCounters reports whether a program, which may be nil, reads the counters of a subject of the check.
+func (w *workspace) readsCounters(program *rules.Program) bool {
+	if program == nil {
+		return false
 	}
-	w.payment.hasID = q.Payment.TransactionID != ""
-	w.countedSubjects = w.countedSubjects[:0]
+	wants := program.NeededFacts()
+	return slices.ContainsFunc(w.countedSubjects, func(s countedSubject) bool { return s.isForRole && wants.Roles[s.role] || wants.Kinds[s.kind] })
+}
+
+// addCounterNotes adds the reasons why the counts may be too low.
+func (w *workspace) addCounterNotes(d *VelocityCounters) {
+	if d.isRestoring.Load() {
+		w.addNote(restoringNote())
+	} else if d.isIncomplete.Load() {
+		w.addNote(incompleteNote())
+	}
+	if note := d.shortageWarning.Load(); note != nil {
+		w.addNote(note)
+	}
+}
+
+func newCounterNote(english, chinese string) *Note {
+	return &Note{Subject: noSubject, Text: english, TextZH: chinese}
+}
+
+// restoringNote is added to answers while the saved counters are being loaded at startup.
+var restoringNote = sync.OnceValue(func() *Note {
+	return newCounterNote(i18n.Both("this node has just started and is still loading its payment counters, so rules may see too few payments"))
+})
+
+// incompleteNote is added to answers until the node has a copy of its siblings' counters.
+var incompleteNote = sync.OnceValue(func() *Note {
+	return newCounterNote(i18n.Both("this node's counts are incomplete until it has copied them from the institution's other nodes, so rules may see too few payments"))
+})
+
+// foreignCountsNote is added to answers for other institutions.
+var foreignCountsNote = sync.OnceValue(func() *Note {
+	return newCounterNote(i18n.Both("this node belongs to another institution, so it has not counted this payment, and rules have seen no earlier payments"))
+})
+
+// findCountedSubjects sets w.payment, and collects the subjects whose payments are counted. It also
+// prefetches their entries in the table of payments, so that the cache misses overlap.
+func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
+	currency := canonicalCurrency(q.Payment.Currency)
+	w.payment = counters.Payment{
+		Now: w.now, At: w.now, Amount: q.Payment.Amount, Currency: counters.CurrencyOf(currency),
+		Windows: wants.Windows, ReadsToday: wants.Today, UTCOffsetMinutes: w.programs.utcOffsetMinutes,
+		HasID: q.Payment.TransactionID != "",
+	}
+	if q.IsPast && 0 < q.Payment.Time && q.Payment.Time < w.now {
+		w.payment.At, w.payment.IsPast = q.Payment.Time, true
+	}
+	w.knownHashes = 0
+	payer, payee := w.partyHash(q, risk.RolePayer), w.partyHash(q, risk.RolePayee)
+	payment, salt := w.hashPayment(q, payer, currency), w.checker.institutionSalt(q)
 	for i := range q.Subjects {
 		s := &q.Subjects[i]
-		if len(s.Asked) == 0 || !wants.Roles[s.Role] && !wants.Kinds[s.Kind] {
+		// Many payers share one address, so it does not count for any of them.
+		isForRole := wants.Roles[s.Role] && (s.Role != risk.RolePayer || s.Kind != risk.KindIP)
+		if !isForRole && !wants.Kinds[s.Kind] || w.countedHash(q, i) == 0 {
 			continue
 		}
-		counted := countedSubject{subject: i, role: s.Role, kind: s.Kind, hash: hashKey(counterKey(s))}
+		hash := w.countedHash(q, i)
+		counted := countedSubject{subject: i, role: s.Role, kind: s.Kind, isForRole: isForRole, hash: max(1, hash^salt)}
+		switch {
+		case s.Role == risk.RolePayer:
+			counted.party = counters.PartyOf(payee)
+		case s.Role == risk.RolePayee || hash != payer: // a payer who appears twice is not their own counterparty
+			counted.party = counters.PartyOf(payer)
+		}
+		if former := formerHash(s); former != 0 {
+			counted.former = former ^ salt
+		}
 		if payment != 0 {
-			counted.paymentHash = max(1, mixHashes(payment, counted.hash))
-			if !w.payment.hasID {
-				counted.paymentHash = withTime(counted.paymentHash, cmp.Or(q.Payment.Time, w.now))
+			counted.key = max(1, counters.MixHashes(payment, counted.hash))
+			if !w.payment.HasID {
+				counted.key = counters.WithTime(counted.key, cmp.Or(q.Payment.Time, w.now))
 			}
-			w.prefetched ^= w.checker.config.Dynamics.payments.prefetch(counted.paymentHash)
+			w.checker.config.Dynamics.store.Prefetch(counted.key)
 		}
 		w.countedSubjects = append(w.countedSubjects, counted)
 	}
 }
 
+// institutionSalt returns what separates a guest's subjects from those of other institutions. It is 0
+// for the node's own institution.
+func (c *Checker) institutionSalt(q *Query) uint64 {
+	if c.config.Institution == "" || q.Institution == "" || q.Institution == c.config.Institution {
+		return 0
+	}
+	return counters.MixHashes(hashID(q.Institution), 0)
+}
+
+// paymentOf returns w.payment as a subject sees it.
+func (w *workspace) paymentOf(s *countedSubject) *counters.Payment {
+	p := &w.payment
+	p.Subject, p.Former = s.hash, s.former
+	p.Key, p.Party = s.key, s.party
+	p.IsAddress = s.kind == risk.KindIP
+	return p
+}
+
 // hashPayment returns a hash that identifies a payment and is stable across processes. Queries with
 // the same transaction id, amount, currency and payee refer to the same payment. If there is no id,
-// the payer and the time are used instead; see withTime. If the payer, the payee or the amount is
-// also missing, the result is 0, and each query counts as a separate payment.
-func (w *workspace) hashPayment(p *risk.Payment) uint64 {
+// the payer and the time are used instead; see [counters.WithTime]. If the payer, the payee or the
+// amount is also missing, the result is 0, and each query counts as a separate payment.
+func (w *workspace) hashPayment(q *Query, payer uint64, currency string) uint64 {
+	p := &q.Payment
+	if !w.isPayment(p) {
+		return 0
+	}
+	// Here a placeholder is as good as any payee. A stored answer has only tokens, which do not reveal
+	// every placeholder, and a correction must find the same hash.
+	payee := uint64(0)
+	if i := q.partyIndex(risk.RolePayee); i >= 0 {
+		payee = subjectHash(&q.Subjects[i])
+	}
 	idHash := hashID(p.TransactionID)
 	if idHash == 0 {
-		idHash = w.partyHashes[risk.RolePayer]
-		if idHash == 0 || w.partyHashes[risk.RolePayee] == 0 || p.Amount == 0 {
+		if payer == 0 || payee == 0 || p.Amount == 0 {
 			return 0
 		}
+		idHash = payer
 	}
-	return max(1, mixHashes(mixHashes(idHash, w.partyHashes[risk.RolePayee]), mixHashes(uint64(w.payment.amount), uint64(w.payment.currency))))
+	letters := uint64(0)
+	for i := range min(len(currency), 4) {
+		letters = letters<<8 | uint64(currency[i])
+	}
+	return max(1, counters.MixHashes(counters.MixHashes(idHash, payee), counters.MixHashes(uint64(p.Amount), letters)))
+}
+
+// canonicalCurrency returns one code for all names of a currency, such as CNY for RMB.
+func canonicalCurrency(name string) string {
+	code, _ := risk.Currencies.Canonical(name)
+	return cmp.Or(code, name)
+}
+
+// hashID returns the hash of a transaction id, or 0 if there is none.
+func hashID(id string) uint64 {
+	if id == "" {
+		return 0
+	}
+	h := uint64(14695981039346656037) // FNV-1a
+	for i := range len(id) {
+		h = (h ^ uint64(id[i])) * 1099511628211
+	}
+	return max(1, h)
 }
 
 // isPayment reports whether a query concerns a pending payment. A request that specifies no phase
@@ -113,24 +229,27 @@ func (w *workspace) isPayment(p *risk.Payment) bool {
 	}
 }
 
-// minUsualAmounts is the number of payments needed before a subject's usual amounts are reliable.
-const minUsualAmounts = 10
-
-// mergeVelocity merges one subject's facts into the combined facts for its role or kind. Each count
-// and amount is the maximum over the subjects, so a payer who switches cards but uses the same
-// phone still counts as a frequent payer. The usual amounts come from a single subject. Among the
-// subjects with at least minUsualAmounts payments, the one with the highest Excess is chosen. If no
-// subject qualifies, the one with the most payments is chosen.
-func mergeVelocity(merged, subject *rules.Velocity) {
+// mergeCounts merges one subject's counts and sums into those of its role or kind. Each is the maximum
+// over the subjects, so a payer who switches cards but uses the same phone still counts as a frequent
+// payer.
+func mergeCounts(merged, subject *rules.Velocity) {
 	for i := range subject.Count {
 		merged.Count[i] = max(merged.Count[i], subject.Count[i])
 		merged.Amount[i] = max(merged.Amount[i], subject.Amount[i])
 		merged.Parties[i] = max(merged.Parties[i], subject.Parties[i])
 	}
+	merged.PaidCountToday = max(merged.PaidCountToday, subject.PaidCountToday)
+	merged.PaidAmountToday = max(merged.PaidAmountToday, subject.PaidAmountToday)
 	merged.StolenCardSigns = max(merged.StolenCardSigns, subject.StolenCardSigns)
+}
+
+// mergeHabit chooses the subject whose usual amounts count for a role or kind. Among the subjects
+// with a reliable habit, it is the one with the highest Excess. If there is none, it is the one with
+// the most payments.
+func mergeHabit(merged, subject *rules.Velocity) {
 	useSubjectAmounts := subject.Payments > merged.Payments
-	if merged.Payments >= minUsualAmounts {
-		useSubjectAmounts = subject.Payments >= minUsualAmounts && subject.Excess > merged.Excess
+	if merged.Payments >= counters.MinUsualAmounts {
+		useSubjectAmounts = subject.Payments >= counters.MinUsualAmounts && subject.Excess > merged.Excess
 	}
 	if useSubjectAmounts {
 		merged.Payments, merged.Mean, merged.Spread, merged.Excess = subject.Payments, subject.Mean, subject.Spread, subject.Excess
@@ -140,39 +259,64 @@ func mergeVelocity(merged, subject *rules.Velocity) {
 // countPayment counts the payment once for each subject. It runs after the verdict, because a
 // stopped payment must not affect the usual amounts.
 func (w *workspace) countPayment(q *Query) {
-	if w.neededVelocityFacts() == nil || !w.isPayment(&q.Payment) {
+	if len(w.countedSubjects) == 0 || !w.isPayment(&q.Payment) {
 		return
 	}
-	w.payment.isUsual = w.verdict.Advice <= risk.Observe
+	w.setVerdictOfPayment(w.verdict.Advice)
 	hasUnusualAmount := w.hasUnusualAmount()
 	for i := range w.countedSubjects {
-		s := &w.countedSubjects[i]
-		if slices.ContainsFunc(w.countedSubjects[:i], func(o countedSubject) bool { return o.hash == s.hash }) {
+		if s := &w.countedSubjects[i]; !w.isRepeatedSubject(i) {
+			w.payment.HasUnusualAmount = hasUnusualAmount && q.Subjects[s.subject].IsPayer()
+			w.checker.config.Dynamics.store.Add(w.paymentOf(s))
+		}
+	}
+}
+
+func (w *workspace) setVerdictOfPayment(advice risk.Advice) {
+	w.payment.IsUsual = advice <= risk.Observe
+	w.payment.IsDenied = advice == risk.Deny
+}
+
+// isRepeatedSubject reports whether an earlier counted subject has the same identifier.
+func (w *workspace) isRepeatedSubject(i int) bool {
+	return slices.ContainsFunc(w.countedSubjects[:i], func(o countedSubject) bool { return o.hash == w.countedSubjects[i].hash })
+}
+
+// partyHash returns the hash of the subject that stands for a role as a counterparty, or 0 if there
+// is none. It is the one with the lowest kind, so that the order of the subjects makes no difference.
+// A payer's device or address is used only if nothing else identifies the payer.
+func (w *workspace) partyHash(q *Query, role risk.Role) (hash uint64) {
+	lowest := math.MaxInt
+	for i := range q.Subjects {
+		s := &q.Subjects[i]
+		if s.Role != role {
 			continue
 		}
-		w.payment.counterparty, w.payment.hash, w.payment.tablePosition, w.payment.kind = w.counterpartyHash(s), s.paymentHash, s.tablePosition, s.kind
-		w.payment.hasUnusualAmount = hasUnusualAmount && q.Subjects[s.subject].IsPayer()
-		w.checker.config.Dynamics.countPayment(s.hash, &w.payment)
+		order := int(s.Kind)
+		switch {
+		case role != risk.RolePayer || s.IsPayer():
+		case s.Kind == risk.KindIP:
+			order += 2 * int(risk.Kinds)
+		default:
+			order += int(risk.Kinds)
+		}
+		if order < lowest && w.countedHash(q, i) != 0 {
+			hash, lowest = w.countedHash(q, i), order
+		}
 	}
+	return hash
 }
 
-// counterpartyHash returns the hash of a subject's counterparty, or 0 if there is none. A payer who
-// also appears with RoleOther does not count as their own counterparty.
-func (w *workspace) counterpartyHash(s *countedSubject) uint64 {
-	party := w.partyHashes[oppositeRole(s.role)]
-	if s.role == risk.RoleOther && party == s.hash {
-		return 0
+// countedHash returns the hash of a subject, or 0 if it is a placeholder or has no token to count by.
+func (w *workspace) countedHash(q *Query, i int) uint64 {
+	if w.knownHashes>>i&1 == 0 {
+		w.knownHashes |= 1 << i
+		w.hashes[i] = subjectHash(&q.Subjects[i])
+		if isPlaceholder := w.checker.config.IsPlaceholder; w.hashes[i] != 0 && isPlaceholder != nil && isPlaceholder(q, i) {
+			w.hashes[i] = 0
+		}
 	}
-	return party
-}
-
-// partyHash returns the hash of the subject that has the given role, or 0 if there is none.
-func partyHash(q *Query, role risk.Role) uint64 {
-	party := q.partyIndex(role)
-	if party < 0 {
-		return 0
-	}
-	return hashKey(counterKey(&q.Subjects[party]))
+	return w.hashes[i]
 }
 
 // partyIndex returns the index of the subject that has the given role, or -1 if there is none. If
@@ -196,8 +340,75 @@ func (w *workspace) neededVelocityFacts() *rules.NeededFacts {
 	return &w.programs.neededFacts
 }
 
-// counterKey returns the key under which the payments of a subject are counted.
-func counterKey(s *Subject) Key {
-	primary := risk.PrimaryToken(s.Kind, s.Asked)
-	return Key{primary.Kind, primary.Token}
+// An address counts by its /32 or /64, and a domain by its last ten labels.
+const (
+	countedIPv4Bits  = 32
+	countedIPv6Bits  = 64
+	minCountedLabels = 2
+	maxCountedLabels = 10
+)
+
+// CountedScopes returns the scopes by which addresses and domains are counted. A query must have their
+// tokens even if nothing is listed with them.
+func CountedScopes() []risk.Scope {
+	scopes := []risk.Scope{{Family: risk.FamilyIPv4, Length: countedIPv4Bits}, {Family: risk.FamilyIPv6, Length: countedIPv6Bits}}
+	for labels := uint8(minCountedLabels); labels <= maxCountedLabels; labels++ {
+		scopes = append(scopes, risk.Scope{Family: risk.FamilyDomain, Length: labels})
+	}
+	return scopes
+}
+
+func isCountedScope(s risk.Scope) bool {
+	switch s.Family {
+	case risk.FamilyIPv4:
+		return s.Length == countedIPv4Bits
+	case risk.FamilyIPv6:
+		return s.Length == countedIPv6Bits
+	case risk.FamilyDomain:
+		return minCountedLabels <= s.Length && s.Length <= maxCountedLabels
+	}
+	return true
+}
+
+// countedToken returns the token under which a subject's payments are counted, or nil. It is like
+// [risk.PrimaryToken], but does not depend on the scopes that listings have.
+func countedToken(s *Subject) (best *risk.TokenLookup) {
+	for i := range s.Asked {
+		lookup := &s.Asked[i]
+		switch {
+		case !isCountedScope(lookup.Scope):
+		case lookup.Scope.Length == 0 && i == 0: // not an address or a domain
+			return lookup
+		case lookup.Kind == s.Kind && lookup.Epoch == s.Asked[0].Epoch && (best == nil || lookup.Scope.Length > best.Scope.Length):
+			best = lookup
+		}
+	}
+	return best
+}
+
+// subjectHash returns the hash of a subject's countedToken, or 0.
+func subjectHash(s *Subject) uint64 {
+	if lookup := countedToken(s); lookup != nil {
+		return hashToken(lookup.Kind, &lookup.Token)
+	}
+	return 0
+}
+
+// formerHash returns the hash that a subject had in the previous epoch, that is, before the network
+// rotated the key with which identifiers are hashed. It returns 0 if the subject has tokens for
+// only one epoch. The subject must have a countedToken.
+func formerHash(s *Subject) uint64 {
+	newest := countedToken(s)
+	for i := range s.Asked {
+		if lookup := &s.Asked[i]; lookup.Epoch != newest.Epoch && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
+			return hashToken(lookup.Kind, &lookup.Token)
+		}
+	}
+	return 0
+}
+
+// hashToken maps a token to a number that is the same in every process. It needs no hash function,
+// because tokens are keyed hashes already.
+func hashToken(kind risk.Kind, token *risk.Token) uint64 {
+	return max(1, binary.BigEndian.Uint64(token[:])^uint64(kind)<<56)
 }

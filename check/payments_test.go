@@ -194,28 +194,24 @@ func TestCheckExcludesItsOwnPayment(t *testing.T) {
 // isNearlyEqual allows for rounding: a mean of 1050 may be 1049.9999.
 func isNearlyEqual(a, b int64) bool { return a-b <= 1 && b-a <= 1 }
 
-// countUnlessRepeated counts a payment as a check does: a repeated payment is not counted again.
-func countUnlessRepeated(d *VelocityCounters, k Key, s subjectPayment) {
-	s.tablePosition = d.payments.find(s.hash, s.now, true)
-	d.countPayment(hashKey(k), &s)
-}
-
 // A payment's amount is part of the payer's usual amounts unless the latest check stopped the
 // payment.
 func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
 	d, k := NewVelocityCounters(4), keyNumber(1)
-	count := func(id string, amount int64, isUsual bool) {
-		countUnlessRepeated(d, k, subjectPayment{now: startTime, amount: amount, currency: encodeCurrency("CNY"), hash: hashID(id), isUsual: isUsual})
+	count := func(id int, amount int64, isUsual bool) {
+		p := withID(paymentAt(k, startTime, amount), id)
+		p.IsUsual = isUsual
+		d.store.Add(p)
 	}
-	count("a", 100, true)
-	count("b", 100, true)
-	count("c", 9000, true)
-	count("c", 9000, false) // refused in the last answer
+	count(1, 100, true)
+	count(2, 100, true)
+	count(3, 9000, true)
+	count(3, 9000, false) // refused in the last answer
 	if velocity := velocityAt(d, k, startTime, 1); velocity.Payments != 2 || !isNearlyEqual(velocity.Mean, 100) || velocity.Count[0] != 3 {
 		t.Errorf("the usual amounts include a stopped payment: %+v", velocity)
 	}
-	count("d", 400, false)
-	count("d", 400, true) // allowed in the last answer, after an identity check
+	count(4, 400, false)
+	count(4, 400, true) // allowed in the last answer, after an identity check
 	if velocity := velocityAt(d, k, startTime, 1); velocity.Payments != 3 || !isNearlyEqual(velocity.Mean, 200) || velocity.Count[0] != 4 {
 		t.Errorf("the usual amounts lack a payment that was allowed: %+v", velocity)
 	}
@@ -223,45 +219,20 @@ func TestUsualAmountsFollowLatestAnswer(t *testing.T) {
 
 func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 	for round := range 2000 {
-		d, k := NewVelocityCounters(4), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
-		d.payments = newPaymentTable(entriesPerSet)
+		d, k := NewVelocityCountersWithPayments(4, 8), Key{risk.KindPhone, risk.Token{9, byte(round), byte(round >> 8)}}
 		start := make(chan struct{})
 		var wg sync.WaitGroup
 		for i := range 4 {
 			wg.Go(func() {
 				<-start
-				countUnlessRepeated(d, k, subjectPayment{now: startTime, amount: 1, hash: 8 + uint64(i)}) // other payments in the same hash bucket
-				countUnlessRepeated(d, k, subjectPayment{now: startTime, amount: 1, hash: 7, isUsual: true})
+				d.store.Add(withID(paymentAt(k, startTime, 1), 8+i)) // other payments in the same hash bucket
+				d.store.Add(withID(paymentAt(k, startTime, 1), 7))
 			})
 		}
 		close(start)
 		wg.Wait()
-		if velocity := velocityAt(d, k, startTime, 1); velocity.Count[0] > 5 || velocity.Count[0] < 5 && d.UncountedPayments() == 0 {
-			t.Fatalf("round %d: %d of 5 payments are counted, %d are lost", round, velocity.Count[0], d.UncountedPayments())
+		if velocity := velocityAt(d, k, startTime, 1); velocity.Count[0] != 5 {
+			t.Fatalf("round %d: %d of 5 payments are counted", round, velocity.Count[0])
 		}
-	}
-}
-
-func TestOldestPaymentsAreReplaced(t *testing.T) {
-	p := newPaymentTable(1024)
-	hash := func(i int) uint64 { return mixHashes(uint64(i), 1) }
-	countRemembered := func(from, to int, now int64) (n int) {
-		for i := from; i < to; i++ {
-			if p.find(hash(i), now, true).isCounted {
-				n++
-			}
-		}
-		return n
-	}
-	for i := range 3000 {
-		now := startTime + int64(i)*tickMillis
-		p.add(p.find(hash(i), now, true), hash(i), now)
-	}
-	end := startTime + 3000*tickMillis
-	if newest, oldest := countRemembered(2500, 3000, end), countRemembered(0, 1000, end); newest < 480 || oldest > 10 {
-		t.Errorf("got %d of the newest 500 and %d of the oldest 1000, want at least 480 and at most 10", newest, oldest)
-	}
-	if n := countRemembered(0, 3000, end+maxEntryAge*tickMillis); n != 0 {
-		t.Errorf("after a day: got %d remembered payments, want 0", n)
 	}
 }

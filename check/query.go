@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -17,14 +18,18 @@ type Query struct {
 	Notes    []Note        // remarks about the query, for the answer
 	Origin   any           // the caller's own data, for callbacks such as Config.Nobody
 	// Foreign is non-nil if the query comes from another institution. The check fills it with extra
-	// data for that institution, and ignores this node's exceptions.
+	// data for that institution, and ignores this node's exceptions and counters.
 	Foreign *ForeignDetails
 	// Institution is the caller's institution. Exceptions and identity checks of other institutions
-	// are ignored. A query without it gets the node's exceptions.
+	// are ignored, and each institution has its own counters. A query without it gets the node's
+	// exceptions and counters.
 	Institution string
 	// Now optionally supplies the current time, so that many checks can share one clock reading. If
 	// Now is zero, the check calls Config.Now.
 	Now time.Time
+	// IsPast marks a row of a file of earlier payments. It counts at Payment.Time, but never later than
+	// now. Any other payment counts at the node's time, so that a false time escapes no rule.
+	IsPast bool
 
 	work *workspace
 }
@@ -103,8 +108,9 @@ type workspace struct {
 	roleTallies     [risk.Roles]tally
 	kindTallies     [risk.Kinds]tally
 	hasTallies      bool
-	payment         subjectPayment
-	partyHashes     [risk.Roles]uint64 // hashes of payer and payee; see partyHash
+	payment         counters.Payment
+	hashes          [risk.MaxSubjects]uint64 // see countedHash
+	knownHashes     uint32                   // a bit for each element of hashes that is set
 	countedSubjects []countedSubject
 
 	programs        *period        // the compiled rules for this check; also used by Explain

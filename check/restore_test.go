@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/rules"
 )
@@ -53,7 +55,7 @@ func (s *savedPortions) restart(t *testing.T, now int64, subjects int) (*Velocit
 // newPhoneKey returns a phone key with a uniformly distributed token.
 func newPhoneKey(i int) Key {
 	k := Key{Kind: risk.KindPhone}
-	binary.BigEndian.PutUint64(k.Token[:], mixHashes(uint64(i), 3))
+	binary.BigEndian.PutUint64(k.Token[:], counters.MixHashes(uint64(i), 3))
 	return k
 }
 
@@ -64,11 +66,15 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 7))
 		now, d, saved := startTime, NewVelocityCounters(2000), &savedPortions{}
 		d.TrackChanges()
+		paymentOf := func(payer int, amount int64) *counters.Payment {
+			p := paymentAt(newPhoneKey(payer), now, amount)
+			p.Currency, p.ReadsToday = counters.CurrencyOf([]string{"CNY", "EUR"}[payer%2]), true
+			return p
+		}
 		countPayment := func(d *VelocityCounters, id int) {
-			payer := id % 40
-			currency := encodeCurrency([]string{"CNY", "EUR"}[payer%2])
-			countUnlessRepeated(d, newPhoneKey(payer), subjectPayment{now: now, amount: int64(1 + id%977), currency: currency, counterparty: mixHashes(uint64(id%13), 1),
-				hash: max(1, mixHashes(uint64(id), uint64(payer)+1)), isUsual: id%5 != 0})
+			p := withID(paymentOf(id%40*(id%3/2), int64(1+id%977)), id) // payer 0 is busy
+			p.Party, p.IsUsual, p.IsDenied = counters.PartyOf(uint64(1+id%13)), id%5 != 0, id%10 == 0
+			d.store.Add(p)
 		}
 		firstRecentID := 0
 		for id := range 600 {
@@ -87,10 +93,7 @@ func TestRestartKeepsTheCounts(t *testing.T) {
 		restarted, _ := saved.restart(t, now, 2000)
 		for range 2 {
 			for payer := range 40 {
-				s := subjectPayment{now: now, amount: 500, currency: encodeCurrency([]string{"CNY", "EUR"}[payer%2])}
-				var want, got rules.Velocity
-				d.read(hashKey(newPhoneKey(payer)), &s, &want)
-				restarted.read(hashKey(newPhoneKey(payer)), &s, &got)
+				want, got := readFacts(d, paymentOf(payer, 500)), readFacts(restarted, paymentOf(payer, 500))
 				if got != want {
 					t.Fatalf("seed %d, payer %d:\ngot  %+v\nwant %+v", seed, payer, got, want)
 				}
@@ -134,7 +137,7 @@ func TestRestoredCountsExpireWithTime(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
 	countAllowedPayment(d, keyNumber(1), startTime, 100)
-	countUnlessRepeated(d, keyNumber(2), subjectPayment{now: startTime, amount: 1, hash: 77})
+	d.store.Add(withID(paymentAt(keyNumber(2), startTime, 1), 77))
 	saved.save(d, startTime, false)
 	hour, day := int64(3_600_000), int64(24*3_600_000)
 	for name, c := range map[string]struct {
@@ -146,14 +149,14 @@ func TestRestoredCountsExpireWithTime(t *testing.T) {
 		"a restart after two hours":         {startTime + 2*hour, [rules.Windows]int64{0, 0, 0, 1, 1, 1}, 0},
 		"a restart after ten days":          {startTime + 10*day, [rules.Windows]int64{0, 0, 0, 0, 0, 1}, 0},
 		"a restart after a year":            {startTime + 365*day, [rules.Windows]int64{}, 0},
-		"a clock that was set back an hour": {startTime - hour, [rules.Windows]int64{}, 2},
+		"a clock that was set back an hour": {startTime - hour, [rules.Windows]int64{}, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
 			restarted, r := saved.restart(t, c.now, 100)
 			if velocity := velocityAt(restarted, keyNumber(1), c.now, 1); velocity.Count != c.count || r.Ahead != c.futureRecords {
 				t.Errorf("got counts %v and %d future records, want %v and %d", velocity.Count, r.Ahead, c.count, c.futureRecords)
 			}
-			if isCounted := restarted.payments.find(77, c.now, true).isCounted; isCounted != (c.now >= startTime && c.now < startTime+day) {
+			if isCounted := r.Payments > 0; isCounted != (c.now >= startTime && c.now < startTime+day) {
 				t.Errorf("got isCounted = %v, want the opposite", isCounted)
 			}
 		})
@@ -170,7 +173,7 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 		countAllowedPayment(d, keyNumber(2), startTime+i, 100)
 	}
 	saved.save(d, startTime+3, true)
-	last := startTime + 2 + IdleMillis
+	last := startTime + time.Minute.Milliseconds() - 1 + IdleMillis // a habit knows only the minute
 	if velocity := velocityAt(d, keyNumber(1), last, 100); velocity.Payments != 3 {
 		t.Errorf("just before expiry: got %d payments, want 3", velocity.Payments)
 	}
@@ -197,13 +200,18 @@ func TestIdleSubjectsAreDeleted(t *testing.T) {
 func TestRetryAfterARestartIsNotCounted(t *testing.T) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
-	hash := mixHashes(9, 7)
-	countUnlessRepeated(d, keyNumber(1), subjectPayment{now: startTime, amount: 1, hash: withTime(hash, startTime)})
+	paymentWithoutID := func(now int64) *counters.Payment {
+		p := paymentAt(keyNumber(1), now, 1)
+		p.Key = counters.WithTime(counters.MixHashes(9, 7), now)
+		return p
+	}
+	d.store.Add(paymentWithoutID(startTime))
 	saved.save(d, startTime, false)
 	for elapsed, isCounted := range map[int64]bool{1000: true, 50_000: true, 120_000: false} {
 		now := startTime + elapsed
 		restarted, _ := saved.restart(t, now, 100)
-		if got := restarted.payments.find(withTime(hash, now), now, false).isCounted; got != isCounted {
+		restarted.store.Add(paymentWithoutID(now))
+		if got := velocityAt(restarted, keyNumber(1), now, 1).Count[2] == 1; got != isCounted {
 			t.Errorf("after %d ms: got isCounted = %v, want %v", elapsed, got, isCounted)
 		}
 	}
@@ -215,19 +223,19 @@ func TestRestartWithLessMemoryKeepsTheNewestSubjects(t *testing.T) {
 	d, saved := NewVelocityCounters(4000), &savedPortions{}
 	d.TrackChanges()
 	for i := range 400 {
-		countUnlessRepeated(d, newPhoneKey(i), subjectPayment{now: startTime + int64(i), amount: 1, hash: mixHashes(uint64(i), 1)})
+		d.store.Add(withID(paymentAt(newPhoneKey(i), startTime+int64(i), 1), i))
 	}
 	saved.save(d, startTime+400, false)
-	restarted, r := saved.restart(t, startTime+500, 40)
-	if !r.Resized || r.Payments != 0 || restarted.Subjects() < 38 {
-		t.Errorf("restored %d subjects and %d payments, want at least 38 and 0", restarted.Subjects(), r.Payments)
+	restarted, r := saved.restart(t, startTime+500, 4)
+	if !r.Resized || r.Payments != 0 || restarted.Subjects() < 90 {
+		t.Errorf("restored %d subjects and %d payments, want at least 90 and 0", restarted.Subjects(), r.Payments)
 	}
 	newest := 0
 	for i := 300; i < 400; i++ {
 		newest += int(velocityAt(restarted, newPhoneKey(i), startTime+500, 1).Count[0])
 	}
-	if newest < 30 {
-		t.Errorf("%d of the newest subjects are restored, want at least 30", newest)
+	if newest < 90 {
+		t.Errorf("%d of the newest subjects are restored, want at least 90", newest)
 	}
 }
 
@@ -252,12 +260,17 @@ func TestAnswersWarnDuringRestore(t *testing.T) {
 func FuzzRestore(f *testing.F) {
 	d, saved := NewVelocityCounters(100), &savedPortions{}
 	d.TrackChanges()
-	for i := range 30 {
-		countUnlessRepeated(d, keyNumber(i%7), subjectPayment{now: startTime + int64(i)*100_000, amount: int64(i), counterparty: mixHashes(uint64(i), 1), hash: mixHashes(uint64(i), 2), isUsual: true})
+	for i := range 300 {
+		p := withID(paymentAt(keyNumber(i%7*(i%10/9)), startTime+int64(i)*10_000, int64(i)), i) // subject 0 is busy
+		p.Party = counters.PartyOf(uint64(i))
+		d.store.Add(p)
 	}
 	saved.save(d, startTime+4_000_000, true)
 	for _, portion := range saved.portions {
 		f.Add(portion, startTime+4_000_000)
+	}
+	for _, portion := range readEarlierRelease(f).Portions {
+		f.Add(portion[:min(len(portion), 2000)], startTime)
 	}
 	f.Fuzz(func(t *testing.T, portion []byte, savedAt int64) {
 		d := NewVelocityCounters(16)
@@ -265,14 +278,12 @@ func FuzzRestore(f *testing.F) {
 		r := d.Restore(startTime)
 		_ = r.Add(portion, savedAt)
 		r.Done()
-		for i := range d.slots {
-			if sl := &d.slots[i]; sl.hash != 0 {
-				var velocity rules.Velocity
-				d.read(sl.hash, &subjectPayment{now: startTime, amount: 1, currency: sl.currency}, &velocity)
-				for w := range velocity.Count {
-					if velocity.Count[w] < 0 || velocity.Parties[w] < 0 {
-						t.Errorf("got a negative count in %+v", velocity)
-					}
+		for i := range 7 {
+			countAllowedPayment(d, keyNumber(i), startTime, 1)
+			velocity := velocityAt(d, keyNumber(i), startTime, 1)
+			for w := range velocity.Count {
+				if velocity.Count[w] < 0 || velocity.Parties[w] < 0 {
+					t.Errorf("got a negative count in %+v", velocity)
 				}
 			}
 		}
@@ -281,20 +292,20 @@ func FuzzRestore(f *testing.F) {
 }
 
 func TestConcurrentCheckSaveAndRestore(t *testing.T) {
-	d, saved := NewVelocityCounters(64), &savedPortions{}
+	d, saved := NewVelocityCounters(640), &savedPortions{}
 	d.TrackChanges()
 	for i := range 200 {
-		countUnlessRepeated(d, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(i), 1)})
+		d.store.Add(withID(paymentAt(keyNumber(i%10), startTime, 1), i))
 	}
 	saved.save(d, startTime, true)
-	restarted := NewVelocityCounters(64)
+	restarted := NewVelocityCounters(640)
 	restarted.TrackChanges()
 	r := restarted.Restore(startTime)
 	var wg sync.WaitGroup
 	for writer := range 3 {
 		wg.Go(func() {
 			for i := range 2000 {
-				countUnlessRepeated(restarted, keyNumber(i%10), subjectPayment{now: startTime, amount: 1, hash: mixHashes(uint64(1000+i), uint64(writer))})
+				restarted.store.Add(withID(paymentAt(keyNumber(i%10), startTime, 1), 1000+3*i+writer))
 			}
 		})
 	}
@@ -309,13 +320,11 @@ func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	// UncountedPayments counts the payments that were skipped, because a concurrent check was using
-	// the subject's counters.
-	payments := int64(restarted.UncountedPayments())
+	payments := int64(0)
 	for i := range 10 {
 		payments += velocityAt(restarted, keyNumber(i), startTime, 1).Count[5]
 	}
 	if payments != 200+3*2000 {
-		t.Errorf("%d payments are counted or lost, want %d", payments, 200+3*2000)
+		t.Errorf("%d payments are counted, want %d", payments, 200+3*2000)
 	}
 }

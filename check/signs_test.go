@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/risknet/risknet/check/internal/counters"
 	"github.com/risknet/risknet/risk"
 )
 
@@ -86,7 +87,7 @@ func TestSetStolenCardSign(t *testing.T) {
 		st.now += dayMillis
 		st.pay("usual too", 100, "")
 		if !isStillInMainTable {
-			for other := 10; other < 60; other++ {
+			for other := 10; other < 200; other++ {
 				countAllowedPayment(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
@@ -113,7 +114,7 @@ func TestClearingOneSignKeepsTheOther(t *testing.T) {
 		st.pay("holder", 30_000, "")
 		st.expect(2, "after two stopped payments")
 		if !isStillInMainTable {
-			for other := 10; other < 60; other++ {
+			for other := 10; other < 200; other++ {
 				countAllowedPayment(d, newPhoneKey(other), st.now+int64(other), 1)
 			}
 		}
@@ -129,17 +130,17 @@ func TestClearingOneSignKeepsTheOther(t *testing.T) {
 // between.
 func TestClearedPaymentIsNotASign(t *testing.T) {
 	k, d := newPhoneKey(1), newCountersWithHabits(4, 1000)
-	payment := subjectPayment{now: startTime - 1000, amount: 20_000, currency: encodeCurrency("CNY"), hash: 1 << 40, hasID: true, hasUnusualAmount: true}
+	payment := withID(paymentAt(k, startTime-1000, 20_000), 1)
+	payment.HasUnusualAmount = true
 	count := func(isUsual bool) int64 {
-		payment.isUsual = isUsual
-		payment.tablePosition = d.payments.find(payment.hash, payment.now, true)
-		d.countPayment(hashKey(k), &payment)
-		return velocityAt(d, k, payment.now, 1).StolenCardSigns
+		payment.IsUsual = isUsual
+		d.store.Add(payment)
+		return velocityAt(d, k, payment.Now, 1).StolenCardSigns
 	}
 	if signs := count(false); signs != 1 {
 		t.Errorf("stopped payment: got %d signs, want 1", signs)
 	}
-	payment.now = startTime + 1000
+	payment.Now, payment.At = startTime+1000, startTime+1000
 	if signs := count(true); signs != 0 {
 		t.Errorf("cleared payment: got %d signs, want 0", signs)
 	}
@@ -150,13 +151,13 @@ func TestClearedPaymentIsNotASign(t *testing.T) {
 
 func TestSignsSurviveRestart(t *testing.T) {
 	d, saved, now := newCountersWithHabits(4, 1000), &savedPortions{}, startTime
-	const payers = 20 // more than there are slots
+	const payers = 20
 	for day := range int64(3) {
 		now += dayMillis
 		for i := range payers {
 			countAllowedPayment(d, newPhoneKey(i), now, 1000)
 			for range (1 - i%2) * (2 - int(day)) { // two signs on the first day, one on the second
-				d.countPayment(hashKey(newPhoneKey(i)), &subjectPayment{now: now, amount: 90_000, currency: encodeCurrency("CNY"), hasUnusualAmount: true})
+				d.store.Add(&counters.Payment{Subject: hashKey(newPhoneKey(i)), Now: now, At: now, Amount: 90_000, Currency: yuan, HasUnusualAmount: true})
 			}
 		}
 		saved.save(d, now, false)
@@ -170,8 +171,8 @@ func TestSignsSurviveRestart(t *testing.T) {
 	}
 	for i := range payers {
 		want := int64(3 - i%2*3)
-		for name, counters := range map[string]*VelocityCounters{"before": d, "after": restarted} {
-			if velocity := velocityAt(counters, newPhoneKey(i), now, 1000); velocity.StolenCardSigns != want || velocity.Payments != 3 || velocity.Mean != 1000 {
+		for name, d := range map[string]*VelocityCounters{"before": d, "after": restarted} {
+			if velocity := velocityAt(d, newPhoneKey(i), now, 1000); velocity.StolenCardSigns != want || velocity.Payments != 3 || velocity.Mean != 1000 {
 				t.Errorf("payer %d %s the restart: got %d signs, want %d; got %d payments with mean %d, want 3 and 1000", i, name, velocity.StolenCardSigns, want, velocity.Payments, velocity.Mean)
 			}
 		}

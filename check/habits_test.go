@@ -9,9 +9,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// newCountersWithHabits returns a VelocityCounters that also remembers habits, the usual amounts of
-// evicted subjects. It has room for slots subjects with full payment counters, and for the given
-// number of habits.
+// newCountersWithHabits returns a VelocityCounters with memory for the counts of slots subjects, and for
+// the given number of further habits.
 func newCountersWithHabits(slots, habits int) *VelocityCounters {
 	d := NewVelocityCounters(slots)
 	d.SetMaxHabits(habits)
@@ -24,7 +23,7 @@ func TestUsualAmountsSurviveEviction(t *testing.T) {
 	for range 12 {
 		now += 7 * 24 * time.Hour.Milliseconds() / 12
 		countAllowedPayment(d, newPhoneKey(0), now, 10_000)
-		for other := 1; other <= 50; other++ {
+		for other := 1; other <= 200; other++ {
 			countAllowedPayment(d, newPhoneKey(other), now+int64(other), 1)
 		}
 		d.GrowHabits()
@@ -99,8 +98,8 @@ func TestUsualAmountsSurviveTableGrowth(t *testing.T) {
 					t.Errorf("got mean %d, want the amount that all payments had", velocity.Mean)
 					return
 				}
-				if i%(payments/2) == payments/4 {
-					d.habits.grow()
+				if i%100 == 0 {
+					d.GrowHabits()
 				}
 			}
 		})
@@ -110,8 +109,8 @@ func TestUsualAmountsSurviveTableGrowth(t *testing.T) {
 	for i := range workers * subjects {
 		remembered += velocityAt(d, newPhoneKey(i), startTime+payments, 1).Payments
 	}
-	if remembered += int64(d.UncountedPayments()); remembered < workers*payments*98/100 || remembered > workers*payments {
-		t.Errorf("%d of %d payments are remembered or counted as lost", remembered, workers*payments)
+	if remembered != workers*payments {
+		t.Errorf("%d of %d payments are remembered", remembered, workers*payments)
 	}
 }
 
@@ -127,7 +126,7 @@ func TestFindMemoryShortage(t *testing.T) {
 		{"a rule about usual amounts, without a habit table", "payer.excess > 400", 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			now, d := startTime, NewVelocityCounters(400)
+			now, d := startTime, NewVelocityCounters(16)
 			if c.habits > 0 {
 				d.SetMaxHabits(c.habits)
 			}

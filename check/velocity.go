@@ -1,0 +1,199 @@
+package check
+
+import (
+	"cmp"
+	"sync/atomic"
+	"time"
+
+	"github.com/risknet/risknet/check/internal/counters"
+	"github.com/risknet/risknet/risk"
+)
+
+// VelocityCounters tracks each subject's payment activity (事中交易动态): its usual amounts, and its
+// payment counts, totals and counterparties per time window. This data never leaves the institution.
+// The memory is limited. When it is full, the oldest payments are forgotten first.
+//
+// The same checks in the same order produce the same result on every machine, so replays are reliable.
+type VelocityCounters struct {
+	store     *counters.Store
+	bytes     int64 // the memory for counts
+	subjects  int   // habits that are kept in addition to those of SetMaxHabits
+	usedBytes int64 // the most that the store takes without the habits of SetMaxHabits
+
+	isRestoring     atomic.Bool          // saved data is being loaded; see Restore
+	isIncomplete    atomic.Bool          // see SetIncomplete
+	shortageWarning atomic.Pointer[Note] // added to answers; nil if there is enough memory; see FindMemoryShortage
+}
+
+const (
+	// IdleMillis is how long a subject is remembered after its last payment, in milliseconds. Older
+	// amounts are of little use, and the law requires personal data to be deleted.
+	IdleMillis = counters.IdleMillis
+
+	// BytesPerSubject is the memory that [NewVelocityCounters] provides for each subject. It is enough
+	// for about 27 payments.
+	BytesPerSubject = 1600
+	// BytesPerHabit is the memory for the usual amounts of one subject in one currency.
+	BytesPerHabit = counters.BytesPerHabit
+	// MaxPortion is the maximum length of a portion of changes, in bytes.
+	MaxPortion = counters.MaxPortion
+
+	// paymentsPerSubject sizes the table that detects repeated queries about a payment. A payment that
+	// was evicted from the table is counted again if it is queried again.
+	paymentsPerSubject = 32
+	// subjectsStep rounds the size of that table as earlier releases did, so that their saved table fits.
+	subjectsStep = 4
+)
+
+// NewVelocityCounters returns counters with [BytesPerSubject] of memory for each subject.
+func NewVelocityCounters(subjects int) *VelocityCounters {
+	return NewVelocityCountersWithPayments(subjects, 0)
+}
+
+// NewVelocityCountersWithPayments also sets how many payments are recognised if they are checked again.
+// A payment uses one entry per counted subject. Zero means 32 entries per subject.
+func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
+	return NewVelocityCountersWithMemory(subjects, payments, 0)
+}
+
+// NewVelocityCountersWithMemory also sets the memory for counts, in bytes. Zero means
+// [BytesPerSubject] for each subject. The memory is taken as payments arrive.
+func NewVelocityCountersWithMemory(subjects, payments int, bytes int64) *VelocityCounters {
+	subjects = max(1, (subjects+subjectsStep-1)/subjectsStep) * subjectsStep
+	payments = cmp.Or(payments, subjects*paymentsPerSubject)
+	bytes = cmp.Or(bytes, int64(subjects)*BytesPerSubject)
+	return &VelocityCounters{
+		store:     counters.New(bytes, payments, subjects),
+		bytes:     bytes,
+		subjects:  subjects,
+		usedBytes: bytes + 8*int64(payments) + int64(subjects)*BytesPerHabit,
+	}
+}
+
+// VelocityCounters returns the checker's payment counters, or nil if it has none.
+func (c *Checker) VelocityCounters() *VelocityCounters { return c.config.Dynamics }
+
+// UncountedPayments returns 0. Earlier releases skipped a payment while another check was counting one
+// of the same subject.
+func (d *VelocityCounters) UncountedPayments() uint64 { return 0 }
+
+// Subjects returns the number of subjects with counts. Beyond a few thousand payments it is an estimate.
+func (d *VelocityCounters) Subjects() int { return d.store.Subjects() }
+
+// SetMaxHabits makes room for the usual amounts of further subjects. Call it before TrackChanges and
+// before the first check.
+func (d *VelocityCounters) SetMaxHabits(subjects int) { d.store.SetMaxHabits(d.subjects + subjects) }
+
+// HabitCapacity returns the largest argument for SetMaxHabits that keeps the memory used by d
+// within the given number of bytes. The result is at least the number of subjects.
+func (d *VelocityCounters) HabitCapacity(bytes uint64) int {
+	return max(d.subjects, int((bytes-min(bytes, uint64(d.usedBytes)))/BytesPerHabit))
+}
+
+// GrowHabits enlarges the tables that are nearly full, so that checks need not. Call it every second.
+func (d *VelocityCounters) GrowHabits() { d.store.Grow() }
+
+// SetClockBounds protects the counters from a clock that may be wrong. For a reading of the clock,
+// bounds returns the earliest and the latest time that it may really be, all in Unix milliseconds. A
+// subject is removed only if it is idle at the earliest time, and a saved subject is restored unless it
+// is dated after the latest time. Answers still follow the clock.
+//
+// Call SetClockBounds before Restore and before the first check. bounds must neither block nor allocate.
+func (d *VelocityCounters) SetClockBounds(bounds func(now int64) (earliest, latest int64)) {
+	d.store.SetClockBounds(bounds)
+}
+
+// Retention returns how far back the counts are complete. While memory is free, this is roughly the
+// time since counting began.
+func (d *VelocityCounters) Retention(now time.Time) time.Duration {
+	return d.store.Reach(now.UnixMilli())
+}
+
+// VelocityRetention returns [VelocityCounters.Retention] for the current time, or zero if the checker has no VelocityCounters.
+func (c *Checker) VelocityRetention() time.Duration {
+	if c.config.Dynamics == nil {
+		return 0
+	}
+	return c.config.Dynamics.Retention(c.config.Now())
+}
+
+// PassedPayment is a payment that was not stopped, and whose amount was therefore added to the
+// payer's usual amounts.
+type PassedPayment struct {
+	At       int64 // Unix milliseconds
+	Amount   int64 // minor units
+	Currency string
+}
+
+// SetFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each successful
+// fraud would make the next one look more normal. If isFraud is false, SetFraud reverts an earlier
+// call and adds the amount back. Call it only when a payment's status changes, because every call
+// adjusts the habit. It does nothing if subject is not a payer.
+func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud bool) {
+	correction := NotFraud
+	if isFraud {
+		correction = Fraud
+	}
+	currency := counters.CurrencyOf(canonicalCurrency(p.Currency))
+	d.correctPayer(subject, counters.Payment{At: p.At, Amount: p.Amount, Currency: currency}, correction)
+}
+
+// SetStolenCardSign adds or removes a sign that a payer's card is stolen, after the outcome of a payment
+// becomes known. Call it only when isSign changes for the payment, because every call adds or removes one
+// sign. It does nothing if subject is not a payer.
+func (d *VelocityCounters) SetStolenCardSign(subject *Subject, paidAt int64, isSign bool) {
+	correction := NotSuspicious
+	if isSign {
+		correction = Suspicious
+	}
+	d.correctPayer(subject, counters.Payment{At: paidAt}, correction)
+}
+
+func (d *VelocityCounters) correctPayer(subject *Subject, p counters.Payment, correction Correction) {
+	p.Subject, p.Now = subjectHash(subject), p.At
+	if subject.IsPayer() && p.Subject != 0 {
+		d.store.Correct(&p, counters.Correction(correction))
+	}
+}
+
+// Correction is something that becomes known about a payment after its check.
+type Correction uint8
+
+// Each correction is followed by the one that undoes it.
+const (
+	Declined      = Correction(counters.Declined) // the payment no longer counts as paid
+	NotDeclined   = Correction(counters.NotDeclined)
+	Fraud         = Correction(counters.Fraud) // its amount leaves the payer's usual amounts
+	NotFraud      = Correction(counters.NotFraud)
+	Suspicious    = Correction(counters.Suspicious) // it is a sign that the payer's card is stolen
+	NotSuspicious = Correction(counters.NotSuspicious)
+)
+
+// Correct applies a correction to the counters of a payment that was checked with q. q.Now is the time
+// of that check, and advice its result. A correction counts once, even if several nodes have checked
+// the payment and each of them applies it.
+func (c *Checker) Correct(q *Query, advice risk.Advice, correction Correction) {
+	d := c.config.Dynamics
+	if d == nil || q.validate() != nil {
+		return
+	}
+	view := c.Load()
+	w := &workspace{checker: c, now: q.Now.UnixMilli(), phase: q.Payment.Phase}
+	now := max(c.config.Now().UnixMilli(), view.Time, w.now)
+	w.programs = view.rules.periodAt(now)
+	isAboutPayer := correction > NotDeclined
+	wants := w.programs.neededFacts
+	wants.Roles[risk.RolePayer] = wants.Roles[risk.RolePayer] || isAboutPayer
+	w.findCountedSubjects(q, &wants)
+	w.setVerdictOfPayment(advice)
+	w.payment.Now, w.payment.IsPast = now, true
+	if !isAboutPayer && q.Payment.Time > 0 { // the check may have been a row of a file
+		w.payment.At = min(w.now, q.Payment.Time)
+	}
+	for i := range w.countedSubjects {
+		s := &w.countedSubjects[i]
+		if !w.isRepeatedSubject(i) && (!isAboutPayer || q.Subjects[s.subject].IsPayer()) {
+			d.store.Correct(w.paymentOf(s), counters.Correction(correction))
+		}
+	}
+}
