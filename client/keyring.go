@@ -30,12 +30,18 @@ type Keyring struct {
 	payerAdviceFirst bool
 	// hasCardsWithoutLuhn is set if the network can list a [token.CardWithoutLuhn].
 	hasCardsWithoutLuhn bool
+	// marksPastPayments is set if all nodes accept the field "past" in a check.
+	marksPastPayments bool
 }
+
+// pastPaymentsProtocol is the first protocol in which a check can be marked as past.
+const pastPaymentsProtocol = 9
 
 // NewKeyring builds a keyring from a node's response.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerAdviceFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	k.hasCardsWithoutLuhn = in.Protocol >= cardsWithoutLuhnProtocol
+	k.marksPastPayments = in.Protocol >= pastPaymentsProtocol
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {

@@ -34,6 +34,9 @@ type Question struct {
 	// subjects count as an error, and the advice is at least as strict as the rule set's on_error
 	// setting.
 	NoSubjects bool
+	// IsPast marks a row of a file of earlier payments, which counts at its own time. Other checks
+	// count at the node's time, and so do all checks before protocol 9.
+	IsPast bool
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
 	subjects []questionSubject
@@ -233,6 +236,7 @@ func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 		MaxAgeMs:      q.maxAgeMillis(),
 		Explain:       q.Explain,
 		NoSubjects:    q.NoSubjects,
+		Past:          q.IsPast && k.marksPastPayments,
 		ScopesVersion: k.version,
 		Subjects:      make([]*apiv1.Subject, len(q.subjects)),
 	}

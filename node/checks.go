@@ -79,23 +79,51 @@ func NewPast(ctx context.Context, st *store.Store, keys []TokenKey, at time.Time
 // the payer's usual amounts.
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
-		counters := checker.VelocityCounters()
-		if counters == nil {
-			return
-		}
 		stop, oldFinding, newFinding := stopReason(checker, d.Answer), parseFinding(d.LastFinding().GetResult()), parseFinding(result)
 		suggestsTheft, isFraud := blame.SuggestsStolenCard(stop, newFinding), newFinding == blame.OutcomeFraud
 		wasAllowed := !stopsPayment(d.Answer.GetAdvice()) && d.Payment.GetPhase() != risk.PhasePost.String()
-		subjects, _ := trials.AppendSubjects(nil, d)
-		for i := range subjects {
-			if suggestsTheft != blame.SuggestsStolenCard(stop, oldFinding) {
-				counters.SetStolenCardSign(&subjects[i], d.AtMs, suggestsTheft)
-			}
-			if wasAllowed && isFraud != (oldFinding == blame.OutcomeFraud) {
-				counters.SetFraud(&subjects[i], check.PassedPayment{At: d.AtMs, Amount: d.Payment.GetAmount(), Currency: d.Payment.GetCurrency()}, isFraud)
-			}
+		switch suggestedTheft := blame.SuggestsStolenCard(stop, oldFinding); {
+		case suggestsTheft && !suggestedTheft:
+			correctCounters(checker, d, check.Suspicious)
+		case !suggestsTheft && suggestedTheft:
+			correctCounters(checker, d, check.NotSuspicious)
+		}
+		switch wasFraud := oldFinding == blame.OutcomeFraud; {
+		case wasAllowed && isFraud && !wasFraud:
+			correctCounters(checker, d, check.Fraud)
+		case wasAllowed && !isFraud && wasFraud:
+			correctCounters(checker, d, check.NotFraud)
 		}
 	}
+}
+
+// newAuthorizationRecorder returns a callback that takes a declined payment out of paid_count_today and
+// paid_amount_today, and puts it back if it is approved after all.
+func newAuthorizationRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
+	return func(d *apiv1.Decision, result string) {
+		switch {
+		case result == "declined":
+			correctCounters(checker, d, check.Declined)
+		case d.Authorization().GetResult() == "declined":
+			correctCounters(checker, d, check.NotDeclined)
+		}
+	}
+}
+
+// correctCounters applies a correction to the payment of a stored answer.
+func correctCounters(checker *check.Checker, d *apiv1.Decision, correction check.Correction) {
+	if d.Answer.GetOtherInstitution() != nil {
+		return // the payment was not counted
+	}
+	p := d.Payment
+	q := &check.Query{Institution: d.Institution, Now: time.UnixMilli(d.AtMs)}
+	q.Payment = risk.Payment{TransactionID: p.GetTransactionId(), Time: p.GetTimeMs(), Amount: p.GetAmount(), Currency: p.GetCurrency()}
+	// The node has written these names itself. One that it cannot read has the effect of a missing one.
+	q.Payment.Phase, _ = risk.ParsePhase(p.GetPhase())
+	q.Payment.Purpose, _ = risk.ParsePurpose(p.GetPurpose())
+	advice, _ := risk.ParseAdvice(d.Answer.GetAdvice())
+	q.Subjects, _ = trials.AppendSubjects(nil, d)
+	checker.Correct(q, advice, correction)
 }
 
 // stopReason reports whether an answer stopped its payment because of the amount or a listing.

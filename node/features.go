@@ -23,6 +23,7 @@ import (
 	"github.com/risknet/risknet/node/inbox"
 	"github.com/risknet/risknet/node/internal/backups"
 	"github.com/risknet/risknet/node/internal/conflicts"
+	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/losses"
 	"github.com/risknet/risknet/node/internal/owndata"
 	"github.com/risknet/risknet/node/internal/siblings"
@@ -63,6 +64,7 @@ type features struct {
 	partners        *partners.Service
 	escrows         *escrows.Service
 	paymentCounts   *usual.Keeper // hourly payment counts; the Counts API
+	counterSync     *countersync.Keeper
 	losses          *losses.Keeper
 	backups         *backups.Service
 }
@@ -124,7 +126,10 @@ func (n *Node) openFeatures() (err error) {
 	}
 	if f.answers.Archive != nil {
 		f.answers.Archive.OnFinding = newFindingRecorder(n.checker)
+		f.answers.Archive.OnAuthorization = newAuthorizationRecorder(n.checker)
 	}
+	recordPayer := func(q *check.Query) { n.rules.brake.RecordPayer(q) } // the brake opens later
+	f.counterSync = countersync.New(f.env, n.checker, recordPayer)
 	f.trials = trials.NewService(f.env, f.answers, n.checker, n.store)
 	if err = f.trials.OpenMemberRefusals(f.shared, f.inbox); err != nil {
 		return err
@@ -218,6 +223,7 @@ func (f *features) run(ctx context.Context, group *errgroup.Group) {
 	group.Go(func() error { return f.partners.Run(ctx) })
 	group.Go(func() error { return f.escrows.Run(ctx) })
 	group.Go(func() error { return f.paymentCounts.Run(ctx) })
+	group.Go(func() error { return f.counterSync.Run(ctx) })
 }
 
 // flush writes the features' buffered data to disk. It does nothing if abandoned is true, which

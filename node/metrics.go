@@ -139,11 +139,11 @@ func (m *metrics) registerDisk(d *disk) {
 
 // registerVelocity adds the metrics of the velocity counters.
 func (m *metrics) registerVelocity(view *check.Checker) {
-	m.gauge("risknet_dynamics_subjects", "Subjects whose payments this node remembers (velocity).",
+	m.gauge("risknet_dynamics_subjects", "Roughly how many subjects have payments that this node remembers (velocity).",
 		func() float64 { return float64(view.Stats().Seen) }) // subjects in the counters
-	m.gauge("risknet_dynamics_lost_total", "Payments missing from the velocity counters, because another payment of the same subject was being counted at the same time.",
+	m.gauge("risknet_dynamics_lost_total", "Always 0: no payment is left out of the velocity counters because of another one.",
 		func() float64 { return float64(view.Stats().Unlearnt) }) // uncounted payments
-	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. While there are fewer subjects than dynamics.subjects, the value is the time since counting began.",
+	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. While dynamics.bytes is not used up, the value is the time since counting began.",
 		func() float64 { return view.VelocityRetention().Seconds() })
 }
 

@@ -179,6 +179,7 @@ func (n *Node) openState() error {
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
 		Dynamics: paymentCounters, Members: listedTokenCacheSize(&n.cfg), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Institution:       n.creds.Identity.Institution,
+		IsPlaceholder:     n.keys.IsPlaceholder,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(payment *check.FirstDayPayment) { n.rules.brake.CountPayment(payment) },
 		Noted:             func(field string) { n.metrics.checks.CountBadField(field) }})

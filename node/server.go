@@ -19,6 +19,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/internal/conflicts"
+	"github.com/risknet/risknet/node/internal/countersync"
 	"github.com/risknet/risknet/node/internal/siblings"
 	"github.com/risknet/risknet/node/lookback"
 	"github.com/risknet/risknet/node/registry"
@@ -57,7 +58,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	apiv1.RegisterDraftsServer(server, conflicts.DraftsServer{DraftsServer: n.features.drafts, Log: n.features.steps})
 	apiv1.RegisterImportsServer(server, n.features.imports)
 	apiv1.RegisterSharedRecordsServer(server, n.features.shared)
-	apiv1.RegisterSiblingsServer(server, siblings.Service{Env: n.features.env})
+	apiv1.RegisterSiblingsServer(server, siblingsServer{siblings.Service{Env: n.features.env}, n.features.counterSync})
 	apiv1.RegisterOwnDataServer(server, n.features.backups)
 	apiv1.RegisterOwnDataNodesServer(server, n.features.losses)
 	apiv1.RegisterHintsServer(server, n.features.paymentCounts)
@@ -183,4 +184,10 @@ func newHealth() *health.Server {
 	h := health.NewServer()
 	h.SetServingStatus("", healthpb.HealthCheckResponse_NOT_SERVING)
 	return h
+}
+
+// siblingsServer joins the two parts that answer the institution's other nodes.
+type siblingsServer struct {
+	siblings.Service
+	*countersync.Keeper
 }

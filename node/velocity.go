@@ -11,23 +11,42 @@ import (
 	"time"
 
 	"github.com/risknet/risknet/check"
+	"github.com/risknet/risknet/node/config"
 	"github.com/risknet/risknet/node/env"
 	"github.com/risknet/risknet/node/velocity"
 )
 
 const (
 	// Velocity counters track the number and amount of each subject's recent payments. Their disk
-	// budget is velocityBytes, plus an allowance for each configured subject, payment and habit. A
+	// budget is velocityBytes, plus an allowance for each byte of counts, payment and habit. A
 	// habit is a subject's usual range of amounts.
 	velocityBytes           = 64 << 20
-	velocityBytesPerSubject = 4 << 10
+	velocityBytesPerByte    = 3
 	velocityBytesPerPayment = 64
 	velocityBytesPerHabit   = 128
 
 	// velocityMemoryDivisor determines the default number of habits, which is chosen so that all counters
 	// together use 1/velocityMemoryDivisor of the node's memory.
 	velocityMemoryDivisor = 8
+	// By default, counts get half of that.
+	countsMemoryDivisor = 2 * velocityMemoryDivisor
 )
+
+// counterBytes returns the memory for counts. Many files of settings spell out the default of
+// dynamics.subjects, so only another value limits the memory.
+func counterBytes(c *config.Velocity, memory uint64) int64 {
+	forSubjects := int64(c.Subjects) * check.BytesPerSubject
+	switch {
+	case c.Bytes != 0:
+		return c.Bytes
+	case c.Subjects != config.Default().Dynamics.Subjects:
+		return forSubjects
+	}
+	return max(forSubjects, int64(min(memory, maxCountedMemory)/countsMemoryDivisor))
+}
+
+// maxCountedMemory keeps the tables small if the system reports no real limit.
+const maxCountedMemory = 256 << 30
 
 // openVelocity creates the velocity counters and opens their directory on disk. If the directory
 // cannot be opened, the counters are kept in memory only.
@@ -36,7 +55,8 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	if c.Subjects == 0 {
 		return nil
 	}
-	counters := check.NewVelocityCountersWithPayments(c.Subjects, c.Payments)
+	bytes := counterBytes(c, n.env.Memory())
+	counters := check.NewVelocityCountersWithMemory(c.Subjects, c.Payments, bytes)
 	habits := cmp.Or(c.Habits, counters.HabitCapacity(n.env.Memory()/velocityMemoryDivisor))
 	counters.SetMaxHabits(habits)
 	counters.SetClockBounds(n.trustedTime.Bounds)
@@ -48,7 +68,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 	// The option Hold suspends writing while it returns an error.
 	n.rules.velocity, err = velocity.Open(filepath.Join(n.cfg.Data, "velocity"), counters, velocity.Options{
 		Logger: n.log, Origin: binary.LittleEndian.Uint64(origin[:]), Hold: n.disk.readOnlyReason, Now: n.now,
-		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesPerSubject + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,
+		Bytes: velocityBytes + bytes*velocityBytesPerByte + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,
 
 		TrustedTime: n.trustedTime, OwnData: n.features.env.OwnData,
 	})
@@ -99,7 +119,7 @@ func (m *paymentMemory) alarmIfTooSmall() {
 		m.tooSmallAlarm.Store(nil)
 		return
 	}
-	setting := "dynamics.subjects"
+	setting := "dynamics.bytes"
 	if shortage.ReadsHabits {
 		setting = "dynamics.habits"
 	}

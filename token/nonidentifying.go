@@ -1,6 +1,7 @@
 package token
 
 import (
+	"bytes"
 	"maps"
 	"net/netip"
 	"strings"
@@ -155,6 +156,27 @@ var characterBits = func() (bits [256]uint16) {
 	bits['*'], bits['x'], bits['X'] = bitMasked, bitX, bitX
 	return bits
 }()
+
+// MayBePlaceholder is a fast test for values without a plausible number, such as most mailboxes. It looks
+// at the part before an @, or else after the last slash or colon. It returns false if that part is
+// neither masked, nor a word for a missing value, nor a run of one character. It allocates nothing.
+func MayBePlaceholder(raw string) bool {
+	part, _, isMailbox := strings.Cut(strings.TrimSpace(raw), "@")
+	if !isMailbox {
+		part = strings.TrimPrefix(part[strings.LastIndexAny(part, "/:")+1:], "0x")
+	}
+	var buffer [64]byte
+	lower := buffer[:copy(buffer[:], part)]
+	isRun := true
+	for i, c := range lower {
+		if 'A' <= c && c <= 'Z' {
+			lower[i] += 'a' - 'A'
+		}
+		isRun = isRun && (lower[i] == lower[0] || strings.IndexByte("-. ", c) >= 0)
+	}
+	isMasked := strings.ContainsAny(part, "*＊") || bytes.Contains(lower, []byte("xx"))
+	return isRun || isMasked || alwaysPlaceholders[string(lower)] || placeholdersExceptInNames[string(lower)]
+}
 
 func afterLastSlash(value string) string { return value[strings.LastIndexByte(value, '/')+1:] }
 

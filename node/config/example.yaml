@@ -184,23 +184,28 @@ log:
 # Velocity counters (事中交易动态). The node remembers the payments that it has
 # checked, so that a rule can count, for example, a payer's payments in the last hour.
 dynamics:
-  # Number of subjects, such as payers and payees, that the node remembers. Each needs
-  # 1,600 bytes of memory after its first payment. With 0, rules see all payment counts as
-  # zero.
+  # Memory for counts, in bytes. It is taken as payments arrive. A payment needs 44 bytes
+  # for each counted subject, and a quarter is kept for busy subjects, at 8 KiB each. 0
+  # means a sixteenth of the node's memory, unless dynamics.subjects is changed.
+  #bytes: 0
+  # With 0, nothing is counted, and rules see all payment counts as zero. If
+  # dynamics.bytes is 0, any other change gives the counts 1,600 bytes of memory for each
+  # subject.
   #subjects: 32768
   # Number of payments that the node remembers, so that a payment counts only once if it
   # is checked again within a day. Each payment needs 8 bytes per counted subject. For
   # example, a value of 26 million covers one day at 100 payments per second, with three
   # counted subjects per payment. 0 means 32 times dynamics.subjects.
   #payments: 0
-  # Number of customer identifiers whose usual amounts the node remembers for half a year,
-  # in addition to dynamics.subjects. Each needs up to 44 bytes of memory after its first
-  # payment. With 0, the node picks the number itself. It takes an eighth of its memory,
-  # subtracts what dynamics.subjects and dynamics.payments need, and uses the rest.
+  # Number of habits that the node remembers for half a year, in addition to
+  # dynamics.subjects. A habit holds the usual amounts of one identifier in one currency,
+  # and needs 44 bytes. With 0, the node picks the number itself. It takes an eighth of
+  # its memory, subtracts what the counts and dynamics.payments may need, and uses the
+  # rest.
   #habits: 0
   # Saves subjects and payments in data, so that a restart loses at most one minute of
-  # history. A subject needs about 150 to 900 bytes on disk. With false, all counts start
-  # at 0 after each start.
+  # history. The files take up to a few times the memory in use. With false, all counts
+  # start at 0 after each start.
   #persist: true
 
 # Settings for listen.redis, the listener for programs that query a Redis set.
@@ -235,7 +240,8 @@ decisions:
   #keep_allowed: 0s
   # Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded,
   # the oldest answers are deleted early. allow answers never displace other answers. See
-  # [Earlier answers](../desk/decisions.md#how-long-answers-are-kept) for how many bytes you need.
+  # [Earlier answers](../desk/decisions.md#how-long-answers-are-kept) for how many bytes
+  # you need.
   #bytes: 4294967296
   # Rate limit for storing answers whose advice is allow, in answers per second. All other
   # answers are always stored. Storing an answer takes about 2 microseconds of CPU time.

@@ -15,6 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// maxCounterBytes is the maximum of dynamics.bytes.
+const maxCounterBytes int64 = 64 << 30
+
 // maxSubjects is the maximum of dynamics.subjects. It corresponds to 3.3 GB of memory.
 const maxSubjects = 1 << 21
 
@@ -209,6 +212,9 @@ func (c *Config) validateOtherSettings() error {
 	}
 	if c.Dynamics.Subjects < 0 || c.Dynamics.Subjects > maxSubjects {
 		return problem.Errorf("dynamics.subjects: %d is out of range; use 0 to %d", c.Dynamics.Subjects, maxSubjects)
+	}
+	if c.Dynamics.Bytes < 0 || c.Dynamics.Bytes > maxCounterBytes {
+		return problem.Errorf("dynamics.bytes: %d is out of range; use 0 to %d", c.Dynamics.Bytes, maxCounterBytes)
 	}
 	if c.Dynamics.Payments < 0 || c.Dynamics.Payments > maxPayments {
 		return problem.Errorf("dynamics.payments: %d is out of range; use 0 to %d", c.Dynamics.Payments, maxPayments)

@@ -190,6 +190,8 @@ func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	e.writeNumber(22, uint64(counters.Spread))
 	e.writeNumber(23, uint64(counters.Excess))
 	e.writeNumber(24, uint64(counters.StolenCardSigns)) // recent payments that suggest a stolen card
+	e.writeNumber(25, uint64(counters.PaidCountToday))
+	e.writeNumber(26, uint64(counters.PaidAmountToday))
 	e.endMessage(start)
 }
 

@@ -33,6 +33,9 @@ type Archive struct {
 	// the payment's last answer. Its Outcomes do not include the new finding yet. OnFinding is not
 	// called if d already has a more recent finding.
 	OnFinding func(d *apiv1.Decision, result string)
+	// OnAuthorization, if not nil, is called like OnFinding for approved and declined, but with each
+	// answer about the payment.
+	OnAuthorization func(d *apiv1.Decision, result string)
 
 	reportLock  sync.Mutex    // prevents recording an outcome twice
 	searchSlots chan struct{} // semaphore that limits concurrent searches

@@ -152,6 +152,12 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 			return count, problem.Errorf("result: this node cannot store the result right now; check that its disk has free space, and report the result again")
 		}
 		count++
+		if a.OnAuthorization == nil || !apiv1.IsAuthorizationResult(o.Result) {
+			continue
+		}
+		if latest := d.Authorization(); latest == nil || o.AtMs == 0 || o.AtMs >= latest.AtMs {
+			a.OnAuthorization(d, o.Result)
+		}
 	}
 	if count == 0 || a.OnFinding == nil || apiv1.IsAuthorizationResult(o.Result) {
 		return count, nil

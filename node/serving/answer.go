@@ -113,7 +113,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	// Keys.NonIdentifyingNote and Keys.Products read the raw identifiers through q.Origin.
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
-	q.Institution = scratch.caller.Institution
+	q.Institution, q.IsPast = scratch.caller.Institution, decoded.isPast
 	if q.Foreign = nil; !scratch.isServedCaller {
 		q.Foreign = &scratch.foreign // the caller is a client of another institution
 	}
@@ -164,7 +164,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 		}
 		start := len(scratch.tokens)
 		var err error
-		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.Scopes)
+		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.checkScopes)
 		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.coversAllScopes(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, rpcerror.Errorf(problem.WrongState, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)

@@ -4,13 +4,15 @@ import (
 	"slices"
 
 	apiv1 "github.com/risknet/risknet/api/v1"
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/node/wire"
+	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
 )
 
 // Keyring returns the keys and scopes that a client needs to compute tokens, the keyed hashes of
-// identifiers. A scope is an address prefix length or a parent domain level that some listing uses.
-// isOwn is true if the client belongs to the institution that runs this node.
+// identifiers. A scope is an address prefix length or a parent domain level that some listing uses,
+// or by which payments are counted. isOwn is true if the client belongs to the institution that runs this node.
 func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, error) {
 	state := k.Current()
 	keyring := &apiv1.KeyringResponse{ScopesVersion: state.ScopesVersion}
@@ -34,6 +36,7 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	if state.codes != nil {
 		keyring.InstitutionCodes = wire.InstitutionCodes(state.directory)
 	}
+	addScopes(keyring, check.CountedScopes())
 	state.adaptKeyringToClient(isOwn, keyring)
 	return keyring, nil
 }
@@ -46,7 +49,12 @@ func (s *KeyState) adaptKeyringToClient(isOwn bool, keyring *apiv1.KeyringRespon
 		keyring.ScopesVersion &= 1<<overrideScopesShift - 1
 		return
 	}
-	for _, scope := range s.overrideScopes {
+	addScopes(keyring, s.overrideScopes)
+}
+
+// addScopes adds the scopes that a keyring does not have yet.
+func addScopes(keyring *apiv1.KeyringResponse, scopes []risk.Scope) {
+	for _, scope := range scopes {
 		if !slices.ContainsFunc(keyring.Scopes, func(existing *apiv1.Scope) bool { return wire.ScopeOf(existing) == scope }) {
 			keyring.Scopes = append(keyring.Scopes, wire.Scope(scope))
 		}

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/risknet/risknet/check"
 	"github.com/risknet/risknet/internal/problem"
 	"github.com/risknet/risknet/risk"
 	"github.com/risknet/risknet/store"
@@ -36,9 +37,10 @@ type Keys struct {
 // KeyState is the snapshot that one Refresh loaded.
 type KeyState struct {
 	Ring          *token.Keyring
-	Scopes        token.ScopesInUse
-	ScopesVersion uint64 // see risk.Scopes and overrideScopesShift; at least 1
+	Scopes        token.ScopesInUse // those of listings and exceptions
+	ScopesVersion uint64            // see risk.Scopes and overrideScopesShift; at least 1
 
+	checkScopes          token.ScopesInUse // Scopes, and those by which payments are counted
 	keys                 []TokenKey
 	codes                *token.Codes // built from directory; nil if directory is empty
 	directory            *risk.InstitutionCodes
@@ -121,6 +123,10 @@ func (k *Keys) load(st *store.Store) (*KeyState, error) {
 		state.Scopes.Set(count.Scope)
 	}
 	state.addOverrideScopes(k.overrideScopes())
+	state.checkScopes = state.Scopes
+	for _, scope := range check.CountedScopes() {
+		state.checkScopes.Set(scope)
+	}
 	return state, nil
 }
 
@@ -187,7 +193,8 @@ func (s *KeyState) coversAllScopes(version uint64, isOwn bool) bool {
 }
 
 // mayHaveNoTokens reports whether a valid identifier of this kind can yield no tokens. Addresses
-// and domains get one token per scope, so they have none while no scope is in use.
+// and domains get one token per scope, so they have none in a client that got its keyring from an earlier
+// release while nothing was listed with a scope.
 func (s *KeyState) mayHaveNoTokens(kind risk.Kind) bool {
 	return (kind == risk.KindIP || kind == risk.KindDomain) && s.Scopes == token.ScopesInUse{}
 }

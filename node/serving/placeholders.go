@@ -28,6 +28,20 @@ func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, lookup *risk.Toke
 	return nonIdentifyingValueNote(subject, reason), true
 }
 
+// IsPlaceholder reports whether a subject of q is a placeholder or a private address.
+func (k *Keys) IsPlaceholder(q *check.Query, subject int) bool {
+	requested := &requestSubject{kind: q.Subjects[subject].Kind}
+	if scratch, ok := q.Origin.(*checkScratch); ok && subject < len(scratch.decoded.subjects) {
+		// The tokens reveal the common placeholders. Normalising the value finds the others, but may allocate.
+		sent := &scratch.decoded.subjects[subject]
+		mayBeMissing := sent.kind == risk.KindIP || !token.HasPlausibleNumber(sent.value) && token.MayBePlaceholder(sent.value)
+		if mayBeMissing && !sent.unreadable {
+			requested.value = sent.value
+		}
+	}
+	return k.Current().isValueMissing(requested, q.Subjects[subject].Asked)
+}
+
 // nonIdentifyingValueNote explains that members' listings are ignored for a non-identifying value.
 // Only the hub's listings count for such a value.
 func nonIdentifyingValueNote(subject int, reason token.NonIdentifyingReason) check.Note {

@@ -36,6 +36,7 @@ type requestContent struct {
 	explain       bool
 	hasPayment    bool // the payment is not empty
 	noSubjects    bool // the caller omitted the subjects on purpose
+	isPast        bool // the payment is a row of a file of earlier payments
 }
 
 // requestSubject is a subject of a request, such as the payee. value is normally its identifier. If
@@ -89,6 +90,8 @@ func (q *decodedRequest) decode(data []byte) error {
 			q.explain = fields.varint() != 0
 		case 7:
 			q.noSubjects = fields.varint() != 0
+		case 8:
+			q.isPast = fields.varint() != 0
 		default:
 			fields.failUnknownField()
 		}

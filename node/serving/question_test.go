@@ -24,7 +24,7 @@ func newRequestWithAllFields() *apiv1.CheckRequest {
 			{Kind: "phone", Role: "payer", Value: "+8613800138000"},
 			{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: make([]byte, 16)}}, Acquirer: "0102"},
 		},
-		MinSize: 3, MaxAgeMs: -4, ScopesVersion: 1 << 40, Explain: true,
+		MinSize: 3, MaxAgeMs: -4, ScopesVersion: 1 << 40, Explain: true, Past: true,
 	}
 }
 
@@ -52,7 +52,7 @@ func compareRequest(t *testing.T, q *decodedRequest, m *apiv1.CheckRequest) {
 	if q.payment != want || q.phase != p.GetPhase() || q.purpose != p.GetPurpose() || q.amountText != p.GetAmountDecimal() {
 		t.Errorf("payment is %+v, not %+v", q.payment, want)
 	}
-	if q.minSize != m.MinSize || q.maxAgeMillis != m.MaxAgeMs || q.scopesVersion != m.ScopesVersion || q.explain != m.Explain {
+	if q.minSize != m.MinSize || q.maxAgeMillis != m.MaxAgeMs || q.scopesVersion != m.ScopesVersion || q.explain != m.Explain || q.isPast != m.Past {
 		t.Errorf("the request is %+v, not %v", q, m)
 	}
 	if len(q.subjects) != len(m.Subjects) {

@@ -82,6 +82,7 @@ func decodeFacts(msg *apiv1.Facts, facts *rules.SubjectFacts) {
 	copy(facts.Moves.Parties[:], msg.Parties)
 	facts.Moves.Payments, facts.Moves.Mean, facts.Moves.Spread, facts.Moves.Excess = msg.HabitPayments, msg.HabitMean, msg.HabitSpread, msg.Excess
 	facts.Moves.StolenCardSigns = msg.Signs
+	facts.Moves.PaidCountToday, facts.Moves.PaidAmountToday = msg.PaidCountToday, msg.PaidAmountToday
 }
 
 // parseAdvice parses an advice name. It returns zero for an empty or unknown name.

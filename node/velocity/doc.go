@@ -3,9 +3,9 @@
 //
 // Counters are kept per subject, such as a payer or payee. A payment check never waits for the
 // disk: it only marks its subjects as changed. The changed subjects are written out at least every
-// 30 seconds. Each record holds all of one subject's data, in a compact encoding. The files also
-// store each customer's usual amounts. Finally, they list the recent payments, to avoid counting a
-// payment again if it is checked twice.
+// 30 seconds. A record holds one payment of a subject, the buckets of a busy subject, or a habit.
+// The files also list the ids of recent payments, to avoid counting a payment again if it is checked
+// twice.
 //
 // A memory-mapped file would be simpler, but has three drawbacks. A busy node would rewrite nearly
 // all pages every 30 seconds, a crash could leave a subject half written, and a full disk would
@@ -20,7 +20,7 @@
 //
 // A subject is identified by 8 bytes of its token, a keyed hash of its identifier. The identifier
 // cannot be recovered without the network's key. Tokens are stable across restarts, but change when
-// the key is rotated. The first check that carries both the old and the new token moves the
+// the key is rotated. The first check that carries both the old and the new token copies the
 // counters to the new token.
 //
 // At startup, the node answers checks while the files are still loading, newest records first.

@@ -36,6 +36,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o shared.CheckOptions) erro
 		cli.Note(cmd, "amounts are read as fen (minor units); if they are in yuan, add --amounts yuan")
 	}
 	out := &shared.AnswerWriter{Rows: cli.NewRowWriter(cmd)}
+	o.Question.IsPast = true // a row without a time still counts now
 	checker := &client.Checker{Client: c, Template: o.Question, Progress: m.Update, Answer: out.WriteAnswer}
 	var warnings []i18n.Text
 	checker.WarnText = func(warning i18n.Text) { warnings = append(warnings, warning) }

@@ -125,6 +125,7 @@ func factsByName(f *apiv1.Facts) map[string]any {
 		"confidence": f.Confidence, "origins": f.Origins,
 		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments,
 		"habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs,
+		"paid_count_today": f.PaidCountToday, "paid_amount_today": f.PaidAmountToday,
 	}
 	for name, counts := range map[string][]int64{"count_": f.Count, "amount_": f.Amount, "parties_": f.Parties} {
 		for i, n := range counts[:min(len(counts), rules.Windows)] {
