@@ -5,7 +5,7 @@
 //   - keeper.go: counts payments under the active rule set, and brakes rules
 //   - watched.go: tracks the active rule set
 //   - payers.go: remembers and persists known payers
-//   - records.go: persists braked rules and shares them with the institution's other nodes
+//   - records.go: persists braked rules, and brakes those of the institution's other nodes
 //   - hub.go: reports braked rules to the hub, without payment data
 //   - entries.go: maintains the inbox entries
 //   - service.go: serves the RPCs that inspect and switch the brake
@@ -206,15 +206,27 @@ func (k *Keeper) brakeRules(req brakeRequest) {
 	if watched != k.watched.Load() {
 		return
 	}
-	// MayStop is the number of additional stops tolerated per million payments.
-	record := &apiv1.BrakeRecord{RulesHash: watched.hash[:], Node: k.Config.Name, MayStop: watched.stopLimit, RulesVersion: watched.version, FormerVersion: watched.formerVersion}
-	if k.record != nil {
-		record.Rules = slices.Clone(k.record.Rules)
+	k.addBrakedRules(watched, req.rules)
+}
+
+// addBrakedRules adds rules to this node's record, and brakes them in the checker. The caller holds k.mu.
+func (k *Keeper) addBrakedRules(watched *watchedSet, ids []string) {
+	braked := ruleIDs(k.record)
+	added := union(braked, ids)[len(braked):]
+	if len(added) == 0 {
+		return
 	}
-	for _, id := range req.rules {
-		if !slices.ContainsFunc(record.Rules, func(r *apiv1.BrakeRule) bool { return r.Rule == id }) {
-			record.Rules = append(record.Rules, &apiv1.BrakeRule{Rule: id, Stopped: countStopped(watched.counter, id), BrakedAtMs: k.Now().UnixMilli()})
-		}
+	record := &apiv1.BrakeRecord{
+		RulesHash:     watched.hash[:],
+		Node:          k.Config.Name,
+		Rules:         slices.Clone(k.record.GetRules()),
+		MayStop:       watched.stopLimit,
+		RulesVersion:  watched.version,
+		FormerVersion: watched.formerVersion,
+	}
+	for _, id := range added {
+		rule := &apiv1.BrakeRule{Rule: id, Stopped: countStopped(watched.counter, id), BrakedAtMs: k.Now().UnixMilli()}
+		record.Rules = append(record.Rules, rule)
 	}
 	k.checker.Brake(watched.hash, ruleIDs(record))
 	k.record, k.isSaved = record, false

@@ -49,6 +49,18 @@ func (k *Keeper) findRecord(hash risk.Hash) *apiv1.BrakeRecord {
 	return nil
 }
 
+// findAnyRecord is like findRecord, but falls back on the record of another node of the institution.
+// This node may have been down for as long as the rule set was active.
+func (k *Keeper) findAnyRecord(hash risk.Hash) *apiv1.BrakeRecord {
+	if record := k.findRecord(hash); record != nil {
+		return record
+	}
+	if records := k.findAllRecords(hash[:]); len(records) > 0 {
+		return records[0]
+	}
+	return nil
+}
+
 // AdjustBaseline adjusts b.FormerSet, the baseline against which the checker compares a new rule
 // set. It must be called before the checker sees the batch.
 //
@@ -60,7 +72,8 @@ func (k *Keeper) AdjustBaseline(b *check.Batch) error {
 	if k == nil || len(b.Rules) == 0 {
 		return nil
 	}
-	newSetRecord, formerSetRecord := k.findRecord(sha256.Sum256(b.Rules[0].Text)), k.findRecord(sha256.Sum256(b.FormerSet.Text))
+	newSetRecord := k.findAnyRecord(sha256.Sum256(b.Rules[0].Text))
+	formerSetRecord := k.findAnyRecord(sha256.Sum256(b.FormerSet.Text))
 	switch {
 	case newSetRecord != nil && b.FormerSet.Version == 0: // the hub rolled back to this set
 		b.StopLimitPPM = newSetRecord.MayStop // the stop limit when the rule was braked
@@ -128,8 +141,22 @@ func (k *Keeper) applyRecords() {
 	if k.record != nil && (watched.isOff || watched.stopLimit > k.record.MayStop) { // the brake is off, or the hub now lets the set stop more payments
 		k.record, k.isSaved = nil, false
 	}
+	k.adoptBrakedRules(watched)
 	if ids := ruleIDs(k.record); !sameRules(ids, k.checker.BrakedRules()) {
 		k.checker.Brake(watched.hash, ids)
+	}
+}
+
+// adoptBrakedRules brakes the rules that the institution's other nodes have braked. A standby sees
+// no payments, so it would never find these rules itself. The caller holds k.mu.
+func (k *Keeper) adoptBrakedRules(watched *watchedSet) {
+	if watched.formerVersion == 0 || watched.isOff {
+		return
+	}
+	for _, other := range k.findAllRecords(watched.hash[:]) {
+		if other.MayStop >= watched.stopLimit { // or else the hub has raised the limit since
+			k.addBrakedRules(watched, ruleIDs(other))
+		}
 	}
 }
 

@@ -123,6 +123,29 @@ func (network *paymentNetwork) setBrakeOff(m *machine, off bool) {
 	}
 }
 
+// The standby of member-1 gets no payments. After a failover it must not stop the payments for which
+// its sibling has braked the rule, also not on the next day, when the brake no longer counts.
+func TestBrakeHoldsAtTheStandby(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1")
+		defer cleanup()
+		active, standby := network.machines[1:2], network.machines[2:3]
+		network.activateRules(rulesBefore)
+		network.sendPayments(active, 100)
+		network.activateRules(rulesThatRefuseAll)
+		network.sendPayments(active, 100)
+		for _, when := range []string{"at once", "after 25 hours"} {
+			time.Sleep(time.Second)
+			answers := network.sendPayments(standby, 20)[standby[0].Name]
+			if n := countStopped(answers); n > 0 || !slices.Equal(answers[0].BrakedRules, []string{"too-large"}) {
+				t.Errorf("%s: the standby stopped %d of 20 payments, with braked rules %v", when, n, answers[0].BrakedRules)
+			}
+			network.advanceClock(network.now() + 25*time.Hour)
+		}
+	})
+}
+
 // The brake makes a node revert a changed rule that stops too many payments. Here the hub activates
 // a rule set that refuses every payment. Each node must revert the rule and report this in its
 // inbox. The rule must stay reverted after a restart. Then one institution opts into the new rule
