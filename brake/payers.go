@@ -116,6 +116,32 @@ func (p *Payers) IsEmpty() bool {
 	return true
 }
 
+// CanTrip reports whether the tables together have enough different payers for a [DayCounter] to
+// blame a rule. The tables have one size, and may be nil.
+func CanTrip(tables ...*Payers) bool {
+	type payer struct {
+		bucket      int
+		fingerprint uint32
+	}
+	found := map[payer]bool{}
+	for _, table := range tables {
+		if table == nil {
+			continue
+		}
+		for i := range table.fingerprints {
+			fingerprint := atomic.LoadUint32(&table.fingerprints[i])
+			if fingerprint == 0 {
+				continue
+			}
+			found[payer{i / bucketSize, fingerprint}] = true
+			if len(found) >= minStopsToTrip {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Merge adds the payers of another table. It does nothing if the tables have different sizes.
 func (p *Payers) Merge(other *Payers) {
 	if len(p.fingerprints) != len(other.fingerprints) {

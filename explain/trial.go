@@ -59,7 +59,16 @@ var truncationReasons = map[string]Text{
 	"room": i18n.Textf("the trial has reached its payment limit; select older payments with --since and --until"),
 }
 
-// Gaps lists the data that is missing from a result.
+// MissingBrakes says at how many institutions the brake cannot work yet. It is empty if there is none.
+func MissingBrakes(r *apiv1.Reach) Text {
+	if r.GetWithoutBrake() == 0 {
+		return Text{}
+	}
+	institutions := i18n.Count(int(r.GetWithoutBrake()), "institution")
+	return i18n.Textf("the brake cannot work yet at %s, where too few payers are known", institutions)
+}
+
+// Gaps lists the data that is missing from a result, and the institutions that lack a brake.
 func Gaps(r *apiv1.Reach) (gaps []Text) {
 	if reason, ok := truncationReasons[r.GetCut()]; ok {
 		gaps = append(gaps, reason)
@@ -69,6 +78,9 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 	}
 	for _, m := range r.GetMissing() {
 		gaps = append(gaps, i18n.Textf("missing: %s (%s)", missingName(m), missingReason(m)))
+	}
+	if r.GetWithoutBrake() > 0 {
+		gaps = append(gaps, MissingBrakes(r))
 	}
 	return gaps
 }
@@ -143,6 +155,9 @@ func Trial(result *apiv1.TrialResult) Text {
 	}
 	if result.GetStopped().GetAll().GetAll().GetFew() > 0 {
 		remarks = i18n.Textf("%s; %s", remarks, ExplanationOfFew)
+	}
+	if result.GetReach().GetWithoutBrake() > 0 {
+		remarks = i18n.Textf("%s; %s", remarks, MissingBrakes(result.GetReach()))
 	}
 	released := i18n.Textf("would let %s through that are stopped today", Payments(result.GetReleased().GetAll().GetAll()))
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent

@@ -476,7 +476,10 @@ type Reach struct {
 	// count.
 	Quiet uint32 `protobuf:"varint,8,opt,name=quiet,proto3" json:"quiet,omitempty"`
 	// There was no time to read how all payments ended: some have no outcome here that has one.
-	OutcomesCut   bool `protobuf:"varint,9,opt,name=outcomes_cut,json=outcomesCut,proto3" json:"outcomes_cut,omitempty"`
+	OutcomesCut bool `protobuf:"varint,9,opt,name=outcomes_cut,json=outcomesCut,proto3" json:"outcomes_cut,omitempty"`
+	// Only in the trial of a rule set: how many of the institutions that have answered know too few
+	// payers for the brake to work. Nodes of earlier releases do not say.
+	WithoutBrake  uint32 `protobuf:"varint,10,opt,name=without_brake,json=withoutBrake,proto3" json:"without_brake,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -572,6 +575,13 @@ func (x *Reach) GetOutcomesCut() bool {
 		return x.OutcomesCut
 	}
 	return false
+}
+
+func (x *Reach) GetWithoutBrake() uint32 {
+	if x != nil {
+		return x.WithoutBrake
+	}
+	return 0
 }
 
 type Missing struct {
@@ -1689,7 +1699,7 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\aby_rule\x18\x03 \x03(\v2\x11.risknet.v1.TallyR\x06byRule\x120\n" +
 	"\n" +
 	"by_channel\x18\x04 \x03(\v2\x11.risknet.v1.TallyR\tbyChannel\x12.\n" +
-	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\x9d\x02\n" +
+	"\tby_amount\x18\x05 \x03(\v2\x11.risknet.v1.TallyR\bbyAmount\"\xc2\x02\n" +
 	"\x05Reach\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x13\n" +
 	"\x05to_ms\x18\x02 \x01(\x03R\x04toMs\x12-\n" +
@@ -1699,7 +1709,9 @@ const file_risknet_v1_trials_proto_rawDesc = "" +
 	"\finstitutions\x18\x06 \x01(\rR\finstitutions\x12-\n" +
 	"\amissing\x18\a \x03(\v2\x13.risknet.v1.MissingR\amissing\x12\x14\n" +
 	"\x05quiet\x18\b \x01(\rR\x05quiet\x12!\n" +
-	"\foutcomes_cut\x18\t \x01(\bR\voutcomesCut\"F\n" +
+	"\foutcomes_cut\x18\t \x01(\bR\voutcomesCut\x12#\n" +
+	"\rwithout_brake\x18\n" +
+	" \x01(\rR\fwithoutBrake\"F\n" +
 	"\aMissing\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x15\n" +

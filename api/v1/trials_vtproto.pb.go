@@ -458,6 +458,11 @@ func (m *Reach) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WithoutBrake != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WithoutBrake))
+		i--
+		dAtA[i] = 0x50
+	}
 	if m.OutcomesCut {
 		i--
 		if m.OutcomesCut {
@@ -1721,6 +1726,9 @@ func (m *Reach) SizeVT() (n int) {
 	}
 	if m.OutcomesCut {
 		n += 2
+	}
+	if m.WithoutBrake != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WithoutBrake))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3480,6 +3488,25 @@ func (m *Reach) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.OutcomesCut = bool(v != 0)
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field WithoutBrake", wireType)
+			}
+			m.WithoutBrake = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.WithoutBrake |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -147,6 +147,11 @@ func (k *Keeper) RecordPayer(q *check.Query) {
 	}
 }
 
+// CanBrake reports whether the node would know enough payers to brake a rule set that became active now.
+func (k *Keeper) CanBrake() bool {
+	return k != nil && brake.CanTrip(k.payers.known.Load(), k.payers.firstDay.Load())
+}
+
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

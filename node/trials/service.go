@@ -43,6 +43,9 @@ type Service struct {
 	checker *check.Checker
 	state   State
 
+	// CanBrake reports whether this node knows enough payers for the brake to work. It may be nil.
+	CanBrake func() bool
+
 	refusalJobs    *refusalJobQueue
 	memberRefusals *memberRefusalCollector // nil until OpenMemberRefusals
 
@@ -199,6 +202,8 @@ func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *ap
 		MergeTrials(result, part)
 	}
 	result.Examples = ChooseExamples(result.Examples, exampleLimit(req))
+	// A brake at one node holds at all, so an institution lacks it only if each of its nodes does.
+	result.Reach.WithoutBrake /= uint32(len(parts))
 	result.Reach.Institutions, result.Reach.Missing = 1, append(result.Reach.Missing, missing...)
 	return result, nil
 }
@@ -258,6 +263,8 @@ func (s *Service) tryLocally(ctx context.Context, institution string, c candidat
 	if c.policy != nil {
 		hash := sha256.Sum256(req.Policy)
 		result.Hash = hash[:]
+	} else if s.CanBrake != nil && !s.CanBrake() {
+		reach.WithoutBrake = 1
 	}
 	return result, nil
 }

@@ -137,6 +137,7 @@ func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	mergeCount(&r.Payments, src.Payments)
 	r.LeftOut += src.LeftOut
 	r.Institutions += src.Institutions
+	r.WithoutBrake += src.WithoutBrake
 	r.OutcomesCut = r.OutcomesCut || src.OutcomesCut // time ran out before all outcomes were read
 	r.Missing = append(r.Missing, src.Missing...)
 }

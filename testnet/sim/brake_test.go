@@ -123,6 +123,21 @@ func (network *paymentNetwork) setBrakeOff(m *machine, off bool) {
 	}
 }
 
+// wantInstitutionsWithoutBrake tries a rule set as the hub, and compares the number of members that
+// know too few payers.
+func (network *paymentNetwork) wantInstitutionsWithoutBrake(want uint32) {
+	network.Helper()
+	c, err := network.dial("person-hub", "hub", nil)
+	if err != nil {
+		network.Fatal(err)
+	}
+	defer c.Close()
+	result, err := c.AskTrial(context.Background(), &apiv1.TryRulesRequest{Source: []byte(rulesThatRefuseAll)})
+	if got := result.GetReach().GetWithoutBrake(); err != nil || got != want {
+		network.Errorf("%d institutions lack a brake, want %d: %v, %v", got, want, result, err)
+	}
+}
+
 // The standby of member-1 gets no payments. After a failover it must not stop the payments for which
 // its sibling has braked the rule, also not on the next day, when the brake no longer counts.
 func TestBrakeHoldsAtTheStandby(t *testing.T) {
@@ -132,7 +147,9 @@ func TestBrakeHoldsAtTheStandby(t *testing.T) {
 		defer cleanup()
 		active, standby := network.machines[1:2], network.machines[2:3]
 		network.activateRules(rulesBefore)
+		network.wantInstitutionsWithoutBrake(1)
 		network.sendPayments(active, 100)
+		network.wantInstitutionsWithoutBrake(0)
 		network.activateRules(rulesThatRefuseAll)
 		network.sendPayments(active, 100)
 		for _, when := range []string{"at once", "after 25 hours"} {
@@ -142,6 +159,23 @@ func TestBrakeHoldsAtTheStandby(t *testing.T) {
 				t.Errorf("%s: the standby stopped %d of 20 payments, with braked rules %v", when, n, answers[0].BrakedRules)
 			}
 			network.advanceClock(network.now() + 25*time.Hour)
+		}
+	})
+}
+
+// The standby has never allowed a payment itself, and the failover comes before the new rule set.
+func TestStandbyKnowsThePayersOfItsSibling(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1")
+		defer cleanup()
+		active, standby := network.machines[1:2], network.machines[2:3]
+		network.activateRules(rulesBefore)
+		network.sendPayments(active, 100)
+		time.Sleep(time.Second)
+		network.activateRules(rulesThatRefuseAll)
+		if n := countStopped(network.sendPayments(standby, 100)[standby[0].Name]); n == 0 || n >= 20 {
+			t.Errorf("the standby stopped %d of 100 good payments", n)
 		}
 	})
 }

@@ -183,6 +183,9 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	default:
 		text = i18n.Textf("not tried: there were too few payments in the last 24 hours")
 	}
+	if err == nil && trial.Payments.Payments == 0 && trial.WithoutBrake > 0 { // or else explain.Trial says it
+		text = i18n.Textf("%s; %s", text, explain.MissingBrakes(trial.result.Reach))
+	}
 	out.Text = text.String()
 	cli.Note(cmd, "trial: %s", text)
 	return out
