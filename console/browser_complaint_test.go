@@ -52,7 +52,7 @@ func TestComplaintWorkflowByKeyboard(t *testing.T) {
 			chrome.checkPage("complaints", "main table")
 			if tc.language == "en" { // first run: the reporter has no encryption key yet
 				pressElement("#key")
-				chrome.run(chromedp.WaitNotPresent(chromedp.CSS("#key")))
+				readPage(chrome, chromedp.Steps(chromedp.WaitNotPresent(chromedp.CSS("#key"))))
 			}
 			pressElement("main td a")
 			chrome.checkPage("complaint", "#act")

@@ -68,12 +68,31 @@ func runAction[T any](chrome *testBrowser, action chromedp.Action[T]) T {
 	return value
 }
 
+// readPage is like runAction, for an action that changes nothing. It tries again after an error, because
+// the browser fails an action if a key has just begun to load the next page.
+func readPage[T any](chrome *testBrowser, action chromedp.Action[T]) T {
+	chrome.t.Helper()
+	ctx, cancel := context.WithTimeout(chrome.ctx, 2*time.Minute)
+	defer cancel()
+	for {
+		value, err := chromedp.Run(ctx, action)
+		if err == nil {
+			return value
+		}
+		select {
+		case <-ctx.Done():
+			chrome.t.Fatal(err)
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
 // focusElement presses Tab until the selected element has focus.
 func (chrome *testBrowser) focusElement(selector string) {
 	chrome.t.Helper()
 	for range 150 {
 		chrome.pressKeys(kb.Tab)
-		if runAction(chrome, chromedp.Evaluate[bool](fmt.Sprintf("!!document.activeElement && document.activeElement.matches(%q)", selector))) {
+		if readPage(chrome, chromedp.Evaluate[bool](fmt.Sprintf("!!document.activeElement && document.activeElement.matches(%q)", selector))) {
 			return
 		}
 	}
@@ -97,8 +116,9 @@ func (chrome *testBrowser) checkPage(name, selector string, texts ...string) {
 // screenshot.
 func (chrome *testBrowser) wantShown(name, selector string, texts ...string) {
 	chrome.t.Helper()
-	chrome.run(chromedp.WaitVisible(chromedp.CSS(selector)))
-	text, screenshot := runAction(chrome, chromedp.Text(chromedp.CSS("body"))), runAction(chrome, chromedp.FullScreenshot(100))
+	readPage(chrome, chromedp.Steps(chromedp.WaitVisible(chromedp.CSS(selector))))
+	text := readPage(chrome, chromedp.Text(chromedp.CSS("body")))
+	screenshot := readPage(chrome, chromedp.FullScreenshot(100))
 	for _, want := range texts {
 		if !strings.Contains(text, want) {
 			chrome.t.Errorf("%s: missing %q:\n%s", name, want, text)

@@ -26,7 +26,7 @@ func (chrome *testBrowser) openPage(c *console.Console, page string) *testBrowse
 // pressElement focuses a button or link and presses Enter.
 func (chrome *testBrowser) pressElement(selector string) {
 	chrome.t.Helper()
-	chrome.run(chromedp.WaitVisible(chromedp.CSS(selector)))
+	readPage(chrome, chromedp.Steps(chromedp.WaitVisible(chromedp.CSS(selector))))
 	chrome.focusElement(selector)
 	chrome.pressKeys(kb.Enter)
 }
