@@ -131,7 +131,6 @@ func (n *Node) openFeatures() (err error) {
 	recordPayer := func(q *check.Query) { n.rules.brake.RecordPayer(q) } // the brake opens later
 	f.counterSync = countersync.New(f.env, n.checker, recordPayer)
 	f.trials = trials.NewService(f.env, f.answers, n.checker, n.store)
-	f.trials.CanBrake = func() bool { return n.rules.brake.CanBrake() } // the brake is opened later
 	if err = f.trials.OpenMemberRefusals(f.shared, f.inbox); err != nil {
 		return err
 	}

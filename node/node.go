@@ -200,6 +200,7 @@ func (n *Node) openState() error {
 	if n.rules.brake, err = brake.New(n.features.env, n.features.shared, n.checker, n.store, n.features.inbox); err != nil {
 		return err
 	}
+	n.features.trials.Brake = n.rules.brake
 	n.access = newAccess(&n.base, n.store)
 	if err := n.reloadState(); err != nil {
 		return err

@@ -149,7 +149,7 @@ func (k *Keeper) RecordPayer(q *check.Query) {
 
 // CanBrake reports whether the node would know enough payers to brake a rule set that became active now.
 func (k *Keeper) CanBrake() bool {
-	return k != nil && brake.CanTrip(k.payers.known.Load(), k.payers.firstDay.Load())
+	return brake.CanTrip(k.payers.known.Load(), k.payers.firstDay.Load())
 }
 
 func signal(c chan struct{}) {

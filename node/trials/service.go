@@ -43,8 +43,8 @@ type Service struct {
 	checker *check.Checker
 	state   State
 
-	// CanBrake reports whether this node knows enough payers for the brake to work. It may be nil.
-	CanBrake func() bool
+	// Brake reports whether this node knows enough payers for the brake to work. It may be nil.
+	Brake interface{ CanBrake() bool }
 
 	refusalJobs    *refusalJobQueue
 	memberRefusals *memberRefusalCollector // nil until OpenMemberRefusals
@@ -263,7 +263,7 @@ func (s *Service) tryLocally(ctx context.Context, institution string, c candidat
 	if c.policy != nil {
 		hash := sha256.Sum256(req.Policy)
 		result.Hash = hash[:]
-	} else if s.CanBrake != nil && !s.CanBrake() {
+	} else if s.Brake != nil && !s.Brake.CanBrake() {
 		reach.WithoutBrake = 1
 	}
 	return result, nil
