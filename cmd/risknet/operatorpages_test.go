@@ -26,7 +26,8 @@ func TestOperatorPages(t *testing.T) {
 	for i, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // the scripts mostly wait for leader elections
-			env := []string{"PORTS=" + strconv.Itoa(15000+1000*i)}
+			// Test networks choose their ports from 15000 up, and hub/admit.md uses 14001 to 14003.
+			env := []string{"PORTS=" + strconv.Itoa(4000+1000*i)}
 			if name == "upgrade" {
 				env = append(env, "OLDER="+releasedBinary(t))
 			}

@@ -143,13 +143,13 @@ func (network *paymentNetwork) wantInstitutionsWithoutBrake(want uint32) {
 func TestBrakeHoldsAtTheStandby(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
 		defer cleanup()
 		active, standby := network.machines[1:2], network.machines[2:3]
 		network.activateRules(rulesBefore)
-		network.wantInstitutionsWithoutBrake(1)
+		network.wantInstitutionsWithoutBrake(2)
 		network.sendPayments(active, 100)
-		network.wantInstitutionsWithoutBrake(0)
+		network.wantInstitutionsWithoutBrake(1) // member-2
 		network.activateRules(rulesThatRefuseAll)
 		network.sendPayments(active, 100)
 		for _, when := range []string{"at once", "after 25 hours"} {
@@ -167,7 +167,7 @@ func TestBrakeHoldsAtTheStandby(t *testing.T) {
 func TestStandbyKnowsThePayersOfItsSibling(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1")
+		network, cleanup := newPaymentNetwork(t, dir, "hub", "member-1", "member-1", "member-2")
 		defer cleanup()
 		active, standby := network.machines[1:2], network.machines[2:3]
 		network.activateRules(rulesBefore)
