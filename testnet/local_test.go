@@ -128,6 +128,7 @@ func (n *network) report(profile, nodeName string, kind risk.Kind, values ...str
 
 func (n *network) tryReport(profile, nodeName string, kind risk.Kind, values ...string) (client.ImportResult, error) {
 	c := n.client(profile, nodeName)
+	defer c.Close() // a test that reports in a loop would reach the limit of connections
 	author, err := client.NewAuthor(n.ctx, c)
 	if err != nil {
 		return client.ImportResult{}, err
