@@ -201,6 +201,8 @@ type Replica struct {
 	readRequests  chan chan error
 	reconcileLock chan struct{} // held by the running call of Reconcile
 
+	openHeartbeats sync.Map // ids of the voters that startHeartbeat is waiting for
+
 	// firstElection ensures that only one election starts if both Start and Bootstrap call
 	// campaign. A second election would end the first term, causing pending proposals to fail.
 	firstElection sync.Once
